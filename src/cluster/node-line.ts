@@ -7,8 +7,10 @@
  */
 import { NodeFlag } from './bus/packet.js';
 import type { ClusterNode } from './state/cluster-node.js';
-import { slotsIn } from './state/slot-table.js';
+import { slotRanges } from './state/slot-map.js';
 import type { ClusterView } from './state/view.js';
+
+export { slotRanges };
 
 /** In the order in which they are named. */
 export const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
@@ -46,11 +48,17 @@ export function nodeFacts({ myself, settings }: ClusterView, node: ClusterNode):
   };
 }
 
-/** @param address the second field */
-export function nodeLine(view: ClusterView, node: ClusterNode, address: string): string {
+/** @param address the second field @param slots those to be named */
+export function nodeLine(
+  view: ClusterView,
+  node: ClusterNode,
+  address: string,
+  slots: Uint8Array = node.slots,
+): string {
   const unixMs = (ms: number) => (ms === 0 ? 0 : Math.floor(view.facts.unixMs(ms)));
   const isMyself = node === view.myself;
   const flags = FLAG_NAMES.filter(([, flag]) => node.is(flag)).map(([name]) => name);
+  const ranges = node.slotCount === 0 ? [] : slotRanges(slots);
   return [
     node.id,
     address,
@@ -60,20 +68,10 @@ export function nodeLine(view: ClusterView, node: ClusterNode, address: string):
     unixMs(node.pongReceivedMs),
     node.epoch,
     isMyself || node.link?.isOpen ? 'connected' : 'disconnected',
-    ...slotRanges(node.slots).map(({ from, to }) => (from === to ? from : `${from}-${to}`)),
-    ...(isMyself ? openSlots(view) : []),
+    ...ranges.map(({ from, to }) => (from === to ? from : `${from}-${to}`)),
+    // A replica knows its master's, but tools would try to close them there.
+    ...(isMyself && node.isMaster ? openSlots(view) : []),
   ].join(' ');
-}
-
-/** The slots that a map of bits names, as ranges. */
-export function slotRanges(slots: Uint8Array): { from: number; to: number }[] {
-  const ranges: { from: number; to: number }[] = [];
-  for (const slot of slotsIn(slots)) {
-    const last = ranges.at(-1);
-    if (last?.to === slot - 1) last.to = slot;
-    else ranges.push({ from: slot, to: slot });
-  }
-  return ranges;
 }
 
 /** Slots that are on their way, in order: `[5->-<target>]`, `[7-<-<source>]`. */

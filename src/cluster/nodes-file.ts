@@ -7,15 +7,18 @@
  *
  * It is read whole or not at all: who starts with half of it could vote twice, or claim what is another's.
  */
-import { ID_LENGTH, NodeFlag, SLOT_COUNT } from './bus/packet.js';
+import { ID_LENGTH, NodeFlag, printableName, SLOT_COUNT } from './bus/packet.js';
 import { FLAG_NAMES, nodeFacts, nodeLine } from './node-line.js';
 import { BUS_PORT_OFFSET } from './settings.js';
 import { ClusterNode } from './state/cluster-node.js';
 import { Roles } from './state/roles.js';
+import type { SlotRange } from './state/slot-map.js';
 import type { ClusterView } from './state/view.js';
 
 /** A line has at least so many fields; slots follow. */
 const FIELDS = 8;
+/** Beyond it there would be no room to count on. */
+const MAX_EPOCH = 2 ** 52;
 const MAX_PORT = 65535;
 const FLAGS = new Map([...FLAG_NAMES, ['noflags', 0] as const]);
 const ID = new RegExp(`^[a-z0-9]{${ID_LENGTH}}$`);
@@ -30,14 +33,16 @@ export class NodesFileError extends Error {}
 export function writeNodes(view: ClusterView): string {
   let text = '';
   for (const node of view.nodes.values()) {
-    if (!node.is(NodeFlag.Handshake)) text += `${nodeLine(view, node, addressField(view, node))}\n`;
+    if (node.is(NodeFlag.Handshake)) continue;
+    // Slots that it has given up would be its own again after a start, and under its newest epoch.
+    text += `${nodeLine(view, node, addressField(view, node), view.slots.claimedBy(node))}\n`;
   }
   return `${text}vars currentEpoch ${view.currentEpoch} lastVoteEpoch ${view.lastVoteEpoch}\n`;
 }
 
 function addressField(view: ClusterView, node: ClusterNode): string {
   const { busPort, hostname, ip, nodeName, port, tlsPort } = nodeFacts(view, node);
-  const name = nodeName === '' ? '' : `,nodename=${nodeName}`;
+  const name = nodeName === '' ? '' : `,nodename=${printableName(nodeName)}`;
   return `${ip}:${port}@${busPort},${hostname},tls-port=${tlsPort}${name},shard-id=${node.shardId}`;
 }
 
@@ -50,7 +55,7 @@ interface NodeRecord {
   /** Empty: none. */
   readonly master: string;
   readonly epoch: number;
-  readonly slots: readonly (readonly [from: number, to: number])[];
+  readonly slots: readonly SlotRange[];
   readonly open: readonly { slot: number; isMigrating: boolean; id: string }[];
 }
 
@@ -93,7 +98,7 @@ export function readNodes(text: string, view: ClusterView): void {
   }
   apply([...records.values()], view);
   const greatest = Math.max(...Array.from(view.nodes.values(), ({ configEpoch }) => configEpoch));
-  view.currentEpoch = Math.max(epochs.currentEpoch, greatest);
+  view.currentEpoch = Math.max(epochs.currentEpoch, epochs.lastVoteEpoch, greatest);
   view.lastVoteEpoch = epochs.lastVoteEpoch;
 }
 
@@ -101,7 +106,7 @@ export function readNodes(text: string, view: ClusterView): void {
 function readEpochs(words: readonly string[], epochs: Record<string, number>): void {
   for (let i = 1; i < words.length; i += 2) {
     const name = words[i]!;
-    if (Object.hasOwn(epochs, name)) epochs[name] = number(words[i + 1], name);
+    if (Object.hasOwn(epochs, name)) epochs[name] = epochNumber(words[i + 1], name);
   }
 }
 
@@ -113,7 +118,7 @@ function readNode(words: readonly string[], usesTls: boolean): NodeRecord {
     if (flag === undefined) throw new NodesFileError(`unknown flag '${name}'`);
     return flag;
   });
-  const slots: [number, number][] = [];
+  const slots: SlotRange[] = [];
   const open: NodeRecord['open'][number][] = [];
   for (const word of words.slice(FIELDS)) {
     const [, slot, direction, other] = OPEN_SLOT.exec(word) ?? [];
@@ -123,17 +128,25 @@ function readNode(words: readonly string[], usesTls: boolean): NodeRecord {
     }
     const [, from, to] = SLOTS.exec(word) ?? [];
     if (from === undefined) throw new NodesFileError(`'${word}' is no slot`);
-    slots.push([slotNumber(from), slotNumber(to ?? from)]);
+    slots.push({ from: slotNumber(from), to: slotNumber(to ?? from) });
   }
   return {
     id: nodeId(id!),
-    flags: flags.reduce((all, flag) => all | flag, 0),
+    flags: possibleFlags(flags.reduce((all, flag) => all | flag, 0)),
     address: readAddress(address!, usesTls),
     master: master === '-' ? '' : nodeId(master!),
-    epoch: number(epoch, 'epoch'),
+    epoch: epochNumber(epoch, 'epoch'),
     slots,
     open,
   };
+}
+
+/** A node has one role, and does not doubt itself. */
+function possibleFlags(flags: number): number {
+  const role = flags & NodeFlag.Replica || NodeFlag.Master;
+  const kept =
+    (flags & NodeFlag.Myself) === 0 ? ~NodeFlag.Master : NodeFlag.Myself | NodeFlag.NoFailover;
+  return role | (flags & kept);
 }
 
 /** `ip:port`, then perhaps `@busport`, `,hostname` and `,name=value` …, of which later versions have more. */
@@ -152,7 +165,7 @@ function readAddress(text: string, usesTls: boolean): Address {
     ip: place!.slice(0, colon),
     port: ofKind('tcp-port', !isOld || !usesTls),
     tlsPort: ofKind('tls-port', !isOld || usesTls),
-    busPort: bus === undefined ? port + BUS_PORT_OFFSET : portNumber(bus),
+    busPort: portNumber(bus ?? String(port + BUS_PORT_OFFSET)),
     hostname,
     nodeName: values.get('nodename') ?? '',
     shardId: values.has('shard-id') ? nodeId(values.get('shard-id')!) : '',
@@ -163,6 +176,12 @@ function number(text: string | undefined, what: string): number {
   const value = /^\d+$/.test(text ?? '') ? Number(text) : Number.NaN;
   if (!Number.isSafeInteger(value)) throw new NodesFileError(`${what} '${text}' is no number`);
   return value;
+}
+
+function epochNumber(text: string | undefined, what: string): number {
+  const epoch = number(text, what);
+  if (epoch > MAX_EPOCH) throw new NodesFileError(`${what} ${epoch} is out of range`);
+  return epoch;
 }
 
 function portNumber(text: string | undefined): number {
@@ -191,7 +210,7 @@ function apply(records: readonly NodeRecord[], view: ClusterView): void {
   }
   for (const { id, slots } of records) {
     const node = view.nodes.get(id);
-    if (node !== undefined) giveSlots(node, slots, view);
+    if (node?.isMaster) giveSlots(node, slots, view);
   }
   const roles = new Roles(view);
   for (const { flags, id, master, open } of records) {
@@ -200,7 +219,7 @@ function apply(records: readonly NodeRecord[], view: ClusterView): void {
     // A replica is of its master's shard, whatever the file says: some versions write it otherwise.
     const leader = view.nodes.get(master);
     if ((flags & NodeFlag.Replica) !== 0 && leader !== node) roles.setReplica(node, leader);
-    if (node !== view.myself) continue;
+    if (node !== view.myself || !node.isMaster) continue;
     for (const { id: other, isMigrating, slot } of open) {
       const partner = view.nodes.get(other);
       const { importing, migrating } = view.slots;
@@ -210,13 +229,14 @@ function apply(records: readonly NodeRecord[], view: ClusterView): void {
 }
 
 function addNode({ address, epoch, flags, id }: NodeRecord, view: ClusterView): void {
-  const { facts, nowMs } = view;
+  const { nowMs } = view;
   const isMyself = (flags & NodeFlag.Myself) !== 0;
   if (isMyself) view.rename(view.myself, id);
   const node = isMyself ? view.myself : new ClusterNode(id, flags, nowMs);
   const { busPort, hostname, ip, nodeName, port, shardId, tlsPort } = address;
   Object.assign(node, { busPort, flags, hostname, ip, nodeName, port, tlsPort });
-  node.shardId = shardId || facts.newId();
+  node.shardId = shardId || id;
+  if (!isMyself && ip === '') node.flags |= NodeFlag.NoAddress;
   // A replica's is its master's.
   node.configEpoch = (flags & NodeFlag.Replica) === 0 ? epoch : 0;
   node.failedMs = (flags & NodeFlag.Failed) === 0 ? 0 : nowMs;
@@ -224,9 +244,6 @@ function addNode({ address, epoch, flags, id }: NodeRecord, view: ClusterView): 
 }
 
 function giveSlots(node: ClusterNode, slots: NodeRecord['slots'], view: ClusterView): void {
-  for (const [from, to] of slots) {
-    for (let slot = from; slot <= to; slot++) {
-      if (view.slots.owners[slot] === undefined) view.give(slot, node);
-    }
-  }
+  const free = view.slots.holdings(slots).filter(({ owner }) => owner === undefined);
+  view.give(free, node);
 }

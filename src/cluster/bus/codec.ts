@@ -7,20 +7,24 @@
  * What comes from others may hold anything: a length that doesn't fit, ids that are none, numbers that no node
  * can mean. Such a packet is none.
  */
+import { isIP } from 'node:net';
 import {
   type Extensions,
   type GossipEntry,
   type Header,
   ID_LENGTH,
   MessageFlag,
+  type OpenSlots,
   PACKET_TYPES,
   type Packet,
   type PacketType,
   type PingPacket,
+  printableName,
   SLOT_COUNT,
 } from './packet.js';
 
 const SIGNATURE = 0x52436d62; // RCmb
+const RESPD_MARK = 0x72737064; // rspd
 const VERSION = 1;
 const SLOT_BYTES = SLOT_COUNT / 8;
 const IP_LENGTH = 46;
@@ -39,6 +43,7 @@ const At = {
   master: 2128,
   ip: 2168,
   extensionCount: 2214,
+  mark: 2240,
   otherPort: 2246,
   busPort: 2248,
   flags: 2250,
@@ -47,12 +52,22 @@ const At = {
   body: 2256,
 } as const;
 export const HEADER_LENGTH = At.body;
+const EMPTY_HEADER = new Uint8Array(HEADER_LENGTH);
 const GOSSIP_LENGTH = 104;
+const MAX_TEXT_LENGTH = 256;
 const EXTENSION_HEAD = 8;
-const Extension = { Hostname: 0, NodeName: 1, Forgotten: 2, ShardId: 3 } as const;
+const Extension = {
+  Hostname: 0,
+  NodeName: 1,
+  Forgotten: 2,
+  ShardId: 3,
+  OpenSlots: 0x7273,
+} as const;
+/** Open slots come in groups: partner's id, 1 if migrating (2 bytes), count (2), then the slots (2 each). */
+const GROUP_HEAD = ID_LENGTH + 4;
 /** Ids of nodes are of these characters. */
 const ID = /^[0-9a-z]{40}$/;
-const NO_ID = '\0'.repeat(ID_LENGTH);
+const HOST_NAME = /^[\w.-]{1,255}$/;
 
 /** Length of the packet that begins here. @returns undefined: these are no packets */
 export function packetLength(buf: Buffer, off: number): number | undefined {
@@ -65,7 +80,7 @@ export function packetLength(buf: Buffer, off: number): number | undefined {
 
 export function encodePacket(packet: Packet): Buffer {
   const body = bodyOf(packet);
-  const buf = Buffer.alloc(HEADER_LENGTH + body.length);
+  const buf = Buffer.concat([EMPTY_HEADER, ...body]);
   buf.writeUInt32BE(SIGNATURE, 0);
   buf.writeUInt32BE(buf.length, At.length);
   buf.writeUInt16BE(VERSION, At.version);
@@ -73,9 +88,8 @@ export function encodePacket(packet: Packet): Buffer {
   writeHeader(packet.header, buf);
   if ('gossip' in packet) {
     buf.writeUInt16BE(packet.gossip.length, At.gossipCount);
-    buf.writeUInt16BE(extensionsOf(packet.extensions).length, At.extensionCount);
+    buf.writeUInt16BE(body.length - packet.gossip.length, At.extensionCount);
   }
-  body.copy(buf, At.body);
   return buf;
 }
 
@@ -91,42 +105,40 @@ function writeHeader(header: Header, buf: Buffer): void {
   buf.writeUInt16BE(header.otherPort, At.otherPort);
   buf.writeUInt16BE(header.busPort, At.busPort);
   buf.writeUInt16BE(header.flags, At.flags);
+  if (header.isRespd) buf.writeUInt32BE(RESPD_MARK, At.mark);
   buf[At.state] = header.isClusterOk ? 0 : 1;
   buf[At.messageFlags] = header.messageFlags;
 }
 
-function bodyOf(packet: Packet): Buffer {
+function bodyOf(packet: Packet): Uint8Array[] {
   switch (packet.type) {
     case 'ping':
     case 'pong':
     case 'meet':
-      return Buffer.concat([
-        ...packet.gossip.map(encodeGossip),
-        ...extensionsOf(packet.extensions),
-      ]);
+      return [...packet.gossip.map(encodeGossip), ...extensionsOf(packet.extensions)];
     case 'fail':
-      return Buffer.from(packet.node, 'latin1');
+      return [Buffer.from(packet.node, 'latin1')];
     case 'publish':
     case 'publishshard': {
       const lengths = Buffer.alloc(8);
       lengths.writeUInt32BE(packet.channel.length, 0);
       lengths.writeUInt32BE(packet.message.length, 4);
-      return Buffer.concat([lengths, packet.channel, packet.message]);
+      return [lengths, packet.channel, packet.message];
     }
     case 'update': {
       const body = Buffer.alloc(8 + ID_LENGTH + SLOT_BYTES);
       writeNumber(packet.configEpoch, body, 0);
       body.write(packet.node, 8, ID_LENGTH, 'latin1');
       body.set(packet.slots, 8 + ID_LENGTH);
-      return body;
+      return [body];
     }
     default:
-      return Buffer.alloc(0);
+      return [];
   }
 }
 
 function encodeGossip(entry: GossipEntry): Buffer {
-  const buf = Buffer.alloc(GOSSIP_LENGTH);
+  const buf = Buffer.allocUnsafe(GOSSIP_LENGTH).fill(0);
   buf.write(entry.id, 0, ID_LENGTH, 'latin1');
   buf.writeUInt32BE(entry.pingSent, 40);
   buf.writeUInt32BE(entry.pongReceived, 44);
@@ -139,7 +151,7 @@ function encodeGossip(entry: GossipEntry): Buffer {
 }
 
 function extensionsOf(extensions: Extensions): Buffer[] {
-  const { forgotten = [], hostname, nodeName, shardId } = extensions;
+  const { forgotten = [], hostname, nodeName, openSlots, shardId } = extensions;
   const all: Buffer[] = [];
   if (hostname !== undefined) all.push(extension(Extension.Hostname, `${hostname}\0`));
   if (nodeName !== undefined) all.push(extension(Extension.NodeName, `${nodeName}\0`));
@@ -149,7 +161,14 @@ function extensionsOf(extensions: Extensions): Buffer[] {
     all.push(buf);
   }
   if (shardId !== undefined) all.push(extension(Extension.ShardId, shardId));
+  if (openSlots !== undefined)
+    all.push(extension(Extension.OpenSlots, openSlots.map(encodeGroup).join('')));
   return all;
+}
+
+function encodeGroup({ isMigrating, partner, slots }: OpenSlots): string {
+  const numbers = [Number(isMigrating), slots.length, ...slots];
+  return partner + numbers.map((n) => String.fromCharCode(n >> 8, n & 0xff)).join('');
 }
 
 function extension(type: number, data: string): Buffer {
@@ -190,7 +209,8 @@ function readHeader(buf: Buffer): Header | undefined {
   const configEpoch = readNumber(buf, At.configEpoch);
   const offset = readNumber(buf, At.offset);
   if (!ID.test(sender) || (master !== '' && !ID.test(master))) return undefined;
-  if (currentEpoch === undefined || configEpoch === undefined) return undefined;
+  const ip = readIp(buf, At.ip);
+  if (ip === undefined || currentEpoch === undefined || configEpoch === undefined) return undefined;
   return {
     sender,
     currentEpoch,
@@ -199,11 +219,12 @@ function readHeader(buf: Buffer): Header | undefined {
     // A replica that has no master yet says -1.
     offset: offset ?? 0,
     master,
-    ip: text(buf, At.ip, IP_LENGTH),
+    ip,
     port: buf.readUInt16BE(At.port),
     otherPort: buf.readUInt16BE(At.otherPort),
     busPort: buf.readUInt16BE(At.busPort),
     flags: buf.readUInt16BE(At.flags),
+    isRespd: buf.readUInt32BE(At.mark) === RESPD_MARK,
     isClusterOk: buf[At.state] === 0,
     messageFlags: buf[At.messageFlags]!,
   };
@@ -267,7 +288,7 @@ function readGossip(buf: Buffer, at: number): GossipEntry | undefined {
     id,
     pingSent: buf.readUInt32BE(at + 40),
     pongReceived: buf.readUInt32BE(at + 44),
-    ip: text(buf, at + 48, IP_LENGTH),
+    ip: readIp(buf, at + 48) ?? '',
     port: buf.readUInt16BE(at + 94),
     busPort: buf.readUInt16BE(at + 96),
     flags: buf.readUInt16BE(at + 98),
@@ -280,6 +301,7 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
   let hostname: string | undefined;
   let nodeName: string | undefined;
   let shardId: string | undefined;
+  let openSlots: OpenSlots[] | undefined;
   const forgotten: { id: string; seconds: number }[] = [];
   let at = begin;
   for (let i = 0; i < count; i++) {
@@ -287,10 +309,11 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
     const length = buf.readUInt32BE(at);
     if (length < EXTENSION_HEAD || length % 8 !== 0 || at + length > buf.length) return undefined;
     const dataAt = at + EXTENSION_HEAD;
-    const data = text(buf, dataAt, length - EXTENSION_HEAD);
+    const data = text(buf, dataAt, Math.min(length - EXTENSION_HEAD, MAX_TEXT_LENGTH));
     const type = buf.readUInt16BE(at + 4);
-    if (type === Extension.Hostname) hostname = data;
-    else if (type === Extension.NodeName) nodeName = data;
+    if (type === Extension.Hostname && HOST_NAME.test(data)) hostname = data;
+    else if (type === Extension.NodeName) nodeName = printableName(data);
+    else if (type === Extension.OpenSlots) openSlots = readGroups(buf, dataAt, at + length);
     else if (type === Extension.ShardId && ID.test(data)) shardId = data;
     else if (type === Extension.Forgotten && length === EXTENSION_HEAD + ID_LENGTH + 8) {
       const seconds = readNumber(buf, dataAt + ID_LENGTH);
@@ -299,13 +322,36 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
     }
     at += length;
   }
-  return at === buf.length ? { hostname, nodeName, shardId, forgotten } : undefined;
+  return at === buf.length ? { hostname, nodeName, shardId, forgotten, openSlots } : undefined;
+}
+
+function readGroups(buf: Buffer, begin: number, end: number): OpenSlots[] | undefined {
+  const groups: OpenSlots[] = [];
+  let room = 2 * SLOT_COUNT;
+  for (let at = begin; at + GROUP_HEAD <= end; ) {
+    const partner = text(buf, at, ID_LENGTH);
+    const isMigrating = buf.readUInt16BE(at + ID_LENGTH) === 1;
+    const length = buf.readUInt16BE(at + ID_LENGTH + 2);
+    const first = at + GROUP_HEAD;
+    at = first + 2 * length;
+    room -= length;
+    if (at > end || length === 0 || room < 0) return undefined;
+    const slots = Array.from({ length }, (_, i) => buf.readUInt16BE(first + 2 * i));
+    if (slots.some((slot) => slot >= SLOT_COUNT)) return undefined;
+    groups.push({ partner, isMigrating, slots });
+  }
+  return groups;
+}
+
+/** Some announce a host name in its place, and Redis lets them. @returns undefined: it is neither */
+function readIp(buf: Buffer, at: number): string | undefined {
+  const ip = text(buf, at, IP_LENGTH);
+  return ip === '' || HOST_NAME.test(ip) || isIP(ip) !== 0 ? ip : undefined;
 }
 
 /** Characters up to the first zero; an id of zeros is ''. */
 function text(buf: Buffer, at: number, length: number): string {
   const all = buf.toString('latin1', at, at + length);
-  if (all === NO_ID) return '';
   const end = all.indexOf('\0');
   return end < 0 ? all : all.slice(0, end);
 }

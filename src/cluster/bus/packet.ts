@@ -9,6 +9,13 @@ export const SLOT_COUNT = 16384;
 /** Characters of a node's or a shard's id. */
 export const ID_LENGTH = 40;
 
+const MAX_NAME_LENGTH = 255;
+
+/** A node's name as it can stand in a log and in the file of nodes, where blanks and commas part fields. */
+export function printableName(name: string): string {
+  return name.slice(0, MAX_NAME_LENGTH).replace(/[^\w./-]/g, '_');
+}
+
 /** What a node is, and is thought of: bits as the bus has them. */
 export const NodeFlag = {
   Master: 1,
@@ -61,6 +68,8 @@ export interface Header {
   readonly busPort: number;
   /** Bits of NodeFlag. */
   readonly flags: number;
+  /** Whether it has respd's mark, in bytes that Redis leaves empty and never reads. */
+  readonly isRespd: boolean;
   readonly isClusterOk: boolean;
   /** Bits of MessageFlag. */
   readonly messageFlags: number;
@@ -79,6 +88,14 @@ export interface GossipEntry {
   readonly flags: number;
 }
 
+/** Slots on their way between the sender and one other master. */
+export interface OpenSlots {
+  readonly partner: string;
+  /** False: they are importing. */
+  readonly isMigrating: boolean;
+  readonly slots: readonly number[];
+}
+
 export interface Extensions {
   /** Undefined: there is none. */
   readonly hostname?: string | undefined;
@@ -86,6 +103,8 @@ export interface Extensions {
   readonly shardId?: string | undefined;
   /** Nodes that are to stay away, for so many seconds. */
   readonly forgotten?: readonly { readonly id: string; readonly seconds: number }[];
+  /** respd's own, from a master to its replicas: all that are open. Undefined: it doesn't say. */
+  readonly openSlots?: readonly OpenSlots[] | undefined;
 }
 
 interface Headed {

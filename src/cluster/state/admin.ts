@@ -1,18 +1,21 @@
 /** What admins change by CLUSTER's subcommands. Arguments are checked already; what fails says why. */
 import { ReplyError } from '../../resp/reply-error.js';
-import { NodeFlag } from '../bus/packet.js';
-import { ClusterNode } from './cluster-node.js';
+import { NodeFlag, SLOT_COUNT } from '../bus/packet.js';
+import type { ClusterNode } from './cluster-node.js';
 import type { Election } from './election.js';
+import type { Handshakes } from './handshakes.js';
 import type { ManualFailover } from './manual-failover.js';
 import type { Messages } from './messages.js';
 import type { Roles } from './roles.js';
-import type { ClusterView } from './view.js';
+import { toRanges } from './slot-map.js';
+import { type ClusterView, MAX_PLAIN_EPOCH } from './view.js';
 
 const BAN_MS = 60_000;
 
 export interface AdminParts {
   readonly view: ClusterView;
   readonly election: Election;
+  readonly handshakes: Handshakes;
   readonly manual: ManualFailover;
   readonly messages: Messages;
   readonly roles: Roles;
@@ -25,18 +28,7 @@ export class Admin {
 
   /** Brings another node into the cluster. Does nothing if that is under way. */
   meet(ip: string, port: number, busPort: number): void {
-    const { view } = this.parts;
-    for (const node of view.nodes.values()) {
-      if (node.is(NodeFlag.Handshake) && node.ip === ip && node.busPort === busPort) return;
-    }
-    const flags = NodeFlag.Handshake | NodeFlag.Meet;
-    const node = new ClusterNode(view.facts.newId(), flags, view.nowMs);
-    node.ip = ip;
-    if (view.settings.usesTls) node.tlsPort = port;
-    else node.port = port;
-    node.busPort = busPort;
-    view.add(node);
-    view.changed();
+    this.parts.handshakes.begin({ ip, port, otherPort: 0, busPort }, NodeFlag.Meet);
   }
 
   forget(id: string): void {
@@ -72,7 +64,7 @@ export class Admin {
   }
 
   failover(how: 'plain' | 'force' | 'takeover'): void {
-    const { election, manual, view } = this.parts;
+    const { election, manual, roles, view } = this.parts;
     const { master } = view.myself;
     if (view.myself.isMaster) {
       throw new ReplyError('ERR You should send CLUSTER FAILOVER to a replica');
@@ -86,13 +78,12 @@ export class Admin {
     election.reset();
     if (how === 'takeover') {
       view.log('notice', 'Taking over the master (user request).');
-      election.takeOver(Math.max(view.currentEpoch, master.configEpoch) + 1);
+      if (!roles.replaceMaster(view.currentEpoch + 1)) throw unsaved();
       return;
     }
     const isForced = how === 'force';
     view.log('warning', `${isForced ? 'Forced' : 'Manual'} failover user request accepted.`);
     manual.begin(isForced);
-    election.check();
   }
 
   /** @param isHard with new ids, and epochs from 0 on */
@@ -111,7 +102,7 @@ export class Admin {
     view.slots.close();
     manual.end();
     election.reset();
-    for (const node of [...view.nodes.values()]) {
+    for (const node of view.all) {
       if (node === myself) view.slots.freeAllOf(node);
       else view.remove(node);
     }
@@ -133,17 +124,57 @@ export class Admin {
     const { view } = this.parts;
     const busy = slots.find((slot) => view.slots.owners[slot] !== undefined);
     if (busy !== undefined) throw new ReplyError(`ERR Slot ${busy} is already busy`);
-    for (const slot of slots) {
-      view.slots.importing.delete(slot);
-      view.give(slot, view.myself);
+    this.checkOwner();
+    for (const slot of slots) view.slots.importing.delete(slot);
+    view.give(toRanges(slots), view.myself);
+  }
+
+  /** The end of an atomic import: the slots are this master's, under an epoch above the source's and all others. */
+  takeSlots(slots: readonly number[], sourceEpoch: number): void {
+    const { view } = this.parts;
+    this.checkOwner();
+    if (!view.isCredible(sourceEpoch)) throw invalidEpoch(sourceEpoch);
+    this.claim(slots, Math.max(view.currentEpoch, sourceEpoch) + 1);
+  }
+
+  /** The old owner's claim has to end everywhere. */
+  private claim(slots: readonly number[], epoch: number): void {
+    const { messages, view } = this.parts;
+    if (!view.takeSlots(toRanges(slots), epoch)) throw unsaved();
+    messages.pongAll();
+  }
+
+  /** After the data are loaded: a master has keys only of slots that it owns or imports. */
+  adoptKeys(): void {
+    const { view } = this.parts;
+    const { facts, myself, slots } = view;
+    if (!myself.isMaster || !facts.hasKeys()) return;
+    const free: number[] = [];
+    let foreign = 0;
+    for (let slot = 0; slot < SLOT_COUNT; slot++) {
+      const owner = slots.owners[slot];
+      if (owner === myself || slots.importing.has(slot) || facts.keysIn(slot) === 0) continue;
+      if (owner === undefined) free.push(slot);
+      else {
+        slots.importing.set(slot, owner);
+        foreign++;
+      }
     }
+    if (free.length + foreign === 0) return;
+    view.give(toRanges(free), myself);
+    view.changed(true);
+    view.log(
+      'warning',
+      `There are keys of slots that were not this node's. It takes ${free.length} slots that ` +
+        `have no owner, and marks ${foreign} of other nodes as importing.`,
+    );
   }
 
   deleteSlots(slots: readonly number[]): void {
     const { view } = this.parts;
     const free = slots.find((slot) => view.slots.owners[slot] === undefined);
     if (free !== undefined) throw new ReplyError(`ERR Slot ${free} is already unassigned`);
-    for (const slot of slots) view.slots.free(slot);
+    view.slots.set(toRanges(slots), undefined);
     view.changed();
   }
 
@@ -164,7 +195,7 @@ export class Admin {
       throw new ReplyError(`ERR I'm not the owner of hash slot ${slot}`);
     }
     view.slots.migrating.set(slot, this.partner(id));
-    view.changed();
+    this.openSlotsChanged();
   }
 
   /** … or to come from one. */
@@ -175,21 +206,25 @@ export class Admin {
       throw new ReplyError(`ERR I'm already the owner of hash slot ${slot}`);
     }
     view.slots.importing.set(slot, this.partner(id));
-    view.changed();
+    this.openSlotsChanged();
   }
 
   /** … or not, after all. */
   stabilize(slot: number): void {
     const { view } = this.parts;
     this.checkMaster();
-    view.slots.importing.delete(slot);
-    view.slots.migrating.delete(slot);
-    view.changed();
+    const wasImporting = view.slots.importing.delete(slot);
+    if (view.slots.migrating.delete(slot) || wasImporting) this.openSlotsChanged();
+  }
+
+  private openSlotsChanged(): void {
+    this.parts.view.changed();
+    this.parts.messages.tellOpenSlots();
   }
 
   /** The slot is a node's from now on. */
   assign(slot: number, id: string): void {
-    const { messages, roles, view } = this.parts;
+    const { roles, view } = this.parts;
     const { myself, settings, slots } = view;
     this.checkMaster();
     const node = this.node(id);
@@ -201,22 +236,14 @@ export class Admin {
         `ERR Can't assign hashslot ${slot} to a different node while I still hold keys for this hash slot.`,
       );
     }
-    if (!hasKeys) slots.migrating.delete(slot);
-    const isImported = node === myself && slots.importing.has(slot);
-    view.give(slot, node);
-    if (isImported) {
-      slots.importing.delete(slot);
-      // Its old owner's claim has to end everywhere.
-      view.bumpEpoch();
-      messages.pongAll();
-    }
-    if (wasMine && myself.slotCount === 0 && node !== myself && settings.allowsMigration) {
-      view.log(
-        'notice',
-        `Configuration change detected. Reconfiguring myself as a replica of ${node.id}`,
-      );
-      roles.follow(node);
-    }
+    if (node === myself && slots.importing.has(slot)) this.claim([slot], view.leadingEpoch);
+    else if (slots.owners[slot] !== node) view.give(toRanges([slot]), node);
+    if (!hasKeys && slots.migrating.delete(slot)) this.openSlotsChanged();
+    if (wasMine && myself.slotCount === 0 && settings.allowsMigration) roles.followSuccessor(node);
+  }
+
+  private checkOwner(): void {
+    if (!this.parts.view.myself.isMaster) throw new ReplyError('ERR Only a master can own slots');
   }
 
   private checkMaster(): void {
@@ -241,8 +268,19 @@ export class Admin {
 
   // ---- epochs
 
+  /** A new epoch for this node, without a vote. @returns false: it has the greatest already */
+  bumpEpoch(): boolean {
+    const { view } = this.parts;
+    const epoch = view.leadingEpoch;
+    if (epoch === view.myself.configEpoch) return false;
+    if (!view.takeEpoch(epoch)) throw unsaved();
+    view.log('notice', `New configEpoch set to ${epoch}`);
+    return true;
+  }
+
   setConfigEpoch(epoch: number): void {
     const { view } = this.parts;
+    if (epoch > MAX_PLAIN_EPOCH) throw invalidEpoch(epoch);
     if (view.nodes.size > 1) {
       throw new ReplyError(
         'ERR The user can assign a config epoch only when the node does not know any other node.',
@@ -251,9 +289,19 @@ export class Admin {
     if (view.myself.configEpoch !== 0) {
       throw new ReplyError('ERR Node config epoch is already non-zero');
     }
-    view.takeEpoch(epoch);
+    if (!view.takeEpoch(epoch)) throw unsaved();
     view.log('warning', `configEpoch set to ${epoch} via CLUSTER SET-CONFIG-EPOCH`);
   }
+}
+
+function unsaved(): ReplyError {
+  return new ReplyError(
+    "ERR The cluster config file can't be saved, so nothing was changed. The log says why.",
+  );
+}
+
+function invalidEpoch(epoch: number): ReplyError {
+  return new ReplyError(`ERR Invalid config epoch specified: ${epoch}`);
 }
 
 export function unknownNode(id: string): ReplyError {

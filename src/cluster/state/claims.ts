@@ -2,10 +2,13 @@
  * Slots that a master claims. Who claims a slot under the greatest epoch has it: this is how a failover, a
  * migration and the healing of a split cluster come to be known.
  */
-import type { ClusterNode } from './cluster-node.js';
+import type { Header } from '../bus/packet.js';
+import type { BusLink, ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
+import { reviewOpenSlots } from './open-slots.js';
 import type { Roles } from './roles.js';
-import { hasSlot, slotsIn } from './slot-table.js';
+import { hasSlot, isSameMap, slotRanges, toSlots } from './slot-map.js';
+import type { Holding } from './slot-table.js';
 import type { ClusterView } from './view.js';
 
 export class Claims {
@@ -15,101 +18,69 @@ export class Claims {
     private readonly messages: Messages,
   ) {}
 
-  /** A master claims these slots, and no others. @param epoch under which it does */
-  apply(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
-    const { view } = this;
-    const { myself } = view;
-    if (claimant === myself) return;
-    const master = myself.isMaster ? myself : myself.master;
-    const isOfMyShard = claimant.isInShardOf(myself);
-    const lost: number[] = [];
-    let fromMaster = 0;
-    for (const slot of slotsIn(claimed)) {
-      const owner = view.slots.owners[slot];
-      if (owner === claimant) {
-        view.slots.unclaimed.delete(slot);
-        continue;
-      }
-      const isFree = owner === undefined || view.slots.unclaimed.has(slot);
-      if (!isFree && owner.configEpoch >= epoch) continue;
-      if (owner === master && owner !== undefined) fromMaster++;
-      if (owner === myself) lost.push(slot);
-      this.followOpen(slot, claimant, isOfMyShard);
-      view.give(slot, claimant);
-      view.changed(true);
-    }
-    this.noteUnclaimed(claimant, epoch, claimed);
-    const isReplaced = fromMaster > 0 && master!.slotCount === 0;
-    if (isReplaced || this.isNewMasterOfEmptyShard(claimant, epoch)) {
-      if (view.settings.allowsMigration || isOfMyShard) {
-        view.log(
-          'notice',
-          `Configuration change detected. Reconfiguring myself as a replica of ${claimant.id} (${claimant.nodeName})`,
-        );
-        this.roles.follow(claimant);
-        return;
-      }
-      view.log(
-        'notice',
-        `My last slot was migrated to node ${claimant}. I am now an empty master.`,
-      );
-    }
-    if (lost.length > 0) view.outputs.dropSlots(lost);
+  /** A third node tells of a master's claim. Only a newer one than is known counts. */
+  hearOf(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
+    if (claimant === this.view.myself || epoch <= claimant.configEpoch) return;
+    if (slotRanges(claimed).length > 0) this.apply(claimant, epoch, claimed);
   }
 
-  /** Who takes over in a shard takes over what that shard had begun; anybody else ends it. */
-  private followOpen(slot: number, claimant: ClusterNode, isOfMyShard: boolean): void {
-    const { importing, migrating } = this.view.slots;
-    if (!isOfMyShard) migrating.delete(slot);
-    const source = importing.get(slot);
-    if (source === undefined || source === claimant) return;
-    if (source.isInShardOf(claimant)) importing.set(slot, claimant);
-    else importing.delete(slot);
+  /** Another node is a master, and claims these slots and no others. @param epoch under which it does */
+  apply(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
+    const { view } = this;
+    const { slots } = view;
+    this.roles.setMaster(claimant);
+    if (claimant.configEpoch !== epoch) view.changed(true);
+    claimant.configEpoch = epoch;
+    if (isSameMap(slots.claimedBy(claimant), claimed)) return;
+    this.noteUnclaimed(claimant, claimed);
+    const won = slots
+      .holdings(slotRanges(claimed))
+      .filter(({ isClaimed, owner }) => !isClaimed || owner!.configEpoch < epoch);
+    if (won.length === 0) return;
+    view.give(won, claimant);
+    view.changed(true);
+    if (this.isNewHead(claimant, won)) this.roles.followSuccessor(claimant);
+    else {
+      const lost = won.filter(({ owner }) => owner === view.myself);
+      if (lost.length > 0) view.outputs.dropSlots(toSlots(lost));
+    }
+    reviewOpenSlots(view, claimant);
   }
 
   /** Slots that the master had, and does not claim any more. */
-  private noteUnclaimed(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
+  private noteUnclaimed(claimant: ClusterNode, claimed: Uint8Array): void {
     const { view } = this;
-    const { importing, migrating, unclaimed } = view.slots;
-    if (claimant.slotCount > 0) {
-      for (const slot of slotsIn(claimant.slots)) if (!hasSlot(claimed, slot)) unclaimed.add(slot);
+    const { unclaimed } = view.slots;
+    const { size } = unclaimed;
+    for (const { from, to } of slotRanges(claimant.slots)) {
+      for (let slot = from; slot <= to; slot++) if (!hasSlot(claimed, slot)) unclaimed.add(slot);
     }
-    for (const [slot, target] of migrating) {
-      if (target === claimant || hasSlot(claimed, slot) || !target.isInShardOf(claimant)) continue;
-      if (target.isMaster && target.configEpoch >= epoch) continue;
-      migrating.set(slot, claimant);
-      view.changed(true);
-    }
-    if (!view.myself.isMaster) return;
-    for (const [slot, source] of importing) {
-      if (source !== claimant || hasSlot(claimed, slot)) continue;
-      // The source has given the slot away, and its new master has died before it could say so: it is ours.
-      importing.delete(slot);
-      if (view.slots.owners[slot] !== view.myself) {
-        view.give(slot, view.myself);
-        view.bumpEpoch();
-      }
-      view.changed(true);
-    }
+    if (unclaimed.size > size) view.changed();
   }
 
-  /** In a shard without slots, the greater epoch says who is its master. */
-  private isNewMasterOfEmptyShard(claimant: ClusterNode, epoch: number): boolean {
-    const { myself } = this.view;
-    if (claimant.slotCount > 0 || myself.slotCount > 0 || myself.master === claimant) return false;
-    return myself.epoch < epoch && claimant.isInShardOf(myself);
+  /** Whether the master of this node's shard has nothing left, and the claimant is to be followed. */
+  private isNewHead(claimant: ClusterNode, won: readonly Holding[]): boolean {
+    const { head, myself, settings, slots } = this.view;
+    if (claimant === head || slotRanges(slots.claimedBy(head)).length > 0) return false;
+    let taken = 0;
+    for (const { from, owner, to } of won) if (owner === head) taken += to - from + 1;
+    if (claimant.isInShardOf(myself)) return taken > 0 || head !== myself;
+    if (taken === 0) return false;
+    // Its shard may be unknown. If it has these slots and no others, it looks like a failover.
+    return settings.allowsMigration || (!claimant.isRespd && taken === claimant.slotCount);
   }
 
-  /** Tells a master who claims slots that are another's by a greater epoch. */
-  correct(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
-    const { owners, unclaimed } = this.view.slots;
-    const told = new Set<ClusterNode>();
-    for (const slot of slotsIn(claimed)) {
-      const owner = owners[slot];
-      if (owner === undefined || owner === claimant || unclaimed.has(slot)) continue;
-      if (owner.configEpoch <= epoch || told.has(owner)) continue;
-      told.add(owner);
-      this.messages.update(claimant, owner);
-    }
+  /** Tells a sender that names slots, its own or its master's, which are another's by a greater epoch. */
+  correct(sender: ClusterNode, header: Header, link: BusLink): void {
+    if (isSameMap((sender.master ?? sender).slots, header.slots)) return;
+    const owners = new Set(this.newerThan(header).map(({ owner }) => owner!));
+    for (const owner of owners) if (owner !== sender) this.messages.update(link, owner);
+  }
+
+  /** Those of a packet's slots that are claimed under a greater epoch than it names. */
+  newerThan({ configEpoch, slots }: Header): Holding[] {
+    return this.view.slots
+      .holdings(slotRanges(slots))
+      .filter(({ isClaimed, owner }) => isClaimed && owner!.configEpoch > configEpoch);
   }
 }

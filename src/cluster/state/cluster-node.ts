@@ -17,7 +17,10 @@ export interface BusLink {
 
 /** All times are of the monotonic clock, in ms; 0: never. */
 export class ClusterNode {
-  shardId = '';
+  /** Its own id stands in until it tells one; Redis 7.0 never does. */
+  shardId: string;
+  /** Whether its packets have respd's mark. */
+  isRespd = false;
   ip = '';
   /** For clients; 0: there is none. */
   port = 0;
@@ -42,13 +45,18 @@ export class ClusterNode {
   /** Any data from it. */
   dataReceivedMs = 0;
   failedMs = 0;
-  /** When this node last voted for one of its replicas. */
-  votedMs = 0;
+  /** This node's last vote for one of its replicas, and its epoch at that time. */
+  vote:
+    | { readonly candidate: ClusterNode; readonly atMs: number; readonly epoch: number }
+    | undefined;
   /** Since when it is a master without working replicas that used to have one. */
   orphanedMs = 0;
   /** The link to it, and the one that it has opened. */
   link: BusLink | undefined;
   inbound: BusLink | undefined;
+  /** Whether the last link was begun to its host name, and when one was. */
+  isDialedByName = false;
+  nameDialedMs = 0;
   /** Masters that take it for failed, and when they last said so. */
   readonly reports = new Map<ClusterNode, number>();
 
@@ -57,7 +65,9 @@ export class ClusterNode {
     /** Bits of NodeFlag. */
     public flags: number,
     readonly createdMs: number,
-  ) {}
+  ) {
+    this.shardId = id;
+  }
 
   /** @param flags some of NodeFlag @returns whether it has one of them */
   is(flags: number): boolean {
@@ -87,6 +97,11 @@ export class ClusterNode {
     let count = 0;
     for (const replica of this.replicas) if (replica.isWorking) count++;
     return count;
+  }
+
+  /** For how long it has owed an answer. Any data prove that it lives: under load its PONG may be late. */
+  silentMs(nowMs: number): number {
+    return this.pingSentMs === 0 ? 0 : nowMs - Math.max(this.pingSentMs, this.dataReceivedMs);
   }
 
   isInShardOf(other: ClusterNode): boolean {

@@ -3,17 +3,20 @@
  * writes of the file of nodes and decisions out (outside.ts). It touches no socket, clock, disk or source of
  * randomness itself, so that the same code runs in a server and, by the dozen, in a simulation.
  *
- *     packets ──> Receiver ──> Gossip, Failures, Claims, Votes ──┐
+ *     packets ──> Receiver ──> Standing, Claims, Gossip, Votes ──┐
  *     ticks ────> Pings, ManualFailover, Election, migration ────┼──> ClusterView ──> Health ──> outputs
  *     commands ─> Admin ─────────────────────────────────────────┘
  */
-import type { Packet } from '../bus/packet.js';
+
+import { NodeFlag, type Packet } from '../bus/packet.js';
+import { Addresses } from './addresses.js';
 import { Admin } from './admin.js';
 import { Claims } from './claims.js';
 import type { BusLink } from './cluster-node.js';
 import { Election } from './election.js';
 import { Failures } from './failures.js';
 import { Gossip } from './gossip.js';
+import { Handshakes } from './handshakes.js';
 import { Health } from './health.js';
 import { ManualFailover } from './manual-failover.js';
 import { Messages } from './messages.js';
@@ -22,11 +25,13 @@ import { Pings } from './pings.js';
 import { Receiver } from './receive.js';
 import { ReplicaMigration } from './replica-migration.js';
 import { Roles } from './roles.js';
+import { Standing } from './standing.js';
 import { ClusterView } from './view.js';
 import { Votes } from './votes.js';
 
 /** The process may stand still for so long, or for a node timeout, without another taking its place. */
 const MIN_PATIENCE_MS = 1000;
+const TICKS_PER_SECOND = 10;
 
 export class ClusterState {
   readonly view: ClusterView;
@@ -42,6 +47,7 @@ export class ClusterState {
   private readonly receiver: Receiver;
   /** When there was an input last. */
   private lastMs = 0;
+  private ticks = 0;
 
   constructor(outputs: ClusterOutputs, facts: ServerFacts, settings: ClusterSettings) {
     const view = new ClusterView(outputs, facts, settings);
@@ -51,11 +57,14 @@ export class ClusterState {
     const election = new Election(view, messages, roles, manual);
     const failures = new Failures(view, messages);
     const claims = new Claims(view, roles, messages);
-    const gossip = new Gossip(view, failures);
-    const votes = new Votes(view, messages);
-    roles.onFollow = () => {
+    const addresses = new Addresses(view);
+    const handshakes = new Handshakes(view, addresses);
+    const gossip = new Gossip(view, failures, addresses);
+    const votes = new Votes(view, messages, claims);
+    roles.onChange = () => {
       manual.end();
       election.reset();
+      messages.pongAll();
     };
     this.view = view;
     this.messages = messages;
@@ -63,29 +72,54 @@ export class ClusterState {
     this.election = election;
     this.failures = failures;
     this.health = new Health(view);
-    this.pings = new Pings(view, messages, failures);
+    this.pings = new Pings(view, messages, failures, addresses);
     this.migration = new ReplicaMigration(view, roles);
-    this.admin = new Admin({ view, election, manual, messages, roles });
+    this.admin = new Admin({ view, election, handshakes, manual, messages, roles });
     this.receiver = new Receiver({
       view,
+      addresses,
       claims,
       election,
       failures,
       gossip,
+      handshakes,
       manual,
       messages,
       roles,
+      standing: new Standing(view, roles, claims),
       votes,
     });
   }
 
-  /** To be called ten times a second. All times are of the monotonic clock. */
+  /**
+   * To be called ten times a second, and before clients are served if the process has stood still.
+   * All times are of the monotonic clock.
+   */
   tick(nowMs: number): void {
     this.input(nowMs, () => {
+      this.followSettings();
       this.pings.tick();
+      if (++this.ticks % TICKS_PER_SECOND === 0) this.everySecond();
       this.manual.tellOffset();
       if (!this.view.myself.isMaster) this.migration.check();
+      this.health.checkTouch();
+      this.health.update();
     });
+  }
+
+  private followSettings(): void {
+    const { myself, settings } = this.view;
+    if (myself.is(NodeFlag.NoFailover) === settings.neverFailsOver) return;
+    myself.flags ^= NodeFlag.NoFailover;
+    this.view.changed();
+  }
+
+  private everySecond(): void {
+    const { view } = this;
+    this.pings.pingOldest();
+    // A replica may be new, or have restarted.
+    if (view.slots.hasOpen) this.messages.tellOpenSlots();
+    if (view.isSaveOwed) view.save();
   }
 
   receive(packet: Packet, link: BusLink, nowMs: number): void {
@@ -122,7 +156,11 @@ export class ClusterState {
     const { view } = this;
     view.nowMs = nowMs;
     const patienceMs = Math.max(view.settings.nodeTimeoutMs, MIN_PATIENCE_MS);
-    if (this.lastMs !== 0 && nowMs - this.lastMs > patienceMs) this.health.distrust();
+    if (this.lastMs !== 0 && nowMs - this.lastMs > patienceMs) {
+      this.pings.forgive();
+      this.health.distrust();
+      this.health.update();
+    }
     this.lastMs = nowMs;
     try {
       run();
@@ -136,12 +174,15 @@ export class ClusterState {
   /** The end of an input: what it has changed is kept and told. */
   private settle(): void {
     const { view } = this;
-    if (view.isChanged || !view.isUp) this.health.update();
+    if (view.isChanged) this.health.update();
     const { unsaved } = view;
     view.unsaved = 'no';
-    if (unsaved !== 'no') view.outputs.save(unsaved === 'now');
-    if (!view.isChanged) return;
-    view.isChanged = false;
-    view.outputs.changed();
+    if (unsaved === 'now') view.save();
+    else if (unsaved === 'soon' && !view.outputs.save(false)) view.isSaveOwed = true;
+    if (view.isChanged) {
+      view.isChanged = false;
+      view.outputs.changed();
+    }
+    this.manual.release();
   }
 }

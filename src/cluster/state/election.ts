@@ -29,6 +29,8 @@ interface Attempt {
   rank: number;
   /** 0: they were not asked for yet. */
   epoch: number;
+  /** The master's epoch that the request has named. */
+  masterEpoch: number;
   readonly voters: Set<ClusterNode>;
 }
 
@@ -62,6 +64,7 @@ export class Election {
     const isManual = this.manual.canStart;
     if (!this.isCalledFor(isManual)) {
       this.reason = '';
+      this.reset();
       return;
     }
     if (!isManual && !this.hasFreshData()) {
@@ -73,7 +76,7 @@ export class Election {
     }
     const durationMs = Math.max(DURATION * view.settings.nodeTimeoutMs, MIN_DURATION_MS);
     const ageMs = this.attempt === undefined ? Infinity : view.nowMs - this.attempt.startMs;
-    if (ageMs > 2 * durationMs) this.plan();
+    if (ageMs > 2 * durationMs || this.isLost(this.attempt!)) this.plan();
     const attempt = this.attempt!;
     if (attempt.epoch === 0 && !this.manual.isPending) this.adjust(attempt);
     if (view.nowMs < attempt.startMs) {
@@ -97,12 +100,18 @@ export class Election {
     return isManual || (master.is(NodeFlag.Failed) && !settings.neverFailsOver);
   }
 
+  /** Whether it is of no use to wait: the request was outdated, or its epoch is another's. */
+  private isLost({ epoch, masterEpoch }: Attempt): boolean {
+    const { all, head } = this.view;
+    if (epoch === 0) return false;
+    return head.configEpoch > masterEpoch || all.some((node) => node.configEpoch === epoch);
+  }
+
   private hasFreshData(): boolean {
     const { facts, nowMs, settings } = this.view;
     const { nodeTimeoutMs, replicaPingPeriodMs, validityFactor } = settings;
-    if (!facts.hasMastersData) return false;
     if (validityFactor === 0) return true;
-    if (facts.masterSeenMs === undefined) return false;
+    if (!facts.hasMastersData || facts.masterSeenMs === undefined) return false;
     const ageMs = nowMs - facts.masterSeenMs - nodeTimeoutMs;
     return ageMs <= replicaPingPeriodMs + nodeTimeoutMs * validityFactor;
   }
@@ -112,7 +121,7 @@ export class Election {
     const { isPending } = this.manual;
     const rank = isPending ? 0 : this.rank();
     const delayMs = isPending ? 0 : this.delay(rank);
-    this.attempt = { startMs: nowMs + delayMs, rank, epoch: 0, voters: new Set() };
+    this.attempt = { startMs: nowMs + delayMs, rank, epoch: 0, masterEpoch: 0, voters: new Set() };
     this.view.log(
       'warning',
       `Start of election delayed for ${delayMs} milliseconds (rank #${rank}, offset ${facts.offset}).`,
@@ -137,7 +146,7 @@ export class Election {
     for (const other of myself.master!.replicas) {
       if (other === myself || other.is(NodeFlag.NoFailover)) continue;
       if (other.offset > facts.offset) rank++;
-      else if (other.offset === facts.offset && other.id < myself.id) rank++;
+      else if (other.offset === facts.offset && other.isWorking && other.id < myself.id) rank++;
     }
     return rank;
   }
@@ -148,17 +157,18 @@ export class Election {
     let count = 0;
     for (const node of nodes.values()) {
       if (node === myself.master || !node.isVoter || !node.is(NodeFlag.Failed)) continue;
-      if (node.workingReplicas > 0 && node.shardId < myself.shardId) count++;
+      if (node.workingReplicas > 0 && node.id < myself.master!.id) count++;
     }
     return count;
   }
 
   /** Whether all others have said how far they are since the master fell silent. */
   private isSurelyBest(): boolean {
-    const { facts, myself } = this.view;
+    const { head, myself, settings } = this.view;
+    const silentSinceMs = head.failedMs - settings.nodeTimeoutMs / 2;
     for (const other of myself.master!.replicas) {
       if (other === myself || other.is(NodeFlag.NoFailover | NodeFlag.Failed)) continue;
-      if (other.offsetMs <= (facts.masterSeenMs ?? 0)) return false;
+      if (other.offsetMs <= silentSinceMs) return false;
     }
     return true;
   }
@@ -180,30 +190,35 @@ export class Election {
     const { view } = this;
     view.currentEpoch++;
     if (!view.save()) {
-      attempt.startMs = view.nowMs + REPLICA_TURN_MS;
-      this.explain("The file of nodes can't be written.");
+      view.currentEpoch--;
+      this.postpone(attempt);
       return;
     }
+    const { head } = view;
     attempt.epoch = view.currentEpoch;
+    attempt.masterEpoch = head.configEpoch;
     view.log('warning', `Starting a failover election for epoch ${attempt.epoch}.`);
     // Who has not heard yet that the master has failed would refuse its vote.
-    const { master } = view.myself;
-    if (master!.is(NodeFlag.Failed)) this.messages.fail(master!);
+    const isNews = view.nowMs - head.failedMs < view.settings.nodeTimeoutMs;
+    if (head.is(NodeFlag.Failed) && isNews) this.messages.fail(head);
     this.messages.requestVotes(this.manual.isPending);
   }
 
-  private win({ epoch }: Attempt): void {
+  private win(attempt: Attempt): void {
+    if (!this.roles.replaceMaster(attempt.epoch)) {
+      this.postpone(attempt);
+      return;
+    }
     this.view.log('warning', "Failover election won: I'm the new master.");
-    this.takeOver(epoch);
-    this.view.log('warning', `configEpoch set to ${epoch} after successful failover`);
+    this.view.log('warning', `configEpoch set to ${attempt.epoch} after successful failover`);
   }
 
-  /** Takes the master's place, and tells everybody. */
-  takeOver(epoch: number): void {
-    this.reset();
-    this.roles.replaceMaster(epoch);
-    this.messages.pongAll();
-    this.manual.end();
+  /** A save has failed: votes are asked for anew, after the next replica has had its turn. */
+  private postpone(attempt: Attempt): void {
+    attempt.startMs = this.view.nowMs + REPLICA_TURN_MS;
+    attempt.epoch = 0;
+    attempt.voters.clear();
+    this.explain("The file of nodes can't be written.");
   }
 
   /** Says why it can't take over yet: once, and again after a while. */

@@ -12,6 +12,8 @@ const REPORT_LIFE = 2;
 const FAILURE_LIFE = 2;
 
 export class Failures {
+  private hasNews = false;
+
   constructor(
     private readonly view: ClusterView,
     private readonly messages: Messages,
@@ -22,9 +24,17 @@ export class Failures {
     if (!node.isWorking) return;
     const { view } = this;
     node.flags |= NodeFlag.MaybeFailed;
-    view.changed();
-    view.log('notice', `NODE ${node} possibly failing.`);
+    view.log('verbose', `Node ${node} does not answer.`);
     this.judge(node);
+    // Masters need each other's word, and replicas each other's offsets: neither waits for the next ping.
+    if (view.myself.master === node) this.messages.pongAll((other) => other.master === node);
+    else if (view.myself.isVoter && !node.is(NodeFlag.Failed)) this.hasNews = true;
+  }
+
+  /** Tells the other masters of new suspicions, in one packet each. */
+  spread(): void {
+    if (this.hasNews) this.messages.pongAll((other) => other.isVoter && other.isWorking);
+    this.hasNews = false;
   }
 
   /** A master says what it thinks of a node. */
@@ -45,8 +55,11 @@ export class Failures {
 
   /** How many masters have lately said that the node fails. */
   countReports(node: ClusterNode): number {
+    if (node.reports.size === 0) return 0;
     const since = this.view.nowMs - REPORT_LIFE * this.view.settings.nodeTimeoutMs;
-    for (const [reporter, ms] of node.reports) if (ms < since) node.reports.delete(reporter);
+    for (const [reporter, ms] of node.reports) {
+      if (ms < since || !reporter.isVoter) node.reports.delete(reporter);
+    }
     return node.reports.size;
   }
 
@@ -63,7 +76,6 @@ export class Failures {
 
   /** The node has failed, as this node or another has found. */
   fail(node: ClusterNode): void {
-    if (node.is(NodeFlag.Failed | NodeFlag.Myself)) return;
     node.flags = (node.flags & ~NodeFlag.MaybeFailed) | NodeFlag.Failed;
     node.failedMs = this.view.nowMs;
     this.view.changed();
@@ -72,10 +84,7 @@ export class Failures {
   /** The node has answered. */
   answered(node: ClusterNode): void {
     const { view } = this;
-    if (node.is(NodeFlag.MaybeFailed)) {
-      node.flags &= ~NodeFlag.MaybeFailed;
-      view.changed();
-    }
+    node.flags &= ~NodeFlag.MaybeFailed;
     if (!node.is(NodeFlag.Failed)) return;
     // Its replicas may be about to take over: only if nobody does for long is it the slots' master again.
     const ageMs = view.nowMs - node.failedMs;

@@ -1,5 +1,6 @@
 /** Whether the cluster is up, as this node sees it: whether slots are served, and most masters answer. */
-import { NodeFlag } from '../bus/packet.js';
+import { NodeFlag, SLOT_COUNT } from '../bus/packet.js';
+import type { ClusterNode } from './cluster-node.js';
 import type { ClusterView } from './view.js';
 
 /** A master that has just started may have been replaced: it waits to hear of that. */
@@ -7,37 +8,54 @@ const START_DELAY_MS = 2000;
 /** The same after it was among a minority: for a node's timeout, within these bounds. */
 const MIN_REJOIN_MS = 500;
 const MAX_REJOIN_MS = 5000;
+/**
+ * In node timeouts: a master is out of touch with a node that has sent nothing for so long, and has owed an
+ * answer for so long. That is before it suspects the node, since its own replica is elected without delay.
+ */
+const OUT_OF_TOUCH = 1.25;
+const UNANSWERED = 0.25;
 
 export class Health {
   private firstLookMs: number | undefined;
   private minorityMs = Number.NEGATIVE_INFINITY;
-  /** What was heard before this does not count. */
-  private trustedFromMs = 0;
+  /** Since when this master waits for most masters to answer again. */
+  private doubtedMs: number | undefined;
 
   constructor(private readonly view: ClusterView) {}
 
-  /**
-   * The process has stood still for long: another may have taken this master's place. It serves nobody until most
-   * masters have answered again.
-   */
+  /** Another may have taken this master's place. It serves nobody until most masters have answered again. */
   distrust(): void {
-    const { view } = this;
-    if (!view.isUp || !view.myself.isMaster || view.size === 1) return;
-    this.trustedFromMs = view.nowMs;
-    view.isUp = false;
-    view.isChanged = true;
+    const { myself, nowMs, size } = this.view;
+    if (myself.isVoter && size > 1) this.doubtedMs = nowMs;
   }
 
-  /** Looks at all nodes and slots anew. */
+  /** With each tick: a master that is cut off stops to serve. */
+  checkTouch(): void {
+    const { myself, nowMs, settings } = this.view;
+    if (!myself.isVoter || this.doubtedMs !== undefined) return;
+    const timeoutMs = Math.max(settings.nodeTimeoutMs, MIN_REJOIN_MS);
+    const isInTouch = this.holdsForMost(
+      (node) =>
+        nowMs - node.dataReceivedMs <= OUT_OF_TOUCH * timeoutMs ||
+        node.silentMs(nowMs) <= UNANSWERED * timeoutMs,
+    );
+    if (!isInTouch) this.distrust();
+  }
+
+  /** Looks at all nodes anew. */
   update(): void {
     const { view } = this;
     const { myself, nowMs } = view;
-    this.firstLookMs ??= nowMs;
+    if (this.firstLookMs === undefined) {
+      this.firstLookMs = nowMs;
+      this.distrust();
+    }
     if (myself.isMaster && !view.isUp && nowMs - this.firstLookMs < START_DELAY_MS) return;
-    if (!this.isHeard()) return;
-    const isAmongMost = this.isAmongMost();
-    if (!isAmongMost) this.minorityMs = nowMs;
-    const isUp = isAmongMost && (!view.settings.needsFullCoverage || this.isCovered());
+    const isAmongMost = this.holdsForMost((node) => node.isWorking);
+    if (!isAmongMost && view.slots.assigned > 0) this.minorityMs = nowMs;
+    if (this.doubtedMs !== undefined && this.isReassured(this.doubtedMs))
+      this.doubtedMs = undefined;
+    const isUp = isAmongMost && this.doubtedMs === undefined && this.isCovered();
     if (isUp === view.isUp) return;
     if (isUp && myself.isMaster && nowMs - this.minorityMs < this.rejoinMs) return;
     view.isUp = isUp;
@@ -51,29 +69,26 @@ export class Health {
   }
 
   private isCovered(): boolean {
-    return this.view.slots.owners.every(
-      (owner) => owner !== undefined && !owner.is(NodeFlag.Failed),
+    const { all, settings, slots } = this.view;
+    if (!settings.needsFullCoverage) return true;
+    return (
+      slots.assigned === SLOT_COUNT &&
+      !all.some((node) => node.slotCount > 0 && node.is(NodeFlag.Failed))
     );
   }
 
-  /** Whether most masters have answered since this node may trust what it knows. */
-  private isHeard(): boolean {
-    const { myself, nodes, quorum } = this.view;
-    if (this.trustedFromMs === 0) return true;
-    let heard = 0;
-    for (const node of nodes.values()) {
-      if (node.isVoter && (node === myself || node.pongReceivedMs >= this.trustedFromMs)) heard++;
-    }
-    // They may be about to say, over links of their own, whose the slots are by now.
-    const isEarly = this.view.nowMs - this.trustedFromMs < MIN_REJOIN_MS;
-    if (heard < quorum || isEarly) return false;
-    this.trustedFromMs = 0;
-    return true;
+  private isReassured(doubtedMs: number): boolean {
+    const { myself, nowMs } = this.view;
+    if (!myself.isVoter) return true;
+    // Redis says over a link of its own, after its PONG, whose the slots are by now.
+    if (nowMs - doubtedMs < MIN_REJOIN_MS) return false;
+    return this.holdsForMost((node) => node === myself || node.pongReceivedMs >= doubtedMs);
   }
 
-  private isAmongMost(): boolean {
-    let working = 0;
-    for (const node of this.view.nodes.values()) if (node.isVoter && node.isWorking) working++;
-    return working >= this.view.quorum;
+  /** Whether something is true of most masters with slots. */
+  private holdsForMost(holds: (node: ClusterNode) => boolean): boolean {
+    let lead = 0;
+    for (const node of this.view.all) if (node.isVoter) lead += holds(node) ? 1 : -1;
+    return lead > 0;
   }
 }

@@ -22,6 +22,7 @@ export class ManualFailover {
   private masterOffset: number | undefined;
   /** … and whether this replica has come as far. */
   private isReady = false;
+  private areWritesPaused = false;
 
   constructor(
     private readonly view: ClusterView,
@@ -43,7 +44,7 @@ export class ManualFailover {
     const { myself, nowMs } = this.view;
     this.endMs = nowMs + LIMIT_MS;
     this.isReady = isForced;
-    if (!isForced) this.messages.plain(myself.master!, 'mfstart');
+    if (!isForced) this.messages.plain(myself.master!.link!, 'mfstart');
   }
 
   /** As a master: one of its replicas wants to take over. */
@@ -53,6 +54,7 @@ export class ManualFailover {
     this.endMs = nowMs + LIMIT_MS;
     this.successor = replica;
     this.messages.isPaused = true;
+    this.areWritesPaused = true;
     outputs.pauseWrites(nowMs + PAUSE_MS);
     this.view.log('warning', `Manual failover requested by replica ${replica}.`);
     this.tellOffset();
@@ -68,7 +70,9 @@ export class ManualFailover {
   heard(sender: ClusterNode, header: Header): void {
     const { myself } = this.view;
     if (!this.isPending || myself.isMaster || myself.master !== sender) return;
-    if (this.masterOffset !== undefined || (header.messageFlags & MessageFlag.Paused) === 0) return;
+    if ((header.messageFlags & MessageFlag.Paused) === 0) return;
+    // The first may be a late one, of an earlier pause.
+    if (this.masterOffset !== undefined && header.offset <= this.masterOffset) return;
     this.masterOffset = header.offset;
     this.view.log(
       'warning',
@@ -78,14 +82,14 @@ export class ManualFailover {
 
   /** Goes on, as far as that is possible. */
   check(): void {
-    const { facts, myself, nowMs } = this.view;
+    const { facts, nowMs } = this.view;
     if (!this.isPending) return;
     if (this.endMs < nowMs) {
       this.view.log('warning', 'Manual failover timed out.');
       this.end();
       return;
     }
-    if (!myself.isMaster && !this.isReady && this.masterOffset === facts.offset) {
+    if (!this.isReady && this.masterOffset === facts.offset && facts.hasMastersData) {
       this.isReady = true;
       this.view.log(
         'warning',
@@ -94,9 +98,15 @@ export class ManualFailover {
     }
   }
 
+  /** Lets writes go on after the end. They must find the slots' new owner, so this comes last. */
+  release(): void {
+    if (!this.areWritesPaused || this.successor !== undefined) return;
+    this.areWritesPaused = false;
+    this.view.outputs.resumeWrites();
+  }
+
   /** It is done, or given up. */
   end(): void {
-    if (this.successor !== undefined) this.view.outputs.resumeWrites();
     this.successor = undefined;
     this.messages.isPaused = false;
     this.endMs = 0;

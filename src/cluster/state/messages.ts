@@ -9,6 +9,7 @@ import {
   type PlainPacket,
 } from '../bus/packet.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
+import { listOpenSlots } from './open-slots.js';
 import type { ClusterView } from './view.js';
 
 /** A packet tells of so many other nodes, or of a tenth of them. */
@@ -16,8 +17,6 @@ const MIN_GOSSIP = 3;
 const GOSSIP_SHARE = 10;
 /** So often a node is drawn for each that is wanted. */
 const DRAWS = 3;
-
-const NOT_TOLD_OF = NodeFlag.Handshake | NodeFlag.NoAddress;
 
 export class Messages {
   /** Whether clients are paused for a replica that takes over by hand: all packets say so. */
@@ -29,18 +28,27 @@ export class Messages {
   ping(link: BusLink, type: 'ping' | 'pong' | 'meet'): void {
     const { view } = this;
     const { node } = link;
-    if (!link.isInbound && type === 'ping' && node!.pingSentMs === 0) node!.pingSentMs = view.nowMs;
+    if (type !== 'pong') node!.pingSentMs ||= view.nowMs;
     view.outputs.send(link, {
       type,
       header: this.header(MessageFlag.Extensions),
       gossip: this.gossipFor(node),
-      extensions: this.extensionsFor(node),
+      extensions: this.extensionsFor(link),
     });
   }
 
   /** Tells others what has changed here, without waiting for the next ping. */
   pongAll(isMeant: (node: ClusterNode) => boolean = () => true): void {
     for (const node of this.others()) if (isMeant(node)) this.ping(node.link!, 'pong');
+  }
+
+  /** Tells this master's replicas which slots are open. */
+  tellOpenSlots(): void {
+    this.pongAll((node) => this.readsOpenSlots(node));
+  }
+
+  private readsOpenSlots(node: ClusterNode): boolean {
+    return node.isRespd && node.master === this.view.myself;
   }
 
   fail(node: ClusterNode): void {
@@ -52,24 +60,18 @@ export class Messages {
     this.broadcast({ type: 'auth-req', header });
   }
 
-  /** @returns false: there is no way to the node */
-  plain(node: ClusterNode, type: PlainPacket['type']): boolean {
-    const { link } = node;
-    if (link === undefined || !link.isOpen) return false;
+  plain(link: BusLink, type: PlainPacket['type']): void {
     this.view.outputs.send(link, { type, header: this.header() });
-    return true;
   }
 
   /** Tells a node whose the slots are that it takes for its own. */
-  update(to: ClusterNode, { configEpoch, id, slots }: ClusterNode): void {
-    const { link } = to;
-    if (link === undefined || !link.isOpen) return;
+  update(link: BusLink, owner: ClusterNode): void {
     this.view.outputs.send(link, {
       type: 'update',
       header: this.header(),
-      node: id,
-      configEpoch,
-      slots: this.claimedOf(slots),
+      node: owner.id,
+      configEpoch: owner.configEpoch,
+      slots: this.view.slots.claimedBy(owner),
     });
   }
 
@@ -91,37 +93,26 @@ export class Messages {
   }
 
   /** Nodes that can be told something. */
-  private *others(): Iterable<ClusterNode> {
-    for (const node of this.view.nodes.values()) {
-      if (node.link?.isOpen && !node.is(NodeFlag.Handshake)) yield node;
-    }
-  }
-
-  /** Without those slots that their owner claims no more. */
-  private claimedOf(slots: Uint8Array): Uint8Array {
-    const { unclaimed } = this.view.slots;
-    if (unclaimed.size === 0) return slots;
-    const claimed = slots.slice();
-    for (const slot of unclaimed) claimed[slot >> 3]! &= ~(1 << (slot & 7));
-    return claimed;
+  private others(): ClusterNode[] {
+    return this.view.all.filter((node) => node.link?.isOpen && !node.is(NodeFlag.Handshake));
   }
 
   private header(messageFlags = 0): Header {
-    const { currentEpoch, facts, isUp, myself, settings } = this.view;
+    const { currentEpoch, facts, head, isUp, myself, settings, slots } = this.view;
     const { announced, usesTls } = settings;
-    const source = myself.isMaster ? myself : (myself.master ?? myself);
     return {
       sender: myself.id,
       currentEpoch,
-      configEpoch: source.configEpoch,
-      slots: source.slots,
+      configEpoch: head.configEpoch,
+      slots: slots.claimedBy(head),
       offset: facts.offset,
-      master: myself.isMaster ? '' : (myself.master?.id ?? ''),
+      master: myself.master?.id ?? '',
       ip: announced.ip,
       port: usesTls ? announced.tlsPort : announced.port,
       otherPort: usesTls ? announced.port : announced.tlsPort,
       busPort: announced.busPort,
       flags: myself.flags,
+      isRespd: true,
       isClusterOk: isUp,
       messageFlags: messageFlags | (this.isPaused ? MessageFlag.Paused : 0),
     };
@@ -129,24 +120,21 @@ export class Messages {
 
   /** Some nodes by chance, and all that seem to have failed: the sooner others hear of them the better. */
   private gossipFor(receiver: ClusterNode | undefined): GossipEntry[] {
-    const { facts, myself, nodes } = this.view;
-    const all = [...nodes.values()];
-    const told = new Set<ClusterNode>();
+    const { all, facts, myself } = this.view;
+    const told: ClusterNode[] = [];
     const wanted = Math.min(
       Math.max(MIN_GOSSIP, Math.floor(all.length / GOSSIP_SHARE)),
       all.length - 2,
     );
-    for (let draws = wanted * DRAWS; draws > 0 && told.size < wanted; draws--) {
+    for (let draws = wanted * DRAWS; draws > 0 && told.length < wanted; draws--) {
       const node = all[Math.floor(facts.random() * all.length)]!;
-      if (node === myself || node === receiver) continue;
-      if (node.is(NOT_TOLD_OF | NodeFlag.MaybeFailed)) continue;
-      if (node.link === undefined && node.slotCount === 0) continue;
-      told.add(node);
+      if (node === myself || node === receiver || isUrgentNews(node) || told.includes(node))
+        continue;
+      if (node.is(NodeFlag.Handshake) || (node.link === undefined && node.isWorking)) continue;
+      told.push(node);
     }
-    for (const node of all) {
-      if (node.is(NodeFlag.MaybeFailed) && !node.is(NOT_TOLD_OF)) told.add(node);
-    }
-    return Array.from(told, (node) => this.entryOf(node));
+    for (const node of all) if (isUrgentNews(node)) told.push(node);
+    return told.map((node) => this.entryOf(node));
   }
 
   private entryOf(node: ClusterNode): GossipEntry {
@@ -160,23 +148,33 @@ export class Messages {
       port: settings.usesTls ? node.tlsPort : node.port,
       otherPort: settings.usesTls ? node.port : node.tlsPort,
       busPort: node.busPort,
-      flags: node.flags,
+      // Redis takes a stranger's flags as they come, and would send it MEET.
+      flags: node.flags & ~NodeFlag.Meet,
     };
   }
 
   /** Older nodes drop packets with extensions, but none of those that know host names does. */
-  private extensionsFor(receiver: ClusterNode | undefined): Extensions {
-    const { bans, myself, nowMs, settings } = this.view;
+  private extensionsFor({ isInbound, node: receiver }: BusLink): Extensions {
+    const { bans, myself, nowMs, settings, slots } = this.view;
     const { hostname, nodeName } = settings.announced;
     if (!receiver?.is(NodeFlag.Extensions)) return { hostname: hostname || undefined };
-    const forgotten = [...bans]
-      .filter(([, untilMs]) => untilMs > nowMs)
-      .map(([id, untilMs]) => ({ id, seconds: Math.ceil((untilMs - nowMs) / 1000) }));
+    const forgotten: { id: string; seconds: number }[] = [];
+    for (const [id, untilMs] of bans) {
+      if (this.view.isBanned(id))
+        forgotten.push({ id, seconds: Math.floor((untilMs - nowMs) / 1000) });
+    }
     return {
       hostname: hostname || undefined,
       nodeName: nodeName || undefined,
       shardId: myself.shardId,
       forgotten,
+      // Over one link only, so that they arrive in order.
+      openSlots: !isInbound && this.readsOpenSlots(receiver) ? listOpenSlots(slots) : undefined,
     };
   }
+}
+
+/** Whether a node is suspected, or has failed and is not replaced yet. */
+function isUrgentNews(node: ClusterNode): boolean {
+  return node.is(NodeFlag.MaybeFailed) || (node.is(NodeFlag.Failed) && node.slotCount > 0);
 }

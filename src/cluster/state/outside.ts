@@ -7,8 +7,11 @@ import type { BusLink, ClusterNode } from './cluster-node.js';
 
 /** What the state asks of the world, to be done in this order and at once. */
 export interface ClusterOutputs {
-  /** Begins to connect; `ClusterState.opened` or `closed` tells what comes of it. */
-  connect(node: ClusterNode): BusLink;
+  /**
+   * Begins to connect; `ClusterState.opened` or `closed` tells what comes of it.
+   * @param host the node's address, or the name that it has announced
+   */
+  connect(node: ClusterNode, host: string): BusLink;
   /** Ends a link. `ClusterState.closed` is not called for it. */
   disconnect(link: BusLink): void;
   send(link: BusLink, packet: Packet): void;

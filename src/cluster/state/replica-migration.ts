@@ -17,8 +17,9 @@ export class ReplicaMigration {
     const { view } = this;
     const { myself, settings } = view;
     const orphans = this.orphans();
+    if (orphans.length === 0) return;
     if (!view.isUp || !settings.allowsMigration || myself.master === undefined) return;
-    const most = Math.max(...Array.from(view.nodes.values(), (node) => node.workingReplicas));
+    const most = Math.max(...view.all.map((node) => node.workingReplicas));
     const { workingReplicas } = myself.master;
     if (workingReplicas < most || most < 2 || workingReplicas <= settings.migrationBarrier) return;
     const target = orphans.find(({ orphanedMs }) => view.nowMs - orphanedMs > PATIENCE_MS);
@@ -30,7 +31,7 @@ export class ReplicaMigration {
   /** Working masters without working replicas that had some; since when is noted. */
   private orphans(): ClusterNode[] {
     const orphans: ClusterNode[] = [];
-    for (const node of this.view.nodes.values()) {
+    for (const node of this.view.all) {
       const isOrphan =
         node.isVoter &&
         node.is(NodeFlag.MigrateTo) &&
@@ -47,7 +48,7 @@ export class ReplicaMigration {
 
   /** Whether no replica of a master with as many has a smaller id: only one moves. */
   private isFirst(most: number): boolean {
-    for (const node of this.view.nodes.values()) {
+    for (const node of this.view.all) {
       if (node.workingReplicas !== most) continue;
       for (const replica of node.replicas) {
         if (replica.isWorking && replica.id < this.view.myself.id) return false;

@@ -1,6 +1,14 @@
 /** Whose the slots are, as this node knows it, and which of them are on their way. */
 import { SLOT_COUNT } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
+import { flipRange, type SlotRange, slotRanges, toSlots } from './slot-map.js';
+
+/** Slots of which the same is known. */
+export interface Holding extends SlotRange {
+  readonly owner: ClusterNode | undefined;
+  /** Whether there is an owner that stands by them. */
+  readonly isClaimed: boolean;
+}
 
 export class SlotTable {
   readonly owners: (ClusterNode | undefined)[] = new Array(SLOT_COUNT).fill(undefined);
@@ -15,29 +23,68 @@ export class SlotTable {
   /** How many slots have an owner. */
   assigned = 0;
 
-  give(slot: number, node: ClusterNode): void {
-    this.free(slot);
-    this.owners[slot] = node;
-    node.slots[slot >> 3]! |= 1 << (slot & 7);
-    node.slotCount++;
-    this.assigned++;
+  /** Cuts ranges where the owner changes, or its claim. */
+  holdings(ranges: readonly SlotRange[]): Holding[] {
+    const { owners, unclaimed } = this;
+    const areAllClaimed = unclaimed.size === 0;
+    const found: Holding[] = [];
+    for (const range of ranges) {
+      for (let from = range.from, to = from; from <= range.to; from = ++to) {
+        const owner = owners[from];
+        const isLeft = unclaimed.has(from);
+        while (
+          to < range.to &&
+          owners[to + 1] === owner &&
+          (areAllClaimed || unclaimed.has(to + 1) === isLeft)
+        )
+          to++;
+        found.push({ from, to, owner, isClaimed: owner !== undefined && !isLeft });
+      }
+    }
+    return found;
   }
 
-  free(slot: number): void {
-    const owner = this.owners[slot];
-    this.unclaimed.delete(slot);
-    if (owner === undefined) return;
-    this.owners[slot] = undefined;
-    owner.slots[slot >> 3]! &= ~(1 << (slot & 7));
-    owner.slotCount--;
-    this.assigned--;
+  /** @param node undefined: they are nobody's */
+  set(ranges: readonly SlotRange[], node: ClusterNode | undefined): void {
+    const { owners, unclaimed } = this;
+    for (const range of ranges) {
+      for (const holding of this.holdings([range])) {
+        const { from, isClaimed, owner, to } = holding;
+        if (owner !== undefined) {
+          this.count(owner, holding, -1);
+          if (!isClaimed) for (let slot = from; slot <= to; slot++) unclaimed.delete(slot);
+        }
+        for (let slot = from; slot <= to; slot++) owners[slot] = node;
+        if (node !== undefined) this.count(node, holding, 1);
+      }
+    }
   }
 
-  /** Takes all slots from a node. @returns how many those were */
-  freeAllOf(node: ClusterNode): number {
-    const { slotCount } = node;
-    for (const slot of slotsIn(node.slots)) this.free(slot);
-    return slotCount;
+  private count(node: ClusterNode, range: SlotRange, sign: 1 | -1): void {
+    const change = sign * (range.to - range.from + 1);
+    flipRange(node.slots, range);
+    node.slotCount += change;
+    this.assigned += change;
+  }
+
+  freeAllOf(node: ClusterNode): void {
+    this.set(slotRanges(node.slots), undefined);
+  }
+
+  /** A node's slots without those that it claims no more: its own map, if there are none such. */
+  claimedBy(node: ClusterNode): Uint8Array {
+    if (this.unclaimed.size === 0) return node.slots;
+    let claimed: Uint8Array | undefined;
+    for (const slot of this.unclaimed) {
+      if (this.owners[slot] !== node) continue;
+      claimed ??= node.slots.slice();
+      flipRange(claimed, { from: slot, to: slot });
+    }
+    return claimed ?? node.slots;
+  }
+
+  get hasOpen(): boolean {
+    return this.migrating.size + this.importing.size > 0;
   }
 
   /** Nothing is on its way any more. */
@@ -55,17 +102,7 @@ export class SlotTable {
   }
 }
 
-export function hasSlot(slots: Uint8Array, slot: number): boolean {
-  return (slots[slot >> 3]! & (1 << (slot & 7))) !== 0;
-}
-
 /** The slots that a map of bits names. It may change meanwhile. */
 export function slotsIn(slots: Uint8Array): number[] {
-  const found: number[] = [];
-  for (let i = 0; i < slots.length; i++) {
-    const byte = slots[i]!;
-    for (let bit = 0; byte >> bit !== 0; bit++)
-      if ((byte & (1 << bit)) !== 0) found.push(i * 8 + bit);
-  }
-  return found;
+  return toSlots(slotRanges(slots));
 }

@@ -4,13 +4,23 @@
 import { NodeFlag } from '../bus/packet.js';
 import { ClusterNode } from './cluster-node.js';
 import type { ClusterOutputs, ClusterSettings, ServerFacts } from './outside.js';
+import type { SlotRange } from './slot-map.js';
 import { SlotTable } from './slot-table.js';
+
+/** More nodes are not taken in, whoever tells of them. */
+const MAX_NODES = 4096;
+/** No cluster counts so far by itself. Beyond it epochs are believed in steps, so a lie can't use them up. */
+export const MAX_PLAIN_EPOCH = 2 ** 48;
+const MAX_EPOCH_STEP = 2 ** 20;
+const REPEAT_COMPLAINT_MS = 10_000;
 
 export class ClusterView {
   /** By the monotonic clock, as of the last input. */
   nowMs = 0;
   /** All nodes, this one included, by id. */
   readonly nodes = new Map<string, ClusterNode>();
+  /** The same as a list. It is replaced and never changed: nodes may go while it is walked. */
+  all: readonly ClusterNode[] = [];
   readonly slots = new SlotTable();
   /** Nodes that gossip must not bring back, and until when. */
   readonly bans = new Map<string, number>();
@@ -26,6 +36,9 @@ export class ClusterView {
   unsaved: 'no' | 'soon' | 'now' = 'no';
   /** Whether the cluster may be up or down now, and slots another's. */
   isChanged = false;
+  /** Whether the last save has failed. */
+  isSaveOwed = false;
+  private complainedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     readonly outputs: ClusterOutputs,
@@ -34,31 +47,51 @@ export class ClusterView {
   ) {
     this.myself = new ClusterNode(facts.newId(), NodeFlag.Myself | NodeFlag.Master, 0);
     this.myself.shardId = facts.newId();
+    this.myself.isRespd = true;
     this.add(this.myself);
   }
 
   // ---- nodes
 
+  /** The master of this node's shard: itself, or the one that it follows. */
+  get head(): ClusterNode {
+    return this.myself.master ?? this.myself;
+  }
+
+  /** Whether one more node may be added; the log says if not. */
+  hasRoom(): boolean {
+    if (this.nodes.size < MAX_NODES) return true;
+    this.complain(`Ignoring a new node: ${MAX_NODES} are known already.`);
+    return false;
+  }
+
   add(node: ClusterNode): void {
     this.nodes.set(node.id, node);
+    this.all = [...this.nodes.values()];
   }
 
   /** A node is forgotten, with its links. */
   remove(node: ClusterNode): void {
     this.slots.forget(node);
     this.nodes.delete(node.id);
-    for (const other of this.nodes.values()) other.reports.delete(node);
+    this.all = [...this.nodes.values()];
+    for (const other of this.all) other.reports.delete(node);
     for (const replica of node.replicas) replica.master = undefined;
     node.master?.replicas.delete(node);
     this.disconnect(node);
-    this.changed();
+    if (!node.is(NodeFlag.Handshake)) this.changed();
   }
 
   disconnect(node: ClusterNode): void {
-    for (const link of [node.link, node.inbound])
-      if (link !== undefined) this.outputs.disconnect(link);
-    node.link = undefined;
+    this.dropLink(node);
+    if (node.inbound !== undefined) this.outputs.disconnect(node.inbound);
     node.inbound = undefined;
+  }
+
+  /** Ends the link to a node. The next tick begins another. */
+  dropLink(node: ClusterNode): void {
+    if (node.link !== undefined) this.outputs.disconnect(node.link);
+    node.link = undefined;
   }
 
   rename(node: ClusterNode, id: string): void {
@@ -78,7 +111,7 @@ export class ClusterView {
   /** How many masters may vote, and how many of them it takes. */
   get size(): number {
     let size = 0;
-    for (const node of this.nodes.values()) if (node.isVoter) size++;
+    for (const node of this.all) if (node.isVoter) size++;
     return size;
   }
 
@@ -88,37 +121,59 @@ export class ClusterView {
 
   // ---- slots
 
-  give(slot: number, node: ClusterNode): void {
+  give(ranges: readonly SlotRange[], node: ClusterNode): void {
     // Where masters have replicas, a new one with slots is to have some, too.
     if (node.slotCount === 0 && this.haveReplicas()) node.flags |= NodeFlag.MigrateTo;
-    this.slots.give(slot, node);
+    this.slots.set(ranges, node);
     this.changed();
   }
 
   private haveReplicas(): boolean {
-    for (const node of this.nodes.values())
-      if (node.isMaster && node.replicas.size > 0) return true;
+    return this.all.some((node) => node.isMaster && node.replicas.size > 0);
+  }
+
+  /** Slots become this node's, under an epoch. @returns false: that can't be saved, and all is as before */
+  takeSlots(ranges: readonly SlotRange[], epoch: number): boolean {
+    const { myself, slots } = this;
+    const holdings = slots.holdings(ranges);
+    const unclaimed = [...slots.unclaimed];
+    this.give(ranges, myself);
+    const imported = [...slots.importing].filter(([slot]) => slots.owners[slot] === myself);
+    for (const [slot] of imported) slots.importing.delete(slot);
+    if (this.takeEpoch(epoch)) return true;
+    for (const holding of holdings) slots.set([holding], holding.owner);
+    for (const slot of unclaimed) slots.unclaimed.add(slot);
+    for (const [slot, source] of imported) slots.importing.set(slot, source);
     return false;
   }
 
   // ---- epochs
 
-  /** A new epoch for this node, without a vote. @returns false: it has the greatest already */
-  bumpEpoch(): boolean {
-    const { myself } = this;
-    let greatest = this.currentEpoch;
-    for (const node of this.nodes.values()) greatest = Math.max(greatest, node.configEpoch);
-    if (myself.configEpoch !== 0 && myself.configEpoch === greatest) return false;
-    this.takeEpoch(greatest + 1);
-    this.log('notice', `New configEpoch set to ${myself.configEpoch}`);
-    return true;
+  isCredible(epoch: number): boolean {
+    return epoch <= Math.max(MAX_PLAIN_EPOCH, this.currentEpoch) + MAX_EPOCH_STEP;
   }
 
-  /** What this node says from now on it says under this epoch: it is on the disk before that leaves. */
-  takeEpoch(epoch: number): void {
-    this.currentEpoch = Math.max(this.currentEpoch, epoch);
-    this.myself.configEpoch = epoch;
-    this.save();
+  /** An epoch for this node that none is above: its own, if that is the greatest already. */
+  get leadingEpoch(): number {
+    const { currentEpoch, myself } = this;
+    const isShared = this.all.some((node) => node !== myself && node.configEpoch === currentEpoch);
+    const isLeading = currentEpoch !== 0 && myself.configEpoch === currentEpoch && !isShared;
+    return isLeading ? currentEpoch : currentEpoch + 1;
+  }
+
+  /**
+   * What this node says from now on it says under this epoch: it is on the disk before that leaves.
+   * @returns false: it can't be saved, and the epochs are as before
+   */
+  takeEpoch(epoch: number): boolean {
+    const { currentEpoch, myself } = this;
+    const { configEpoch } = myself;
+    this.currentEpoch = Math.max(currentEpoch, epoch);
+    myself.configEpoch = epoch;
+    if (this.save()) return true;
+    this.currentEpoch = currentEpoch;
+    myself.configEpoch = configEpoch;
+    return false;
   }
 
   // ---- what is to be done
@@ -132,8 +187,15 @@ export class ClusterView {
   /** Has what is known on the disk at once. @returns false: that can't be done */
   save(): boolean {
     this.unsaved = 'no';
-    this.isChanged = true;
-    return this.outputs.save(true);
+    this.isSaveOwed = !this.outputs.save(true);
+    return !this.isSaveOwed;
+  }
+
+  /** Warns of something that others can repeat at will, but not each time. */
+  complain(text: string): void {
+    if (this.nowMs - this.complainedMs < REPEAT_COMPLAINT_MS) return;
+    this.complainedMs = this.nowMs;
+    this.log('warning', text);
   }
 
   log(level: 'debug' | 'verbose' | 'notice' | 'warning', text: string): void {

@@ -27,6 +27,7 @@ const header: fc.Arbitrary<Header> = fc.record({
   otherPort: port,
   busPort: port,
   flags: fc.nat(65535),
+  isRespd: fc.boolean(),
   isClusterOk: fc.boolean(),
   messageFlags: fc.constant(4),
 });
@@ -53,6 +54,15 @@ const packet: fc.Arbitrary<Packet> = fc.oneof(
       hostname: maybe(name),
       nodeName: maybe(name),
       shardId: maybe(id),
+      openSlots: maybe(
+        fc.array(
+          fc.record({
+            partner: id,
+            isMigrating: fc.boolean(),
+            slots: fc.array(fc.nat(16383), { minLength: 1 }),
+          }),
+        ),
+      ),
       forgotten: fc.array(fc.record({ id, seconds: number }), { maxLength: 3 }),
     }),
   }),

@@ -1,0 +1,89 @@
+/**
+ * What each packet says of its sender: master or replica, under which epoch, with which slots.
+ *
+ * Epoch and slots are always taken together. Old slots under a new epoch would beat their true owner. Two nodes
+ * have two links, so a packet may be older than what is known: it must not undo a failover.
+ */
+import { type Header, NodeFlag } from '../bus/packet.js';
+import type { Claims } from './claims.js';
+import type { BusLink, ClusterNode } from './cluster-node.js';
+import type { Roles } from './roles.js';
+import { slotRanges } from './slot-map.js';
+import type { ClusterView } from './view.js';
+
+export class Standing {
+  constructor(
+    private readonly view: ClusterView,
+    private readonly roles: Roles,
+    private readonly claims: Claims,
+  ) {}
+
+  take(sender: ClusterNode, header: Header, link: BusLink): void {
+    if (header.master === '') this.ofMaster(sender, header);
+    else this.ofReplica(sender, header);
+    this.claims.correct(sender, header, link);
+  }
+
+  private ofMaster(sender: ClusterNode, { configEpoch, slots }: Header): void {
+    if (configEpoch < sender.configEpoch && sender.slotCount > 0) return;
+    // A replica that was reset has left its shard. Redis 7.0 has no way to say so.
+    if (sender.is(NodeFlag.Replica) && slotRanges(slots).length === 0) {
+      this.roles.setShard(sender, this.view.facts.newId());
+    }
+    this.claims.apply(sender, configEpoch, slots);
+    this.mendCollision(sender);
+  }
+
+  private ofReplica(sender: ClusterNode, header: Header): void {
+    const { claims, roles, view } = this;
+    const { myself } = view;
+    const master = view.nodes.get(header.master);
+    if (master === sender || master?.is(NodeFlag.Handshake)) return;
+    if (sender.isMaster && isBeforePromotion(sender, master, header)) return;
+    if (master === myself && myself.master === sender) {
+      view.log('warning', `This node and ${sender} follow each other: this one takes the lead.`);
+      if (!roles.replaceMaster(view.currentEpoch + 1)) return;
+    }
+    if (sender.slotCount > 0) {
+      // An old master may tell of a failover before the new one does.
+      if (master !== undefined) claims.hearOf(master, header.configEpoch, header.slots);
+      view.slots.freeAllOf(sender);
+    }
+    roles.setReplica(sender, master);
+    if (myself.master === sender) this.leaveReplica(sender);
+  }
+
+  /** Only masters are followed: this node goes up the chain. In a circle it goes as far as it can. */
+  private leaveReplica(replica: ClusterNode): void {
+    const { roles, view } = this;
+    const passed = new Set([view.myself, replica]);
+    let top = replica;
+    while (top.master !== undefined && !passed.has(top.master)) passed.add((top = top.master));
+    if (top === replica) return;
+    view.log('notice', `This node's master has become a replica. It follows ${top} now.`);
+    roles.follow(top);
+  }
+
+  /** Two masters must not have one epoch: the one with the smaller id takes a new one. */
+  private mendCollision(sender: ClusterNode): void {
+    const { view } = this;
+    const { myself } = view;
+    if (!myself.isMaster || sender.configEpoch !== myself.configEpoch) return;
+    if (sender.id < myself.id || !view.takeEpoch(view.currentEpoch + 1)) return;
+    view.log(
+      'verbose',
+      `configEpoch collision with node ${sender}. configEpoch set to ${myself.configEpoch}`,
+    );
+  }
+}
+
+/** Whether a master has sent this when it was still a replica. */
+function isBeforePromotion(
+  sender: ClusterNode,
+  master: ClusterNode | undefined,
+  header: Header,
+): boolean {
+  if (header.currentEpoch < sender.configEpoch) return true;
+  if (header.configEpoch >= sender.configEpoch || sender.slotCount === 0) return false;
+  return master === undefined || !master.isVoter || master.isInShardOf(sender);
+}
