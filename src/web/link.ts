@@ -5,12 +5,10 @@
  * looks. So users' rights, the slow log, MONITOR and CLIENT LIST hold for it without a line of code.
  */
 import type { Duplex } from 'node:stream';
-import Parser from 'redis-parser';
-import { encodeRequest } from '../resp/encode-request.js';
+import { type Reply, RespClient } from '../server/network/resp-client.js';
 import { streamPair } from '../server/stream-pair.js';
 
-/** A reply as RESP2 has it. */
-export type Reply = Buffer | number | null | Error | Reply[];
+export type { Reply };
 
 /** An error reply, such as `NOPERM …`. */
 export class CommandError extends Error {
@@ -24,44 +22,36 @@ export class CommandError extends Error {
   }
 }
 
-interface Waiting {
-  resolve(reply: Reply): void;
-  reject(error: Error): void;
-}
-
 export type Argument = string | number | Buffer;
 
+const CLOSED = 'CLOSED the connection has ended';
+
 export class Link {
-  private readonly stream: Duplex;
-  private readonly waiting: Waiting[] = [];
-  private ended = false;
+  private readonly client: RespClient;
+  /** What fails each command that waits for its reply. */
+  private readonly waiting = new Set<(error: Error) => void>();
 
   /** @param attach gives the server its end of the connection */
   constructor(attach: (stream: Duplex) => void) {
     const [mine, theirs] = streamPair();
-    this.stream = mine;
-    const parser = new Parser({
-      returnBuffers: true,
-      returnReply: (reply) => this.waiting.shift()?.resolve(reply as Reply),
-      returnError: (error) => this.waiting.shift()?.reject(new CommandError(error.message)),
-    });
-    mine.on('data', (bytes: Buffer) => parser.execute(bytes));
-    mine.on('close', () => this.end());
-    mine.on('end', () => this.end());
-    mine.on('error', () => this.end());
+    this.client = new RespClient(() => mine, { onClose: () => this.close() });
     attach(theirs);
   }
 
   get isOpen(): boolean {
-    return !this.ended;
+    return this.client.state !== 'closed';
   }
 
   /** Sends a command. @throws CommandError when that is the reply, or the connection has ended */
   command(...args: Argument[]): Promise<Reply> {
-    if (this.ended) return Promise.reject(new CommandError('CLOSED the connection has ended'));
+    if (!this.isOpen) return Promise.reject(new CommandError(CLOSED));
     return new Promise((resolve, reject) => {
-      this.waiting.push({ resolve, reject });
-      this.stream.write(encodeRequest(...args.map(toBytes)));
+      this.waiting.add(reject);
+      this.client.send(args.map(toBytes), (reply) => {
+        this.waiting.delete(reject);
+        if (reply instanceof Error) reject(new CommandError(reply.message));
+        else resolve(reply);
+      });
     });
   }
 
@@ -71,15 +61,9 @@ export class Link {
   }
 
   close(): void {
-    this.stream.destroy();
-    this.end();
-  }
-
-  private end(): void {
-    this.ended = true;
-    for (const { reject } of this.waiting.splice(0)) {
-      reject(new CommandError('CLOSED the connection has ended'));
-    }
+    this.client.close();
+    for (const reject of this.waiting) reject(new CommandError(CLOSED));
+    this.waiting.clear();
   }
 }
 

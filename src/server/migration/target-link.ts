@@ -7,9 +7,12 @@
  *                                                <── OK, OK, OK, BUSYKEY …
  */
 import type { Duplex } from 'node:stream';
-import Parser from 'redis-parser';
 import type { Clock, TimerHandle } from '../api/clock.js';
 import type { LinkFailure } from '../api/migration.js';
+import { RespClient } from '../network/resp-client.js';
+
+/** So much is written in one turn, in bytes. */
+const TURN_BYTES = 1024 * 1024;
 
 export interface ExchangeEvents {
   /** A reply. @param error its text, if it is one */
@@ -33,37 +36,32 @@ export class TargetLink {
   database = -1;
   /** When it was used last, by the monotonic clock. */
   usedMs = 0;
-  isClosed = false;
+  /** Whether it has ever come about. */
   private isConnected = false;
-  /** Nobody listens there: Redis finds out only when it writes, and says so. */
-  private isRefused = false;
   private exchange: Exchange | undefined = undefined;
 
-  private readonly stream: Duplex;
+  private readonly client: RespClient;
 
   /** @param open begins to connect, and calls when that is done */
   constructor(
     open: (onReady: () => void) => Duplex,
     private readonly clock: Clock,
   ) {
-    const stream = open(() => {
-      this.isConnected = true;
-      this.goOn();
+    this.client = new RespClient(open, {
+      onWritable: () => {
+        this.isConnected = true;
+        this.resume();
+      },
+      onReply: (reply) => this.replied(reply instanceof Error ? reply.message : undefined),
+      onClose: (error) => {
+        // Nobody listens there: Redis finds out only when it writes, and says so.
+        this.end(error?.syscall === 'connect' ? 'write' : this.failure, false);
+      },
     });
-    this.stream = stream;
-    const parser = new Parser({
-      returnBuffers: true,
-      returnReply: () => this.replied(undefined),
-      returnError: (error) => this.replied(error.message),
-      returnFatalError: () => this.close(),
-    });
-    stream.on('data', (bytes: Buffer) => parser.execute(bytes));
-    stream.on('drain', () => this.goOn());
-    stream.on('error', (error: NodeJS.ErrnoException) => {
-      this.isRefused = !this.isConnected && error.syscall === 'connect';
-      this.close();
-    });
-    for (const event of ['end', 'close']) stream.on(event, () => this.close());
+  }
+
+  get isClosed(): boolean {
+    return this.client.state === 'closed';
   }
 
   /** Sends requests; their replies are told one by one. */
@@ -81,31 +79,34 @@ export class TargetLink {
       timer: undefined,
       hasWritten: false,
     };
-    if (this.isConnected) this.goOn();
+    if (this.isConnected) this.resume();
     else this.restartClock();
   }
 
   close(): void {
-    this.isClosed = true;
-    this.stream.destroy();
+    this.client.close();
     this.end(this.failure, false);
   }
 
   private get failure(): LinkFailure {
-    if (!this.isConnected) return this.isRefused ? 'write' : 'connect';
-    return this.exchange?.hasWritten === true && this.stream.writableLength === 0
-      ? 'read'
-      : 'write';
+    if (!this.isConnected) return 'connect';
+    return this.exchange?.hasWritten === true && this.client.queuedBytes === 0 ? 'read' : 'write';
   }
 
-  private goOn(): void {
+  private resume(): void {
     const { exchange } = this;
     if (exchange === undefined) return;
     this.restartClock();
-    while (!exchange.hasWritten) {
+    for (let bytes = 0; !exchange.hasWritten; ) {
+      // A target that reads as fast as it is written to must not keep others waiting.
+      if (bytes > TURN_BYTES) {
+        this.clock.defer(() => this.resume());
+        return;
+      }
       const { done, value } = exchange.pieces.next();
       if (done === true) exchange.hasWritten = true;
-      else if (!this.stream.write(value)) return;
+      else if (!this.client.write(value)) return;
+      else bytes += value.length;
     }
   }
 
@@ -126,9 +127,8 @@ export class TargetLink {
     this.clock.clearTimer(exchange.timer);
     exchange.timer = this.clock.setTimer(() => {
       const { failure } = this;
-      this.isClosed = true;
+      this.client.close();
       this.end(failure, true);
-      this.stream.destroy();
     }, exchange.timeoutMs);
   }
 
