@@ -6,7 +6,6 @@
  */
 import { EventClass } from '../../keyspace/events.js';
 import type { Args } from '../../resp/args.js';
-import { encodeRequest } from '../../resp/encode-request.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -124,12 +123,12 @@ function runMigrate(call: Call): void {
   const database = args.int(4);
   if (!call.canBlock) throw NOT_HERE;
 
-  const requests: Uint8Array[] = [];
+  const entries: number[] = [];
   const keys: number[] = [];
   for (let i = options.first; i < options.end; i++) {
     const e = call.read(i);
     if (e === 0) continue;
-    requests.push(restoreRequest(call, i, e, options.replaces));
+    entries.push(e);
     keys.push(i);
   }
   if (keys.length === 0) {
@@ -143,8 +142,11 @@ function runMigrate(call: Call): void {
     credentials: options.credentials.map((i) => Buffer.from(args.view(i))),
     timeoutMs: timeoutMs <= 0 ? DEFAULT_TIMEOUT_MS : timeoutMs,
   };
-  server.migration.send(call, target, requests, (result) => {
-    finish(call, options.copies ? [] : keys, result);
+  const wasReplica = server.replication.isReplica;
+  server.migration.send(call, target, { entries, replaces: options.replaces }, (result) => {
+    // Who has got a master meanwhile keeps what that master has.
+    const isDemoted = server.replication.isReplica && !wasReplica;
+    finish(call, options.copies || isDemoted ? [] : keys, result);
   });
 }
 
@@ -164,18 +166,6 @@ function finish(call: Call, keys: readonly number[], result: MigrationResult): v
   if (error !== undefined) reply.error(`ERR Target instance replied with error: ${error}`);
   else if (failure !== undefined) reply.error(FAILED[failure]);
   else reply.ok();
-}
-
-/** What has the target make the key. */
-function restoreRequest(call: Call, i: number, e: number, replaces: boolean): Uint8Array {
-  const { args, db, server } = call;
-  const name = server.config.values['cluster-enabled'] ? 'RESTORE-ASKING' : 'RESTORE';
-  const expiry = db.expiryExact(e);
-  const left = expiry === -1n ? 0n : expiry - BigInt(call.now);
-  const ttl = expiry !== -1n && left < 1n ? 1n : left;
-  const payload = server.persistence.serialize(db, e);
-  const words = [name, args.view(i), String(ttl), payload];
-  return encodeRequest(...words, ...(replaces ? ['REPLACE'] : []));
 }
 
 /** @returns undefined if they are no options */

@@ -113,12 +113,11 @@ export class EntryEncoder {
     this.writeValue(type, db, e);
   }
 
-  /** Type and value of an entry, all of it, as DUMP has them. */
-  encodeValue(db: Database, e: number): void {
+  /** Begins with type and value of an entry, as DUMP has them. */
+  beginValue(db: Database, e: number): void {
     const type = this.typeOf(db, e);
     this.out.byte(type);
     this.writeValue(type, db, e);
-    this.finish();
   }
 
   /** Goes on for about so many bytes. @returns whether the entry is done */

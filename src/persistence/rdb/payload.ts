@@ -3,7 +3,9 @@
  *
  *     | type | value … | version: 2 | crc64: 8 |
  */
+
 import type { Database } from '../../keyspace/database.js';
+import { Kind } from '../../keyspace/kinds.js';
 import type { LooseValue } from '../../keyspace/loose-value.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { ChunkWriter } from './chunk-writer.js';
@@ -16,6 +18,9 @@ import { readValue } from './load-value.js';
 
 const VERSION_BYTES = 2;
 const FOOTER_BYTES = VERSION_BYTES + CRC64_BYTES;
+const PIECE_BYTES = 32 * 1024;
+/** A string is compressed all at once: one that takes more than this goes in pieces as it is. */
+const COMPRESSED_MAX_BYTES = 128 * 1024;
 
 /** Makes payloads, one after the other. */
 export class PayloadWriter {
@@ -31,13 +36,34 @@ export class PayloadWriter {
 
   /** The value of an entry. @param compresses `rdbcompression` */
   write(db: Database, e: number, compresses: boolean): Buffer {
+    this.begin(db, e, compresses);
+    this.encoder.finish();
+    return this.lastPiece();
+  }
+
+  /** The same piece by piece. Between two of them the value must not change, nor another be begun. */
+  *pieces(db: Database, e: number, compresses: boolean): Generator<Buffer> {
+    const { crc, encoder, out } = this;
+    const isLong = db.kind(e) === Kind.StringLarge && db.memoryBytes(e) > COMPRESSED_MAX_BYTES;
+    this.begin(db, e, compresses && !isLong);
+    while (!encoder.step(PIECE_BYTES)) {
+      crc.update(out.buf, 0, out.length);
+      yield out.take();
+    }
+    yield this.lastPiece();
+  }
+
+  private begin(db: Database, e: number, compresses: boolean): void {
+    this.out.compresses = compresses;
+    this.crc.reset();
+    this.encoder.neededVersion = RDB_VERSION_MIN;
+    this.encoder.beginValue(db, e);
+  }
+
+  private lastPiece(): Buffer {
     const { crc, encoder, out, sum } = this;
-    out.compresses = compresses;
-    encoder.neededVersion = RDB_VERSION_MIN;
-    encoder.encodeValue(db, e);
     out.byte(encoder.neededVersion);
     out.byte(0);
-    crc.reset();
     crc.update(out.buf, 0, out.length);
     crc.write(sum, 0);
     out.bytes(sum, 0, CRC64_BYTES);

@@ -11,8 +11,15 @@ export interface MigrationTarget {
   readonly timeoutMs: number;
 }
 
+export interface MigratedKeys {
+  /** Entries of the command's database. */
+  readonly entries: readonly number[];
+  /** Whether they take the place of keys that the target has. */
+  readonly replaces: boolean;
+}
+
 export interface MigrationResult {
-  /** By request: whether the target has carried it out. Shorter, if the connection has failed. */
+  /** By key: whether the target has taken it. Shorter, if the connection has failed. */
   readonly accepted: readonly boolean[];
   /** The first error that the target has answered with. */
   readonly error: string | undefined;
@@ -26,14 +33,13 @@ export interface MigrationApi {
   /** Connections that are kept for the next time. */
   readonly linkCount: number;
   /**
-   * Sends requests to another server while this client, and whoever wants to write, waits.
-   * @param requests RESP-encoded, each with one reply
+   * Sends keys to another server while this client, and whoever wants to write, waits.
    * @param finish goes on with the command once all is known, and replies; `call` is then as it was
    */
   send(
     call: WaitingCall,
     target: MigrationTarget,
-    requests: readonly Uint8Array[],
+    keys: MigratedKeys,
     finish: (result: MigrationResult) => void,
   ): void;
 }

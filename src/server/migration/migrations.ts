@@ -1,7 +1,8 @@
 /**
  * Moves keys to other servers (MIGRATE), while the event loop goes on.
  *
- *     MIGRATE   what the keys hold is encoded; from now on nothing may be written …
+ *     MIGRATE   from now on nothing may be written …
+ *     encode    what the keys hold becomes RESTOREs, a slice in each turn
  *     link      RESTOREs go out, replies come in; others read meanwhile
  *     end       what the target has taken is removed here; … and who wanted to write goes on
  *
@@ -24,6 +25,7 @@ import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
 import type {
   LinkFailure,
+  MigratedKeys,
   MigrationApi,
   MigrationResult,
   MigrationTarget,
@@ -34,6 +36,7 @@ import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Cron } from '../cron.js';
 import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
 import type { Dial } from '../network/dial.js';
+import { RestoreRequests } from './restore-requests.js';
 import { TargetLink } from './target-link.js';
 
 const LINKS_MAX = 64;
@@ -67,7 +70,7 @@ class MigrationWait implements BlockReason, ResumedCommand {
   constructor(
     call: WaitingCall,
     readonly target: MigrationTarget,
-    readonly requests: readonly Uint8Array[],
+    readonly requests: RestoreRequests,
     readonly finish: (result: MigrationResult) => void,
   ) {
     this.client = call.client as ClientImpl;
@@ -76,7 +79,7 @@ class MigrationWait implements BlockReason, ResumedCommand {
   }
 
   get requestBytes(): number {
-    return this.requests.reduce((sum, request) => sum + request.length, this.request.buf.length);
+    return this.requests.bytes + this.request.buf.length;
   }
 
   charge(usec: number): void {
@@ -98,13 +101,21 @@ export class Migrations implements MigrationApi {
   send(
     call: WaitingCall,
     target: MigrationTarget,
-    requests: readonly Uint8Array[],
+    keys: MigratedKeys,
     finish: (result: MigrationResult) => void,
   ): void {
+    const requests = new RestoreRequests(call.db, keys, this.parts);
     const wait = new MigrationWait(call, target, requests, finish);
     call.client.block(wait);
     this.parts.pauses.set('migration', { waits: 'writes' });
-    this.attempt(wait);
+    this.encode(wait);
+  }
+
+  private encode(wait: MigrationWait): void {
+    if (this.isStopped) return;
+    if (wait.requests.areGone) this.conclude(wait, 'write');
+    else if (wait.requests.encodeSome()) this.attempt(wait);
+    else this.parts.clock.defer(() => this.encode(wait));
   }
 
   schedule(cron: Cron): void {
@@ -141,7 +152,8 @@ export class Migrations implements MigrationApi {
     let hasReplies = false;
     let prefaceError: string | undefined;
     link.usedMs = this.parts.clock.monotonicNow();
-    link.send([...preface, ...wait.requests], preface.length + wait.requests.length, timeoutMs, {
+    const { count, pieces } = wait.requests;
+    link.send([...preface, ...pieces], preface.length + count, timeoutMs, {
       onReply: (error) => {
         if (isAfterPreface < preface.length) {
           isAfterPreface++;

@@ -1,0 +1,79 @@
+/**
+ * The RESTORE commands that have another server make some keys. They are encoded a slice at a time, and stay in
+ * pieces: a big key holds the event loop for no longer than a small one. Nothing may be written meanwhile.
+ */
+import type { Dict } from '../../datastructs/dict.js';
+import type { Database } from '../../keyspace/database.js';
+import { PayloadWriter } from '../../persistence/rdb/payload.js';
+import type { Clock } from '../api/clock.js';
+import type { Config } from '../api/config.js';
+import type { MigratedKeys } from '../api/migration.js';
+
+const SLICE_US = 1000;
+
+export class RestoreRequests {
+  /** What is to be sent, as far as it is encoded. */
+  readonly pieces: Uint8Array[] = [];
+  bytes = 0;
+  private readonly dict: Dict;
+  private readonly steps: Iterator<void>;
+
+  constructor(
+    private readonly db: Database,
+    private readonly keys: MigratedKeys,
+    private readonly parts: { readonly clock: Clock; readonly config: Config },
+  ) {
+    this.dict = db.dict;
+    this.steps = this.encode();
+  }
+
+  get count(): number {
+    return this.keys.entries.length;
+  }
+
+  /** Whether other data have taken the place of all keys: a file's, or a master's. */
+  get areGone(): boolean {
+    return this.db.dict !== this.dict;
+  }
+
+  /** @returns whether all is encoded */
+  encodeSome(): boolean {
+    const { clock } = this.parts;
+    const endUs = clock.micros() + SLICE_US;
+    while (this.steps.next().done !== true) if (clock.micros() > endUs) return false;
+    return true;
+  }
+
+  private *encode(): Generator<void> {
+    const { db, keys, pieces } = this;
+    const writer = new PayloadWriter();
+    const tail = Buffer.from(keys.replaces ? `\r\n${bulk('REPLACE')}` : '\r\n');
+    for (const e of keys.entries) {
+      const payload: Buffer[] = [];
+      const before = this.bytes;
+      for (const piece of writer.pieces(db, e, this.parts.config.values.rdbcompression)) {
+        payload.push(piece);
+        this.bytes += piece.length;
+        yield;
+      }
+      const request = [this.head(e, this.bytes - before), ...payload, tail];
+      if (payload.length === 1) pieces.push(Buffer.concat(request));
+      else for (const piece of request) pieces.push(piece);
+    }
+  }
+
+  /** All of a request that stands before its payload. */
+  private head(e: number, payloadBytes: number): Buffer {
+    const { db, keys } = this;
+    const { clock, config } = this.parts;
+    const name = config.values['cluster-enabled'] ? 'RESTORE-ASKING' : 'RESTORE';
+    const left = db.expiryExact(e) - BigInt(clock.now());
+    const ttl = db.isVolatile(e) ? String(left < 1n ? 1n : left) : '0';
+    const words = [name, db.keyName(e).toString('latin1'), ttl].map(bulk).join('');
+    return Buffer.from(`*${keys.replaces ? 5 : 4}\r\n${words}$${payloadBytes}\r\n`, 'latin1');
+  }
+}
+
+function bulk(text: string): string {
+  return `$${text.length}\r\n${text}\r\n`;
+}
