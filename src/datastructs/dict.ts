@@ -82,6 +82,15 @@ export interface TableOwner {
   tablesChanged(): void;
 }
 
+/** Keeps something of its own for each entry, by its number. Not for dicts that use `removeDense` or `copy`. */
+export interface EntryIndex {
+  readonly bytes: number;
+  /** Has room for the numbers below `top`, and no more. @returns whether `bytes` has changed */
+  fit(top: number): boolean;
+  add(e: number, key: Uint8Array, off: number, len: number): void;
+  remove(e: number, key: Uint8Array, off: number, len: number): void;
+}
+
 export class Dict {
   /** Entries in use. */
   size = 0;
@@ -131,6 +140,8 @@ export class Dict {
     public arena: Arena,
     /** Buckets never fall below this; a power of two. */
     private readonly minBuckets = MIN_BUCKETS,
+    /** Told of every entry that comes, goes, or gets another number. */
+    readonly index: EntryIndex | undefined = undefined,
   ) {
     this.table = new Int32Array(minBuckets);
     this.mask = minBuckets - 1;
@@ -290,6 +301,10 @@ export class Dict {
       this.table[b] = e;
     }
     this.size++;
+    if (this.index !== undefined) {
+      if (this.index.fit(this.top)) this.tally();
+      this.index.add(e, key, off, len);
+    }
     return e;
   }
 
@@ -330,6 +345,7 @@ export class Dict {
     // In this order, the cache misses of block and bucket overlap.
     this.locate(e);
     this.unlink(e, words[at + HASH]!);
+    if (this.index !== undefined) this.index.remove(e, this.buf, this.keyOff, this.keyLen);
     this.arena.free(words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
     words[at + BLOCK] = 0;
     words[at + META] = 0;
@@ -389,9 +405,8 @@ export class Dict {
 
   /** Bytes of the buckets and entries (the blocks are the arena's). */
   get tableBytes(): number {
-    return (
-      this.entryBytes + (this.table.length + this.table1.length) * BUCKET_BYTES + this.spare.bytes
-    );
+    const buckets = (this.table.length + this.table1.length) * BUCKET_BYTES + this.spare.bytes;
+    return this.entryBytes + buckets + (this.index === undefined ? 0 : this.index.bytes);
   }
 
   /** Has its tables counted; undefined: no more. */
@@ -600,6 +615,7 @@ export class Dict {
     const segment = this.entries.pop()!;
     if (beginsSlab(segment)) give(segment);
     this.entryBytes -= ENTRY_BYTES << ENTRY_SHIFT;
+    this.index?.fit(this.top);
     this.tally();
     return true;
   }
@@ -859,6 +875,10 @@ export class Dict {
     const b = hash & (rehashing ? this.mask1 : this.mask);
     target[toAt + NEXT] = table[b]!;
     table[b] = to;
+    if (this.index === undefined) return;
+    this.locate(to);
+    this.index.remove(e, this.buf, this.keyOff, this.keyLen);
+    this.index.add(to, this.buf, this.keyOff, this.keyLen);
   }
 
   /** Whether the block's key is these bytes. */

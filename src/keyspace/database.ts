@@ -15,6 +15,7 @@
  * This class neither counts, nor notifies, nor looks at the clock: that is the caller's business
  * (server/api/call.ts for commands).
  */
+
 import { Arena } from '../datastructs/arena.js';
 import { Dict } from '../datastructs/dict.js';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
@@ -30,6 +31,7 @@ import { ExpiryTable } from './expiry-table.js';
 import type { KeyWaiters } from './key-waiters.js';
 import { CLOCK_SHIFT, isObject, KIND_MASK, Kind, VOLATILE } from './kinds.js';
 import { type FieldOwner, LargeString, ObjectTable, type OwnedObject } from './object-table.js';
+import { SlotIndex } from './slot-index.js';
 
 /** Longest string that shares a block with its key, in bytes. */
 export const INLINE_MAX = 4096;
@@ -93,15 +95,26 @@ export class Database {
     private readonly debugArena = false,
     /** Counts `usedBytes` of all databases, and knows how much they may use. */
     private readonly meter = new MemoryMeter(),
+    /** Whether it knows the keys of each hash slot: on a node of a cluster. */
+    private readonly indexesSlots = false,
   ) {
     this.objectBytes = 0;
     this.avgTtlMs = 0;
     this.arena = new Arena({ debug: debugArena, discarded: this.discarded });
-    this.dict = new Dict(this.arena);
+    this.dict = this.makeDict();
     const discard = (array: BigArray) => this.discard([array]);
     this.expires = new ExpiryTable(discard);
     this.fieldExpires = new ExpiryTable(discard);
     this.countContent(meter);
+  }
+
+  private makeDict(): Dict {
+    return new Dict(this.arena, undefined, this.indexesSlots ? new SlotIndex() : undefined);
+  }
+
+  /** The keys of each hash slot; on a node of a cluster only. */
+  get slotIndex(): SlotIndex {
+    return this.dict.index as SlotIndex;
   }
 
   get size(): number {
@@ -521,7 +534,7 @@ export class Database {
     const { resizePaused } = this.dict;
     this.discardContent(this);
     this.arena = new Arena({ debug: this.debugArena, discarded: this.discarded });
-    this.dict = new Dict(this.arena);
+    this.dict = this.makeDict();
     this.dict.resizePaused = resizePaused;
     this.objects = new ObjectTable();
     this.objectBytes = 0;
@@ -558,7 +571,7 @@ export class Database {
     this.countContent(undefined);
     twin.countContent(undefined);
     this.arena = twin.arena;
-    this.dict = twin.dict;
+    this.dict = this.makeDict();
     this.dict.resizePaused = dict.resizePaused;
     this.expires = twin.expires;
     this.fieldExpires = twin.fieldExpires;

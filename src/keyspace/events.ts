@@ -47,8 +47,8 @@ export interface KeyspaceObserver {
   swapped(a: Database, b: Database): void;
 }
 
-/** Why a key goes though no command says so: it was due, or memory was full. Notifications use these words. */
-export type RemovalReason = 'expired' | 'evicted';
+/** Why a key goes though no command says so: it was due, memory was full, or its slot is another node's. */
+export type RemovalReason = 'expired' | 'evicted' | 'disowned';
 
 /**
  * Told of what the server removes though no command says so, which others (the append-only file,

@@ -4,25 +4,34 @@
  *
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#key-distribution-model
  */
+/** Slots 0 to 16383. */
+export const SLOT_COUNT = 16384;
+
 const POLYNOMIAL = 0x1021;
-const LAST_SLOT = 16383;
+const LAST_SLOT = SLOT_COUNT - 1;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 
-const TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte << 8;
-  for (let bit = 0; bit < 8; bit++) crc = (crc << 1) ^ ((crc & 0x8000) !== 0 ? POLYNOMIAL : 0);
+/** Above a checksum: one of its bytes is `{`. */
+const HAS_OPEN = 1 << 16;
+
+/** Four tables: what a byte adds to the checksum that has 0, 1, 2 or 3 others behind it. */
+const TABLE = Uint16Array.from({ length: 4 * 256 }, (_, i) => {
+  let crc = (i & 0xff) << 8;
+  for (let bits = 8 + 8 * (i >> 8); bits > 0; bits--) {
+    crc = (crc << 1) ^ ((crc & 0x8000) !== 0 ? POLYNOMIAL : 0);
+  }
   return crc;
 });
 
+/** On every request's path in a cluster: allocates nothing; guarded by `npm run bench -- cluster`. */
 export function keySlot(buf: Uint8Array, off: number, len: number): number {
   const end = off + len;
+  const whole = crc16(buf, off, end);
+  if (whole < HAS_OPEN) return whole & LAST_SLOT;
   const open = indexOf(buf, OPEN, off, end);
-  if (open < end) {
-    const close = indexOf(buf, CLOSE, open + 1, end);
-    if (close < end && close > open + 1) return crc16(buf, open + 1, close) & LAST_SLOT;
-  }
-  return crc16(buf, off, end) & LAST_SLOT;
+  const close = indexOf(buf, CLOSE, open + 1, end);
+  return (close < end && close > open + 1 ? crc16(buf, open + 1, close) : whole) & LAST_SLOT;
 }
 
 /** @returns `end` if the byte is not there */
@@ -32,8 +41,23 @@ function indexOf(buf: Uint8Array, byte: number, off: number, end: number): numbe
   return i;
 }
 
+/** Four bytes at a time: their lookups don't wait for each other. @returns the checksum, with HAS_OPEN */
 function crc16(buf: Uint8Array, off: number, end: number): number {
   let crc = 0;
-  for (let i = off; i < end; i++) crc = ((crc << 8) & 0xffff) ^ TABLE[(crc >> 8) ^ buf[i]!]!;
-  return crc;
+  let found = 0;
+  let i = off;
+  for (; i + 4 <= end; i += 4) {
+    const a = buf[i]!;
+    const b = buf[i + 1]!;
+    const c = buf[i + 2]!;
+    const d = buf[i + 3]!;
+    if (a === OPEN || b === OPEN || c === OPEN || d === OPEN) found = HAS_OPEN;
+    const high = TABLE[768 + ((crc >> 8) ^ a)]! ^ TABLE[512 + ((crc & 0xff) ^ b)]!;
+    crc = high ^ TABLE[256 + c]! ^ TABLE[d]!;
+  }
+  for (; i < end; i++) {
+    if (buf[i] === OPEN) found = HAS_OPEN;
+    crc = ((crc << 8) & 0xffff) ^ TABLE[(crc >> 8) ^ buf[i]!]!;
+  }
+  return crc | found;
 }

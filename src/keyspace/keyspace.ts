@@ -25,11 +25,12 @@ export interface KeyspaceOptions {
   random: () => number;
   /** Check the arenas' every free; slow. For tests. */
   debugArena?: boolean;
+  /** Whether the keys of each hash slot are to be known: on a node of a cluster. */
+  indexesSlots?: boolean;
 }
 
 export class Keyspace {
   readonly databases: Database[];
-  private readonly debugArena: boolean | undefined;
   readonly hasher: SipHasher;
   readonly random: () => number;
   /** Up to which size collections stay compact, in all databases. */
@@ -67,7 +68,7 @@ export class Keyspace {
   private replacesLazily = false;
   private readonly countReplaced = (db: Database, e: number) => this.noteLazy(db, e);
 
-  constructor(options: KeyspaceOptions) {
+  constructor(private readonly options: KeyspaceOptions) {
     this.hits = 0;
     this.misses = 0;
     this.expired = 0;
@@ -78,13 +79,13 @@ export class Keyspace {
     const { random } = options;
     this.random = random;
     this.hasher = new SipHasher(random() * 0x100000000, random() * 0x100000000);
-    this.debugArena = options.debugArena;
     this.databases = [];
     for (let i = 0; i < options.databases; i++) this.databases.push(this.makeDatabase(i));
   }
 
   private makeDatabase(index: number): Database {
-    return new Database(index, this.hasher, this.limits, this.debugArena, this.meter);
+    const { debugArena, indexesSlots } = this.options;
+    return new Database(index, this.hasher, this.limits, debugArena, this.meter, indexesSlots);
   }
 
   /**
@@ -189,6 +190,11 @@ export class Keyspace {
     this.removeUnasked(db, e, 'evicted');
   }
 
+  /** A key's slot is another node's: it goes, and whoever has to know of it is told. */
+  disown(db: Database, e: number): void {
+    this.removeUnasked(db, e, 'disowned');
+  }
+
   /** Removes a key though no command says so. */
   private removeUnasked(db: Database, e: number, why: RemovalReason): void {
     if (!this.observed && this.removals === undefined) {
@@ -200,7 +206,8 @@ export class Keyspace {
     this.removals?.keyRemoved(db, key, why);
     if (!this.observed) return;
     this.observers.keyChanged(db, key, 'server');
-    this.observers.keyEvent(db, REMOVAL_CLASS[why], why, key);
+    // It still exists, on another node: there is no event for that.
+    if (why !== 'disowned') this.observers.keyEvent(db, REMOVAL_CLASS[why], why, key);
   }
 
   /** Whether a snapshot is being taken: nothing may be moved about. */
