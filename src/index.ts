@@ -58,6 +58,12 @@ async function start(options: CreateServerOptions): Promise<RespdServer> {
     if (value === undefined) continue;
     config.initialize(name as DirectiveName, value as never);
   }
+  if (config.values['cluster-enabled']) {
+    if (config.values.replicaof !== null) {
+      throw new ConfigError('CONFLICT', 'not allowed in cluster mode', { directive: 'replicaof' });
+    }
+    config.force('databases', 1);
+  }
   // Where there are no files, a master's data need none either.
   if (!own.hasFiles && directives['repl-diskless-load'] === undefined) {
     config.initialize('repl-diskless-load', 'swapdb');
@@ -74,6 +80,7 @@ async function start(options: CreateServerOptions): Promise<RespdServer> {
     random: own.random,
     debugArena: own.debugArena,
     freePorts: own.freePorts,
+    hasFiles: own.hasFiles,
     keepsProcess: own.keepsProcess,
   });
   await server.listen();

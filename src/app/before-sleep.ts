@@ -4,6 +4,8 @@
  *
  * Each step stands where it does for a reason:
  *
+ *     0  a cluster node saves what it has learnt, and sends     they must not be served what is elsewhere
+ *        waiting clients on whose slots have moved
  *     1  clients that waited for keys get them, and go on       what they change belongs to this turn
  *     2  keys go whose time has come
  *     3  clients that track prefixes are told what has changed  before the replies that would say so
@@ -14,6 +16,7 @@
  *     8  clients get replies, then messages
  *     9  clients that take too much memory are ended            now that all has been sent that could be
  */
+import type { Cluster } from '../cluster/cluster.js';
 import type { ExpireCycle } from '../keyspace/expire-cycle.js';
 import type { Replication } from '../replication/replication.js';
 import type { Blocking } from '../server/blocking/blocking.js';
@@ -28,6 +31,7 @@ export interface BeforeSleepParts {
   readonly appendOnly: AppendOnly;
   readonly blocking: Blocking;
   readonly clients: Clients;
+  readonly cluster: Cluster | undefined;
   readonly expireCycle: ExpireCycle;
   readonly propagation: Propagation;
   readonly replication: Replication;
@@ -39,8 +43,9 @@ export interface BeforeSleepParts {
 /** @returns what `turn` is to do at its end */
 export function beforeSleep(parts: BeforeSleepParts): () => void {
   const { appendOnly, blocking, clients, expireCycle, propagation } = parts;
-  const { replication, scripting, tracking, turn } = parts;
+  const { cluster, replication, scripting, tracking, turn } = parts;
   return () => {
+    cluster?.beforeSleep();
     if (blocking.hasReady) blocking.serve();
     clients.runReady();
     expireCycle.fast();

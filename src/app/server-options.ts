@@ -29,6 +29,8 @@ export interface ServerOptions {
   files?: ConfigFiles;
   /** The disk, for the data: dumps and the append-only file; by default the real one. */
   disk?: Disk;
+  /** Whether a node of a cluster keeps what it knows in a file; by default it does. */
+  hasFiles?: boolean;
   /** Opens connections to other servers; by default sockets. */
   dial?: Dial;
   /** The commands it has; by default all there are. For tests. */

@@ -4,8 +4,11 @@
  * Nothing here is shared between servers: a process can hold many. What belongs to the process
  * (signals, arguments, its end) is main.ts's.
  */
+
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
+import { Cluster } from '../cluster/cluster.js';
+import { Routes } from '../cluster/routes.js';
 import { allCommands } from '../commands/index.js';
 import { Keyspace } from '../keyspace/keyspace.js';
 import { nodeDisk } from '../persistence/disk.js';
@@ -56,6 +59,7 @@ import { Notifications } from '../server/pubsub/notifications.js';
 import { Pubsub } from '../server/pubsub/pubsub.js';
 import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
 import { DebugForks } from '../server/scripting/debug-forks.js';
+import { ScriptSlots } from '../server/scripting/script-slots.js';
 import { Scripting } from '../server/scripting/scripting.js';
 import { WriteRefusals } from '../server/scripting/write-refusals.js';
 import { Stats } from '../server/stats.js';
@@ -99,6 +103,8 @@ export class Server implements ServerApi {
   readonly monitors: Monitors;
   readonly storage: Storage;
   readonly replication: Replication;
+  /** Undefined: it is no node of one. */
+  readonly cluster: Cluster | undefined;
   readonly upkeep: Upkeep;
   readonly network: Network;
   readonly spareFiles: SpareFiles;
@@ -111,6 +117,7 @@ export class Server implements ServerApi {
   readonly runId: string;
 
   private readonly randomBytes: (count: number) => Buffer;
+  private readonly routes: Routes | undefined;
   private readonly slices: TimeSlices<ClientImpl>;
   private readonly watches: Watches;
   private readonly clientPeaks: ClientPeaks;
@@ -131,17 +138,20 @@ export class Server implements ServerApi {
     this.log = log;
     this.random = options.random ?? Math.random;
     this.randomBytes = options.randomBytes ?? randomBytes;
-    this.dial = options.dial ?? socketDial(config);
+    this.dial = options.dial ?? socketDial(config, options.keepsProcess);
     this.onStopped = options.onStopped ?? (() => {});
     this.startedMs = clock.monotonicNow();
     this.runId = this.randomHex(20);
 
+    const isNode = config.values['cluster-enabled'] && options.isFork !== true;
     this.keyspace = new Keyspace({
       databases: config.values.databases,
       random: this.random,
       debugArena: options.debugArena,
+      indexesSlots: isNode,
     });
     this.pauses = new Pauses({ clock, gate, keyspace: this.keyspace });
+    this.routes = isNode ? new Routes(clock, config, this.pauses) : undefined;
     this.commands = new CommandTableImpl(options.commands ?? allCommands);
     this.replyWriter = new ReplyWriter((code) => stats.countError(code));
     this.call = new Call(this, this.keyspace, this.replyWriter);
@@ -260,7 +270,8 @@ export class Server implements ServerApi {
     this.spareFiles = new SpareFiles(log);
     this.acceptPolicy = new AcceptPolicy({
       values: config.values,
-      connections: () => clients.count + this.network.handshakes,
+      connections: () =>
+        clients.count + this.network.handshakes + (this.cluster?.reports.linkCount ?? 0),
       files: this.spareFiles,
       defaultUserIsOpen: () => this.acl.defaultNeedsNoPassword,
     });
@@ -287,6 +298,7 @@ export class Server implements ServerApi {
       stop: () => this.stop(),
     });
     this.cron = new Cron(clock, () => config.values.hz, stats);
+    this.cluster = this.routes && this.makeCluster(this.routes, options);
     this.clientPeaks = new ClientPeaks(clients, clock);
     this.info = this.makeInfo(options);
     this.debug = new ServerDebug({
@@ -302,6 +314,7 @@ export class Server implements ServerApi {
       appendOnly: this.appendOnly,
       blocking: this.blocking,
       clients,
+      cluster: this.cluster,
       expireCycle: this.upkeep.expireCycle,
       propagation: this.propagation,
       replication: this.replication,
@@ -322,6 +335,7 @@ export class Server implements ServerApi {
       this.upkeep,
       this.storage,
       this.replication,
+      this.cluster ?? {},
       this.scripting,
       this.migration,
       this.network,
@@ -392,10 +406,18 @@ export class Server implements ServerApi {
   /**
    * Begins to listen.
    * @throws ListenError when an address can't be listened on, TlsConfigError when certificates can't
-   *   be used; nothing is left open then
+   *   be used, LoadError when nodes.conf can't; nothing is left open then
    */
-  listen(): Promise<void> {
-    return this.network.open();
+  async listen(): Promise<void> {
+    this.cluster?.restore();
+    await this.network.open();
+    try {
+      await this.cluster?.listen();
+    } catch (error) {
+      this.cluster!.stop();
+      await this.network.close();
+      throw error;
+    }
   }
 
   /**
@@ -411,6 +433,7 @@ export class Server implements ServerApi {
   begin(): void {
     this.advice.atStart();
     this.cron.start();
+    this.cluster?.begin();
   }
 
   /** Takes a connection that is no socket of its own: for tests, embedding, the web face. */
@@ -472,6 +495,7 @@ export class Server implements ServerApi {
     const server = this;
     return {
       acl: this.acl,
+      router: this.routes?.router,
       pauses: this.pauses,
       get memory() {
         return server.upkeep.eviction;
@@ -548,6 +572,17 @@ export class Server implements ServerApi {
     this.debug.crash({ kind: 'panic', message });
   }
 
+  private makeCluster(routes: Routes, options: ServerOptions): Cluster {
+    return new Cluster({
+      ...this,
+      disk: options.hasFiles === false ? undefined : (options.disk ?? nodeDisk),
+      keepsProcess: options.keepsProcess ?? true,
+      memory: this.memory,
+      routes,
+      randomHex: (bytes) => this.randomHex(bytes),
+    });
+  }
+
   private makeUpkeep(): Upkeep {
     const { scripting } = this;
     return new Upkeep({
@@ -576,6 +611,7 @@ export class Server implements ServerApi {
     return new Info({
       blocking: this.blocking,
       clientPeaks: this.clientPeaks,
+      cluster: this.cluster?.reports,
       clients: this.clients,
       clock: this.clock,
       commands: this.commands,
@@ -647,6 +683,7 @@ export class Server implements ServerApi {
       memory: () => this.upkeep.eviction,
       pauses: this.pauses,
       propagation: this.propagation,
+      slots: this.routes && new ScriptSlots(this.routes.router),
       refusals: new WriteRefusals({
         disk: () => this.storage.diskErrors,
         replica: () => this.replication.role,

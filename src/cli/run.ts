@@ -43,9 +43,6 @@ import { handleSignals } from './signals.js';
 import { Supervisor } from './supervisor.js';
 import { warmUp } from './warm-up.js';
 
-/** The directives of what is listened on. */
-const PORTS = { tcp: 'port', tls: 'tls-port', http: 'http-port' } as const;
-
 /** Programs read the first line as redis-server prints it. */
 const VERSION_TEXT =
   `Redis server v=${REDIS_VERSION} sha=00000000:0 malloc=libc bits=64 build=0\n` +
@@ -130,7 +127,7 @@ async function runServer(request: RunRequest): Promise<void> {
     await server.listen();
     await web.start();
   } catch (error) {
-    fail(log, startFailure(error, config, log));
+    fail(log, startFailure(error, log));
   }
   if (server.network.listeners().length === 0) {
     fail(log, 'Configured to not listen anywhere, exiting.');
@@ -238,15 +235,15 @@ function applyRenames(server: Server, extras: FileExtras): void {
 }
 
 /** Why the server can't be reached, in Redis's words. */
-function startFailure(error: unknown, { values }: Config, log: ServerLog): string {
+function startFailure(error: unknown, log: ServerLog): string {
+  if (error instanceof LoadError) return error.message;
   if (error instanceof TlsConfigError) {
     log.warning(error.message);
     return 'Failed to configure TLS. Check logs for more info.';
   }
   if (!(error instanceof ListenError)) throw error;
   if (error.kind === 'unix') return `Failed opening Unix socket: ${error.reason}`;
-  const port = values[PORTS[error.kind]];
-  return `Failed listening on port ${port} (${error.kind}), aborting.`;
+  return `Failed listening on port ${error.port} (${error.kind}), aborting.`;
 }
 
 /** Asks for no more clients than the system has files for. */

@@ -7,9 +7,10 @@
  *
  * It is read whole or not at all: who starts with half of it could vote twice, or claim what is another's.
  */
+
+import { BUS_PORT_OFFSET } from '../server/api/cluster.js';
 import { ID_LENGTH, NodeFlag, printableName, SLOT_COUNT } from './bus/packet.js';
 import { FLAG_NAMES, nodeFacts, nodeLine } from './node-line.js';
-import { BUS_PORT_OFFSET } from './settings.js';
 import { ClusterNode } from './state/cluster-node.js';
 import { Roles } from './state/roles.js';
 import type { SlotRange } from './state/slot-map.js';

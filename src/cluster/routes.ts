@@ -1,27 +1,79 @@
 /** `SlotRoutes` as this node's state has it: worked out anew whenever that has changed. */
+import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import type { Client } from '../server/api/client.js';
-import type { SlotRoutes } from '../server/api/slot-routes.js';
-import { SLOT_COUNT } from './bus/packet.js';
+import type { Clock } from '../server/api/clock.js';
+import { MAY_CHANGE } from '../server/api/command-table.js';
+import type { PausesApi } from '../server/api/pauses.js';
+import { Served, type SlotRoutes } from '../server/api/slot-routes.js';
+import type { Config } from '../server/config/config.js';
+import { SlotRouter } from '../server/execution/slot-router.js';
+import { endpointOf, portFor } from './endpoints.js';
+import { nodeFacts } from './node-line.js';
 import type { ClusterNode } from './state/cluster-node.js';
+import { MIN_PATIENCE_MS } from './state/cluster-state.js';
 import type { ClusterView } from './state/view.js';
+
+interface Hold {
+  readonly slots: ReadonlySet<number>;
+  readonly waits: 'writes' | 'all';
+}
 
 export class Routes implements SlotRoutes {
   readonly served = new Uint8Array(SLOT_COUNT);
+  readonly router: SlotRouter;
+  validUntilMs = Number.POSITIVE_INFINITY;
+  /** Given by `update` before any command runs: what runs commands is made before the cluster. */
+  private view!: ClusterView;
+  /** By who has asked for it. */
+  private readonly held = new Map<object, Hold>();
 
-  /** @param addressOf how a node is named to a client */
   constructor(
-    private readonly view: ClusterView,
-    private readonly addressOf: (node: ClusterNode, client: Client) => string,
-  ) {}
+    clock: Clock,
+    private readonly config: Config,
+    private readonly pauses: PausesApi,
+  ) {
+    this.router = new SlotRouter(this, clock, config);
+  }
 
   /** Takes over what has changed. */
-  update(): void {
-    const { isUp, myself, slots } = this.view;
+  update(view: ClusterView): void {
+    this.view = view;
+    const { isUp, myself, slots } = view;
+    const { owners } = slots;
     const { served } = this;
-    for (let slot = 0; slot < SLOT_COUNT; slot++) {
-      served[slot] = isUp && slots.owners[slot] === myself ? 1 : 0;
+    served.fill(Served.Nobody);
+    if (!isUp) return;
+    const master = myself.master ?? myself;
+    const who = master === myself ? Served.All : Served.Readers;
+    for (let slot = 0; slot < SLOT_COUNT; slot++) if (owners[slot] === master) served[slot] = who;
+    for (const slot of slots.migrating.keys()) served[slot] = Served.Nobody;
+    for (const hold of this.held.values())
+      for (const slot of hold.slots) served[slot] = Served.Nobody;
+  }
+
+  /** The state has had its tick: nobody can take this node's place for a while. */
+  confirm(nowMs: number): void {
+    const { myself, settings, size } = this.view;
+    const patienceMs = Math.max(settings.nodeTimeoutMs, MIN_PATIENCE_MS);
+    this.validUntilMs = myself.isMaster && size > 1 ? nowMs + patienceMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** Commands for these slots wait, in place of those that `who` has named before. No key expires meanwhile. */
+  hold(who: object, slots: readonly number[], waits: Hold['waits']): void {
+    const { held, pauses } = this;
+    if (slots.length > 0) held.set(who, { slots: new Set(slots), waits });
+    else if (!held.delete(who)) return;
+    this.update(this.view);
+    if (held.size > 0) pauses.set('slot export', { waits: 'eviction' });
+    else pauses.lift('slot export');
+    pauses.release();
+  }
+
+  holds(slot: number, bits: number): boolean {
+    for (const { slots, waits } of this.held.values()) {
+      if (slots.has(slot)) return waits === 'all' || (bits & MAY_CHANGE) !== 0;
     }
-    for (const slot of slots.migrating.keys()) served[slot] = 0;
+    return false;
   }
 
   get isUp(): boolean {
@@ -46,7 +98,7 @@ export class Routes implements SlotRoutes {
   }
 
   isImporting(slot: number): boolean {
-    return this.view.slots.importing.has(slot);
+    return this.view.myself.isMaster && this.view.slots.importing.has(slot);
   }
 
   ownerAddress(slot: number, client: Client): string {
@@ -55,5 +107,10 @@ export class Routes implements SlotRoutes {
 
   targetAddress(slot: number, client: Client): string {
     return this.addressOf(this.view.slots.migrating.get(slot)!, client);
+  }
+
+  private addressOf(node: ClusterNode, client: Client): string {
+    const facts = nodeFacts(this.view, node);
+    return `${endpointOf(facts, this.config) ?? ''}:${portFor(client, facts)}`;
   }
 }

@@ -2,17 +2,17 @@
 import type { Config } from '../server/config/config.js';
 import type { ClusterSettings } from './state/outside.js';
 
-/** The bus has a port of its own, so much above that of clients. */
-export const BUS_PORT_OFFSET = 10_000;
-
 /** Ports that the server listens on; 0: none. */
-export interface OwnPorts {
+interface OwnPorts {
   readonly port: number;
   readonly tlsPort: number;
-  readonly busPort: number;
 }
 
-export function clusterSettings({ values }: Config, ports: OwnPorts): ClusterSettings {
+export function clusterSettings(
+  { values }: Config,
+  ports: OwnPorts,
+  bus: { readonly port: number },
+): ClusterSettings {
   return {
     get nodeTimeoutMs() {
       return values['cluster-node-timeout'];
@@ -52,7 +52,7 @@ export function clusterSettings({ values }: Config, ports: OwnPorts): ClusterSet
         return values['cluster-announce-tls-port'] || ports.tlsPort;
       },
       get busPort() {
-        return values['cluster-announce-bus-port'] || ports.busPort;
+        return values['cluster-announce-bus-port'] || bus.port;
       },
       get hostname() {
         return values['cluster-announce-hostname'] ?? '';
@@ -62,10 +62,4 @@ export function clusterSettings({ values }: Config, ports: OwnPorts): ClusterSet
       },
     },
   };
-}
-
-/** The port that the bus is to listen on. */
-export function busPortFor({ values }: Config, ports: OwnPorts): number {
-  const clientPort = values['tls-cluster'] ? ports.tlsPort : ports.port;
-  return values['cluster-port'] || clientPort + BUS_PORT_OFFSET;
 }

@@ -1,8 +1,10 @@
 /** What createServer gives back: a running server, as a program sees it. */
+
 import { isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Server } from '../app/server.js';
 import type { ManualClock } from '../server/clock.js';
+import { reachableAt } from '../server/network/listeners.js';
 import type { WebFace } from '../web/web-face.js';
 import { keepAwake } from './keep-awake.js';
 
@@ -38,13 +40,6 @@ export interface RespdServer extends AsyncDisposable {
 }
 
 const NOT_SAVED = 'The server has ended, but its data could not be saved: see its log.';
-/** `bind` addresses that mean all of this machine's, and how it reaches itself there. */
-const ALL_ADDRESSES: Readonly<Record<string, string>> = {
-  '*': '127.0.0.1',
-  '0.0.0.0': '127.0.0.1',
-  '::*': '::1',
-  '::': '::1',
-};
 
 export class RunningServer implements RespdServer {
   constructor(
@@ -73,9 +68,7 @@ export class RunningServer implements RespdServer {
     if (network === undefined && unixsocket) {
       return `unix://${unixsocket}${password && `?password=${password}`}`;
     }
-    const [bound = '127.0.0.1'] = network?.addresses ?? [];
-    const address = bound.startsWith('-') ? bound.slice(1) : bound;
-    const host = ALL_ADDRESSES[address] ?? address;
+    const host = reachableAt(network?.addresses ?? []);
     const scheme = network?.kind === 'tls' ? 'rediss' : 'redis';
     return `${scheme}://${password && `:${password}@`}${isIPv6(host) ? `[${host}]` : host}:${network?.port ?? 0}`;
   }

@@ -136,9 +136,14 @@ export class Replication implements ReplicationApi, ServerPart {
     this.failover = this.makeFailover();
     this.link = makeLink(parts, applier, dropReplicas, countRead, this.failover);
     const { replicaof } = config.values;
-    if (replicaof === null) return;
-    role.start();
-    this.link.expect(replicaof);
+    if (replicaof !== null) this.startAsReplica(replicaof);
+  }
+
+  /** Before the data are loaded: they are this master's, and it is asked for the rest once the cron runs. */
+  startAsReplica(master: MasterAddress): void {
+    this.parts.config.force('replicaof', master);
+    this.role.start();
+    this.link.expect(master);
   }
 
   private makeRole(): Role {

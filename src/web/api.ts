@@ -7,7 +7,7 @@
  */
 import type { History } from './history.js';
 import { HttpError } from './http.js';
-import { parseInfo } from './info-text.js';
+import { infoField, parseInfo } from './info-text.js';
 import { CommandError, type Link, type Reply } from './link.js';
 
 /** Keys looked at per request, and members of a collection shown per request. */
@@ -43,7 +43,14 @@ async function overview({ link, query, history }: ApiRequest): Promise<unknown> 
   const info = parseInfo(await link.text('INFO', 'default', 'commandstats'));
   const sections: Record<string, Record<string, string>> = {};
   for (const [name, fields] of info) sections[name] = Object.fromEntries(fields);
-  return { info: sections, history: history.since(Number(query.get('since') ?? 0)) };
+  const nodes = infoField(info, 'cluster_enabled') === '1' ? await clusterNodes(link) : null;
+  return { info: sections, nodes, history: history.since(Number(query.get('since') ?? 0)) };
+}
+
+async function clusterNodes(link: Link): Promise<unknown> {
+  const nodes = await optional(link.command('CLUSTER', 'NODES'));
+  const sentences = (await optional(link.command('CLUSTER', 'EXPLAIN'))) as Buffer[] | null;
+  return nodes && { nodes: String(nodes), explanation: (sentences ?? []).map(String) };
 }
 
 async function slowlog({ link }: ApiRequest): Promise<unknown> {

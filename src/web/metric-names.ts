@@ -122,6 +122,8 @@ export const GAUGES: Readonly<Record<string, string>> = {
   sync_partial_err: 'replica_partial_resync_denied',
   // cluster
   cluster_enabled: 'cluster_enabled',
+  cluster_stats_messages_sent: 'cluster_messages_sent_total',
+  cluster_stats_messages_received: 'cluster_messages_received_total',
   total_blocking_keys: 'total_blocking_keys',
   total_blocking_keys_on_nokey: 'total_blocking_keys_on_nokey',
   used_memory_scripts_eval: 'memory_used_scripts_eval_bytes',

@@ -31,6 +31,7 @@ export async function scrape(link: Link): Promise<{ text: string; contentType: s
   addKeyspace(metrics, info, databases);
   addCommands(metrics, info);
   addReplication(metrics, info);
+  if (infoField(info, 'cluster_enabled') === '1') await addCluster(metrics, link);
   await addSlowLog(metrics, link);
   await addLatency(metrics, link);
   return metrics.render();
@@ -184,6 +185,15 @@ function addReplication(metrics: Metrics, info: InfoFields): void {
   }
   metrics.add('gauge', 'connected_slave_offset_bytes', "How far a replica's data is.", offsets);
   metrics.add('gauge', 'connected_slave_lag_seconds', 'Since when it was not heard of.', lags);
+}
+
+async function addCluster(metrics: Metrics, link: Link): Promise<void> {
+  const reply = await allowed(link.command('CLUSTER', 'INFO'));
+  for (const [field, text] of parseInfo(`# Cluster\r\n${reply ?? ''}`).get('cluster')!) {
+    if (!field.startsWith('cluster_')) continue;
+    const name = GAUGES[field] ?? field.replace('-', '_');
+    metrics.gauge(name, `CLUSTER INFO's ${field}`, numberOf(text));
+  }
 }
 
 async function addSlowLog(metrics: Metrics, link: Link): Promise<void> {

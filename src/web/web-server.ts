@@ -52,6 +52,7 @@ const FILES: Readonly<Record<string, readonly [file: string, contentType: string
   '/charts.js': ['charts.js', 'text/javascript; charset=utf-8'],
   '/dom.js': ['dom.js', 'text/javascript; charset=utf-8'],
   '/format.js': ['format.js', 'text/javascript; charset=utf-8'],
+  '/cluster.js': ['cluster.js', 'text/javascript; charset=utf-8'],
   '/keys.js': ['keys.js', 'text/javascript; charset=utf-8'],
   '/replication.js': ['replication.js', 'text/javascript; charset=utf-8'],
   '/icon.svg': ['icon.svg', 'image/svg+xml'],

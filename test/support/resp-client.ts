@@ -417,3 +417,13 @@ export async function run(client: RespClient, ...requests: string[]): Promise<st
   for (const request of requests) answer = await ask(client, request);
   return answer;
 }
+
+/** As `ask`, but a string comes as it is: whole, and without quotes. */
+export async function text(client: RespClient, request: string): Promise<string> {
+  return plainText(await client.send(...request.split(' ')));
+}
+
+function plainText(reply: Reply): string {
+  if (reply.kind === 'array') return reply.items.map(plainText).join(' ');
+  return reply.kind === 'bulk' ? reply.bytes.toString() : showReply(reply);
+}

@@ -4,9 +4,17 @@ import type { InfoLine, InfoSection } from './context.js';
 export const clientsSection: InfoSection = {
   name: 'clients',
   shown: 'default',
-  *lines({ blocking, clients, clientPeaks, config, replication, tracking }): Generator<InfoLine> {
+  *lines({
+    blocking,
+    clients,
+    clientPeaks,
+    cluster,
+    config,
+    replication,
+    tracking,
+  }): Generator<InfoLine> {
     yield ['connected_clients', clients.count - replication.replicas.count];
-    yield ['cluster_connections', 0];
+    yield ['cluster_connections', cluster?.linkCount ?? 0];
     yield ['maxclients', config.values.maxclients];
     yield ['client_recent_max_input_buffer', clientPeaks.maxInputBytes];
     yield ['client_recent_max_output_buffer', clientPeaks.maxOutputBytes];

@@ -11,6 +11,7 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Replication } from '../../replication/replication.js';
 import type { ClientRegistry } from '../../server/api/client.js';
 import type { Clock } from '../../server/api/clock.js';
+import type { ClusterReports } from '../../server/api/cluster.js';
 import type { CommandTable } from '../../server/api/command-table.js';
 import type { Config } from '../../server/api/config.js';
 import type { MigrationApi } from '../../server/api/migration.js';
@@ -30,6 +31,7 @@ export interface InfoContext {
   readonly clients: ClientRegistry;
   readonly clientPeaks: ClientPeaks;
   readonly clock: Clock;
+  readonly cluster: ClusterReports | undefined;
   readonly commands: CommandTable;
   readonly config: Config;
   readonly keyspace: Keyspace;

@@ -7,7 +7,7 @@ import type { InfoLine, InfoSection } from './context.js';
 export const memorySection: InfoSection = {
   name: 'memory',
   shown: 'default',
-  *lines({ config, defragmenter, keyspace, memory, scripting }): Generator<InfoLine> {
+  *lines({ cluster, config, defragmenter, keyspace, memory, scripting }): Generator<InfoLine> {
     const report = memory.report();
     const { usedBytes, residentBytes, allocatedBytes, activeBytes } = report;
     const { maxmemory } = config.values;
@@ -48,7 +48,7 @@ export const memorySection: InfoSection = {
     yield ['mem_total_replication_buffers', report.backlogBytes + report.replicaBytes];
     yield ['mem_clients_slaves', report.replicaBytes];
     yield ['mem_clients_normal', report.clientBytes];
-    yield ['mem_cluster_links', 0];
+    yield ['mem_cluster_links', cluster?.linkBytes ?? 0];
     yield ['mem_aof_buffer', report.logBytes];
     yield ['mem_allocator', ALLOCATOR];
     yield ['active_defrag_running', defragmenter.effort];

@@ -1,5 +1,7 @@
 /** One connection of the bus: packets go out as they are sent, and come in one by one. */
-import type { Peer } from '../../server/clients/peers.js';
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../../server/api/clock.js';
+import { ipOf, type Peer } from '../../server/clients/peers.js';
 import type { Transport } from '../../server/clients/transport.js';
 import type { BusLink, ClusterNode } from '../state/cluster-node.js';
 import { PacketReader } from './packet-reader.js';
@@ -7,7 +9,9 @@ import { PacketReader } from './packet-reader.js';
 export interface ConnectionEvents {
   /** @param packet valid during the call */
   onPacket(connection: BusConnection, packet: Buffer): void;
-  /** The other side has ended it, or has sent what is no packet. */
+  /** The other side has sent what is no packet. */
+  onRubbish(connection: BusConnection): void;
+  /** It has ended. */
   onClose(connection: BusConnection): void;
 }
 
@@ -15,15 +19,25 @@ export class BusConnection implements BusLink {
   isOpen = false;
   remoteIp = '';
   localIp = '';
+  readonly createdMs: number;
+  readonly createdUnixMs: number;
+  /** When its last whole packet came, by the monotonic clock. */
+  heardMs: number;
+  /** What this node has dialled. */
+  dialled: Duplex | undefined;
   private transport: Transport | undefined;
   private readonly reader = new PacketReader();
 
   constructor(
     public node: ClusterNode | undefined,
     readonly isInbound: boolean,
-    readonly createdMs: number,
+    clock: Clock,
     private readonly events: ConnectionEvents,
-  ) {}
+  ) {
+    this.createdMs = clock.monotonicNow();
+    this.createdUnixMs = clock.now();
+    this.heardMs = this.createdMs;
+  }
 
   /** There is a way to the other side. */
   open(transport: Transport, peer: Peer): void {
@@ -43,12 +57,14 @@ export class BusConnection implements BusLink {
     const arePackets = this.reader.take(chunk, (packet) => {
       if (this.isOpen) this.events.onPacket(this, packet);
     });
-    if (!arePackets) this.fail();
+    if (arePackets) return;
+    this.events.onRubbish(this);
+    this.fail();
   }
 
   /** It leads nowhere, and somebody has to know. */
   fail(): void {
-    if (this.isOpen) this.close();
+    this.close();
     this.events.onClose(this);
   }
 
@@ -58,7 +74,7 @@ export class BusConnection implements BusLink {
 
   close(): void {
     this.isOpen = false;
-    this.transport?.destroy();
+    (this.transport ?? this.dialled)?.destroy();
   }
 
   /** Bytes that wait to be sent. */
@@ -70,10 +86,4 @@ export class BusConnection implements BusLink {
   get bytes(): number {
     return this.sendBytes + this.reader.bytes;
   }
-}
-
-/** The address in `ip:port`, or '' where there is none. */
-function ipOf(address: string): string {
-  const ip = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
-  return ip === '?' || ip === 'stream' ? '' : ip;
 }

@@ -1,16 +1,21 @@
 /** The port that other nodes connect to. */
+import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
 import type { Log } from '../../server/api/log.js';
 import { networkPeer, type Peer } from '../../server/clients/peers.js';
 import { Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
-import { PortListener } from '../../server/network/listeners.js';
+import { ListenError, PortListener, reachableAt } from '../../server/network/listeners.js';
+import type { Network } from '../../server/network/network.js';
 import { TlsAcceptor } from '../../server/network/tls/acceptor.js';
+
+const MAX_PORT = 65535;
 
 export interface BusListenerParts {
   readonly clock: ServerClock;
   readonly config: Config;
   readonly log: Log;
+  readonly network: Network;
   /** Whether the process goes on while it listens. */
   readonly keepsProcess: boolean;
   onConnection(transport: Transport, peer: Peer): void;
@@ -23,14 +28,14 @@ export class BusListener {
   constructor(private readonly parts: BusListenerParts) {
     const { clock, config, keepsProcess, log, onConnection } = parts;
     this.acceptor = new TlsAcceptor({ clock, log, onConnection, onFailed: () => {} });
-    const isTls = config.values['tls-cluster'];
+    parts.network.onCertificates = () => this.configureTls();
     this.listener = new PortListener({
-      kind: isTls ? 'tls' : 'tcp',
+      kind: 'cluster',
       keepsProcess,
       log,
       onSocket: (socket) => {
         const peer = networkPeer(socket);
-        if (isTls) this.acceptor.accept(socket, peer);
+        if (config.values['tls-cluster']) this.acceptor.accept(socket, peer);
         else onConnection(Transport.over(socket), peer);
       },
     });
@@ -41,11 +46,29 @@ export class BusListener {
     return this.listener.port;
   }
 
-  /** @throws ListenError, or TlsConfigError */
-  async open(port: number): Promise<void> {
-    const { values } = this.parts.config;
-    if (values['tls-cluster']) this.acceptor.configure(values);
+  /** Where a process of this machine finds it. */
+  get address(): { host: string; port: number } {
+    return { host: reachableAt(this.listener.addresses), port: this.port };
+  }
+
+  /** Where the port of clients is any free one, so is that of the bus. @throws ListenError */
+  async open(): Promise<void> {
+    const { config, log } = this.parts;
+    const { values } = config;
+    const clientPort = values['tls-cluster'] ? values['tls-port'] : values.port;
+    const port = values['cluster-port'] || (clientPort && clientPort + BUS_PORT_OFFSET);
+    if (port > MAX_PORT) {
+      const reason = `the cluster bus needs a port ${BUS_PORT_OFFSET} above ${clientPort}. Take a lower port, or set cluster-port`;
+      log.warning(`Port number too high: ${reason}.`);
+      throw new ListenError(`port ${port}`, reason, 'cluster', { port });
+    }
     await this.listener.listen({ bind: values.bind, port, backlog: values['tcp-backlog'] });
+  }
+
+  /** A certificate is all that the bus knows a node by: it is asked for whatever holds for clients. */
+  private configureTls(): void {
+    const { values } = this.parts.config;
+    if (values['tls-cluster']) this.acceptor.configure({ ...values, 'tls-auth-clients': 'yes' });
   }
 
   async close(): Promise<void> {

@@ -13,10 +13,15 @@ import { Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
 import type { Dial } from '../../server/network/dial.js';
+import { RareLine } from '../../server/rare-line.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import { BusConnection, type ConnectionEvents } from './bus-connection.js';
 import { decodePacket, encodePacket, packetType } from './codec.js';
 import { PACKET_TYPES, type Packet, type PacketType } from './packet.js';
+
+/** Who is no node of this cluster may be silent for a node timeout or so long, and begin a packet of so many bytes. */
+const STRANGER_MS = 5000;
+const STRANGER_BYTES = 1024 * 1024;
 
 export interface BusParts {
   readonly clock: ServerClock;
@@ -31,12 +36,15 @@ export interface BusParts {
 export type PacketCounts = Record<PacketType, number>;
 
 export class Bus implements ConnectionEvents {
-  sent = noPackets();
-  received = noPackets();
+  readonly sent = noPackets();
+  readonly received = noPackets();
   /** Connections that were ended since too much waited to be sent. */
   overLimit = 0;
   /** DEBUG DROP-CLUSTER-PACKET-FILTER: packets of this type are lost. */
   dropped: PacketType | undefined;
+  private readonly rare = new RareLine();
+  /** A packet that goes to all is encoded once. */
+  private readonly encoded = new WeakMap<Packet, Buffer>();
   private readonly connections = new Set<BusConnection>();
 
   constructor(private readonly parts: BusParts) {}
@@ -53,12 +61,12 @@ export class Bus implements ConnectionEvents {
   }
 
   /** Begins to connect with a node. */
-  connect(node: ClusterNode): BusConnection {
+  connect(node: ClusterNode, host: string): BusConnection {
     const { clock, config, dial, onOpen } = this.parts;
-    const connection = new BusConnection(node, false, clock.monotonicNow(), this);
+    const connection = new BusConnection(node, false, clock, this);
     this.connections.add(connection);
     const target = {
-      host: node.ip,
+      host,
       port: node.busPort,
       tls: config.values['tls-cluster'],
       from: config.values['bind-source-addr'],
@@ -66,9 +74,10 @@ export class Bus implements ConnectionEvents {
     try {
       const stream = dial(target, () => {
         if (!this.connections.has(connection)) return;
-        connection.open(Transport.over(stream), peerOf(stream));
+        connection.open(Transport.over(stream), peerOf(stream, host));
         onOpen(connection);
       });
+      connection.dialled = stream;
       stream.on('error', (error) => this.refused(connection, stream, error));
       stream.on('close', () => this.refused(connection, stream));
     } catch (error) {
@@ -90,7 +99,7 @@ export class Bus implements ConnectionEvents {
 
   /** Somebody has connected: its first packet says who. */
   accept(transport: Transport, peer: Peer): void {
-    const connection = new BusConnection(undefined, true, this.parts.clock.monotonicNow(), this);
+    const connection = new BusConnection(undefined, true, this.parts.clock, this);
     this.connections.add(connection);
     connection.open(transport, peer);
   }
@@ -98,7 +107,9 @@ export class Bus implements ConnectionEvents {
   send(connection: BusConnection, packet: Packet): void {
     if (!connection.isOpen) return;
     this.sent[packet.type]++;
-    connection.send(encodePacket(packet));
+    const bytes = this.encoded.get(packet) ?? encodePacket(packet);
+    if ('message' in packet) this.encoded.set(packet, bytes);
+    connection.send(bytes);
   }
 
   close(connection: BusConnection): void {
@@ -110,13 +121,17 @@ export class Bus implements ConnectionEvents {
     for (const connection of this.connections) this.close(connection);
   }
 
-  /** Ends connections that the other side doesn't read from. */
+  /** Ends connections that the other side doesn't read from, and those of strangers who get nowhere. */
   checkLimits(): void {
-    const limit = this.parts.config.values['cluster-link-sendbuf-limit'];
-    if (limit === 0) return;
+    const { clock, config } = this.parts;
+    const limit = config.values['cluster-link-sendbuf-limit'];
+    const longAgoMs =
+      clock.monotonicNow() - Math.max(config.values['cluster-node-timeout'], STRANGER_MS);
     for (const connection of this.connections) {
       const { isInbound, node, sendBytes } = connection;
-      if (sendBytes <= limit) continue;
+      const isIdleOrBig = connection.heardMs < longAgoMs || connection.bytes > STRANGER_BYTES;
+      if (node === undefined && isIdleOrBig) connection.fail();
+      if (limit === 0 || sendBytes <= limit) continue;
       this.overLimit++;
       this.parts.log.warning(
         `Freeing cluster link(${isInbound ? 'from' : 'to'} node ${node?.id ?? ''}, used memory: ` +
@@ -126,23 +141,25 @@ export class Bus implements ConnectionEvents {
     }
   }
 
-  resetStats(): void {
-    this.sent = noPackets();
-    this.received = noPackets();
-  }
-
   // ---- ConnectionEvents
 
   onPacket(connection: BusConnection, bytes: Buffer): void {
+    connection.heardMs = this.parts.clock.monotonicNow();
     const type = packetType(bytes);
     if (type !== undefined) this.received[type]++;
     if (type !== undefined && type === this.dropped) return;
     const packet = decodePacket(bytes);
     if (packet !== undefined) this.parts.onPacket(packet, connection);
-    else {
-      const from = connection.node?.id ?? connection.remoteIp;
-      this.parts.log.verbose(`Ignoring a packet of the cluster bus from ${from}: it can't be read`);
-    }
+    else this.complain(connection, 'Ignoring a packet of another version, or with wrong content,');
+  }
+
+  onRubbish(connection: BusConnection): void {
+    this.complain(connection, 'Bad message length or signature received');
+  }
+
+  private complain({ remoteIp }: BusConnection, what: string): void {
+    if (this.rare.isDue(remoteIp))
+      this.parts.log.warning(`${what} on the Cluster bus from ${remoteIp}`);
   }
 
   onClose(connection: BusConnection): void {
@@ -154,6 +171,6 @@ function noPackets(): PacketCounts {
   return Object.fromEntries(PACKET_TYPES.map((type) => [type, 0])) as PacketCounts;
 }
 
-function peerOf(stream: Duplex): Peer {
-  return stream instanceof Socket ? networkPeer(stream) : IN_PROCESS;
+function peerOf(stream: Duplex, host: string): Peer {
+  return stream instanceof Socket ? networkPeer(stream) : { ...IN_PROCESS, addr: `${host}:0` };
 }

@@ -30,7 +30,7 @@ import { ClusterView } from './view.js';
 import { Votes } from './votes.js';
 
 /** The process may stand still for so long, or for a node timeout, without another taking its place. */
-const MIN_PATIENCE_MS = 1000;
+export const MIN_PATIENCE_MS = 1000;
 const TICKS_PER_SECOND = 10;
 
 export class ClusterState {

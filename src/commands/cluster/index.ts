@@ -1,8 +1,24 @@
 /** The commands of a cluster. A server by itself knows them all and refuses each in the same words. */
+import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { helpCommand, helpLines } from '../server/help.js';
+import { describeSubcommands } from '../usage.js';
+import { clusterOf } from './cluster-of.js';
+import { moveSubcommands } from './moves.js';
 import { nodeSubcommands } from './nodes.js';
 import { asking, readonly, readwrite } from './session.js';
 import { slotSubcommands } from './slots.js';
+
+const SUBCOMMANDS = [...nodeSubcommands, ...slotSubcommands, ...moveSubcommands];
+
+const help: CommandSpec = {
+  ...helpCommand('CLUSTER', '5.0.0', [], []),
+  group: 'cluster',
+  run(call: Call) {
+    clusterOf(call);
+    call.reply.statuses(helpLines('CLUSTER', describeSubcommands(SUBCOMMANDS)));
+  },
+};
 
 const cluster: CommandSpec = {
   name: 'cluster',
@@ -13,7 +29,7 @@ const cluster: CommandSpec = {
   arity: -2,
   flags: [],
   reply: 'any',
-  subcommands: [...nodeSubcommands, ...slotSubcommands],
+  subcommands: [...SUBCOMMANDS, help],
 };
 
 export const clusterCommands: readonly CommandSpec[] = [asking, cluster, readonly, readwrite];

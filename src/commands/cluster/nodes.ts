@@ -1,8 +1,16 @@
 /** CLUSTER subcommands about nodes: who belongs to the cluster, and in which role. */
+import { isIP } from 'node:net';
+import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
-import { refuseOutsideCluster } from './disabled.js';
-import { CHANGES_CLUSTER } from './specs.js';
+import { badSubcommand } from '../bad-subcommand.js';
+import { changing, clusterOf } from './cluster-of.js';
+import { infoText, replyFields } from './replies.js';
+import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH } from './specs.js';
 
+const MAX_PORT = 65535;
 const NODE_ID: readonly ArgSpec[] = [{ name: 'node-id', type: 'string' }];
 
 const bumpepoch: CommandSpec = {
@@ -15,7 +23,13 @@ const bumpepoch: CommandSpec = {
   flags: CHANGES_CLUSTER,
   tips: ['nondeterministic_output'],
   reply: 'status',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    const cluster = clusterOf(call);
+    cluster.change((admin) => {
+      const outcome = admin.bumpEpoch() ? 'BUMPED' : 'STILL';
+      call.reply.status(`${outcome} ${cluster.reports.summary().myEpoch}`);
+    });
+  },
 };
 
 const countFailureReports: CommandSpec = {
@@ -29,7 +43,24 @@ const countFailureReports: CommandSpec = {
   args: NODE_ID,
   tips: ['nondeterministic_output'],
   reply: 'integer',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    call.reply.int(clusterOf(call).reports.countFailureReports(call.args.text(2)));
+  },
+};
+
+const explain: CommandSpec = {
+  name: 'explain',
+  summary: 'Says in sentences what is wrong with the cluster, and what to do.',
+  since: '9.0.0',
+  group: 'cluster',
+  complexity: 'O(N) where N is the number of nodes',
+  arity: 2,
+  flags: ['stale'],
+  tips: ['nondeterministic_output'],
+  reply: { arrayOf: 'bulk' },
+  run(call: Call) {
+    call.reply.bulkTexts(clusterOf(call).explain());
+  },
 };
 
 const failover: CommandSpec = {
@@ -52,7 +83,7 @@ const failover: CommandSpec = {
     },
   ],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((call, admin) => admin.failover(option(call, ['force', 'takeover']) ?? 'plain')),
 };
 
 const forget: CommandSpec = {
@@ -65,19 +96,7 @@ const forget: CommandSpec = {
   flags: CHANGES_CLUSTER,
   args: NODE_ID,
   reply: 'OK',
-  run: refuseOutsideCluster,
-};
-
-const help: CommandSpec = {
-  name: 'help',
-  summary: 'Describes the subcommands.',
-  since: '5.0.0',
-  group: 'cluster',
-  complexity: 'O(1)',
-  arity: 2,
-  flags: ['loading', 'stale'],
-  reply: { arrayOf: 'status' },
-  run: refuseOutsideCluster,
+  run: changing(({ args }, admin) => admin.forget(args.text(2))),
 };
 
 const info: CommandSpec = {
@@ -90,7 +109,9 @@ const info: CommandSpec = {
   flags: ['stale'],
   tips: ['nondeterministic_output'],
   reply: 'bulk',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    call.reply.verbatim(infoText(clusterOf(call).reports.summary()));
+  },
 };
 
 const links: CommandSpec = {
@@ -103,7 +124,20 @@ const links: CommandSpec = {
   flags: ['stale'],
   tips: ['nondeterministic_output'],
   reply: { arrayOf: { mapOf: 'any' } },
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    const all = clusterOf(call).reports.links();
+    call.reply.array(all.length);
+    for (const { createdUnixMs, isInbound, nodeId, queuedBytes } of all) {
+      replyFields(call.reply, {
+        direction: isInbound ? 'from' : 'to',
+        node: nodeId,
+        'create-time': createdUnixMs,
+        events: queuedBytes > 0 ? 'rw' : 'r',
+        'send-buffer-allocated': queuedBytes,
+        'send-buffer-used': queuedBytes,
+      });
+    }
+  },
 };
 
 const meet: CommandSpec = {
@@ -121,7 +155,19 @@ const meet: CommandSpec = {
   ],
   history: [['4.0.0', 'Takes the port of the cluster bus.']],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((call, admin) => {
+    const { args } = call;
+    if (args.count > 5) throw badSubcommand(call);
+    const portAt = (i: number, kind: string) =>
+      args.int(i, new ReplyError(`ERR Invalid ${kind} port specified: ${args.text(i)}`));
+    const ip = args.text(2);
+    const port = portAt(3, 'base');
+    const busPort = args.count === 5 ? portAt(4, 'bus') : port + BUS_PORT_OFFSET;
+    if (isIP(ip) === 0 || Math.min(port, busPort) <= 0 || Math.max(port, busPort) > MAX_PORT) {
+      throw new ReplyError(`ERR Invalid node address specified: ${ip}:${args.text(3)}`);
+    }
+    admin.meet(ip, port, busPort);
+  }),
 };
 
 const myid: CommandSpec = {
@@ -133,7 +179,9 @@ const myid: CommandSpec = {
   arity: 2,
   flags: ['stale'],
   reply: 'bulk',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    call.reply.bulkText(clusterOf(call).reports.myId);
+  },
 };
 
 const myshardid: CommandSpec = {
@@ -146,7 +194,9 @@ const myshardid: CommandSpec = {
   flags: ['stale'],
   tips: ['nondeterministic_output'],
   reply: 'bulk',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    call.reply.bulkText(clusterOf(call).reports.myShardId);
+  },
 };
 
 const nodes: CommandSpec = {
@@ -159,7 +209,9 @@ const nodes: CommandSpec = {
   flags: ['stale'],
   tips: ['nondeterministic_output'],
   reply: 'bulk',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    call.reply.verbatim(clusterOf(call).reports.nodes(call.client));
+  },
 };
 
 const replicas: CommandSpec = {
@@ -173,7 +225,9 @@ const replicas: CommandSpec = {
   args: NODE_ID,
   tips: ['nondeterministic_output'],
   reply: { arrayOf: 'bulk' },
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    call.reply.bulkTexts(clusterOf(call).reports.replicas(call.args.text(2), call.client));
+  },
 };
 
 const replicate: CommandSpec = {
@@ -186,7 +240,7 @@ const replicate: CommandSpec = {
   flags: CHANGES_CLUSTER,
   args: NODE_ID,
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing(({ args }, admin) => admin.replicate(args.text(2))),
 };
 
 const reset: CommandSpec = {
@@ -209,7 +263,7 @@ const reset: CommandSpec = {
     },
   ],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((call, admin) => admin.reset(option(call, ['hard', 'soft']) === 'hard')),
 };
 
 const saveconfig: CommandSpec = {
@@ -221,7 +275,10 @@ const saveconfig: CommandSpec = {
   arity: 2,
   flags: CHANGES_CLUSTER,
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    clusterOf(call).saveConfig();
+    call.reply.ok();
+  },
 };
 
 const setConfigEpoch: CommandSpec = {
@@ -234,7 +291,10 @@ const setConfigEpoch: CommandSpec = {
   flags: CHANGES_CLUSTER,
   args: [{ name: 'config-epoch', type: 'integer' }],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing(({ args }, admin) => {
+    const invalid = new ReplyError(`ERR Invalid config epoch specified: ${args.text(2)}`);
+    admin.setConfigEpoch(args.intWithin(2, 0, MAX_GIVEN_EPOCH, invalid));
+  }),
 };
 
 const slaves: CommandSpec = {
@@ -244,13 +304,23 @@ const slaves: CommandSpec = {
   deprecated: { since: '5.0.0', replacedBy: '`CLUSTER REPLICAS`' },
 };
 
+/** Which of these words the command ends with; undefined: it has no argument. @throws ReplyError */
+function option<Word extends string>(call: Call, words: readonly Word[]): Word | undefined {
+  const { args } = call;
+  if (args.count > 3) throw badSubcommand(call);
+  if (args.count === 2) return undefined;
+  const word = words.find((each) => args.is(2, each.toUpperCase()));
+  if (word === undefined) throw SYNTAX_ERROR;
+  return word;
+}
+
 /** In alphabetical order. */
 export const nodeSubcommands: readonly CommandSpec[] = [
   bumpepoch,
   countFailureReports,
+  explain,
   failover,
   forget,
-  help,
   info,
   links,
   meet,

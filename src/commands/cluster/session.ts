@@ -1,6 +1,9 @@
 /** What clients of a cluster say of their own connection: ASKING, READONLY, READWRITE. */
+
+import type { Call } from '../../server/api/call.js';
+import { ClientFlag, ClientGate } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { refuseOutsideCluster } from './disabled.js';
+import { clusterOf } from './cluster-of.js';
 
 export const asking: CommandSpec = {
   name: 'asking',
@@ -12,7 +15,11 @@ export const asking: CommandSpec = {
   flags: ['fast'],
   categories: ['connection'],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    clusterOf(call);
+    call.client.gate |= ClientGate.Asking;
+    call.reply.ok();
+  },
 };
 
 export const readonly: CommandSpec = {
@@ -25,7 +32,11 @@ export const readonly: CommandSpec = {
   flags: ['fast', 'loading', 'stale'],
   categories: ['connection'],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    clusterOf(call);
+    call.client.flags |= ClientFlag.Readonly;
+    call.reply.ok();
+  },
 };
 
 export const readwrite: CommandSpec = {
@@ -38,5 +49,9 @@ export const readwrite: CommandSpec = {
   flags: ['fast', 'loading', 'stale'],
   categories: ['connection'],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    clusterOf(call);
+    call.client.flags &= ~ClientFlag.Readonly;
+    call.reply.ok();
+  },
 };

@@ -1,21 +1,20 @@
 /** CLUSTER subcommands about hash slots: whose they are, and the keys in them. */
+import { keySlot, SLOT_COUNT } from '../../keyspace/key-slot.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
-import { refuseOutsideCluster } from './disabled.js';
-import { CHANGES_CLUSTER } from './specs.js';
+import { changing, clusterOf } from './cluster-of.js';
+import { replyRange, replyShard } from './replies.js';
+import { listedSlots, rangedSlots, slotArg, slotsToBe } from './slot-args.js';
+import { CHANGES_CLUSTER, SLOT_RANGES } from './specs.js';
 
 const SLOT: ArgSpec = { name: 'slot', type: 'integer' };
 const SLOTS: readonly ArgSpec[] = [{ ...SLOT, multiple: true }];
-const RANGES: readonly ArgSpec[] = [
-  {
-    name: 'range',
-    type: 'block',
-    multiple: true,
-    args: [
-      { name: 'start-slot', type: 'integer' },
-      { name: 'end-slot', type: 'integer' },
-    ],
-  },
-];
+const BAD_SLOT = new ReplyError('ERR Invalid slot');
+const BAD_SLOT_OR_COUNT = new ReplyError('ERR Invalid slot or number of keys');
+const BAD_ACTION = new ReplyError(
+  'ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP',
+);
 
 const addslots: CommandSpec = {
   name: 'addslots',
@@ -27,7 +26,7 @@ const addslots: CommandSpec = {
   flags: CHANGES_CLUSTER,
   args: SLOTS,
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((call, admin) => admin.addSlots(slotsToBe('busy', call, listedSlots(call)))),
 };
 
 const addslotsrange: CommandSpec = {
@@ -38,9 +37,9 @@ const addslotsrange: CommandSpec = {
   complexity: 'O(N) where N is the number of slots in the ranges',
   arity: -4,
   flags: CHANGES_CLUSTER,
-  args: RANGES,
+  args: [SLOT_RANGES],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((call, admin) => admin.addSlots(slotsToBe('busy', call, rangedSlots(call)))),
 };
 
 const countkeysinslot: CommandSpec = {
@@ -53,7 +52,11 @@ const countkeysinslot: CommandSpec = {
   flags: ['stale'],
   args: [SLOT],
   reply: 'integer',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    const { args, db, reply } = call;
+    clusterOf(call);
+    reply.int(db.slotIndex.count(args.intWithin(2, 0, SLOT_COUNT - 1, BAD_SLOT)));
+  },
 };
 
 const delslots: CommandSpec = {
@@ -66,7 +69,9 @@ const delslots: CommandSpec = {
   flags: CHANGES_CLUSTER,
   args: SLOTS,
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((call, admin) =>
+    admin.deleteSlots(slotsToBe('unassigned', call, listedSlots(call))),
+  ),
 };
 
 const delslotsrange: CommandSpec = {
@@ -77,9 +82,11 @@ const delslotsrange: CommandSpec = {
   complexity: 'O(N) where N is the number of slots in the ranges',
   arity: -4,
   flags: CHANGES_CLUSTER,
-  args: RANGES,
+  args: [SLOT_RANGES],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((call, admin) =>
+    admin.deleteSlots(slotsToBe('unassigned', call, rangedSlots(call))),
+  ),
 };
 
 const flushslots: CommandSpec = {
@@ -91,7 +98,7 @@ const flushslots: CommandSpec = {
   arity: 2,
   flags: CHANGES_CLUSTER,
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((_, admin) => admin.flushSlots()),
 };
 
 const getkeysinslot: CommandSpec = {
@@ -105,7 +112,20 @@ const getkeysinslot: CommandSpec = {
   args: [SLOT, { name: 'count', type: 'integer' }],
   tips: ['nondeterministic_output'],
   reply: { arrayOf: 'bulk' },
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    const { args, db, reply } = call;
+    clusterOf(call);
+    const slot = args.int(2);
+    const wanted = args.int(3);
+    if (slot < 0 || slot >= SLOT_COUNT || wanted < 0) throw BAD_SLOT_OR_COUNT;
+    const { dict, slotIndex } = db;
+    const count = Math.min(wanted, slotIndex.count(slot));
+    reply.array(count);
+    for (let i = 0, e = slotIndex.first(slot); i < count; i++, e = slotIndex.next(e)) {
+      dict.locate(e);
+      reply.bulk(dict.buf, dict.keyOff, dict.keyLen);
+    }
+  },
 };
 
 const keyslot: CommandSpec = {
@@ -118,7 +138,11 @@ const keyslot: CommandSpec = {
   flags: ['stale'],
   args: [{ name: 'key', type: 'string' }],
   reply: 'integer',
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    const { args, reply } = call;
+    clusterOf(call);
+    reply.int(keySlot(args.buf, args.off(2), args.len(2)));
+  },
 };
 
 const setslot: CommandSpec = {
@@ -143,7 +167,17 @@ const setslot: CommandSpec = {
     },
   ],
   reply: 'OK',
-  run: refuseOutsideCluster,
+  run: changing((call, admin) => {
+    const { args } = call;
+    clusterOf(call).moves.requireNone();
+    const slot = slotArg(args, 2);
+    if (args.count === 4 && args.is(3, 'STABLE')) admin.stabilize(slot);
+    else if (args.count !== 5) throw BAD_ACTION;
+    else if (args.is(3, 'MIGRATING')) admin.migrate(slot, args.text(4));
+    else if (args.is(3, 'IMPORTING')) admin.import(slot, args.text(4));
+    else if (args.is(3, 'NODE')) admin.assign(slot, args.text(4));
+    else throw BAD_ACTION;
+  }),
 };
 
 const shards: CommandSpec = {
@@ -156,7 +190,11 @@ const shards: CommandSpec = {
   flags: ['loading', 'stale'],
   tips: ['nondeterministic_output'],
   reply: { arrayOf: { mapOf: 'any' } },
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    const all = clusterOf(call).reports.shards(call.client);
+    call.reply.array(all.length);
+    for (const shard of all) replyShard(call.reply, shard);
+  },
 };
 
 const slots: CommandSpec = {
@@ -174,7 +212,12 @@ const slots: CommandSpec = {
   deprecated: { since: '7.0.0', replacedBy: '`CLUSTER SHARDS`' },
   tips: ['nondeterministic_output'],
   reply: { arrayOf: 'any' },
-  run: refuseOutsideCluster,
+  run(call: Call) {
+    const ranges = clusterOf(call).reports.slots(call.client);
+    const preferred = call.server.config.values['cluster-preferred-endpoint-type'];
+    call.reply.array(ranges.length);
+    for (const range of ranges) replyRange(call.reply, range, preferred);
+  },
 };
 
 /** In alphabetical order. */

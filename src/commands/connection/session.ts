@@ -19,6 +19,7 @@ const RESET_FLAGS =
   ClientFlag.ReplyOff |
   ClientFlag.ReplySkipNext |
   ClientFlag.NoEvict |
+  ClientFlag.Readonly |
   ClientFlag.NoTouch;
 
 export const select: CommandSpec = {

@@ -13,7 +13,7 @@ export function confirm(call: Call, word: string, name: Buffer | undefined, coun
   const { client, reply, server } = call;
   if ((client.flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) {
     // What is written as a reply now would be taken back.
-    server.pubsub.tell(client, encode(client.resp, word, name, count));
+    server.pubsub.tell(client, encodeConfirmation(client.resp, word, name, count));
     return;
   }
   reply.push(3);
@@ -23,7 +23,12 @@ export function confirm(call: Call, word: string, name: Buffer | undefined, coun
   reply.int(count);
 }
 
-function encode(resp: number, word: string, name: Buffer | undefined, count: number): Buffer {
+export function encodeConfirmation(
+  resp: number,
+  word: string,
+  name: Buffer | undefined,
+  count: number,
+): Buffer {
   const isResp3 = resp === 3;
   const head = `${isResp3 ? '>' : '*'}3\r\n$${word.length}\r\n${word}\r\n`;
   const tail = `\r\n:${count}\r\n`;

@@ -1,8 +1,10 @@
 /**
  * PUBLISH and SPUBLISH: a message to all who listen now, those who listen at a replica included. In a cluster
- * messages have a way of their own.
+ * messages go over the bus: to all nodes, or to those of the shard.
  */
+
 import type { Call } from '../../server/api/call.js';
+import { ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { PropagateTo } from '../../server/api/propagation.js';
 import { oneKey } from '../key-specs.js';
@@ -24,8 +26,12 @@ export const publish: CommandSpec = {
   ],
   reply: 'integer',
   run(call: Call) {
+    if (isForCluster(call)) {
+      call.reply.int(0);
+      return;
+    }
     call.reply.int(call.server.pubsub.publish(call.args, 1, 2));
-    if (call.propagating) tellReplicas(call);
+    passOn(call, 'channel');
   },
 };
 
@@ -46,11 +52,17 @@ export const spublish: CommandSpec = {
   reply: 'integer',
   run(call: Call) {
     call.reply.int(call.server.pubsub.publishShard(call.args, 1, 2));
-    if (call.propagating) tellReplicas(call);
+    passOn(call, 'shard');
   },
 };
 
-function tellReplicas({ args, db, server }: Call): void {
-  if (server.config.values['cluster-enabled']) return;
-  server.propagation.also(db, args, PropagateTo.Replicas);
+function passOn({ args, db, propagating, server }: Call, kind: 'channel' | 'shard'): void {
+  if (server.cluster !== undefined) server.cluster.publish(args.view(1), args.view(2), kind);
+  else if (propagating) server.propagation.also(db, args, PropagateTo.Replicas);
+}
+
+/** Whether it is what a master in a cluster tells its replicas of slots. */
+function isForCluster({ args, client, server }: Call): boolean {
+  if (server.cluster === undefined || (client.flags & ClientFlag.Master) === 0) return false;
+  return server.cluster.moves.hearMaster(args.text(1), args.text(2));
 }

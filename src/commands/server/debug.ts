@@ -4,6 +4,7 @@
  *
  * It is no container: its subcommands are arguments, each with its own number of further ones.
  */
+
 import type { Dict } from '../../datastructs/dict.js';
 import { encodingName, isObject } from '../../keyspace/kinds.js';
 import { NO_CONFIG_FILE, NO_SUCH_KEY } from '../../resp/errors.js';
@@ -13,6 +14,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { globMatch } from '../../text/glob.js';
 import { answerWith } from '../answer.js';
 import { badSubcommand } from '../bad-subcommand.js';
+import { debugClusterLink, debugDropPackets } from '../cluster/debug.js';
 import { isShared, SHARED_REFCOUNT } from '../keys/object.js';
 import {
   debugListpack,
@@ -84,6 +86,8 @@ const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map([
   ['config-rewrite-force-all', exactly(2, rewriteConfig)],
   ['replicate', atLeast(3, debugReplicate)],
   ['change-repl-id', exactly(2, debugChangeId)],
+  ['clusterlink', exactly(5, debugClusterLink)],
+  ['drop-cluster-packet-filter', exactly(3, debugDropPackets)],
   ['segfault', atLeast(2, ({ server }) => server.debug.crash(SEGFAULT))],
   ['panic', atLeast(2, panic)],
   ['assert', atLeast(2, ({ server }) => server.debug.crash(ASSERTION))],

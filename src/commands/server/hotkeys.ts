@@ -27,6 +27,7 @@ const UNKNOWN_METRICS = new ReplyError('ERR METRICS no valid metrics passed. Sup
 const BAD_COUNT = new ReplyError(`ERR COUNT must be between 1 and ${COUNT_MAX}`);
 const BAD_DURATION = new ReplyError(`ERR DURATION must be between 1 and ${DURATION_MAX_SECONDS}`);
 const BAD_RATIO = new ReplyError('ERR SAMPLE ratio must be positive');
+const NO_SLOTS = new ReplyError('ERR SLOTS is not supported: all slots of this node are watched');
 const NO_CLUSTER = new ReplyError('ERR SLOTS parameter cannot be used in non-cluster mode');
 
 const COMMON = {
@@ -84,7 +85,7 @@ const start: CommandSpec = {
         seconds = args.intWithin(i + 1, 1, DURATION_MAX_SECONDS, BAD_DURATION, BAD_DURATION);
       } else if (args.is(i, 'SAMPLE')) {
         sampleRatio = args.intWithin(i + 1, 1, RATIO_MAX, BAD_RATIO, BAD_RATIO);
-      } else if (args.is(i, 'SLOTS')) throw NO_CLUSTER;
+      } else if (args.is(i, 'SLOTS')) throw server.cluster === undefined ? NO_CLUSTER : NO_SLOTS;
       else throw SYNTAX_ERROR;
     }
     hotKeys.start({ byCpu, byNet, count, durationMs: seconds * 1000, sampleRatio });
@@ -165,7 +166,7 @@ const get: CommandSpec = {
   },
 };
 
-/** All hash slots, as one range: outside of a cluster there is no other choice. */
+/** All hash slots, as one range. */
 function replyAllSlots(reply: ReplyWriter): void {
   reply.array(1);
   reply.array(2);

@@ -53,7 +53,7 @@ const stats: CommandSpec = {
   reply: { mapOf: 'any' },
   run({ server, reply }: Call) {
     const report = server.memory.report();
-    const before = fieldsBeforeDatabases(report);
+    const before = fieldsBeforeDatabases(report, server.cluster?.reports.linkBytes ?? 0);
     const after = fieldsAfterDatabases(report);
     reply.map(before.length + report.databases.length + after.length);
     replyFields(reply, before);
@@ -155,7 +155,7 @@ export const memory: CommandSpec = {
 /** A number that is told as it is, or as a double. */
 type Field = readonly [name: string, value: number, isDouble?: 'double'];
 
-function fieldsBeforeDatabases(report: MemoryReport): Field[] {
+function fieldsBeforeDatabases(report: MemoryReport, linkBytes: number): Field[] {
   return [
     ['peak.allocated', report.peakBytes],
     ['total.allocated', report.usedBytes],
@@ -163,7 +163,7 @@ function fieldsBeforeDatabases(report: MemoryReport): Field[] {
     ['replication.backlog', report.backlogBytes],
     ['clients.slaves', report.replicaBytes],
     ['clients.normal', report.clientBytes],
-    ['cluster.links', 0],
+    ['cluster.links', linkBytes],
     ['aof.buffer', report.logBytes],
     ['lua.caches', report.scriptBytes],
     ['functions.caches', report.functionBytes],

@@ -23,6 +23,7 @@ const LETTERS: readonly (readonly [flag: number, letter: string])[] = [
   [ClientFlag.CloseAfterReply, 'c'],
   [ClientFlag.CloseAsap, 'A'],
   [ClientFlag.UnixSocket, 'U'],
+  [ClientFlag.Readonly, 'r'],
   [ClientFlag.NoEvict, 'e'],
   [ClientFlag.NoTouch, 'T'],
 ];

@@ -49,6 +49,8 @@ export const ClientFlag = {
   ScriptDebugSync: 1 << 20,
   /** It has had its time for now: its next request runs in a later turn. */
   SliceOver: 1 << 21,
+  /** READONLY: in a cluster, it may read from a replica. */
+  Readonly: 1 << 22,
 } as const;
 
 /** Bits of `gate`: why a command of this client must go through the full list of checks. */
@@ -62,6 +64,10 @@ export const ClientGate = {
   Subscribed: 1 << 4,
   /** CLIENT TRACKING: the keys that it reads are remembered; or it gets another one's messages. */
   Tracking: 1 << 5,
+  /** ASKING: its next command, or transaction, may use a slot that is on its way here. */
+  Asking: 1 << 6,
+  /** It is a node that sends whole slots: it is sent nowhere else, and says itself what has expired. */
+  SlotSource: 1 << 7,
 } as const;
 
 /** Who a client has authenticated as. */

@@ -1,5 +1,9 @@
 /** The cluster that this server is a node of, as commands see it. Changes are named like the commands that ask. */
 import type { Client } from './client.js';
+import type { SlotMovesApi, SlotRange } from './slot-moves.js';
+
+/** The bus has a port of its own, by default so much above that of clients. */
+export const BUS_PORT_OFFSET = 10_000;
 
 /** Where a node is found. */
 export interface NodeAddress {
@@ -12,16 +16,14 @@ export interface NodeAddress {
 }
 
 /** Slots that follow each other, with who serves them. */
-export interface SlotRange {
-  readonly from: number;
-  readonly to: number;
+export interface ServedRange extends SlotRange {
   /** The master first. Ports are of the kind that the client uses. */
   readonly nodes: readonly (NodeAddress & { readonly port: number })[];
 }
 
 /** A master and its replicas. */
 export interface Shard {
-  readonly slots: readonly { readonly from: number; readonly to: number }[];
+  readonly slots: readonly SlotRange[];
   readonly nodes: readonly ShardNode[];
 }
 
@@ -63,8 +65,8 @@ export interface ClusterSummary {
   readonly linksOverLimit: number;
 }
 
-/** Functions that change something, or ask for a node by its id, throw a ReplyError where that can't be. */
-export interface ClusterApi {
+/** Functions that ask for a node by its id throw a ReplyError if there is none such. */
+export interface ClusterReports {
   readonly myId: string;
   readonly myShardId: string;
   /** Bytes that connections with other nodes hold, and how many connections there are. */
@@ -76,29 +78,51 @@ export interface ClusterApi {
   nodes(client: Client): string;
   /** Such lines for the replicas of a master. */
   replicas(id: string, client: Client): readonly string[];
-  slots(client: Client): readonly SlotRange[];
-  shards(): readonly Shard[];
+  slots(client: Client): readonly ServedRange[];
+  shards(client: Client): readonly Shard[];
   links(): readonly LinkFacts[];
   countFailureReports(id: string): number;
+  hasOwner(slot: number): boolean;
+}
 
+/** What can't be done throws a ReplyError. */
+export interface ClusterAdmin {
   meet(ip: string, port: number, busPort: number): void;
   forget(id: string): void;
   replicate(id: string): void;
   failover(how: 'plain' | 'force' | 'takeover'): void;
   reset(isHard: boolean): void;
-  saveConfig(): void;
 
   /** All of these slots, or none. */
   addSlots(slots: readonly number[]): void;
   deleteSlots(slots: readonly number[]): void;
   flushSlots(): void;
   /** SETSLOT: the slot is about to go to a node, or to come from it; is not on its way; is a node's. */
-  migrateSlot(slot: number, id: string): void;
-  importSlot(slot: number, id: string): void;
-  stabilizeSlot(slot: number): void;
-  assignSlot(slot: number, id: string): void;
+  migrate(slot: number, id: string): void;
+  import(slot: number, id: string): void;
+  stabilize(slot: number): void;
+  assign(slot: number, id: string): void;
 
   /** @returns whether this node has another epoch than before */
   bumpEpoch(): boolean;
   setConfigEpoch(epoch: number): void;
+}
+
+export type LinkDirection = 'to' | 'from' | 'all';
+
+export interface ClusterApi {
+  readonly reports: ClusterReports;
+  readonly moves: SlotMovesApi;
+  /** Makes changes, and has them saved and told. */
+  change(run: (admin: ClusterAdmin) => void): void;
+  /** @throws ReplyError */
+  saveConfig(): void;
+  /** What is wrong and what to do, in sentences. */
+  explain(): readonly string[];
+  /** Sends a message to the other nodes: to all, or to those of this shard. */
+  publish(channel: Uint8Array, message: Uint8Array, kind: 'channel' | 'shard'): void;
+  /** For tests: packets of the type with this number are lost. */
+  dropPackets(type: number): void;
+  /** For tests: connections with a node end. @throws ReplyError */
+  killLinks(id: string, direction: LinkDirection): void;
 }

@@ -9,8 +9,10 @@
  *
  * Source: https://redis.io/docs/latest/develop/reference/key-specs/
  */
+
 import type { Args } from '../../resp/args.js';
 import { clampToInt64, parseInt64 } from '../../text/int64.js';
+import type { Command } from './command-table.js';
 import type { CommandDeclaration, KeyFlag, KeyPosition, KeySpec } from './declaration.js';
 
 /** The first range of keys as old clients know it, and whether there may be keys outside of it. */
@@ -33,6 +35,16 @@ export function keyPositions(spec: CommandDeclaration, args: Args): readonly Key
     if (spec.keys!.every((key) => addPositions(key, args, found))) return found;
   }
   return spec.getKeys?.(args) ?? looselyCounted(spec.keys ?? [], args);
+}
+
+/** The arguments that say which hash slot a request belongs to: its keys, or its shard channels. */
+export function slotArguments(command: Command, args: Args): number[] {
+  if (command.movableKeys) return keyPositions(command.spec, args).map(({ index }) => index);
+  const { keyFirst, keyLast, keyStep } = command;
+  const last = keyLast < 0 ? args.count + keyLast : keyLast;
+  const found: number[] = [];
+  for (let i = keyFirst; i > 0 && i <= last && i < args.count; i += keyStep) found.push(i);
+  return found;
 }
 
 /**

@@ -8,6 +8,9 @@ export type PausePurpose =
   | 'shutdown'
   /** Keys are on their way to another server. */
   | 'migration'
+  /** Slots are being copied to another node, or from one. */
+  | 'slot export'
+  | 'slot import'
   /** A script was left halfway through. */
   | 'script'
   /** Data are being loaded. */

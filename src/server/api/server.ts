@@ -2,12 +2,14 @@
  * The server as commands see it: each part behind its own small interface. Commands import these
  * types and nothing else of src/server.
  */
+
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { AclApi } from './acl.js';
 import type { AppendOnlyApi } from './append-only.js';
 import type { BlockingApi } from './blocking.js';
 import type { Client, ClientRegistry } from './client.js';
 import type { Clock } from './clock.js';
+import type { ClusterApi } from './cluster.js';
 import type { CommandTable } from './command-table.js';
 import type { Config } from './config.js';
 import type { HotKeysApi } from './hot-keys.js';
@@ -53,6 +55,8 @@ export interface ServerApi {
   readonly loading: LoadingApi;
   readonly propagation: PropagationApi;
   readonly replication: ReplicationApi;
+  /** Undefined: the server is no node of one. */
+  readonly cluster: ClusterApi | undefined;
   readonly appendOnly: AppendOnlyApi;
   readonly acl: AclApi;
   /** A random number in [0, 1). */

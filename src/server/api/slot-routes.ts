@@ -1,18 +1,28 @@
 /** Whose the slots of a cluster are: what has to be known to run a command or to send its client elsewhere. */
 import type { Client } from './client.js';
 
+/** Who may use a slot's keys here without a further question. */
+export const Served = { Nobody: 0, All: 1, Readers: 2 } as const;
+
 export interface SlotRoutes {
-  /** By slot: 1 where any command of any client may use its keys here, without a further question. */
+  /** By slot, one of Served. */
   readonly served: Uint8Array;
+  /**
+   * Until when all this holds, by the monotonic clock. A process that has stood still for longer may have been
+   * replaced meanwhile.
+   */
+  readonly validUntilMs: number;
   /** Whether the cluster is up. */
   readonly isUp: boolean;
   hasOwner(slot: number): boolean;
   isMine(slot: number): boolean;
   /** Whether this is a replica of the slot's owner. */
   isMasters(slot: number): boolean;
-  /** Whether the slot is on its way to another node, or from another to this one. */
+  /** Whether the slot is on its way to another node, or from another to this one, key by key. */
   isMigrating(slot: number): boolean;
   isImporting(slot: number): boolean;
+  /** Whether a command with these bits has to wait: the slot is being copied, or handed over. */
+  holds(slot: number, bits: number): boolean;
   /** `host:port`, as redirections name the slot's owner, or the node that it is on its way to. */
   ownerAddress(slot: number, client: Client): string;
   targetAddress(slot: number, client: Client): string;

@@ -25,7 +25,7 @@ import { KindSet } from '../../keyspace/kinds.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { BlockingApi, KeyWait, WaitingCall } from '../api/blocking.js';
-import { type BlockReason, ClientFlag } from '../api/client.js';
+import { type BlockReason, type Client, ClientFlag } from '../api/client.js';
 import type { CommandGroup } from '../api/declaration.js';
 import type { ClientImpl } from '../clients/client.js';
 import type { Turn } from '../clients/turn.js';
@@ -185,6 +185,18 @@ export class Blocking implements BlockingApi {
     for (const queue of waiting.queues) queue.leave(waiting);
     if (--this.waitingClients === 0) {
       this.parts.gate.set(ServerGate.KeysAwaited, false);
+    }
+  }
+
+  /** Of these clients, those that wait for keys get an error instead, if there is one for them. */
+  refuse(
+    clients: Iterable<Client>,
+    errorFor: (waiting: ResumedCommand) => string | undefined,
+  ): void {
+    if (this.waitingClients === 0) return;
+    for (const client of [...clients]) {
+      const error = client.blockedBy instanceof KeyWaiting ? errorFor(client.blockedBy) : undefined;
+      if (error !== undefined) client.unblock((reply) => reply.error(error));
     }
   }
 

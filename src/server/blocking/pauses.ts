@@ -5,6 +5,8 @@
  *     client      writes, or all    the time that CLIENT PAUSE was given, or CLIENT UNPAUSE
  *     shutdown    all               the data can't be saved, and the server goes on
  *     migration   writes            the target has answered
+ *     slot export  eviction         the slot is copied; commands for it are the router's business
+ *     slot import  eviction         the slots are this node's, or are not to come
  *     script      eviction          it is done; what commands do meanwhile is the gate's business
  *     loading     eviction          the data are there; likewise
  *     failover    writes            it is over, or has taken too long

@@ -16,7 +16,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { RequestProgress } from '../../resp/request-reader.js';
 import type { User } from '../acl/user.js';
 import type { BlockReason, Client } from '../api/client.js';
-import { ClientFlag } from '../api/client.js';
+import { ClientFlag, ClientGate } from '../api/client.js';
 import { Deadline } from './deadlines.js';
 import type { OutputBudget } from './output-budget.js';
 import { FAIR_BYTES } from './output-budget.js';
@@ -571,8 +571,11 @@ export class ClientImpl implements Client {
     this.host.blockedChanged(this, by);
     if (this.closed) return;
     const failed = write !== undefined && this.host.reply(this, write);
-    // CLIENT REPLY SKIP was for this reply; a command that was paused has yet to give it.
-    if (by.kind !== 'pause' && by.kind !== 'script') this.flags &= ~ClientFlag.ReplySkip;
+    // CLIENT REPLY SKIP and ASKING were for this reply; a command that was paused has yet to give it.
+    if (by.kind !== 'pause' && by.kind !== 'script') {
+      this.flags &= ~ClientFlag.ReplySkip;
+      this.gate &= ~ClientGate.Asking;
+    }
     by.onUnblock?.(failed);
     this.host.resume(this);
   }

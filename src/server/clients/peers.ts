@@ -2,7 +2,7 @@
  * Who is at the other end of a connection, and whether that is this machine: protected mode and the
  * `local` of `enable-debug-command` and others hang on it. Who can't be told is not local.
  */
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 
 export interface Peer {
   readonly addr: string;
@@ -56,4 +56,10 @@ function hostPort(host = '?', port = 0): string {
 
 export function isLoopback(address: string): boolean {
   return address.startsWith('127.') || address === '::1' || address.startsWith('::ffff:127.');
+}
+
+/** The address in `ip:port`, or '' where there is none. */
+export function ipOf(address: string): string {
+  const ip = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
+  return isIP(ip) === 0 ? '' : ip;
 }

@@ -49,8 +49,7 @@ export const tlsDirectives = {
     about: 'Use TLS to the master.',
   }),
   'tls-cluster': yesNo('no', {
-    inert: true,
-    about: 'Use TLS on the cluster bus.',
+    about: 'Use TLS on the cluster bus, and for MIGRATE.',
   }),
   'tls-protocols': optionalText({
     about: 'Versions of TLS to speak, such as "TLSv1.2 TLSv1.3". "" takes the usual ones.',

@@ -41,7 +41,6 @@ export const DIRECTIVE_GROUPS: readonly DirectiveGroup[] = [
   { title: 'Scripts', directives: scriptingDirectives },
   {
     title: 'Cluster',
-    note: 'This version of respd has no cluster mode yet: nothing in this chapter has an effect.',
     directives: clusterDirectives,
   },
   { title: 'Slow log, latency, events', directives: observeDirectives },

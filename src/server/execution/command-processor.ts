@@ -131,9 +131,10 @@ export class CommandProcessor {
   }
 
   /** Whether nothing is set but the bit of HOTKEYS, which may stay set for long, and forbids nothing. */
-  private isOpen(client: ClientImpl, command: RegisteredCommand, { count }: Args): boolean {
+  private isOpen(client: ClientImpl, command: RegisteredCommand, args: Args): boolean {
     if ((this.parts.gate.bits | client.gate) !== ServerGate.HotKeys) return false;
-    return count >= command.openFrom && count <= command.maxArgs;
+    if (args.count < command.openFrom || args.count > command.maxArgs) return false;
+    return this.parts.gateParts.router?.isServed(client, command, args) ?? true;
   }
 
   /** Answers a request that names no command. */
@@ -170,9 +171,19 @@ export class CommandProcessor {
       if (gate.has(ServerGate.TrackingFull)) listeners.onTrackingFull();
       pushes.beginReply();
       if (client.transaction !== undefined && isQueued(command)) this.enqueue(client, command);
+      else if ((client.gate & ClientGate.SlotSource) !== 0) this.obey(client, command);
       else this.invoke(client, command, call.args, origin);
     } else if (verdict === 'rejected') commandStats.rejected(command);
     return verdict;
+  }
+
+  /** Runs what another node has run: as there, no key is due unless that node says so. */
+  private obey(client: ClientImpl, command: RegisteredCommand): void {
+    const { call } = this.parts;
+    call.nested(() => {
+      call.keepsDue = true;
+      this.invoke(client, command, call.args, 'request');
+    });
   }
 
   /** Keeps a command of a transaction for EXEC. */
@@ -221,6 +232,9 @@ export class CommandProcessor {
   end(client: ClientImpl, command: RegisteredCommand | undefined, mark: number): void {
     const { pushes } = this.parts;
     if ((client.gate & ClientGate.Reply) !== 0) this.applyReplyMode(client, mark);
+    if ((client.gate & ClientGate.Asking) !== 0 && !goesOnAsking(client, command)) {
+      client.gate &= ~ClientGate.Asking;
+    }
     pushes.replied();
     if (client.blockedBy?.kind === 'script') {
       pushes.hold();
@@ -254,4 +268,10 @@ export class CommandProcessor {
     reply.open(client.resp === 3);
     commandStats.exclude(clock.micros() - begin);
   }
+}
+
+/** ASKING holds for the next command until that is answered, and for all of a transaction. */
+function goesOnAsking(client: ClientImpl, command: RegisteredCommand | undefined): boolean {
+  if (client.transaction !== undefined || client.blockedBy !== undefined) return true;
+  return command?.fullName === 'asking';
 }

@@ -92,6 +92,7 @@ export class Execution {
       clock,
       gate,
       runner,
+      router: gateParts.router,
       log,
       reply,
       slices,

@@ -11,6 +11,7 @@
  *
  * All of this is the common path of the server: it allocates nothing; guarded by `npm run bench`.
  */
+
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
@@ -27,6 +28,7 @@ import type { CommandProcessor } from './command-processor.js';
 import type { CommandRunner } from './command-runner.js';
 import type { CommandStats } from './command-stats.js';
 import type { Gate } from './gate.js';
+import type { SlotRouter } from './slot-router.js';
 
 /** A client's requests end with these: what it has sent beyond is never run. */
 const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
@@ -41,6 +43,7 @@ export interface ExecutorParts {
   readonly clock: ServerClock;
   readonly gate: Gate;
   readonly runner: CommandRunner;
+  readonly router: SlotRouter | undefined;
   readonly log: Log;
   readonly reply: ReplyWriter;
   readonly slices: TimeSlices<ClientImpl>;
@@ -53,6 +56,7 @@ export class Executor {
   private readonly call: Call;
   private readonly gate: Gate;
   private readonly runner: CommandRunner;
+  private readonly router: SlotRouter | undefined;
   private readonly reply: ReplyWriter;
 
   constructor(private readonly parts: ExecutorParts) {
@@ -60,6 +64,7 @@ export class Executor {
     this.call = parts.call;
     this.gate = parts.gate;
     this.runner = parts.runner;
+    this.router = parts.router;
     this.reply = parts.reply;
     this.call.args = this.args;
   }
@@ -185,7 +190,8 @@ export class Executor {
       command === undefined ||
       (this.gate.bits | client.gate) !== 0 ||
       count < command.openFrom ||
-      count > command.maxArgs
+      count > command.maxArgs ||
+      (this.router !== undefined && !this.router.isServed(client, command, this.args))
     ) {
       return this.parts.processor.execute(client, command);
     }

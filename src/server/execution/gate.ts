@@ -5,6 +5,7 @@
  * checks that the command is known and has the right number of arguments. Every feature that may
  * refuse or delay commands sets a bit while it has reason to, and adds one named check here.
  */
+
 import type { Args } from '../../resp/args.js';
 import { LOADING, wrongArity } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -12,6 +13,7 @@ import { untilNul } from '../../text/c-string.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { ClientImpl } from '../clients/client.js';
+import { SLOT_HELD, type SlotRouter } from './slot-router.js';
 
 /** Why commands of any client must pass the checks: bits of the server's gate. */
 export const ServerGate = {
@@ -63,6 +65,8 @@ export type Verdict = 'run' | 'rejected' | 'postponed';
 /** Whom the checks ask. */
 export interface GateParts {
   readonly acl: PermissionGate;
+  /** Undefined: the server is no node of a cluster. */
+  readonly router: SlotRouter | undefined;
   readonly memory: MemoryGate;
   readonly disk: DiskGate;
   readonly scripts: ScriptGate;
@@ -188,6 +192,8 @@ export function passGate(
   if (!checkAuthenticated(client, command, reply)) return 'rejected';
   if (!checkMulti(client, command, reply)) return 'rejected';
   if (!checkPermitted(parts, client, command, args, reply)) return 'rejected';
+  const routed = checkSlot(parts, client, command, args, bits, reply);
+  if (routed !== 'run') return routed;
   if ((gate & ServerGate.MemoryLimited) !== 0) {
     if (!checkMemory(parts, client, command, bits, reply)) return 'rejected';
   }
@@ -250,6 +256,23 @@ function checkPermitted(
   if (error === undefined) return true;
   reply.error(refusal(command, error));
   return false;
+}
+
+/** Cluster: its keys are here. EXEC answers with the redirection itself, so that clients follow it. */
+function checkSlot(
+  { router }: GateParts,
+  client: ClientImpl,
+  command: Command,
+  args: Args,
+  bits: number,
+  reply: ReplyWriter,
+): Verdict {
+  const error = router?.route(client, command, args, bits);
+  if (error === undefined) return 'run';
+  // Who waits for keys can't wait for something else as well.
+  if (error === SLOT_HELD && client.blockedBy === undefined) return 'postponed';
+  reply.error(error);
+  return 'rejected';
 }
 
 /** Memory: what may need more of it is refused while there is none left, and nothing to evict. */

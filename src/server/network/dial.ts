@@ -25,8 +25,11 @@ export interface DialTarget {
  */
 export type Dial = (target: DialTarget, onReady: () => void) => Duplex;
 
-/** Makes sockets, with the certificates that are configured. */
-export function socketDial(config: Config): Dial {
+/**
+ * Makes sockets, with the certificates that are configured.
+ * @param keepsProcess whether the process goes on for their sake
+ */
+export function socketDial(config: Config, keepsProcess = true): Dial {
   /** As in Redis, an own address that can't be used is no obstacle: the next attempt goes without. */
   let unusable: string | undefined;
   return ({ host, port, tls, from = '' }, onReady) => {
@@ -36,6 +39,7 @@ export function socketDial(config: Config): Dial {
       ? connectTls({ ...where, ...clientOptions(config.values, host) })
       : connect(where);
     socket.setNoDelay(true);
+    if (!keepsProcess) socket.unref();
     socket.once(tls ? 'secureConnect' : 'connect', onReady);
     socket.once('error', ({ syscall }: NodeJS.ErrnoException) => {
       if (syscall === 'bind') unusable = from;

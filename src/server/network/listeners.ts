@@ -12,7 +12,7 @@ import type { Log } from '../api/log.js';
 import { RareLine } from '../rare-line.js';
 
 /** As INFO and the log call them. */
-export type ListenerKind = 'tcp' | 'tls' | 'unix';
+export type ListenerKind = 'tcp' | 'tls' | 'unix' | 'cluster';
 
 /** What is listened on, as INFO tells it. */
 export interface ListenerFacts {
@@ -180,7 +180,7 @@ export class UnixListener {
 
 function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
   // A handshake begins by itself, and a peer that ends its side meanwhile is gone.
-  const isClear = kind !== 'tls';
+  const isClear = kind === 'tcp' || kind === 'unix';
   const options = { pauseOnConnect: isClear, allowHalfOpen: isClear, noDelay: true };
   const server = createServer(options, (socket) => {
     if (!keepsProcess) socket.unref();
@@ -222,6 +222,20 @@ function removeSocket(path: string): void {
   } catch {
     // It was not there.
   }
+}
+
+/** `bind` addresses that mean all of this machine's, and how it reaches itself there. */
+const ALL_ADDRESSES: Readonly<Record<string, string>> = {
+  '*': '127.0.0.1',
+  '0.0.0.0': '127.0.0.1',
+  '::*': '::1',
+  '::': '::1',
+};
+
+/** The host at which this machine reaches what listens on these `bind` addresses. */
+export function reachableAt([bound = '*']: readonly string[]): string {
+  const address = bound.startsWith('-') ? bound.slice(1) : bound;
+  return ALL_ADDRESSES[address] ?? address;
 }
 
 type FindAddresses = (name: string, options: LookupAllOptions) => Promise<LookupAddress[]>;

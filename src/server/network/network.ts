@@ -72,6 +72,8 @@ const PORT_FAILURE = 'Unable to listen on this port. Check server logs.';
 const TLS_FAILURE = 'Unable to update TLS configuration. Check server logs.';
 
 export class Network {
+  /** Told when certificates were read anew. May throw TlsConfigError. */
+  onCertificates: () => void = () => {};
   private readonly tcp: PortListener;
   private readonly tls: PortListener;
   private readonly unix: UnixListener;
@@ -242,6 +244,7 @@ export class Network {
     const { values } = this.parts.config;
     this.certificates.see(values);
     this.acceptor.configure(values);
+    this.onCertificates();
   }
 
   /** Reads all certificates anew. @returns whether they can be used; if not, the log says why */

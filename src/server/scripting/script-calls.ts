@@ -13,6 +13,7 @@
  * `call` is on the path of every command of every script and allocates nothing; guarded by
  * `npm run bench`.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { errorCode } from '../../resp/reply-error.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
@@ -29,6 +30,7 @@ import type { CommandTableImpl, RegisteredCommand } from '../command-table/comma
 import { OUT_OF_MEMORY } from '../execution/gate.js';
 import type { NestedCommands } from '../execution/nested-commands.js';
 import type { Stats } from '../stats.js';
+import type { ScriptSlots } from './script-slots.js';
 import type { WriteRefusals } from './write-refusals.js';
 
 const NO_COMMAND = 'Unknown Redis command called from script';
@@ -50,6 +52,7 @@ export interface ScriptCallsParts {
   readonly log: Log;
   readonly stats: Stats;
   readonly refusals: WriteRefusals;
+  readonly slots: ScriptSlots | undefined;
   /** Monotonic microseconds. */
   micros(): number;
   readonly propagation: PropagationApi;
@@ -138,6 +141,11 @@ export class ScriptCalls implements ScriptHost {
     if (this.isStale && (bits & CommandBit.Stale) === 0) return this.refused(command, STALE);
     if ((bits & MAY_CHANGE) !== 0) {
       const refusal = this.refusalOfChange(bits);
+      if (refusal !== undefined) return this.refused(command, refusal);
+    }
+    const { slots } = this.parts;
+    if (slots !== undefined && !this.isObeyed) {
+      const refusal = slots.refusal(this.client, command, args);
       if (refusal !== undefined) return this.refused(command, refusal);
     }
     this.run(command);

@@ -16,6 +16,7 @@
  *
  * Source of the behaviour: script.c and eval.c of Redis 7.2.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -44,6 +45,7 @@ import { type Runnable, Runnables } from './runnables.js';
 import { type ScriptCache, SHA1_LENGTH } from './script-cache.js';
 import { FIRST_SLICE_US, ScriptCalls } from './script-calls.js';
 import { commandBitsOf, ScriptFlag } from './script-flags.js';
+import type { ScriptSlots } from './script-slots.js';
 import type { WriteRefusals } from './write-refusals.js';
 
 /** A script that was left runs on for so long at a time, in microseconds. */
@@ -95,6 +97,8 @@ export interface ScriptingParts {
   readonly pauses: PausesApi;
   readonly propagation: PropagationApi;
   readonly refusals: WriteRefusals;
+  /** Undefined: the server is no node of a cluster. */
+  readonly slots: ScriptSlots | undefined;
   readonly stats: Stats;
   /** To be called in another turn of the event loop. */
   defer(go: () => void): void;
@@ -164,6 +168,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       log,
       stats: parts.stats,
       refusals: parts.refusals,
+      slots: parts.slots,
       propagation: parts.propagation,
       micros: () => clock.micros(),
     });
@@ -284,6 +289,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     const client = call.client as ClientImpl;
     // What a master or a log says was allowed once.
     if ((client.flags & ClientFlag.Master) === 0) {
+      this.parts.slots?.begin(call.command, call.args, flags);
       if (isDeclared) this.checkDeclared(flags, isReadonly);
       else this.checkFresh();
     }

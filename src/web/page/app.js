@@ -1,5 +1,7 @@
 /** The page: views by the address's hash, figures every second, login when the server asks for it. */
+
 import { chart } from './charts.js';
+import { cluster } from './cluster.js';
 import { ApiError, ask, bytesElement, el, post, table } from './dom.js';
 import * as format from './format.js';
 import { showKeys, showTop } from './keys.js';
@@ -66,7 +68,11 @@ function repeat(ms, show) {
 function showOverview() {
   history = [];
   repeat(REFRESH_MS, async () => {
-    const { info, history: more } = await ask('overview', { since: history.at(-1)?.time ?? 0 });
+    const {
+      info,
+      nodes,
+      history: more,
+    } = await ask('overview', { since: history.at(-1)?.time ?? 0 });
     history = [...history, ...more].slice(-HISTORY_LENGTH);
     if ((location.hash || '#overview') !== '#overview') return;
     const { server = {}, clients = {}, memory = {}, stats = {} } = info;
@@ -75,7 +81,9 @@ function showOverview() {
     main.replaceChildren(
       figures(info, clients, memory, stats),
       curves(),
-      ...[replication(info), commands(info), keyspace(info)].filter((part) => part !== null),
+      ...[cluster(nodes), replication(info), commands(info), keyspace(info)].filter(
+        (part) => part !== null,
+      ),
     );
   });
 }

@@ -1,0 +1,216 @@
+/**
+ * A server as a node of a cluster, put together: the state machine, and all that carries out what it decides.
+ *
+ *     Bus ── packets ──┐                    ┌──> Bus          packets to other nodes
+ *     timer ── ticks ──┼──> ClusterState ───┼──> NodesStore   nodes.conf
+ *     commands ────────┘                    ├──> NodeRole     whom the server replicates
+ *                                           ├──> Routes       which commands are served here
+ *                                           └──> SlotMoves    whole slots that come and go; keys of lost ones
+ *
+ * Its life: `restore` (who it was), `listen`, then the data are loaded, then `begin`. It talks to nobody before
+ * that: a master that loads for long is to be replaced.
+ */
+import type { Duplex } from 'node:stream';
+import { Args } from '../resp/args.js';
+import { ReplyError } from '../resp/reply-error.js';
+import type { TimerHandle } from '../server/api/clock.js';
+import type { ClusterAdmin, ClusterApi, LinkDirection } from '../server/api/cluster.js';
+import type { Peer } from '../server/clients/peers.js';
+import { Transport } from '../server/clients/transport.js';
+import type { ServerPart } from '../server/part.js';
+import { Bus } from './bus/bus.js';
+import type { BusConnection } from './bus/bus-connection.js';
+import { BusListener } from './bus/bus-listener.js';
+import { PACKET_TYPES, type Packet, type PublishPacket } from './bus/packet.js';
+import { sendClientsOn } from './displaced-clients.js';
+import { Explainer } from './explain.js';
+import { SlotMoves } from './moves/slot-moves.js';
+import { NodeRole } from './node-role.js';
+import { NodesStore } from './nodes-store.js';
+import type { ClusterParts } from './parts.js';
+import { Reports } from './reports.js';
+import { clusterSettings } from './settings.js';
+import { ClusterState } from './state/cluster-state.js';
+import type { ClusterOutputs } from './state/outside.js';
+
+/** Whatever `hz` says. */
+const TICK_MS = 100;
+
+export class Cluster implements ClusterApi, ServerPart {
+  readonly state: ClusterState;
+  readonly reports: Reports;
+  readonly moves: SlotMoves;
+  private readonly bus: Bus;
+  private readonly listener: BusListener;
+  private readonly role: NodeRole;
+  private readonly store: NodesStore;
+  private readonly explainer: Explainer;
+  /** Of the next tick; undefined: it has not begun, or has stopped. */
+  private timer: TimerHandle | undefined;
+  /** Whether clients may wait here for what is elsewhere by now. */
+  private hasNewRoutes = false;
+
+  constructor(private readonly parts: ClusterParts) {
+    const { config, network, routes } = parts;
+    this.bus = new Bus({
+      ...parts,
+      onOpen: (link) => this.state.opened(link, this.nowMs),
+      onPacket: (packet, link) => this.receive(packet, link),
+      onClose: (link) => this.state.closed(link, this.nowMs),
+    });
+    this.listener = new BusListener({
+      ...parts,
+      onConnection: (transport, peer) => this.accept(transport, peer),
+    });
+    this.role = new NodeRole(parts);
+    const settings = clusterSettings(config, network, this.listener);
+    this.state = new ClusterState(this.outputs(), this.role, settings);
+    const { view } = this.state;
+    this.moves = new SlotMoves(parts, this.state);
+    this.store = new NodesStore(parts, view, this.moves.strays);
+    this.reports = new Reports(this.state, this.bus, config);
+    this.explainer = new Explainer(this.state, this.store, this.moves);
+    routes.update(view);
+  }
+
+  private get nowMs(): number {
+    return this.parts.clock.monotonicNow();
+  }
+
+  // ---- its life
+
+  /** Is the node again that its file tells of. @throws LoadError */
+  restore(): void {
+    const { view } = this.state;
+    view.nowMs = this.nowMs;
+    this.store.read();
+    this.role.restore(view.myself);
+    this.parts.routes.update(view);
+  }
+
+  /** @throws ListenError, TlsConfigError; LoadError: another node has the file */
+  async listen(): Promise<void> {
+    await this.listener.open();
+    await this.store.lock(this.listener.address);
+  }
+
+  begin(): void {
+    this.moves.strays.removeAll();
+    this.state.command(this.nowMs, (admin) => admin.adoptKeys());
+    this.store.save();
+    this.tick();
+  }
+
+  /** The end of a turn, before replies leave. */
+  beforeSleep(): void {
+    this.store.saveIfStale();
+    if (!this.hasNewRoutes) return;
+    this.hasNewRoutes = false;
+    sendClientsOn(this.parts);
+  }
+
+  stop(): void {
+    this.moves.stop();
+    if (this.timer !== undefined) this.store.save();
+    this.parts.clock.clearTimer(this.timer);
+    this.timer = undefined;
+    this.bus.closeAll();
+    void this.listener.close();
+    this.store.unlock();
+  }
+
+  /** Takes a connection of the bus that is no socket of its own. */
+  attach(stream: Duplex, peer: Peer): void {
+    this.accept(Transport.over(stream), peer);
+  }
+
+  // ---- what comes in
+
+  private accept(transport: Transport, peer: Peer): void {
+    if (this.timer === undefined) transport.destroy();
+    else this.bus.accept(transport, peer);
+  }
+
+  private tick(): void {
+    const { clock, cron, routes } = this.parts;
+    this.timer = clock.setTimer(() => this.tick(), TICK_MS);
+    if (!cron.paused) {
+      this.bus.checkLimits();
+      this.state.tick(this.nowMs);
+      this.role.noteShard(this.state.view.myself);
+      this.moves.tick();
+    }
+    routes.confirm(this.nowMs);
+  }
+
+  private receive(packet: Packet, link: BusConnection): void {
+    // A script that was left halfway would write on behind the offset that the replica waits for.
+    if (packet.type === 'mfstart' && this.parts.scripting.isSuspended) return;
+    this.state.receive(packet, link, this.nowMs);
+    const sender = this.state.view.nodes.get(packet.header.sender);
+    if (sender === undefined) return;
+    this.explainer.heard(sender, packet.header);
+    if (packet.type === 'publish' || packet.type === 'publishshard') this.deliver(packet);
+  }
+
+  private deliver({ channel, message, type }: PublishPacket): void {
+    const { pubsub } = this.parts;
+    const args = Args.from([channel, message]);
+    if (type === 'publish') pubsub.publish(args, 0, 1);
+    else pubsub.publishShard(args, 0, 1);
+  }
+
+  // ---- what the state decides
+
+  private outputs(): ClusterOutputs {
+    const { bus, role } = this;
+    const { log, pauses, routes, turn } = this.parts;
+    return {
+      connect: (node, host) => bus.connect(node, host),
+      disconnect: (link) => bus.close(link as BusConnection),
+      send: (link, packet) => bus.send(link as BusConnection, packet),
+      save: (isUrgent) => (isUrgent ? this.store.save() : this.store.saveSoon()),
+      follow: (master) => role.follow(master),
+      dropSlots: (slots) => this.moves.strays.drop(slots),
+      dropAll: () => role.dropData(),
+      pauseWrites: (untilMs) => pauses.set('failover', { waits: 'writes', untilMs }),
+      resumeWrites: () => pauses.end('failover'),
+      changed: () => {
+        routes.update(this.state.view);
+        this.moves.changed();
+        this.hasNewRoutes = true;
+        turn.schedule();
+      },
+      log: (level, text) => log[level](text),
+    };
+  }
+
+  // ---- ClusterApi
+
+  change(run: (admin: ClusterAdmin) => void): void {
+    this.state.command(this.nowMs, run);
+  }
+
+  saveConfig(): void {
+    if (this.store.save()) return;
+    throw new ReplyError(`ERR error saving the cluster node config: ${this.store.failure}`);
+  }
+
+  explain(): string[] {
+    return this.explainer.sentences();
+  }
+
+  publish(channel: Uint8Array, message: Uint8Array, kind: 'channel' | 'shard'): void {
+    this.state.publish(channel, message, kind === 'shard');
+  }
+
+  dropPackets(type: number): void {
+    this.bus.dropped = PACKET_TYPES[type];
+  }
+
+  killLinks(id: string, direction: LinkDirection): void {
+    const { inbound, link } = this.reports.node(id);
+    if (direction !== 'to') (inbound as BusConnection | undefined)?.fail();
+    if (direction !== 'from') (link as BusConnection | undefined)?.fail();
+  }
+}

@@ -1,0 +1,19 @@
+/** Clients that wait for keys, or listen to shard channels, of slots that are no longer served here. */
+import { encodeConfirmation } from '../commands/pubsub/confirm.js';
+import { keySlot } from '../keyspace/key-slot.js';
+import type { ClusterParts } from './parts.js';
+
+/** To be called between two commands. */
+export function sendClientsOn({ blocking, clients, pubsub, routes }: ClusterParts): void {
+  blocking.refuse(clients.all(), ({ client, command, request }) =>
+    routes.router.routeWaiting(client, command, request),
+  );
+  for (const { name, subscribers } of [...pubsub.topics('shard').values()]) {
+    const slot = keySlot(name, 0, name.length);
+    if (routes.isMine(slot) || routes.isMasters(slot) || routes.isImporting(slot)) continue;
+    for (const client of [...subscribers]) {
+      const left = pubsub.unsubscribe(client, 'shard', name);
+      pubsub.tell(client, encodeConfirmation(client.resp, 'sunsubscribe', name, left));
+    }
+  }
+}

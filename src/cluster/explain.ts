@@ -1,0 +1,152 @@
+/**
+ * CLUSTER EXPLAIN: what is wrong with the cluster, who disagrees on what, and what to do, in sentences. It asks
+ * nobody: it compares what this node knows with what each other node has last said of itself.
+ */
+import { SLOT_COUNT } from '../keyspace/key-slot.js';
+import { type Header, NodeFlag } from './bus/packet.js';
+import type { SlotMoves } from './moves/slot-moves.js';
+import { nodeFacts } from './node-line.js';
+import type { NodesStore } from './nodes-store.js';
+import type { ClusterNode } from './state/cluster-node.js';
+import type { ClusterState } from './state/cluster-state.js';
+import { hasSlot, toRanges, toSlots } from './state/slot-map.js';
+import { slotsIn } from './state/slot-table.js';
+import type { ClusterView } from './state/view.js';
+
+const SHOWN_RANGES = 8;
+const FIX = 'redis-cli --cluster fix';
+
+export class Explainer {
+  private readonly view: ClusterView;
+  private readonly lastWords = new WeakMap<ClusterNode, Header>();
+
+  constructor(
+    private readonly state: ClusterState,
+    private readonly store: NodesStore,
+    private readonly moves: SlotMoves,
+  ) {
+    this.view = state.view;
+  }
+
+  heard(sender: ClusterNode, header: Header): void {
+    this.lastWords.set(sender, header);
+  }
+
+  sentences(): string[] {
+    const { isUp, nodes, size } = this.view;
+    const findings = [...this.ofCluster(), ...this.ofSlots()];
+    for (const node of nodes.values()) findings.push(...this.ofNode(node));
+    const nothing = isUp
+      ? 'No node is known to disagree. There is nothing to do.'
+      : 'This master has just started, or was cut off. It waits up to 5 seconds for news of the others.';
+    return [
+      `The cluster is ${isUp ? 'up' : 'down'}, as this node sees it. Nodes: ${nodes.size}. Masters with slots: ${size}.`,
+      ...(findings.length > 0 ? findings : [nothing]),
+    ];
+  }
+
+  private *ofCluster(): Generator<string> {
+    const { nodes, quorum, size } = this.view;
+    const working = [...nodes.values()].filter((node) => node.isVoter && node.isWorking).length;
+    if (size > 0 && working < quorum) {
+      yield `This node reaches ${working} of ${size} masters, and it takes ${quorum} to serve or to elect. Check the network. If the others are gone for good, send CLUSTER FAILOVER TAKEOVER to their replicas.`;
+    }
+    if (this.store.failure !== undefined) {
+      yield `This node can't write its cluster-config-file (${this.store.failure}), so it gives no vote. Repair the disk or the folder.`;
+    }
+  }
+
+  private *ofSlots(): Generator<string> {
+    const { facts, myself, slots } = this.view;
+    const all = toSlots([{ from: 0, to: SLOT_COUNT - 1 }]);
+    const free = all.filter((slot) => slots.owners[slot] === undefined);
+    if (free.length > 0) {
+      yield `Nobody serves ${named(free)}. Send CLUSTER ADDSLOTSRANGE to a master, or run ${FIX}.`;
+    }
+    if (!myself.isMaster) return;
+    for (const [way, open] of [
+      ['to', slots.migrating],
+      ['from', slots.importing],
+    ] as const) {
+      for (const [other, moving] of byNode(open.keys(), (slot) => open.get(slot))) {
+        yield `This node is moving ${named(moving)} ${way} ${this.name(other)}. If no resharding is running, run ${FIX}.`;
+      }
+    }
+    const isExpected = (slot: number) =>
+      slots.owners[slot] === myself || slots.importing.has(slot) || this.moves.strays.has(slot);
+    const foreign = all.filter((slot) => facts.keysIn(slot) > 0 && !isExpected(slot));
+    if (foreign.length > 0) {
+      yield `This node has keys of ${named(foreign)} that no client is sent to. Run ${FIX} with --cluster-search-multiple-owners.`;
+    }
+  }
+
+  private *ofNode(node: ClusterNode): Generator<string> {
+    const name = this.name(node);
+    if (node.is(NodeFlag.Handshake)) {
+      yield `Nobody has answered yet at ${node.ip}, bus port ${node.busPort}. Check that this port is open, too.`;
+    } else if (node.is(NodeFlag.NoAddress)) {
+      yield `Another node has the address of ${node.id}. Send CLUSTER MEET with its new address, or CLUSTER FORGET if it is gone.`;
+    } else if (node.is(NodeFlag.Failed)) yield `${name} has failed. ${this.cureFor(node)}`;
+    else if (node.is(NodeFlag.MaybeFailed)) {
+      yield `${name} does not answer this node. Other masters that say the same: ${this.state.failures.countReports(node)}. Check its process and its bus port ${node.busPort}.`;
+    } else yield* this.ofWorking(node, name);
+  }
+
+  private cureFor(node: ClusterNode): string {
+    if (!node.isVoter) return `It has no slots. Start it again, or send CLUSTER FORGET ${node.id}.`;
+    const slots = named(slotsIn(node.slots));
+    const heir = [...node.replicas].find(({ isWorking }) => isWorking);
+    if (heir === undefined) return `No replica can take ${slots} over. Start it again.`;
+    return `Its replica ${this.name(heir)} has not taken ${slots} over yet: that node's log says why. CLUSTER FAILOVER FORCE there does it.`;
+  }
+
+  private *ofWorking(node: ClusterNode, name: string): Generator<string> {
+    const { isUp, slots } = this.view;
+    if (this.state.failures.countReports(node) > 0) {
+      const reporters = Array.from(node.reports.keys(), (other) => this.name(other)).join(', ');
+      yield `${name} answers this node, but not ${reporters}. Check the network between them.`;
+    }
+    if (node.isVoter && node.replicas.size > 0 && node.workingReplicas === 0) {
+      yield `${name} has no working replica: nobody could take its slots over.`;
+    }
+    const said = this.lastWords.get(node);
+    if (said === undefined) return;
+    if (said.isClusterOk !== isUp) {
+      yield `${name} last said that the cluster is ${isUp ? 'down' : 'up'}. Send it CLUSTER NODES to see its view.`;
+    }
+    if (said.master !== '') return;
+    for (const [owner, claimed] of byNode(slotsIn(said.slots), (slot) => slots.owners[slot])) {
+      if (owner === node) continue;
+      yield `${name} claims ${named(claimed)} under epoch ${said.configEpoch}, and ${this.name(owner)} under epoch ${owner.configEpoch}. The greater epoch wins; if this stays, send CLUSTER BUMPEPOCH to the node that has the data.`;
+    }
+    const dropped = slotsIn(node.slots).filter((slot) => !hasSlot(said.slots, slot));
+    if (dropped.length > 0) {
+      yield `This node sends clients of ${named(dropped)} to ${name}, which no longer claims that. Run ${FIX}.`;
+    }
+  }
+
+  private name(node: ClusterNode): string {
+    const { ip, nodeName, port, tlsPort } = nodeFacts(this.view, node);
+    return `${ip}:${port || tlsPort} (${nodeName || node.id.slice(0, 8)})`;
+  }
+}
+
+function named(slots: readonly number[]): string {
+  const ranges = toRanges(slots).map(({ from, to }) => (from === to ? from : `${from}-${to}`));
+  const more = ranges.length > SHOWN_RANGES ? ` and others, ${slots.length} in all` : '';
+  return `slot${slots.length > 1 ? 's' : ''} ${ranges.slice(0, SHOWN_RANGES).join(', ')}${more}`;
+}
+
+function byNode(
+  slots: Iterable<number>,
+  nodeOf: (slot: number) => ClusterNode | undefined,
+): Map<ClusterNode, number[]> {
+  const groups = new Map<ClusterNode, number[]>();
+  for (const slot of slots) {
+    const node = nodeOf(slot);
+    if (node === undefined) continue;
+    if (!groups.has(node)) groups.set(node, []);
+    groups.get(node)!.push(slot);
+  }
+  return groups;
+}

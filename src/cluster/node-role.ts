@@ -1,0 +1,105 @@
+/** The server's data as the cluster sees them: whom they are replicated from, how far, and how long ago. */
+import { Args } from '../resp/args.js';
+import { PropagateTo } from '../server/api/propagation.js';
+import type { MasterAddress } from '../server/api/replication.js';
+import { ID_LENGTH } from './bus/packet.js';
+import type { ClusterParts } from './parts.js';
+import type { ClusterNode } from './state/cluster-node.js';
+import type { ServerFacts } from './state/outside.js';
+
+export class NodeRole implements ServerFacts {
+  private master: ClusterNode | undefined;
+  /** Since when it follows that master, by the monotonic clock. */
+  private followedMs = 0;
+  /** When it last heard from an earlier master of the same shard, or from this one at another address. */
+  private seenBeforeMs: number | undefined;
+  /** The shard that the data are of. */
+  private dataShard = '';
+
+  constructor(private readonly parts: ClusterParts) {}
+
+  /** Before the data are loaded: they are of the shard that the node was in. */
+  restore({ master, shardId }: ClusterNode): void {
+    this.dataShard = shardId;
+    this.master = master;
+    if (master !== undefined) this.parts.replication.startAsReplica(this.addressOf(master));
+  }
+
+  noteShard(myself: ClusterNode): void {
+    if (myself.isMaster || this.seenSinceFollowedMs !== undefined) this.dataShard = myself.shardId;
+  }
+
+  /** @param master undefined: the server is one */
+  follow(master: ClusterNode | undefined): void {
+    const { clock, replication, scripting } = this.parts;
+    this.seenBeforeMs = master?.shardId === this.dataShard ? this.masterSeenMs : undefined;
+    this.master = master;
+    if (master === undefined) replication.lead();
+    else {
+      // What a script that was left halfway has written is in no stream: only a full copy takes it back.
+      if (scripting.isSuspended) replication.changeId();
+      replication.follow(this.addressOf(master));
+    }
+    this.followedMs = clock.monotonicNow();
+  }
+
+  /** To be called within a command. */
+  dropData(): void {
+    const { keyspace, propagation, replication } = this.parts;
+    if (keyspace.observed) keyspace.observers.flushed(undefined);
+    for (const db of keyspace.databases) db.clear();
+    propagation.also(keyspace.databases[0]!, Args.from(['FLUSHALL']), PropagateTo.All);
+    replication.changeId();
+  }
+
+  private addressOf({ ip, port, tlsPort }: ClusterNode): MasterAddress {
+    return { host: ip, port: this.parts.config.values['tls-replication'] ? tlsPort : port };
+  }
+
+  private get seenSinceFollowedMs(): number | undefined {
+    const { applier, link } = this.parts.replication;
+    if (applier.master !== undefined) return applier.master.lastInteractionMs;
+    return (link.downSinceMs ?? 0) > this.followedMs ? link.downSinceMs : undefined;
+  }
+
+  // ---- ServerFacts
+
+  get offset(): number {
+    const { replication } = this.parts;
+    if (!replication.isReplica) return replication.offset;
+    return this.hasMastersData ? (replication.position?.offset ?? 0) : 0;
+  }
+
+  get hasMastersData(): boolean {
+    const { config, replication } = this.parts;
+    // With a factor of 0 the operator wants a master at any price, also one that has lost its data.
+    const takesAny = config.values['cluster-replica-validity-factor'] === 0;
+    if (replication.position === undefined && !takesAny) return false;
+    return this.seenSinceFollowedMs !== undefined || this.master?.shardId === this.dataShard;
+  }
+
+  get masterSeenMs(): number | undefined {
+    return this.seenSinceFollowedMs ?? this.seenBeforeMs;
+  }
+
+  hasKeys(): boolean {
+    return this.parts.keyspace.databases[0]!.size > 0;
+  }
+
+  keysIn(slot: number): number {
+    return this.parts.keyspace.databases[0]!.slotIndex.count(slot);
+  }
+
+  random(): number {
+    return this.parts.random();
+  }
+
+  newId(): string {
+    return this.parts.randomHex(ID_LENGTH / 2);
+  }
+
+  unixMs(monotonicMs: number): number {
+    const { clock } = this.parts;
+    return monotonicMs + clock.now() - clock.monotonicNow();
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * nodes.conf on the disk (its text: nodes-file.ts). A node that can't write it says so and serves on; what
+ * depends on the file, a vote above all, is left undone.
+ *
+ * Two nodes must not share the file, and Node.js can't lock one. So `nodes.conf.lock` names the process and the
+ * bus port of who has it, and counts while that process lives and that port answers. After a crash it is taken over.
+ */
+import { resolve } from 'node:path';
+import { readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
+import { LoadError } from '../server/persistence/loading-data.js';
+import { plainFile } from '../text/plain-file.js';
+import { systemErrorText } from '../text/system-error.js';
+import type { StrayKeys } from './moves/stray-keys.js';
+import { NodesFileError, readNodes, writeNodes } from './nodes-file.js';
+import type { ClusterParts } from './parts.js';
+import type { ClusterView } from './state/view.js';
+
+/** The last line of a whole file. */
+const EPOCHS = /^\s*vars .*lastVoteEpoch\s+\d/m;
+/** A variable of respd's own, which Redis skips: see stray-keys.ts. */
+const STRAYS = /^vars straySlots (\S+)/m;
+const MYSELF = /^\s*\S+\s+\S+\s+\S*myself/m;
+
+export class NodesStore {
+  /** Why the last write has failed; undefined: it has not. */
+  failure: string | undefined;
+  private isStale = false;
+  private hasLock = false;
+  private readonly path: string;
+  private readonly lockPath: string;
+
+  constructor(
+    private readonly parts: ClusterParts,
+    private readonly view: ClusterView,
+    private readonly strays: StrayKeys,
+  ) {
+    const { values } = parts.config;
+    this.path = resolve(values.dir, values['cluster-config-file']);
+    this.lockPath = `${this.path}.lock`;
+  }
+
+  // ---- reading
+
+  /** @throws LoadError */
+  read(): void {
+    const { log } = this.parts;
+    const { path, view } = this;
+    try {
+      const text = this.textOf(path);
+      if (text.trim() === '') {
+        log.notice(`No cluster configuration found, I'm ${view.myself.id}`);
+        return;
+      }
+      if (EPOCHS.test(text)) readNodes(text, view);
+      else this.readTorn(text);
+      this.strays.restore(STRAYS.exec(text)?.[1] ?? '');
+      log.notice(`Node configuration loaded, I'm ${view.myself.id}`);
+    } catch (error) {
+      throw cannotStart(
+        error instanceof NodesFileError
+          ? `Unrecoverable error: corrupted cluster config file ${path}, ${error.message}. ` +
+              'Correct it, or remove the file to start as a new node.'
+          : `Can't read the cluster config file ${path}: ${systemErrorText(error)}`,
+      );
+    }
+  }
+
+  /** The file has lost its end. Other nodes know the rest, but not whether this one has voted. */
+  private readTorn(text: string): void {
+    const { view } = this;
+    const lastLine = text.slice(text.lastIndexOf('\n') + 1);
+    // Its last word may be half of a number. Without its slots a line is still one.
+    const kept = /^.*connected(?: \S+(?= ))*/.exec(lastLine)?.[0] ?? '';
+    const whole = text.slice(0, text.length - lastLine.length) + kept;
+    const knowsItself = MYSELF.test(whole);
+    if (knowsItself) readNodes(whole, view);
+    else if (!/^[0-9a-z]{40} /.test(text)) throw new NodesFileError('line 1: it names no node');
+    view.lastVoteEpoch = view.currentEpoch;
+    replaceSmallFile(this.parts.disk!, `${this.path}.torn`, Buffer.from(text, 'latin1'));
+    const outcome = knowsItself
+      ? 'The other nodes will tell what is missing.'
+      : 'It no longer names this node, which starts as a new one: send it CLUSTER MEET.';
+    this.parts.log.warning(`${this.path} has lost its end, and is kept as *.torn. ${outcome}`);
+  }
+
+  /** Empty where there is no such file. */
+  private textOf(path: string): string {
+    const { disk } = this.parts;
+    if (disk === undefined || !disk.isFile(path)) return '';
+    // What a file system had not written when the power failed may read as zeros.
+    const text = plainFile(readSmallFile(disk, path)).toString('latin1');
+    return text.split('\0', 1)[0]!;
+  }
+
+  // ---- writing
+
+  /** @returns whether what the node knows is on the disk */
+  save(): boolean {
+    const { disk, log } = this.parts;
+    this.isStale = false;
+    if (disk === undefined) return true;
+    const strays = this.strays.toString();
+    const text = writeNodes(this.view) + (strays === '' ? '' : `vars straySlots ${strays}\n`);
+    const before = this.failure;
+    try {
+      replaceSmallFile(disk, this.path, Buffer.from(text, 'latin1'));
+      this.failure = undefined;
+      if (before !== undefined) log.notice(`${this.path} can be written again.`);
+    } catch (error) {
+      this.failure = systemErrorText(error);
+      if (this.failure !== before) {
+        log.warning(
+          `Could not write the cluster config file ${this.path}: ${this.failure}. ` +
+            'This node serves on, but gives no vote and takes no new epoch until it can.',
+        );
+      }
+    }
+    // The state tries again until it works.
+    this.view.isSaveOwed = this.failure !== undefined;
+    return this.failure === undefined;
+  }
+
+  /** Has it saved at the end of the turn. @returns whether that is likely to work */
+  saveSoon(): boolean {
+    this.isStale = true;
+    this.parts.turn.schedule();
+    return this.failure === undefined;
+  }
+
+  saveIfStale(): void {
+    if (this.isStale) this.save();
+  }
+
+  // ---- the lock
+
+  /** @param own where this node's bus listens @throws LoadError: another node has the file */
+  async lock(own: { readonly host: string; readonly port: number }): Promise<void> {
+    const { disk, log } = this.parts;
+    if (disk === undefined) return;
+    try {
+      const [pid, host = '', port] = this.textOf(this.lockPath).split(/\s/);
+      const isOther = host !== own.host || Number(port) !== own.port;
+      if (isOther && isAlive(Number(pid)) && (await this.answers(host, Number(port)))) {
+        throw cannotStart(
+          `Sorry, the cluster configuration file ${this.path} is already used by a different Redis ` +
+            `Cluster node (process ${pid}). Give each node a dir or a cluster-config-file of its own.`,
+        );
+      }
+      replaceSmallFile(
+        disk,
+        this.lockPath,
+        Buffer.from(`${process.pid} ${own.host} ${own.port}\n`),
+      );
+      this.hasLock = true;
+    } catch (error) {
+      if (error instanceof LoadError) throw error;
+      log.warning(`Could not lock the cluster config file ${this.path}: ${systemErrorText(error)}`);
+    }
+  }
+
+  unlock(): void {
+    try {
+      if (this.hasLock) this.parts.disk!.remove(this.lockPath);
+    } catch {
+      // The next node takes it over.
+    }
+  }
+
+  private answers(host: string, port: number): Promise<boolean> {
+    return new Promise((done) => {
+      const stream = this.parts.dial({ host, port, tls: false }, () => {
+        done(true);
+        stream.destroy();
+      });
+      stream.on('error', () => done(false));
+    });
+  }
+}
+
+function cannotStart(reason: string): LoadError {
+  return new LoadError(reason, reason);
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    return pid > 0 && process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
+}

@@ -1,0 +1,49 @@
+/** What a node of a cluster needs of the server around it. */
+import type { Keyspace } from '../keyspace/keyspace.js';
+import type { Disk } from '../persistence/disk.js';
+import type { Replication } from '../replication/replication.js';
+import type { Log } from '../server/api/log.js';
+import type { PausesApi } from '../server/api/pauses.js';
+import type { PubsubApi } from '../server/api/pubsub.js';
+import type { MemoryApi } from '../server/api/server.js';
+import type { Blocking } from '../server/blocking/blocking.js';
+import type { Clients } from '../server/clients/clients.js';
+import type { Turn } from '../server/clients/turn.js';
+import type { ServerClock } from '../server/clock.js';
+import type { CommandTableImpl } from '../server/command-table/command-table.js';
+import type { Config } from '../server/config/config.js';
+import type { Cron } from '../server/cron.js';
+import type { Dial } from '../server/network/dial.js';
+import type { Network } from '../server/network/network.js';
+import type { Propagation } from '../server/propagation/propagation.js';
+import type { Scripting } from '../server/scripting/scripting.js';
+import type { Routes } from './routes.js';
+
+export interface ClusterParts {
+  readonly blocking: Blocking;
+  readonly clients: Clients;
+  readonly clock: ServerClock;
+  readonly commands: CommandTableImpl;
+  readonly config: Config;
+  readonly cron: Cron;
+  readonly dial: Dial;
+  /** Where nodes.conf is kept; undefined: nowhere, the server has no files. */
+  readonly disk: Disk | undefined;
+  /** Whether the process goes on while the bus listens. */
+  readonly keepsProcess: boolean;
+  readonly keyspace: Keyspace;
+  readonly log: Log;
+  readonly memory: MemoryApi;
+  readonly network: Network;
+  readonly pauses: PausesApi;
+  readonly propagation: Propagation;
+  readonly pubsub: PubsubApi;
+  readonly replication: Replication;
+  readonly routes: Routes;
+  readonly scripting: Scripting;
+  readonly turn: Turn;
+  /** In [0, 1). */
+  random(): number;
+  /** So many random bytes, as hexadecimal digits. */
+  randomHex(bytes: number): string;
+}

@@ -1,0 +1,154 @@
+/** CLUSTER subcommands that move whole slots atomically, as in Valkey 9. */
+import type { Args } from '../../resp/args.js';
+import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import type { SlotOrder, SlotRange } from '../../server/api/slot-moves.js';
+import { clusterOf } from './cluster-of.js';
+import { replyFields } from './replies.js';
+import { slotArg } from './slot-args.js';
+import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH, SLOT_RANGES } from './specs.js';
+
+const NO_RANGES = new ReplyError('ERR No slot ranges specified');
+const NO_END = new ReplyError('ERR No end slot for final slot range');
+const COMMON = { since: '9.0.0', group: 'cluster', flags: CHANGES_CLUSTER } as const;
+
+const migrateslots: CommandSpec = {
+  ...COMMON,
+  name: 'migrateslots',
+  summary: 'Begins to move ranges of slots, with their keys, to other nodes.',
+  complexity: 'O(N) where N is the number of slots in the ranges',
+  arity: -4,
+  args: [
+    {
+      name: 'migration',
+      type: 'block',
+      multiple: true,
+      args: [
+        { ...SLOT_RANGES, token: 'SLOTSRANGE' },
+        { name: 'node-id', type: 'string', token: 'NODE' },
+      ],
+    },
+  ],
+  reply: 'OK',
+  run(call: Call) {
+    clusterOf(call).moves.start(readOrders(call.args));
+    call.reply.ok();
+  },
+};
+
+function readOrders(args: Args): SlotOrder[] {
+  const orders: SlotOrder[] = [];
+  for (let i = 2; i < args.count; i += 2) {
+    if (!args.is(i, 'SLOTSRANGE')) throw SYNTAX_ERROR;
+    const ranges = readRanges(args, i + 1);
+    i += 1 + 2 * ranges.length;
+    if (i + 1 >= args.count || !args.is(i, 'NODE')) throw SYNTAX_ERROR;
+    orders.push({ ranges, targetId: args.text(i + 1) });
+  }
+  return orders;
+}
+
+function readRanges(args: Args, first: number): SlotRange[] {
+  const ranges: SlotRange[] = [];
+  const rangeOfSlot = new Map<number, string>();
+  for (let i = first; i < args.count && /^-?\d+$/.test(args.text(i)); i += 2) {
+    if (i + 1 === args.count) throw NO_END;
+    const from = slotArg(args, i);
+    const to = slotArg(args, i + 1);
+    if (from > to) {
+      throw new ReplyError(`ERR Start slot number ${from} is greater than end slot number ${to}.`);
+    }
+    const range = `${from}-${to}`;
+    for (let slot = from; slot <= to; slot++) {
+      const other = rangeOfSlot.get(slot);
+      if (other !== undefined) {
+        throw new ReplyError(`ERR Slot range ${range} overlaps with previous range ${other}.`);
+      }
+      rangeOfSlot.set(slot, range);
+    }
+    ranges.push({ from, to });
+  }
+  if (ranges.length === 0) throw NO_RANGES;
+  return ranges;
+}
+
+const getslotmigrations: CommandSpec = {
+  ...COMMON,
+  name: 'getslotmigrations',
+  summary: 'Lists the moves of slots that are under way or have ended.',
+  complexity: 'O(N) where N is the number of moves',
+  arity: 2,
+  tips: ['nondeterministic_output'],
+  reply: { arrayOf: { mapOf: 'any' } },
+  run(call: Call) {
+    const moves = clusterOf(call).moves.all();
+    call.reply.array(moves.length);
+    for (const move of moves) {
+      replyFields(call.reply, {
+        name: move.name,
+        operation: move.operation,
+        slot_ranges: move.ranges.map(({ from, to }) => `${from}-${to}`).join(' '),
+        target_node: move.targetId,
+        source_node: move.sourceId,
+        create_time: Math.floor(move.createdMs / 1000),
+        last_update_time: Math.floor(move.updatedMs / 1000),
+        last_ack_time: Math.floor(move.ackedMs / 1000),
+        state: move.state,
+        message: move.message,
+        // Nothing forks, so no page is copied.
+        cow_size: 0,
+        remaining_repl_size: move.queuedBytes,
+      });
+    }
+  },
+};
+
+const cancelslotmigrations: CommandSpec = {
+  ...COMMON,
+  name: 'cancelslotmigrations',
+  summary: 'Ends all moves of slots from this node.',
+  complexity: 'O(N) where N is the number of moves',
+  arity: 2,
+  reply: 'OK',
+  run(call: Call) {
+    clusterOf(call).moves.cancel();
+    call.reply.ok();
+  },
+};
+
+const syncslots: CommandSpec = {
+  ...COMMON,
+  name: 'syncslots',
+  summary: 'A step of a move of slots. Nodes use it among themselves.',
+  complexity: 'O(N) where N is the number of slots',
+  arity: -4,
+  flags: [...CHANGES_CLUSTER, 'noscript', 'no_multi'],
+  docFlags: ['syscmd'],
+  args: [
+    { name: 'step', type: 'string' },
+    { name: 'argument', type: 'string', multiple: true },
+  ],
+  reply: { oneOf: ['OK', 'integer'] },
+  run(call: Call) {
+    const { args, client, reply } = call;
+    const { moves } = clusterOf(call);
+    if (args.is(2, 'BEGIN') && args.count === 6) {
+      reply.int(moves.beginImport(client, args.text(3), args.text(4), args.text(5)));
+      return;
+    }
+    if (args.count !== 4) throw SYNTAX_ERROR;
+    if (args.is(2, 'PREPARE')) moves.prepareImport(client, args.int(3));
+    else if (args.is(2, 'TAKE')) moves.finishImport(client, args.intWithin(3, 0, MAX_GIVEN_EPOCH));
+    else throw SYNTAX_ERROR;
+    reply.ok();
+  },
+};
+
+export const moveSubcommands: readonly CommandSpec[] = [
+  cancelslotmigrations,
+  getslotmigrations,
+  migrateslots,
+  syncslots,
+];

@@ -1,0 +1,46 @@
+/** Slots among a command's arguments. All functions throw a ReplyError for the first that is wrong. */
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
+import type { Args } from '../../resp/args.js';
+import { wrongArity } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import { clusterOf } from './cluster-of.js';
+
+const BAD_SLOT = new ReplyError('ERR Invalid or out of range slot');
+
+export function slotArg(args: Args, i: number): number {
+  return args.intWithin(i, 0, SLOT_COUNT - 1, BAD_SLOT, BAD_SLOT);
+}
+
+export function listedSlots({ args }: Call): number[] {
+  return Array.from({ length: args.count - 2 }, (_, i) => slotArg(args, 2 + i));
+}
+
+export function* rangedSlots({ args, command }: Call): Generator<number> {
+  if (args.count % 2 !== 0) throw wrongArity(command.fullName);
+  for (let i = 2; i < args.count; i += 2) {
+    const from = slotArg(args, i);
+    const to = slotArg(args, i + 1);
+    if (from > to) {
+      throw new ReplyError(`ERR start slot number ${from} is greater than end slot number ${to}`);
+    }
+    for (let slot = from; slot <= to; slot++) yield slot;
+  }
+}
+
+/** Slots that are to become `wanted`: none may be so already, or be named twice. */
+export function slotsToBe(
+  wanted: 'busy' | 'unassigned',
+  call: Call,
+  slots: Iterable<number>,
+): number[] {
+  const { reports } = clusterOf(call);
+  const seen = new Set<number>();
+  for (const slot of slots) {
+    const state = reports.hasOwner(slot) ? 'busy' : 'unassigned';
+    if (state === wanted) throw new ReplyError(`ERR Slot ${slot} is already ${state}`);
+    if (seen.has(slot)) throw new ReplyError(`ERR Slot ${slot} specified multiple times`);
+    seen.add(slot);
+  }
+  return [...seen];
+}

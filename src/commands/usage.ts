@@ -1,0 +1,24 @@
+/** How a command is written, from its declaration: `MEET <ip> <port> [<cluster-bus-port>]`. */
+import type { ArgSpec, CommandSpec } from '../server/api/command.js';
+
+/** For HELP: of each subcommand how it is written, and indented what it does. */
+export function describeSubcommands(specs: readonly CommandSpec[]): string[] {
+  return [...specs]
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .flatMap(({ args = [], name, summary }) => [
+      [name.toUpperCase(), ...args.map(argumentUsage)].join(' '),
+      `    ${summary}`,
+    ]);
+}
+
+function argumentUsage(arg: ArgSpec): string {
+  const value = valueUsage(arg);
+  const words = [arg.token, value, arg.multiple && `[${value} ...]`].filter(Boolean).join(' ');
+  if (arg.optional) return `[${words}]`;
+  return arg.type === 'oneof' ? `(${words})` : words;
+}
+
+function valueUsage({ args, display, name, type }: ArgSpec): string {
+  if (type === 'pure-token') return '';
+  return args?.map(argumentUsage).join(type === 'oneof' ? '|' : ' ') ?? `<${display ?? name}>`;
+}

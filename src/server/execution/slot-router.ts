@@ -1,0 +1,171 @@
+/**
+ * On a node of a cluster: whether a request is served here, or its client is sent elsewhere.
+ *
+ *     isServed   the common path: all keys are in one slot, and that is plainly this node's
+ *     route      everything else, as a check of the gate: redirections, transactions, slots on their way
+ *
+ * Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#redirection-and-resharding
+ */
+import { keySlot } from '../../keyspace/key-slot.js';
+import type { Args } from '../../resp/args.js';
+import { ClientFlag, ClientGate } from '../api/client.js';
+import type { Clock } from '../api/clock.js';
+import { type Command, CommandBit } from '../api/command-table.js';
+import type { Config } from '../api/config.js';
+import { slotArguments } from '../api/keys.js';
+import { Served, type SlotRoutes } from '../api/slot-routes.js';
+import type { ClientImpl } from '../clients/client.js';
+
+/** Of a request without keys. */
+export const NO_SLOT = -1;
+/** Instead of an error: the request has to wait a moment. */
+export const SLOT_HELD = 'TRYAGAIN The slot is moving to another node';
+export const CLUSTER_DOWN = 'CLUSTERDOWN The cluster is down';
+export const ONLY_READS = 'CLUSTERDOWN The cluster is down and only accepts read commands';
+const NOT_SERVED = 'CLUSTERDOWN Hash slot not served';
+const CROSS_SLOT = "CROSSSLOT Keys in request don't hash to the same slot";
+const TRY_AGAIN = 'TRYAGAIN Multiple keys request during rehashing of slot';
+
+interface Request {
+  readonly command: Command;
+  readonly args: Args;
+}
+
+export class SlotRouter {
+  private readonly served: Uint8Array;
+
+  constructor(
+    private readonly routes: SlotRoutes,
+    private readonly clock: Clock,
+    private readonly config: Config,
+  ) {
+    this.served = routes.served;
+  }
+
+  /**
+   * Whether a request of the right length may run without `route`.
+   * Allocates nothing; guarded by `npm run bench -- cluster`.
+   */
+  isServed(client: ClientImpl, command: Command, args: Args): boolean {
+    const { keyFirst, keyLast, keyStep } = command;
+    if (command.movableKeys) return false;
+    if (keyFirst === 0 || keyFirst >= args.count) return true;
+    const slot = slotAt(args, keyFirst);
+    const last = keyLast < 0 ? args.count + keyLast : keyLast;
+    for (let i = keyFirst + keyStep; i <= last; i += keyStep) {
+      if (slotAt(args, i) !== slot) return false;
+    }
+    const served = this.served[slot];
+    if (served === Served.All) return this.clock.monotonicMs < this.routes.validUntilMs;
+    return served === Served.Readers && readsAtReplica(client, command.bits);
+  }
+
+  /**
+   * @param bits of the command, as its script or transaction makes them
+   * @returns the error, or SLOT_HELD; undefined: it is served here
+   */
+  route(client: ClientImpl, command: Command, args: Args, bits: number): string | undefined {
+    if ((client.gate & ClientGate.SlotSource) !== 0) return undefined;
+    const queue = command.fullName === 'exec' ? client.transaction?.queue : undefined;
+    if (queue === undefined && this.isServed(client, command, args)) return undefined;
+    const { routes } = this;
+    const requests = queue ?? [{ command, args }];
+    let slot = NO_SLOT;
+    for (const request of requests) {
+      for (const i of slotArguments(request.command, request.args)) {
+        const next = slotAt(request.args, i);
+        if (slot === NO_SLOT && !routes.hasOwner(next)) return NOT_SERVED;
+        if (slot !== NO_SLOT && next !== slot) return CROSS_SLOT;
+        slot = next;
+      }
+    }
+    if (slot === NO_SLOT) return undefined;
+    return this.whileDown(command, bits) ?? this.routeSlot(client, command, requests, slot, bits);
+  }
+
+  /** The same for a client that waits for keys: those of a slot on its way may still come. */
+  routeWaiting(client: ClientImpl, command: Command, args: Args): string | undefined {
+    const { routes } = this;
+    if (!routes.isUp) return CLUSTER_DOWN;
+    const slot = firstSlot(command, args);
+    if (routes.isMine(slot) || routes.isImporting(slot)) return undefined;
+    if (!routes.hasOwner(slot)) return NOT_SERVED;
+    if (routes.isMasters(slot) && readsAtReplica(client, command.bits)) return undefined;
+    return this.moved(slot, client);
+  }
+
+  private whileDown(command: Command, bits: number): string | undefined {
+    const { clock, config, routes } = this;
+    if (routes.isUp && clock.monotonicMs < routes.validUntilMs) return undefined;
+    if (isOfChannels(command)) {
+      return config.values['cluster-allow-pubsubshard-when-down'] ? undefined : CLUSTER_DOWN;
+    }
+    if (!config.values['cluster-allow-reads-when-down']) return CLUSTER_DOWN;
+    return (bits & CommandBit.Write) !== 0 ? ONLY_READS : undefined;
+  }
+
+  private routeSlot(
+    client: ClientImpl,
+    command: Command,
+    requests: readonly Request[],
+    slot: number,
+    bits: number,
+  ): string | undefined {
+    const { routes } = this;
+    const isMigrate = command.fullName === 'migrate';
+    if (routes.isMine(slot)) {
+      if (routes.holds(slot, bits)) return SLOT_HELD;
+      if (!routes.isMigrating(slot) || isMigrate) return undefined;
+      const { all, missing } = this.countKeys(client, requests);
+      if (missing === 0) return undefined;
+      return missing < all ? TRY_AGAIN : `ASK ${slot} ${routes.targetAddress(slot, client)}`;
+    }
+    if (routes.isImporting(slot)) {
+      if (isMigrate) return undefined;
+      if ((client.gate & ClientGate.Asking) !== 0 || command.spec.flags.includes('asking')) {
+        const { all, missing } = this.countKeys(client, requests);
+        return all > 1 && missing > 0 ? TRY_AGAIN : undefined;
+      }
+    }
+    const suitsReplica = isOfChannels(command) || readsAtReplica(client, bits);
+    return suitsReplica && routes.isMasters(slot) ? undefined : this.moved(slot, client);
+  }
+
+  /** How many different keys there are, and how many of them are not here. Touches nothing. */
+  private countKeys({ db }: ClientImpl, requests: readonly Request[]) {
+    const now = this.clock.now();
+    const all = new Set<string>();
+    const missing = new Set<string>();
+    for (const { args, command } of requests) {
+      if (isOfChannels(command)) continue;
+      for (const i of slotArguments(command, args)) {
+        const e = db.find(args.buf, args.off(i), args.len(i), 0);
+        all.add(args.text(i));
+        if (e === 0 || (db.isVolatile(e) && db.expiry(e) < now)) missing.add(args.text(i));
+      }
+    }
+    return { all: all.size, missing: missing.size };
+  }
+
+  private moved(slot: number, client: ClientImpl): string {
+    return `MOVED ${slot} ${this.routes.ownerAddress(slot, client)}`;
+  }
+}
+
+/** The slot of a request's first key, or NO_SLOT. */
+export function firstSlot(command: Command, args: Args): number {
+  const [first] = slotArguments(command, args);
+  return first === undefined ? NO_SLOT : slotAt(args, first);
+}
+
+function slotAt(args: Args, i: number): number {
+  return keySlot(args.buf, args.off(i), args.len(i));
+}
+
+function readsAtReplica(client: ClientImpl, bits: number): boolean {
+  return (client.flags & ClientFlag.Readonly) !== 0 && (bits & CommandBit.Write) === 0;
+}
+
+function isOfChannels(command: Command): boolean {
+  return (command.bits & CommandBit.Pubsub) !== 0;
+}

@@ -1,0 +1,50 @@
+/**
+ * On a node of a cluster: which keys a script may use. They have to be here, for nobody can be sent elsewhere in
+ * the middle of a script; and of one slot, if it declares its flags and doesn't ask for more.
+ */
+import type { Args } from '../../resp/args.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Command } from '../api/command-table.js';
+import type { ClientImpl } from '../clients/client.js';
+import {
+  CLUSTER_DOWN,
+  firstSlot,
+  NO_SLOT,
+  ONLY_READS,
+  type SlotRouter,
+} from '../execution/slot-router.js';
+import { ScriptFlag } from './script-flags.js';
+
+const NO_CLUSTER = new ReplyError("ERR Can not run script on cluster, 'no-cluster' flag is set.");
+const NOT_HERE = 'Script attempted to access a non local key in a cluster node';
+const OTHER_SLOT = 'Script attempted to access keys that do not hash to the same slot';
+const WHILE_DOWN: Readonly<Record<string, string>> = {
+  [CLUSTER_DOWN]: 'Script attempted to execute a command while the cluster is down',
+  [ONLY_READS]:
+    'Script attempted to execute a write command while the cluster is down and readonly',
+};
+
+export class ScriptSlots {
+  /** That of the script's keys so far. */
+  private slot = NO_SLOT;
+  private allowsAny = false;
+
+  constructor(private readonly router: SlotRouter) {}
+
+  /** A request begins a script. @param flags bits of ScriptFlag @throws ReplyError */
+  begin(command: Command, args: Args, flags: number): void {
+    if ((flags & ScriptFlag.NoCluster) !== 0) throw NO_CLUSTER;
+    this.allowsAny = (flags & (ScriptFlag.Undeclared | ScriptFlag.AllowCrossSlotKeys)) !== 0;
+    this.slot = this.allowsAny ? NO_SLOT : firstSlot(command, args);
+  }
+
+  /** Why the script may not run this; undefined: it may. */
+  refusal(client: ClientImpl, command: Command, args: Args): string | undefined {
+    const error = this.router.route(client, command, args, command.bits);
+    if (error !== undefined) return WHILE_DOWN[error] ?? NOT_HERE;
+    if (this.allowsAny) return undefined;
+    const slot = firstSlot(command, args);
+    if (this.slot === NO_SLOT) this.slot = slot;
+    return slot === NO_SLOT || slot === this.slot ? undefined : OTHER_SLOT;
+  }
+}

@@ -1,0 +1,95 @@
+/** A node by itself: its file, its lock, its bus port. */
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { connect as connectTls } from 'node:tls';
+import { expect, test } from 'vitest';
+import { makeCertificates } from '../support/certificates.js';
+import { Opened } from '../support/opened.js';
+import { run } from '../support/resp-client.js';
+import { Nodes } from './nodes.js';
+
+const opened = new Opened();
+const nodes = new Nodes(opened);
+const ID = 'a'.repeat(40);
+const FILE = `${ID} :0@0 myself,master - 0 0 3 connected 0-99 10923-16383\nvars currentEpoch 3 lastVoteEpoch 0\n`;
+
+function startWith(content: string | Buffer) {
+  const dir = opened.folder();
+  writeFileSync(join(dir, 'nodes.conf'), content);
+  return nodes.start({ dir });
+}
+
+test('a node comes back as itself, and shares its file with no other', async () => {
+  const dir = opened.folder();
+  const [node] = await nodes.masters(1, () => ({ dir }));
+  await run(node.client, 'SET foo 1', 'SAVE');
+  await expect(nodes.start({ dir })).rejects.toThrow('already used by a different');
+  const lock = readFileSync(join(dir, 'nodes.conf.lock'));
+  await nodes.stop(node);
+  // As after a crash, when another process has got the number.
+  writeFileSync(join(dir, 'nodes.conf.lock'), lock);
+  const again = await nodes.start({ dir });
+  expect(again.id).toBe(node.id);
+  expect(await again.ask('CLUSTER GETKEYSINSLOT 12182 9')).toBe('["foo"]');
+});
+
+test.each([
+  ['CRLF and a byte order mark', `\ufeff${FILE.replaceAll('\n', '\r\n\r\n')}`, '0-99 10923-16383'],
+  ['UTF-16', Buffer.from(`\ufeff${FILE}`, 'utf16le'), '0-99 10923-16383'],
+  ['half of its last line', FILE.slice(0, -9), '0-99 10923-16383'],
+  ['half of a slot, then zeros', FILE.slice(0, FILE.indexOf('23-')).padEnd(200, '\0'), '0-99'],
+])('nodes.conf with %s is read', async (_, content, slots) => {
+  const node = await startWith(content);
+  expect(await node.text('CLUSTER NODES')).toMatch(new RegExp(`^${ID} .* connected ${slots}\n$`));
+});
+
+test('a wrong line of nodes.conf is named', async () => {
+  await expect(startWith(FILE.replace('0-99', '0-x'))).rejects.toThrow("line 1: '0-x' is no slot");
+});
+
+test('a node that can not write its file says so once, serves on, and writes it when it can', async () => {
+  const dir = opened.folder();
+  const [node] = await nodes.masters(1, () => ({ dir }));
+  mkdirSync(join(dir, 'nodes.conf.tmp'));
+  expect(await run(node.client, 'CLUSTER SAVECONFIG', 'CLUSTER SAVECONFIG')).toContain(
+    'error saving',
+  );
+  expect(node.log.filter((line) => line.includes('gives no vote'))).toHaveLength(1);
+  expect(await node.ask('SET foo 1')).toBe('+OK');
+  rmdirSync(join(dir, 'nodes.conf.tmp'));
+  await nodes.until(node, 'CLUSTER EXPLAIN', 'nothing to do');
+});
+
+test('who sends the bus what is no packet is closed, with one line in the log', async () => {
+  const node = await nodes.start();
+  for (const bytes of ['GET / HTTP/1.1\r\n\r\n', 'RCmb\xff\xff\xff\xff', 'RCmb\0\0\0\x08']) {
+    const socket = connect(node.busPort, '127.0.0.1');
+    socket.write(bytes, 'latin1');
+    await once(socket.resume(), 'close');
+  }
+  expect(node.log.filter((line) => line.includes('Cluster bus'))).toHaveLength(1);
+});
+
+test('with tls-cluster the bus wants a certificate, and clients are told ports of their kind', async () => {
+  const { path, remove } = await makeCertificates();
+  opened.keep({ close: remove });
+  const [a, b] = await nodes.masters(2, () => ({
+    port: 'any',
+    'tls-port': 'any',
+    'tls-cluster': true,
+    'tls-auth-clients': 'no',
+    'tls-cert-file': path('server.crt'),
+    'tls-key-file': path('server.key'),
+    'tls-ca-cert-file': path('ca.crt'),
+  }));
+  await nodes.until(a, 'GET foo', `-MOVED 12182 ${b.address}`);
+  const tls = { host: '127.0.0.1', rejectUnauthorized: false };
+  const secure = connectTls({ ...tls, port: a.server.tlsPort });
+  secure.write('GET foo\r\n');
+  expect(String(await once(secure, 'data'))).toBe(`-MOVED 12182 127.0.0.1:${b.server.tlsPort}\r\n`);
+  secure.destroy();
+  const [error] = await once(connectTls({ ...tls, port: a.busPort }).resume(), 'error');
+  expect(error.message).toContain('certificate required');
+});
