@@ -5,12 +5,11 @@
  *
  * Source: https://redis.io/docs/latest/commands/cluster-nodes/
  */
+
+import type { SlotRange } from '../server/api/slot-moves.js';
 import { NodeFlag } from './bus/packet.js';
 import type { ClusterNode } from './state/cluster-node.js';
-import { slotRanges } from './state/slot-map.js';
 import type { ClusterView } from './state/view.js';
-
-export { slotRanges };
 
 /** In the order in which they are named. */
 export const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
@@ -48,17 +47,16 @@ export function nodeFacts({ myself, settings }: ClusterView, node: ClusterNode):
   };
 }
 
-/** @param address the second field @param slots those to be named */
+/** @param address the second field @param ranges the slots to be named */
 export function nodeLine(
   view: ClusterView,
   node: ClusterNode,
   address: string,
-  slots: Uint8Array = node.slots,
+  ranges: readonly SlotRange[] = view.slots.rangesOf(node),
 ): string {
   const unixMs = (ms: number) => (ms === 0 ? 0 : Math.floor(view.facts.unixMs(ms)));
   const isMyself = node === view.myself;
   const flags = FLAG_NAMES.filter(([, flag]) => node.is(flag)).map(([name]) => name);
-  const ranges = node.slotCount === 0 ? [] : slotRanges(slots);
   return [
     node.id,
     address,

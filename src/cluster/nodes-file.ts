@@ -8,12 +8,13 @@
  * It is read whole or not at all: who starts with half of it could vote twice, or claim what is another's.
  */
 
+import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import { BUS_PORT_OFFSET } from '../server/api/cluster.js';
-import { ID_LENGTH, NodeFlag, printableName, SLOT_COUNT } from './bus/packet.js';
+import type { SlotRange } from '../server/api/slot-moves.js';
+import { ID_LENGTH, NodeFlag, printableName } from './bus/packet.js';
 import { FLAG_NAMES, nodeFacts, nodeLine } from './node-line.js';
 import { ClusterNode } from './state/cluster-node.js';
 import { Roles } from './state/roles.js';
-import type { SlotRange } from './state/slot-map.js';
 import type { ClusterView } from './state/view.js';
 
 /** A line has at least so many fields; slots follow. */
@@ -36,7 +37,7 @@ export function writeNodes(view: ClusterView): string {
   for (const node of view.nodes.values()) {
     if (node.is(NodeFlag.Handshake)) continue;
     // Slots that it has given up would be its own again after a start, and under its newest epoch.
-    text += `${nodeLine(view, node, addressField(view, node), view.slots.claimedBy(node))}\n`;
+    text += `${nodeLine(view, node, addressField(view, node), view.slots.claimedRangesOf(node))}\n`;
   }
   return `${text}vars currentEpoch ${view.currentEpoch} lastVoteEpoch ${view.lastVoteEpoch}\n`;
 }

@@ -15,10 +15,11 @@ import type { Config } from '../server/config/config.js';
 import type { Bus } from './bus/bus.js';
 import { NodeFlag } from './bus/packet.js';
 import { endpointOf, portFor } from './endpoints.js';
-import { type NodeFacts, nodeFacts, nodeLine, slotRanges } from './node-line.js';
+import { type NodeFacts, nodeFacts, nodeLine } from './node-line.js';
 import { unknownNode } from './state/admin.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterState } from './state/cluster-state.js';
+import { slotRanges } from './state/slot-map.js';
 import type { ClusterView } from './state/view.js';
 
 const NO_MASTER = new ReplyError('ERR The specified node is not a master');

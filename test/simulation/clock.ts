@@ -10,7 +10,7 @@ import type { Draws } from './random.js';
 import type { Host, SimulatedEvent } from './world.js';
 
 /** What all dates begin with: Unix ms. */
-const EPOCH_MS = 1_700_000_000_000;
+export const EPOCH_MS = 1_700_000_000_000;
 /** A busy process reads several sockets before its turn ends: at times, and for so long, in µs. */
 const LONG_TURN = 0.25;
 const LONG_TURN_US = 300;

@@ -33,7 +33,17 @@ export type FaultKind =
   /** A sync takes up to half a second. */
   | 'lag'
   /** This server is to be the master. */
-  | 'lead';
+  | 'lead'
+  /** The power fails during the next save. */
+  | 'torn'
+  /** Two servers come back with new addresses, or with each other's. */
+  | 'move'
+  /** An admin has a node of a cluster take its master's place, … */
+  | 'failover'
+  /** … moves slots to it, … */
+  | 'reshard'
+  /** … or takes it out for good. */
+  | 'forget';
 
 export interface Fault {
   readonly kind: FaultKind;
@@ -53,7 +63,9 @@ export interface Target {
   readonly disk: { freeBytes: number; syncUs: number; heal(): void };
   start(): void;
   dies(isPowerFailure: boolean): void;
-  leads(): void;
+  leads?(): void;
+  /** Faults that only its scenario knows how to bring about. */
+  undergoes?(fault: Fault): void;
 }
 
 const KIND_CHANCE = 0.5;
@@ -63,12 +75,14 @@ const SLOWEST = 2000;
 const JUMP_MS = 20_000;
 const LAST_FREE_BYTES = 100;
 const LONGEST_SYNC_US = 500_000;
-const TAKES_TWO: readonly FaultKind[] = ['cut', 'half', 'slow', 'reset'];
+const TAKES_TWO: readonly FaultKind[] = ['cut', 'half', 'slow', 'reset', 'move'];
 
 /** What can go wrong, and with whom. */
 export interface FaultRange {
   readonly faultKinds: readonly FaultKind[];
   readonly servers: number;
+  /** Where a seed has only some of the servers: how many. */
+  serversOf?(seed: number): number;
   readonly clients: number;
   /** For how long new ones come. */
   readonly lengthMs: number;
@@ -82,7 +96,8 @@ export function machineNames({ clients, servers }: FaultRange): string[] {
 }
 
 export function drawFaults(seed: number, range: FaultRange): Fault[] {
-  const { clients, faultKinds, lengthMs, servers } = range;
+  const { clients, faultKinds, lengthMs } = range;
+  const servers = range.serversOf?.(seed) ?? range.servers;
   const draws = new Draws(seed, 'faults');
   const kinds = faultKinds.filter(() => draws.chance(KIND_CHANCE));
   const gapMs = draws.pick(GAPS_MS);
@@ -148,7 +163,8 @@ export class Faults {
   }
 
   /** @returns what ends it */
-  private harm({ kind, forMs, size }: Fault, target: Target, other: Host): () => void {
+  private harm(fault: Fault, target: Target, other: Host): () => void {
+    const { kind, forMs, size } = fault;
     const { hosts, network } = this;
     const { disk, host } = target;
     switch (kind) {
@@ -191,7 +207,14 @@ export class Faults {
         disk.freeBytes = Math.floor(size * LAST_FREE_BYTES);
         return () => disk.heal();
       case 'lead':
-        target.leads();
+        target.leads?.();
+        return () => {};
+      case 'torn':
+      case 'move':
+      case 'failover':
+      case 'reshard':
+      case 'forget':
+        target.undergoes?.(fault);
         return () => {};
       case 'lag':
         disk.syncUs = size * LONGEST_SYNC_US;

@@ -6,6 +6,7 @@
  *     SEED=30 npm run simulate -- persistence            one, with its trace; FAULTS='[…]': with these only
  *     BUG=noFolderSync npm run simulate                  with something that is wrong on purpose
  */
+import { clusterStates } from './cluster/states/scenario.js';
 import { describeFault, drawFaults, type Fault, machineNames } from './faults.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
@@ -13,17 +14,16 @@ import { type Bug, type Outcome, runScenario, type Scenario } from './scenario.j
 import { shorten } from './shorten.js';
 import { Trace } from './trace.js';
 
-const SCENARIOS: readonly Scenario[] = [persistence, replication];
 const { BUG = '', FAULTS, SEED, SEEDS = SEED ?? '1-50' } = process.env;
 const given = FAULTS === undefined ? undefined : (JSON.parse(FAULTS) as Fault[]);
 const [first = 1, last = first] = SEEDS.split('-').map(Number);
 const wanted = process.argv.slice(2);
 
-async function explain(
-  scenario: Scenario,
+async function explain<Victim>(
+  scenario: Scenario<Victim>,
   seed: number,
   outcome: Outcome,
-  bug: Bug | undefined,
+  bug: Bug<Victim> | undefined,
 ): Promise<void> {
   const all = drawFaults(seed, scenario);
   const { faults, runs } = await shorten(scenario, seed, all, outcome, { bug });
@@ -36,7 +36,7 @@ async function explain(
   console.log(`\n${trace.story(again.failure ?? '').join('\n')}\n${again.failure}`);
 }
 
-async function runSeeds(scenario: Scenario): Promise<boolean> {
+async function runSeeds<Victim>(scenario: Scenario<Victim>): Promise<boolean> {
   const began = process.cpuUsage();
   const totals = new Map<string, number>();
   let simulatedMs = 0;
@@ -70,7 +70,11 @@ async function runSeeds(scenario: Scenario): Promise<boolean> {
   return true;
 }
 
-for (const scenario of SCENARIOS) {
-  if (wanted.length > 0 && !wanted.includes(scenario.name)) continue;
+async function runIfWanted<Victim>(scenario: Scenario<Victim>): Promise<void> {
+  if (wanted.length > 0 && !wanted.includes(scenario.name)) return;
   if (!(await runSeeds(scenario))) process.exitCode = 1;
 }
+
+await runIfWanted(persistence);
+await runIfWanted(replication);
+await runIfWanted(clusterStates);

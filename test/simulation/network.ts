@@ -41,8 +41,18 @@ export class Path {
   }
 }
 
+/** One end of a connection, as the network sees it. */
+export interface Sender {
+  readonly host: Host;
+  readonly peer: { readonly host: Host };
+  /** What its packets to the peer do there, in their order, and when the last one arrives. */
+  readonly packets: (() => void)[];
+  arrivalUs: number;
+}
+
 export class Network {
-  private readonly paths = new Map<string, Path>();
+  /** By the numbers of the two machines. */
+  private readonly paths: Path[][] = [];
   /** By `address:port`. */
   private readonly listeners = new Map<string, (socket: SimulatedSocket) => void>();
   private readonly sockets = new Set<SimulatedSocket>();
@@ -51,13 +61,8 @@ export class Network {
   constructor(readonly world: World) {}
 
   path(from: Host, to: Host): Path {
-    const name = `${from.name} -> ${to.name}`;
-    let path = this.paths.get(name);
-    if (path === undefined) {
-      path = new Path(this.world.draws(`path ${name}`));
-      this.paths.set(name, path);
-    }
-    return path;
+    const paths = (this.paths[from.index] ??= []);
+    return (paths[to.index] ??= new Path(this.world.draws(`path ${from.name} -> ${to.name}`)));
   }
 
   listen(host: Host, port: number, onConnection: (socket: SimulatedSocket) => void): void {
@@ -111,13 +116,13 @@ export class Network {
   }
 
   /** Sends a packet behind those that are under way. @param arrives what it does there */
-  send(from: SimulatedSocket, arrives: () => void): void {
+  send(from: Sender, arrives: () => void): void {
     from.packets.push(arrives);
     this.transmit(from);
   }
 
   /** Packets keep their order: what arrives is always the next one. */
-  private transmit(from: SimulatedSocket): void {
+  private transmit(from: Sender): void {
     const { world } = this;
     const target = from.peer.host;
     const path = this.path(from.host, target);

@@ -10,6 +10,11 @@ export class Draws extends Random {
     super(mix(seed, hashText(purpose)));
   }
 
+  /** 40 hexadecimal digits. */
+  id(): string {
+    return Buffer.from(Array.from({ length: 20 }, () => this.below(256))).toString('hex');
+  }
+
   /** A number around `mean`: often a small one, seldom a large one (exponential). */
   about(mean: number): number {
     return -Math.log(1 - this.fraction()) * mean;

@@ -9,11 +9,11 @@ export interface Seeds {
 }
 
 /** Runs seeds one after the other, until one fails. */
-export async function runSeeds(
-  scenario: Scenario,
+export async function runSeeds<Victim>(
+  scenario: Scenario<Victim>,
   first: number,
   last: number,
-  bug?: Bug,
+  bug?: Bug<Victim>,
 ): Promise<Seeds> {
   const counts: Record<string, number> = {};
   for (let seed = first; seed <= last; seed++) {

@@ -7,25 +7,25 @@ import type { Trace } from './trace.js';
 import type { WholeServer } from './whole-server.js';
 import { World } from './world.js';
 
-export interface Scenario extends FaultRange {
+export interface Scenario<Victim = WholeServer> extends FaultRange {
   readonly name: string;
-  readonly bugs: Readonly<Record<string, Bug>>;
+  readonly bugs: Readonly<Record<string, Bug<Victim>>>;
   /**
    * Runs it; the world says how that went.
    * @param counts what must happen at times, or the run shows nothing: by name, how often it did
    */
-  run(world: World, faults: readonly Fault[], options: RunOptions): Promise<Counts>;
+  run(world: World, faults: readonly Fault[], options: RunOptions<Victim>): Promise<Counts>;
 }
 
 /** Something that is wrong on purpose, to see that it is found. It is put in from outside, at each start. */
-export type Bug = (server: WholeServer) => void;
+export type Bug<Victim = WholeServer> = (server: Victim) => void;
 
 export type Counts = Readonly<Record<string, number>>;
 
-export interface RunOptions {
+export interface RunOptions<Victim = WholeServer> {
   /** Ends the run early, before all has to be well again. */
   readonly untilMs?: number;
-  readonly bug?: Bug;
+  readonly bug?: Bug<Victim>;
 }
 
 export interface Outcome {
@@ -39,10 +39,10 @@ export interface Outcome {
 }
 
 /** @param faults by default those of the seed */
-export async function runScenario(
-  scenario: Scenario,
+export async function runScenario<Victim>(
+  scenario: Scenario<Victim>,
   seed: number,
-  options: RunOptions & { readonly faults?: readonly Fault[]; readonly trace?: Trace } = {},
+  options: RunOptions<Victim> & { readonly faults?: readonly Fault[]; readonly trace?: Trace } = {},
 ): Promise<Outcome> {
   const { faults = drawFaults(seed, scenario), trace, ...rest } = options;
   const world = new World(seed, trace);

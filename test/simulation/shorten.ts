@@ -19,12 +19,12 @@ export interface Shortened {
 }
 
 /** @param outcome of the run with all `faults` */
-export async function shorten(
-  scenario: Scenario,
+export async function shorten<Victim>(
+  scenario: Scenario<Victim>,
   seed: number,
   all: readonly Fault[],
   outcome: Outcome,
-  options: RunOptions = {},
+  options: RunOptions<Victim> = {},
 ): Promise<Shortened> {
   const rule = ruleOf(outcome);
   const { simulatedMs } = outcome;

@@ -1,6 +1,6 @@
 /** One end of a simulated connection: see network.ts. */
 import { Duplex } from 'node:stream';
-import type { Network } from './network.js';
+import type { Network, Sender } from './network.js';
 import { hashBytes } from './random.js';
 import type { Host } from './world.js';
 
@@ -12,9 +12,8 @@ const ACK_US = 50;
 const SPLIT = 0.05;
 const SHOWN_BYTES = 1000;
 
-export class SimulatedSocket extends Duplex {
+export class SimulatedSocket extends Duplex implements Sender {
   peer!: SimulatedSocket;
-  /** What its packets to the peer do there, in their order, and when the last one arrives. */
   readonly packets: (() => void)[] = [];
   arrivalUs = 0;
   /** The machine's `life` when it was opened. */

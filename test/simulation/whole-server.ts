@@ -68,11 +68,7 @@ export class WholeServer {
   start(): void {
     const { host, network } = this;
     const { world } = host;
-    host.life++;
-    host.isUp = true;
-    host.hasPower = true;
-    host.busyUntilUs = 0;
-    world.milestone(host, 'starts');
+    host.starts();
     const server = this.makeServer();
     this.server = server;
     this.onMade();
@@ -100,11 +96,7 @@ export class WholeServer {
     const { disk, host, network } = this;
     if (!host.isUp) return;
     this.onDeath(isPowerFailure);
-    host.world.milestone(host, isPowerFailure ? 'POWER FAILS' : 'is KILLED');
-    host.hasPower = !isPowerFailure;
-    network.processEnds(host);
-    host.isUp = false;
-    host.life++;
+    host.dies(isPowerFailure, () => network.processEnds(host));
     this.isReady = false;
     if (isPowerFailure) disk.powerFails();
     else disk.closeAll();

@@ -49,6 +49,24 @@ export class Host {
     this.address = `10.0.0.${index + 1}`;
   }
 
+  /** A new process begins. */
+  starts(): void {
+    this.life++;
+    this.isUp = true;
+    this.hasPower = true;
+    this.busyUntilUs = 0;
+    this.world.milestone(this, 'starts');
+  }
+
+  /** Its process is killed, or it loses its power. @param closeAll ends the connections of that process */
+  dies(isPowerFailure: boolean, closeAll: () => void): void {
+    this.world.milestone(this, isPowerFailure ? 'POWER FAILS' : 'is KILLED');
+    this.hasPower = !isPowerFailure;
+    closeAll();
+    this.isUp = false;
+    this.life++;
+  }
+
   /** Its process stands still. */
   sleeps(ms: number): void {
     const { nowUs } = this.world;

@@ -8,6 +8,7 @@
  * can mean. Such a packet is none.
  */
 import { isIP } from 'node:net';
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import {
   type Extensions,
   type GossipEntry,
@@ -20,7 +21,6 @@ import {
   type PacketType,
   type PingPacket,
   printableName,
-  SLOT_COUNT,
 } from './packet.js';
 
 const SIGNATURE = 0x52436d62; // RCmb

@@ -4,8 +4,6 @@
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/
  */
 
-/** Slots 0 to 16383. */
-export const SLOT_COUNT = 16384;
 /** Characters of a node's or a shard's id. */
 export const ID_LENGTH = 40;
 

@@ -1,6 +1,8 @@
 /** What admins change by CLUSTER's subcommands. Arguments are checked already; what fails says why. */
+
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import { NodeFlag, SLOT_COUNT } from '../bus/packet.js';
+import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { Election } from './election.js';
 import type { Handshakes } from './handshakes.js';
@@ -122,7 +124,7 @@ export class Admin {
 
   addSlots(slots: readonly number[]): void {
     const { view } = this.parts;
-    const busy = slots.find((slot) => view.slots.owners[slot] !== undefined);
+    const busy = slots.find((slot) => view.slots.ownerOf(slot) !== undefined);
     if (busy !== undefined) throw new ReplyError(`ERR Slot ${busy} is already busy`);
     this.checkOwner();
     for (const slot of slots) view.slots.importing.delete(slot);
@@ -152,7 +154,7 @@ export class Admin {
     const free: number[] = [];
     let foreign = 0;
     for (let slot = 0; slot < SLOT_COUNT; slot++) {
-      const owner = slots.owners[slot];
+      const owner = slots.ownerOf(slot);
       if (owner === myself || slots.importing.has(slot) || facts.keysIn(slot) === 0) continue;
       if (owner === undefined) free.push(slot);
       else {
@@ -172,7 +174,7 @@ export class Admin {
 
   deleteSlots(slots: readonly number[]): void {
     const { view } = this.parts;
-    const free = slots.find((slot) => view.slots.owners[slot] === undefined);
+    const free = slots.find((slot) => view.slots.ownerOf(slot) === undefined);
     if (free !== undefined) throw new ReplyError(`ERR Slot ${free} is already unassigned`);
     view.slots.set(toRanges(slots), undefined);
     view.changed();
@@ -191,7 +193,7 @@ export class Admin {
   migrate(slot: number, id: string): void {
     const { view } = this.parts;
     this.checkMaster();
-    if (view.slots.owners[slot] !== view.myself) {
+    if (view.slots.ownerOf(slot) !== view.myself) {
       throw new ReplyError(`ERR I'm not the owner of hash slot ${slot}`);
     }
     view.slots.migrating.set(slot, this.partner(id));
@@ -202,7 +204,7 @@ export class Admin {
   import(slot: number, id: string): void {
     const { view } = this.parts;
     this.checkMaster();
-    if (view.slots.owners[slot] === view.myself) {
+    if (view.slots.ownerOf(slot) === view.myself) {
       throw new ReplyError(`ERR I'm already the owner of hash slot ${slot}`);
     }
     view.slots.importing.set(slot, this.partner(id));
@@ -229,7 +231,7 @@ export class Admin {
     this.checkMaster();
     const node = this.node(id);
     if (!node.isMaster) throw new ReplyError('ERR Target node is not a master');
-    const wasMine = slots.owners[slot] === myself;
+    const wasMine = slots.ownerOf(slot) === myself;
     const hasKeys = view.facts.keysIn(slot) > 0;
     if (wasMine && node !== myself && hasKeys) {
       throw new ReplyError(
@@ -237,7 +239,7 @@ export class Admin {
       );
     }
     if (node === myself && slots.importing.has(slot)) this.claim([slot], view.leadingEpoch);
-    else if (slots.owners[slot] !== node) view.give(toRanges([slot]), node);
+    else if (slots.ownerOf(slot) !== node) view.give(toRanges([slot]), node);
     if (!hasKeys && slots.migrating.delete(slot)) this.openSlotsChanged();
     if (wasMine && myself.slotCount === 0 && settings.allowsMigration) roles.followSuccessor(node);
   }

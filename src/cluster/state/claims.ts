@@ -52,7 +52,7 @@ export class Claims {
     const { view } = this;
     const { unclaimed } = view.slots;
     const { size } = unclaimed;
-    for (const { from, to } of slotRanges(claimant.slots)) {
+    for (const { from, to } of view.slots.rangesOf(claimant)) {
       for (let slot = from; slot <= to; slot++) if (!hasSlot(claimed, slot)) unclaimed.add(slot);
     }
     if (unclaimed.size > size) view.changed();
@@ -61,7 +61,7 @@ export class Claims {
   /** Whether the master of this node's shard has nothing left, and the claimant is to be followed. */
   private isNewHead(claimant: ClusterNode, won: readonly Holding[]): boolean {
     const { head, myself, settings, slots } = this.view;
-    if (claimant === head || slotRanges(slots.claimedBy(head)).length > 0) return false;
+    if (claimant === head || slots.claimedRangesOf(head).length > 0) return false;
     let taken = 0;
     for (const { from, owner, to } of won) if (owner === head) taken += to - from + 1;
     if (claimant.isInShardOf(myself)) return taken > 0 || head !== myself;
@@ -70,15 +70,19 @@ export class Claims {
     return settings.allowsMigration || (!claimant.isRespd && taken === claimant.slotCount);
   }
 
-  /** Tells a sender that names slots, its own or its master's, which are another's by a greater epoch. */
+  /**
+   * Tells a sender that names slots, its own or its master's, which are another's by a greater epoch.
+   * A master is told of an equal one, too: it has to break the tie.
+   */
   correct(sender: ClusterNode, header: Header, link: BusLink): void {
     if (isSameMap((sender.master ?? sender).slots, header.slots)) return;
-    const owners = new Set(this.newerThan(header).map(({ owner }) => owner!));
+    const epoch = header.configEpoch - (sender.isMaster ? 1 : 0);
+    const owners = new Set(this.newerThan(epoch, header.slots).map(({ owner }) => owner!));
     for (const owner of owners) if (owner !== sender) this.messages.update(link, owner);
   }
 
-  /** Those of a packet's slots that are claimed under a greater epoch than it names. */
-  newerThan({ configEpoch, slots }: Header): Holding[] {
+  /** Those of some slots that are claimed under a greater epoch. */
+  newerThan(configEpoch: number, slots: Uint8Array): Holding[] {
     return this.view.slots
       .holdings(slotRanges(slots))
       .filter(({ isClaimed, owner }) => isClaimed && owner!.configEpoch > configEpoch);

@@ -1,5 +1,7 @@
 /** A node of a cluster, as this one sees it. */
-import { NodeFlag, SLOT_COUNT } from '../bus/packet.js';
+
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
+import { NodeFlag } from '../bus/packet.js';
 
 /** A connection with another node. Each of two nodes opens one. */
 export interface BusLink {

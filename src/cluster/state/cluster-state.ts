@@ -45,6 +45,7 @@ export class ClusterState {
   private readonly migration: ReplicaMigration;
   private readonly pings: Pings;
   private readonly receiver: Receiver;
+  private readonly standing: Standing;
   /** When there was an input last. */
   private lastMs = 0;
   private ticks = 0;
@@ -71,6 +72,7 @@ export class ClusterState {
     this.manual = manual;
     this.election = election;
     this.failures = failures;
+    this.standing = new Standing(view, roles, claims);
     this.health = new Health(view);
     this.pings = new Pings(view, messages, failures, addresses);
     this.migration = new ReplicaMigration(view, roles);
@@ -86,7 +88,7 @@ export class ClusterState {
       manual,
       messages,
       roles,
-      standing: new Standing(view, roles, claims),
+      standing: this.standing,
       votes,
     });
   }
@@ -117,6 +119,7 @@ export class ClusterState {
   private everySecond(): void {
     const { view } = this;
     this.pings.pingOldest();
+    this.standing.outrankFailed();
     // A replica may be new, or have restarted.
     if (view.slots.hasOpen) this.messages.tellOpenSlots();
     if (view.isSaveOwed) view.save();

@@ -1,5 +1,7 @@
 /** Whether the cluster is up, as this node sees it: whether slots are served, and most masters answer. */
-import { NodeFlag, SLOT_COUNT } from '../bus/packet.js';
+
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
+import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { ClusterView } from './view.js';
 

@@ -2,7 +2,6 @@
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import { reviewOpenSlots } from './open-slots.js';
-import { slotRanges } from './slot-map.js';
 import type { ClusterView } from './view.js';
 
 export class Roles {
@@ -63,7 +62,7 @@ export class Roles {
     const { head, myself, slots } = view;
     reviewOpenSlots(view, head);
     this.setMaster(myself);
-    if (!view.takeSlots(slotRanges(slots.claimedBy(head)), epoch)) {
+    if (!view.takeSlots(slots.claimedRangesOf(head), epoch)) {
       this.setReplica(myself, head);
       return false;
     }

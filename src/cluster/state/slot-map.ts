@@ -1,11 +1,6 @@
 /** Sets of slots as the bus has them: slot j is bit `j & 7` of byte `j >> 3`. Most are a few long ranges. */
-import { SLOT_COUNT } from '../bus/packet.js';
-
-/** Both ends belong to it. */
-export interface SlotRange {
-  readonly from: number;
-  readonly to: number;
-}
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
+import type { SlotRange } from '../../server/api/slot-moves.js';
 
 export function hasSlot(map: Uint8Array, slot: number): boolean {
   return (map[slot >> 3]! & (1 << (slot & 7))) !== 0;
@@ -18,24 +13,22 @@ export function isSameMap(a: Uint8Array, b: Uint8Array): boolean {
 /** The slots that a map names, as ranges. */
 export function slotRanges(map: Uint8Array): SlotRange[] {
   const ranges: SlotRange[] = [];
-  for (let from = runEnd(map, 0, 0); from < SLOT_COUNT; ) {
-    const end = runEnd(map, from, 0xff);
-    ranges.push({ from, to: end - 1 });
-    from = runEnd(map, end, 0);
+  for (let from = 0; from < SLOT_COUNT; ) {
+    const end = runEnd(map, from, SLOT_COUNT);
+    if (hasSlot(map, from)) ranges.push({ from, to: end - 1 });
+    from = end;
   }
   return ranges;
 }
 
-/** @param bits eight equal ones @returns the first slot from `from` on that has another, or SLOT_COUNT */
-function runEnd(map: Uint8Array, from: number, bits: number): number {
-  if (from === SLOT_COUNT) return from;
+/** @returns the first slot after `from` whose bit is another, or `limit` if none comes before that */
+export function runEnd(map: Uint8Array, from: number, limit: number): number {
+  const bits = hasSlot(map, from) ? 0xff : 0;
+  const last = (limit - 1) >> 3;
   let i = from >> 3;
   let others = (map[i]! ^ bits) & (0xff << (from & 7));
-  while (others === 0) {
-    if (++i === SLOT_COUNT / 8) return SLOT_COUNT;
-    others = map[i]! ^ bits;
-  }
-  return i * 8 + 31 - Math.clz32(others & -others);
+  while (others === 0 && i < last) others = map[++i]! ^ bits;
+  return others === 0 ? limit : Math.min(limit, i * 8 + 31 - Math.clz32(others & -others));
 }
 
 /** Turns the bits of a range over. */

@@ -1,7 +1,11 @@
-/** Whose the slots are, as this node knows it, and which of them are on their way. */
-import { SLOT_COUNT } from '../bus/packet.js';
+/**
+ * Whose the slots are, as this node knows it, and which of them are on their way. The nodes' maps of bits say
+ * it, and are worked on by ranges.
+ */
+import { SLOT_COUNT } from '../../keyspace/key-slot.js';
+import type { SlotRange } from '../../server/api/slot-moves.js';
 import type { ClusterNode } from './cluster-node.js';
-import { flipRange, type SlotRange, slotRanges, toSlots } from './slot-map.js';
+import { flipRange, hasSlot, runEnd, slotRanges, toSlots } from './slot-map.js';
 
 /** Slots of which the same is known. */
 export interface Holding extends SlotRange {
@@ -11,7 +15,6 @@ export interface Holding extends SlotRange {
 }
 
 export class SlotTable {
-  readonly owners: (ClusterNode | undefined)[] = new Array(SLOT_COUNT).fill(undefined);
   /** Slots of this node that go to another, and slots of others that come to it. */
   readonly migrating = new Map<number, ClusterNode>();
   readonly importing = new Map<number, ClusterNode>();
@@ -22,53 +25,79 @@ export class SlotTable {
   readonly unclaimed = new Set<number>();
   /** How many slots have an owner. */
   assigned = 0;
+  /** Nodes that have slots. */
+  private holders: readonly ClusterNode[] = [];
+  /** Their slots as ranges, until they change: each save names them. */
+  private readonly ranges = new Map<ClusterNode, readonly SlotRange[]>();
+  private index: (ClusterNode | undefined)[] | undefined;
+
+  /** The owner of each slot, for who asks at each request. It is made at the first use, and kept up. */
+  get owners(): readonly (ClusterNode | undefined)[] {
+    return (this.index ??= Array.from({ length: SLOT_COUNT }, (_, slot) => this.ownerOf(slot)));
+  }
+
+  ownerOf(slot: number): ClusterNode | undefined {
+    for (const node of this.holders) if (hasSlot(node.slots, slot)) return node;
+    return undefined;
+  }
 
   /** Cuts ranges where the owner changes, or its claim. */
   holdings(ranges: readonly SlotRange[]): Holding[] {
-    const { owners, unclaimed } = this;
-    const areAllClaimed = unclaimed.size === 0;
     const found: Holding[] = [];
-    for (const range of ranges) {
-      for (let from = range.from, to = from; from <= range.to; from = ++to) {
-        const owner = owners[from];
-        const isLeft = unclaimed.has(from);
-        while (
-          to < range.to &&
-          owners[to + 1] === owner &&
-          (areAllClaimed || unclaimed.has(to + 1) === isLeft)
-        )
-          to++;
-        found.push({ from, to, owner, isClaimed: owner !== undefined && !isLeft });
-      }
+    for (const { from, to } of ranges) {
+      for (let at = from; at <= to; at = found.at(-1)!.to + 1) found.push(this.holdingAt(at, to));
     }
     return found;
   }
 
+  private holdingAt(from: number, last: number): Holding {
+    const { holders, unclaimed } = this;
+    const owner = this.ownerOf(from);
+    let end = last + 1;
+    for (const { slots } of owner === undefined ? holders : [owner]) end = runEnd(slots, from, end);
+    const isLeft = unclaimed.has(from);
+    let to = unclaimed.size === 0 ? end - 1 : from;
+    while (to + 1 < end && unclaimed.has(to + 1) === isLeft) to++;
+    return { from, to, owner, isClaimed: owner !== undefined && !isLeft };
+  }
+
   /** @param node undefined: they are nobody's */
   set(ranges: readonly SlotRange[], node: ClusterNode | undefined): void {
-    const { owners, unclaimed } = this;
     for (const range of ranges) {
       for (const holding of this.holdings([range])) {
         const { from, isClaimed, owner, to } = holding;
-        if (owner !== undefined) {
-          this.count(owner, holding, -1);
-          if (!isClaimed) for (let slot = from; slot <= to; slot++) unclaimed.delete(slot);
-        }
-        for (let slot = from; slot <= to; slot++) owners[slot] = node;
-        if (node !== undefined) this.count(node, holding, 1);
+        if (owner === undefined) continue;
+        this.count(owner, holding, -1);
+        if (!isClaimed) for (let slot = from; slot <= to; slot++) this.unclaimed.delete(slot);
       }
+      if (node !== undefined) this.count(node, range, 1);
+      this.index?.fill(node, range.from, range.to + 1);
     }
   }
 
   private count(node: ClusterNode, range: SlotRange, sign: 1 | -1): void {
     const change = sign * (range.to - range.from + 1);
     flipRange(node.slots, range);
+    this.ranges.delete(node);
+    if (node.slotCount === 0) this.holders = [...this.holders, node];
     node.slotCount += change;
+    if (node.slotCount === 0) this.holders = this.holders.filter((holder) => holder !== node);
     this.assigned += change;
   }
 
   freeAllOf(node: ClusterNode): void {
-    this.set(slotRanges(node.slots), undefined);
+    this.set(this.rangesOf(node), undefined);
+  }
+
+  rangesOf(node: ClusterNode): readonly SlotRange[] {
+    if (node.slotCount === 0) return [];
+    if (!this.ranges.has(node)) this.ranges.set(node, slotRanges(node.slots));
+    return this.ranges.get(node)!;
+  }
+
+  claimedRangesOf(node: ClusterNode): readonly SlotRange[] {
+    const claimed = this.claimedBy(node);
+    return claimed === node.slots ? this.rangesOf(node) : slotRanges(claimed);
   }
 
   /** A node's slots without those that it claims no more: its own map, if there are none such. */
@@ -76,7 +105,7 @@ export class SlotTable {
     if (this.unclaimed.size === 0) return node.slots;
     let claimed: Uint8Array | undefined;
     for (const slot of this.unclaimed) {
-      if (this.owners[slot] !== node) continue;
+      if (!hasSlot(node.slots, slot)) continue;
       claimed ??= node.slots.slice();
       flipRange(claimed, { from: slot, to: slot });
     }

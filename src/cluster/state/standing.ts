@@ -31,7 +31,7 @@ export class Standing {
       this.roles.setShard(sender, this.view.facts.newId());
     }
     this.claims.apply(sender, configEpoch, slots);
-    this.mendCollision(sender);
+    if (this.view.myself.id < sender.id) this.mendCollision(sender);
   }
 
   private ofReplica(sender: ClusterNode, header: Header): void {
@@ -64,15 +64,22 @@ export class Standing {
     roles.follow(top);
   }
 
-  /** Two masters must not have one epoch: the one with the smaller id takes a new one. */
-  private mendCollision(sender: ClusterNode): void {
+  /** A failed master mends no collision. Slots that both claim would stay with it, for some. */
+  outrankFailed(): void {
+    const { all, myself } = this.view;
+    if (!myself.isVoter) return;
+    for (const node of all) if (node.isMaster && node.is(NodeFlag.Failed)) this.mendCollision(node);
+  }
+
+  /** Two masters must not have one epoch. If both live, the one with the smaller id takes a new one. */
+  private mendCollision(other: ClusterNode): void {
     const { view } = this;
     const { myself } = view;
-    if (!myself.isMaster || sender.configEpoch !== myself.configEpoch) return;
-    if (sender.id < myself.id || !view.takeEpoch(view.currentEpoch + 1)) return;
+    if (!myself.isMaster || other.configEpoch !== myself.configEpoch) return;
+    if (!view.takeEpoch(view.currentEpoch + 1)) return;
     view.log(
       'verbose',
-      `configEpoch collision with node ${sender}. configEpoch set to ${myself.configEpoch}`,
+      `configEpoch collision with node ${other}. configEpoch set to ${myself.configEpoch}`,
     );
   }
 }

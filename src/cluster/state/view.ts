@@ -1,10 +1,11 @@
 /**
  * What a node knows of its cluster, and what it still has to do about it: shared by all that decide something.
  */
+
+import type { SlotRange } from '../../server/api/slot-moves.js';
 import { NodeFlag } from '../bus/packet.js';
 import { ClusterNode } from './cluster-node.js';
 import type { ClusterOutputs, ClusterSettings, ServerFacts } from './outside.js';
-import type { SlotRange } from './slot-map.js';
 import { SlotTable } from './slot-table.js';
 
 /** More nodes are not taken in, whoever tells of them. */
@@ -138,7 +139,7 @@ export class ClusterView {
     const holdings = slots.holdings(ranges);
     const unclaimed = [...slots.unclaimed];
     this.give(ranges, myself);
-    const imported = [...slots.importing].filter(([slot]) => slots.owners[slot] === myself);
+    const imported = [...slots.importing].filter(([slot]) => slots.ownerOf(slot) === myself);
     for (const [slot] of imported) slots.importing.delete(slot);
     if (this.takeEpoch(epoch)) return true;
     for (const holding of holdings) slots.set([holding], holding.owner);

@@ -47,7 +47,7 @@ export class Votes {
     if (!candidate.master.is(NodeFlag.Failed) && !isForced) return 'its master is up';
     if (!isForced && this.hasVotedForSibling(candidate))
       return 'another replica of its master has just got a vote';
-    const [taken] = this.claims.newerThan(request);
+    const [taken] = this.claims.newerThan(request.configEpoch, request.slots);
     if (taken === undefined) return undefined;
     const owner = taken.owner!;
     // It may have missed its master's last epoch, and would ask in vain for ever.

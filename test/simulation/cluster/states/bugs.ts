@@ -1,0 +1,76 @@
+/** Bugs to be found, or the simulation is worth nothing. */
+import type { Bug } from '../../scenario.js';
+import type { Machine } from './machine.js';
+
+export const stateBugs: Readonly<Record<string, Bug<Machine>>> = {
+  /** A vote leaves before it is saved. */
+  voteBeforeSave({ view }) {
+    const { save } = view;
+    let savedVote = view.lastVoteEpoch;
+    view.save = () => {
+      if (view.lastVoteEpoch === savedVote) return save.call(view);
+      savedVote = view.lastVoteEpoch;
+      view.changed(true);
+      return true;
+    };
+  },
+
+  /** A master votes for all that ask in an epoch. */
+  votesTwice({ state, view }) {
+    const { votes } = state['receiver']['parts'];
+    const { requested } = votes;
+    votes.requested = (...request) => {
+      const { lastVoteEpoch } = view;
+      view.lastVoteEpoch = 0;
+      requested.apply(votes, request);
+      view.lastVoteEpoch ||= lastVoteEpoch;
+    };
+  },
+
+  /** One vote is enough. */
+  noMajority({ view }) {
+    Object.defineProperty(view, 'quorum', { value: 1 });
+  },
+
+  /** An epoch is used though it could not be saved. */
+  unsavedEpoch({ view }) {
+    const { save } = view;
+    view.save = () => save.call(view) || true;
+  },
+
+  /** The last claim wins, whatever its epoch. */
+  lastClaimWins({ view: { slots } }) {
+    const { holdings } = slots;
+    slots.holdings = (ranges) =>
+      holdings.call(slots, ranges).map((each) => ({ ...each, isClaimed: false }));
+  },
+
+  /** A master that is cut off serves on. */
+  servesAlone({ state }) {
+    state['health']['holdsForMost'] = () => true;
+  },
+
+  /** A master that has stood still trusts what it knew. */
+  trustsAfterSleep({ state }) {
+    state['health'].distrust = () => {};
+  },
+
+  /** Equal epochs stay equal. */
+  keepsCollision({ state }) {
+    state['standing']['mendCollision'] = () => {};
+  },
+
+  /** An election that fails is the last. */
+  noSecondElection({ state }) {
+    const election = state['election'];
+    const plan = election['plan'];
+    election['plan'] = () => {
+      if (election['attempt'] === undefined) plan.call(election);
+    };
+  },
+
+  /** Gossip brings a forgotten node back. */
+  ignoresBans({ view }) {
+    view.isBanned = () => false;
+  },
+};

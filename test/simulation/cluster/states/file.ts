@@ -1,0 +1,37 @@
+/** A disk with one file, which is replaced whole: after a power failure it is the last one, or the last synced. */
+import type { Draws } from '../../random.js';
+
+export class OneFile {
+  freeBytes = Number.POSITIVE_INFINITY;
+  /** How long a sync takes, in µs. */
+  syncUs = 0;
+  private synced: string;
+
+  constructor(
+    public text: string,
+    private readonly draws: Draws,
+  ) {
+    this.synced = text;
+  }
+
+  heal(): void {
+    this.freeBytes = Number.POSITIVE_INFINITY;
+    this.syncUs = 0;
+  }
+
+  /** @returns false: there is no room */
+  write(text: string): boolean {
+    if (text.length > this.freeBytes) return false;
+    this.text = text;
+    return true;
+  }
+
+  sync(): void {
+    this.synced = this.text;
+  }
+
+  powerFails(): void {
+    if (this.draws.chance(0.5)) this.text = this.synced;
+    this.sync();
+  }
+}

@@ -1,0 +1,117 @@
+/** What people do to a cluster, at the worst of times: failovers, moves of slots and machines, removals. */
+import { toSlots } from '../../../../src/cluster/state/slot-map.js';
+import type { SlotRange } from '../../../../src/server/api/slot-moves.js';
+import type { Fault } from '../../faults.js';
+import type { Group } from './group.js';
+import type { Machine } from './machine.js';
+
+const WAYS = ['plain', 'plain', 'force', 'takeover'] as const;
+/** Between two commands of a resharding, in µs. */
+const STEP_US = 5000;
+
+export class Operator {
+  readonly counts = { reshards: 0, forgotten: 0 };
+  /** Nodes that were taken out. */
+  readonly removed = new Set<Machine>();
+  /** Slots that SETSLOT has opened. */
+  private readonly opened = new Set<number>();
+  private addresses = 0;
+
+  constructor(private readonly group: Group) {
+    for (const machine of group.machines) machine.undergoes = (fault) => this.act(machine, fault);
+  }
+
+  private act(machine: Machine, fault: Fault): void {
+    const { forMs, kind, size } = fault;
+    const pick = <T>(list: readonly T[]) => list[Math.floor(size * list.length)]!;
+    if (kind === 'torn') machine.tearsForMs = forMs;
+    else if (kind === 'move') this.move(machine, fault);
+    else if (kind === 'reshard') this.reshard(pick(this.group.parcels), machine);
+    else if (kind === 'forget') this.remove(machine, this.group.machines[fault.b]!);
+    else this.failOver(machine, pick(WAYS));
+  }
+
+  /** A replica takes over. If it is none, all replicas try at once, and compete for votes. */
+  private failOver(machine: Machine, way: (typeof WAYS)[number]): void {
+    const replicas = this.group.live.filter(({ view }) => !view.myself.isMaster);
+    for (const replica of replicas.includes(machine) ? [machine] : replicas) {
+      replica.command(`FAILOVER ${way}`, (admin) => admin.failover(way));
+    }
+  }
+
+  private move(a: Machine, { b: index, forMs, size }: Fault): void {
+    const b = this.group.machines[index]!;
+    [a.ip, b.ip] = [b.ip, a.ip];
+    for (const machine of [a, b]) {
+      machine.dies(false);
+      if (size < 0.5) machine.ip = `10.0.1.${++this.addresses}`;
+      machine.startsAfter(forMs);
+    }
+  }
+
+  /** One slot goes by SETSLOT, as redis-cli moves it; several go at once, as after MIGRATESLOTS. */
+  private reshard(parcel: SlotRange, target: Machine): void {
+    const slot = parcel.from;
+    const source = this.group.withId(target.view.slots.ownerOf(slot)?.id);
+    if (source === target || !source?.acceptsWrites || !source.owns(slot)) return;
+    if (!target.view.myself.isMaster || !target.view.isUp) return;
+    this.counts.reshards++;
+    if (parcel.to > slot) {
+      const { configEpoch } = source.view.myself;
+      target.command(`takes ${slot}-${parcel.to}`, (admin) =>
+        admin.takeSlots(toSlots([parcel]), configEpoch),
+      );
+      return;
+    }
+    this.opened.add(slot);
+    const assign = (machine: Machine) => () =>
+      machine.command(`SETSLOT ${slot} NODE ${target.host.name}`, (admin) =>
+        admin.assign(slot, target.id),
+      );
+    this.inTurn([
+      () => target.command(`SETSLOT ${slot} IMPORTING`, (admin) => admin.import(slot, source.id)),
+      () => source.command(`SETSLOT ${slot} MIGRATING`, (admin) => admin.migrate(slot, target.id)),
+      assign(target),
+      assign(source),
+    ]);
+  }
+
+  /** Until one fails. */
+  private inTurn([first, ...rest]: readonly (() => boolean)[]): void {
+    if (first?.()) this.group.world.after(STEP_US, undefined, 'admin', () => this.inTurn(rest));
+  }
+
+  /** One node in a run, which all know as a replica. Only one is told: the ban has to spread. */
+  private remove(machine: Machine, told: Machine): void {
+    const isSpare = this.group.machines.every(({ view }) => {
+      return view.nodes.get(machine.id)?.isMaster === false && view.head.id !== machine.id;
+    });
+    if (!isSpare || this.removed.size > 0 || !this.forget(machine, told)) return;
+    this.removed.add(machine);
+    this.counts.forgotten++;
+    machine.staysDown = true;
+    machine.dies(false);
+  }
+
+  private forget({ host, id }: Machine, told: Machine): boolean {
+    return told.command(`FORGET ${host.name}`, (admin) => admin.forget(id));
+  }
+
+  /** Bans end with a restart, and Redis 7.0 spreads none: who still knows a removed node is told. */
+  finishRemovals(): void {
+    for (const machine of this.removed) {
+      for (const told of this.group.live)
+        if (told.view.nodes.has(machine.id)) this.forget(machine, told);
+    }
+  }
+
+  /** C8's exception: a move by SETSLOT may leave its slot to nobody. It is mended as `redis-cli --cluster fix` does. */
+  finishMoves(): void {
+    const { live } = this.group;
+    for (const slot of this.opened) {
+      if (live.some((machine) => machine.owns(slot))) continue;
+      const heir = live.find(({ view }) => view.myself.isVoter);
+      heir?.command(`takes ${slot}`, (admin) => admin.takeSlots([slot], 0));
+    }
+  }
+}
