@@ -1,6 +1,7 @@
 /** Bugs to be found, or the simulation is worth nothing. */
 import type { Backlog } from '../../../src/replication/stream/backlog.js';
 import type { Bug } from '../scenario.js';
+import { streamText } from './histories.js';
 
 export const replicationBugs: Readonly<Record<string, Bug>> = {
   /** Who comes back misses a command. */
@@ -45,20 +46,20 @@ export const replicationBugs: Readonly<Record<string, Bug>> = {
       if (purpose !== 'replica') set.call(pauses, purpose, pause);
     };
   },
+
+  /** Keys expire while writes are paused. */
+  expiresInPause({ server }) {
+    const { keyspace, pauses } = server;
+    const { set } = pauses;
+    pauses.set = (purpose, pause) => {
+      set.call(pauses, purpose, pause);
+      keyspace.expiryHeld = pauses.has('replica');
+    };
+  },
 };
 
 /** @returns where the command after the next one begins, if there is one */
 function nextCommand(backlog: Backlog, offset: number): number {
-  let text = '';
-  const reader = backlog.readFrom(offset);
-  reader.writeTo({
-    hasRoom: true,
-    write(buf, start, end) {
-      text += buf.toString('latin1', start, end);
-      return end;
-    },
-  });
-  reader.release();
-  const end = text.indexOf('\r\n*');
+  const end = streamText(backlog, offset).indexOf('\r\n*');
   return end < 0 ? offset : offset + end + 2;
 }

@@ -1,22 +1,26 @@
 /**
  * What must hold between servers that follow each other, looked at whenever a turn of one of them has ended:
  *
- *     R1  One history: the same id and offset is the same byte, in whichever backlog.
+ *     R1  One history: the same id and offset is the same byte, in whichever backlog. So a replica
+ *         goes on only where its history is the master's, and with the very next byte (R4).
  *     R2  Same place, same data; so a replica never stands in the middle of a transaction (R3), no key goes
  *         but by the master's word (R8), and a file is of the place that it says (R10).
  *     R5  No replica has acknowledged what it has not carried out.
  *     R6  Offsets are bytes.
+ *     R7  While a master's writes are paused, nothing but PINGs enters its stream.
  *
  * To compare data takes long: a hash of the offset picks the places, the same ones on all servers.
  */
 import { valueDigest } from '../../../src/commands/server/debug-digest.js';
+import { encodeRequest } from '../../../src/resp/encode-request.js';
 import { mix } from '../random.js';
 import type { WholeServer } from '../whole-server.js';
 import { Violation } from '../world.js';
-import { Histories } from './histories.js';
+import { Histories, streamText } from './histories.js';
 
 /** Data are compared at one of so many places. */
 const PLACES = 32;
+const PING = encodeRequest('ping').toString();
 
 /** How far a server was when it was looked at last. */
 interface Seen {
@@ -39,6 +43,8 @@ export class ReplicationChecks {
   /** By `id:offset`. */
   private readonly data = new Map<string, StoredData>();
   private readonly seen = new Map<WholeServer, Seen>();
+  /** Of masters whose writes are paused: where they were when their last turn ended. */
+  private readonly paused = new Map<WholeServer, Seen>();
   /** The highest offset that a server has come to in a history, by `address id`. */
   private readonly reached = new Map<string, number>();
 
@@ -47,6 +53,7 @@ export class ReplicationChecks {
   /** The server has been started: it holds nothing that was looked at. */
   forget(server: WholeServer): void {
     this.seen.delete(server);
+    this.paused.delete(server);
   }
 
   check(server: WholeServer): void {
@@ -85,6 +92,22 @@ export class ReplicationChecks {
         `R5: ${replica.host.name} has acknowledged ${ackedOffset} to ${master.host.name}, and has ${reached}`,
       );
     }
+  }
+
+  checkPause(master: WholeServer): void {
+    const { pauses, replication } = master.server;
+    const { backlog, history, stream } = replication;
+    if (!pauses.has('client') || !stream.isOwn) {
+      this.paused.delete(master);
+      return;
+    }
+    const before = this.paused.get(master);
+    this.paused.set(master, { id: history.id, offset: history.offset });
+    if (before?.id !== history.id) return;
+    const from = Math.max(before.offset + 1, backlog.firstOffset);
+    const added = streamText(backlog, from).replaceAll(PING, '');
+    if (added === '') return;
+    throw new Violation(`R7: ${master.host.name} is paused, and has sent ${JSON.stringify(added)}`);
   }
 
   private compareData(server: WholeServer): void {

@@ -56,6 +56,21 @@ export class Histories {
   }
 }
 
+/** What a backlog has from this byte on. */
+export function streamText(backlog: Backlog, offset: number): string {
+  let text = '';
+  const reader = backlog.readFrom(offset);
+  reader.writeTo({
+    hasRoom: true,
+    write(buf, start, end) {
+      text += buf.toString('latin1', start, end);
+      return end;
+    },
+  });
+  reader.release();
+  return text;
+}
+
 function append(known: Known, bytes: Buffer): void {
   const used = known.end - known.start;
   if (used + bytes.length > known.bytes.length) {

@@ -1,7 +1,7 @@
 /**
  * A master with replicas, in a row or beside each other, and clients that change data of all types. Now and
- * then another server becomes the master, and not all learn of it at once. See checks.ts for what must hold
- * always; and in the end:
+ * then a server's writes are paused, or another becomes the master, and not all learn of it at once. See
+ * checks.ts for what must hold always; and in the end:
  *
  *     R9  Once all is well, all have the same data at the same place.
  */
@@ -37,6 +37,9 @@ const SHORTEST_LIMIT_BYTES = 1_048_576;
 const BEGIN_US = 5000;
 /** A new master is known everywhere after so long at most, in µs. */
 const RUMOUR_US = 300_000;
+/** A server is paused once in each life: so long after its start at most, in µs, for up to so many ms. */
+const PAUSE_AFTER_US = 10_000_000;
+const PAUSE_MS = 1500;
 /** All are equal so long after all is well, in ms. */
 const HEALED_MS = 20_000;
 /** So often it is looked then whether they are, and after so long, in µs. */
@@ -81,6 +84,7 @@ class ReplicationRun {
     for (const host of hosts.slice(0, replication.servers)) {
       const server = new WholeServer(this.network, host, this.directives());
       server.onMade = () => this.follow(server, plant);
+      server.onReady = () => this.pauseLater(server);
       server.onDeath = () => this.count(server);
       server.leads = () => this.promote(server);
       this.servers.push(server);
@@ -144,8 +148,21 @@ class ReplicationRun {
       this.world.attempt(() => {
         checks.check(server);
         checks.checkAcks(server);
+        checks.checkPause(server);
       });
     };
+  }
+
+  /** As CLIENT PAUSE … WRITE does. */
+  private pauseLater({ host, server }: WholeServer): void {
+    const { world } = this;
+    const draws = world.draws(`pause of ${host.name} ${host.life}`);
+    world.after(draws.below(PAUSE_AFTER_US), host, 'paused', () => {
+      const ms = draws.below(PAUSE_MS);
+      world.milestone(host, `pauses writes for ${ms} ms`);
+      server.pauses.set('client', { waits: 'writes', untilMs: server.clock.monotonicNow() + ms });
+      server.turn.schedule();
+    });
   }
 
   // ---- who follows whom
