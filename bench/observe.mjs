@@ -42,6 +42,7 @@ const GC_KINDS = new Map([
  * @property {number} longTurns turns over `limitMs`
  * @property {number} worstTurnMs
  * @property {number} worstOwnTurnMs the worst when waits for a core are taken off
+ * @property {number} worstOnCoreMs the worst by its time on a core: without what a virtual machine's host took
  * @property {Record<string, number>} worstGcMs by kind
  * @property {number} heapBytes
  */
@@ -53,6 +54,7 @@ function emptySummary() {
     longTurns: 0,
     worstTurnMs: 0,
     worstOwnTurnMs: 0,
+    worstOnCoreMs: 0,
     worstGcMs: {},
     heapBytes: 0,
   };
@@ -99,6 +101,7 @@ function observe(limitMs) {
       const onCoreMs = later.onCoreMs - sample.onCoreMs;
       const waitedMs = later.waitedMs - sample.waitedMs;
       ownMs = Math.min(lengthMs, Math.max(lengthMs - waitedMs, onCoreMs));
+      summary.worstOnCoreMs = Math.max(summary.worstOnCoreMs, Math.min(lengthMs, onCoreMs));
       sample = later;
       sampledAt = now;
     }

@@ -57,6 +57,7 @@ const SET_ROUNDS = 5;
  * @property {number} writesPerSecond
  * @property {import('./probe.mjs').PingSummary | undefined} ping
  * @property {number | undefined} turnMs
+ * @property {number | undefined} onCoreMs the longest that a turn has computed
  * @property {number | undefined} extra as a part of what the master took before
  */
 
@@ -166,8 +167,8 @@ async function syncTwo(master, keys, looksAtMemory) {
       await done;
     });
     const ping = await probe?.summary();
-    const turnMs = (await insideSummary(master))?.worstOwnTurnMs;
-    return { master: master.name, seconds, writesPerSecond, ping, turnMs, extra };
+    const { worstOwnTurnMs: turnMs, worstOnCoreMs: onCoreMs } = (await insideSummary(master)) ?? {};
+    return { master: master.name, seconds, writesPerSecond, ping, turnMs, onCoreMs, extra };
   } finally {
     probe?.stop();
     for (const replica of replicas) await replica.stop();
@@ -291,9 +292,10 @@ function asTable(runs) {
     'less core wait',
     'p99.9',
     'turn ms',
+    'on a core',
     'extra memory',
   ];
-  const rows = runs.map(({ master, seconds, writesPerSecond, ping, turnMs, extra }) => [
+  const rows = runs.map(({ master, seconds, writesPerSecond, ping, turnMs, onCoreMs, extra }) => [
     master,
     seconds.toFixed(1),
     thousands(writesPerSecond),
@@ -301,6 +303,7 @@ function asTable(runs) {
     ping?.worstOwn.toFixed(2) ?? '-',
     ping?.p999.toFixed(2) ?? '-',
     turnMs?.toFixed(2) ?? '-',
+    onCoreMs?.toFixed(2) ?? '-',
     extra === undefined ? '-' : `${(extra * 100).toFixed(1)} %`,
   ]);
   return table(head, rows);
