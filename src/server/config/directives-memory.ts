@@ -36,7 +36,6 @@ export const memoryDirectives = {
   }),
   'replica-ignore-maxmemory': yesNo('yes', {
     alias: 'slave-ignore-maxmemory',
-    inert: true,
     about: 'Leave eviction to the master.',
   }),
   'maxmemory-clients': memoryOrPercent({ maxPercent: 100, max: LONG_MAX }, 0, {

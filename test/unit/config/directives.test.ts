@@ -37,6 +37,14 @@ function namesWith(has: (directive: AnyDirective) => unknown): string[] {
     .sort();
 }
 
+/** The text of all files in a folder that may read directives. */
+function readersIn(folder: string): string {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.ts') && !/directives-|hints|config-advice/.test(path))
+    .map((path) => readFileSync(join(folder, path), 'utf8'))
+    .join('\n');
+}
+
 describe('the directives', () => {
   it('are those that CONFIG GET * of Redis 7.2.6 shows, with the same defaults', () => {
     const expected = { ...SHOWN, ...OTHER_DEFAULTS, dir: HOME };
@@ -87,11 +95,14 @@ describe('the directives', () => {
     ]);
   });
 
+  it('are not marked as inert if replication reads them', () => {
+    const sources = readersIn(join(SOURCE, 'replication'));
+    const read = all.filter(([name]) => sources.includes(`['${name}']`));
+    expect(read.filter(([, { inert }]) => inert).map(([name]) => name)).toEqual([]);
+  });
+
   it('are marked as inert if nothing reads them', () => {
-    const sources = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
-      .filter((path) => path.endsWith('.ts') && !/directives-|hints|config-advice/.test(path))
-      .map((path) => readFileSync(join(SOURCE, path), 'utf8'))
-      .join('\n');
+    const sources = readersIn(SOURCE);
     const unread = all.filter(([name]) => name.includes('-') && !sources.includes(`'${name}'`));
     expect(unread.filter(([, { inert }]) => !inert).map(([name]) => name)).toEqual([]);
   });
