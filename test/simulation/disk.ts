@@ -12,6 +12,8 @@ export class SimulatedDisk extends MemoryDisk {
   syncUs = SYNC_US;
   /** When a write has first failed for want of room. */
   fullAtUs = Number.POSITIVE_INFINITY;
+  /** Called before each operation. What it throws is that operation's failure. */
+  onOperation: (path: string) => void = () => {};
 
   constructor(
     private readonly host: Host,
@@ -30,7 +32,8 @@ export class SimulatedDisk extends MemoryDisk {
     this.crash((count) => (count === 0 || draws.chance(0.5) ? 0 : draws.below(count + 1)));
   }
 
-  protected override begin(operation: string): void {
+  protected override begin(operation: string, path: string): void {
+    this.onOperation(path);
     if (operation.startsWith('sync')) this.host.world.spentUs += this.syncUs;
   }
 

@@ -5,7 +5,11 @@
  *     SEEDS=1000-2000 npm run simulate -- persistence    others of one
  *     SEED=30 npm run simulate -- persistence            one, with its trace; FAULTS='[…]': with these only
  *     BUG=noFolderSync npm run simulate                  with something that is wrong on purpose
+ *     npm run simulate -- cluster-cost                   what the bus costs each of 100 nodes
  */
+
+import { clusterServers } from './cluster/servers/scenario.js';
+import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
 import { describeFault, drawFaults, type Fault, machineNames } from './faults.js';
 import { persistence } from './persistence/scenario.js';
@@ -78,3 +82,5 @@ async function runIfWanted<Victim>(scenario: Scenario<Victim>): Promise<void> {
 await runIfWanted(persistence);
 await runIfWanted(replication);
 await runIfWanted(clusterStates);
+await runIfWanted(clusterServers);
+if (wanted.includes('cluster-cost')) console.table([15_000, 5000, 2000].map(busCost));

@@ -78,6 +78,8 @@ export class Network {
     const to = this.world.hosts.find((host) => host.address === address);
     if (to === undefined) throw new Error(`${from.name} connects to ${address}, which is nobody`);
     const [near, far] = SimulatedSocket.pair(this, [from, this.nextPort++], [to, port]);
+    // A process whose power has failed within an event runs on to the end of that.
+    if (!from.hasPower) return near;
     this.sockets.add(near).add(far);
     near.once('ready', onReady);
     this.send(near, () => {

@@ -1,5 +1,7 @@
 /** Whole servers in simulated worlds: the first seeds, and whether the simulation finds what is wrong. */
 import { describe, expect, it } from 'vitest';
+import { clusterServers } from './cluster/servers/scenario.js';
+import { clusterStates } from './cluster/states/scenario.js';
 import type { Fault } from './faults.js';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
@@ -22,6 +24,17 @@ describe.each([
 
   it('runs a seed twice in the same way', async () => {
     expect(await runScenario(scenario, 1)).toEqual(await runScenario(scenario, 1));
+  });
+});
+
+describe('The simulation of a cluster', PATIENCE, () => {
+  it('finds nothing wrong with its state machines', async () => {
+    expect((await runSeeds(clusterStates, 1, 30)).failure).toBeUndefined();
+    expect(await runScenario(clusterStates, 2)).toEqual(await runScenario(clusterStates, 2));
+  });
+
+  it('finds nothing wrong with whole servers', async () => {
+    expect((await runSeeds(clusterServers, 1, 1)).failure).toBeUndefined();
   });
 });
 

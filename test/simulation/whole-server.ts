@@ -11,10 +11,12 @@ import { InProcessLauncher } from '../support/in-process-worker.js';
 import { SimulatedClock } from './clock.js';
 import { SimulatedDisk } from './disk.js';
 import type { Network } from './network.js';
+import { BUS_PORT, SERVER_PORT } from './ports.js';
 import type { SimulatedSocket } from './socket.js';
 import { type Host, Violation } from './world.js';
 
-export const SERVER_PORT = 6379;
+export { SERVER_PORT };
+
 /** Who sees that a server has ended by itself starts it again after so long, in ms. */
 const SUPERVISOR_MS = 500;
 /** A worker of a snapshot takes so long for a piece, in ms. */
@@ -45,6 +47,8 @@ export class WholeServer {
   onMade: () => void = () => {};
   /** Called whenever that has come. */
   onReady: () => void = () => {};
+  /** Called with each notice and warning. */
+  onLog: (line: string) => void = () => {};
   /** Called before its end, with the server as it is. */
   onDeath: (isPowerFailure: boolean) => void = () => {};
 
@@ -73,6 +77,11 @@ export class WholeServer {
     this.server = server;
     this.onMade();
     network.listen(host, SERVER_PORT, (socket) => server.attach(socket, peerOf(socket)));
+    const { cluster } = server;
+    if (cluster !== undefined) {
+      cluster.restore();
+      network.listen(host, BUS_PORT, (socket) => cluster.attach(socket, peerOf(socket)));
+    }
     const isCurrent = () => this.server === server && host.isUp;
     server.load().then(
       () => isCurrent() && world.attempt(() => this.begin()),
@@ -86,9 +95,20 @@ export class WholeServer {
   private begin(): void {
     const { host, server } = this;
     server.begin();
+    if (!host.isUp) return;
     this.isReady = true;
     host.world.milestone(host, `is ready, with ${server.keyspace.databases[0]!.size} keys`);
     this.onReady();
+  }
+
+  /** Has something looked at after each turn of the present `server`. */
+  afterEachTurn(check: () => void): void {
+    const { turn } = this.server;
+    const { beforeSleep } = turn;
+    turn.beforeSleep = () => {
+      beforeSleep();
+      this.host.world.attempt(check);
+    };
   }
 
   /** The process is killed, or the machine loses its power. */
@@ -113,10 +133,15 @@ export class WholeServer {
 
   /** The number at which a client's key stands; 0: it is not there. */
   stored(name: string): number {
+    return Number.parseInt(this.text(name) || '0', 10);
+  }
+
+  /** The string that a key holds; empty: it is not there. */
+  text(name: string): string {
     const db = this.server.keyspace.databases[0]!;
     const key = Buffer.from(name);
     const e = db.find(key, 0, key.length, 0);
-    return e === 0 ? 0 : Number.parseInt(db.rawValue(e).toString('latin1'), 10);
+    return e === 0 ? '' : db.rawValue(e).toString('latin1');
   }
 
   private makeServer(): Server {
@@ -156,17 +181,18 @@ export class WholeServer {
     const { host } = this;
     const note = (mark: string) => (line: string) => {
       host.world.note(host, 0, () => `${mark} ${line}`);
+      this.onLog(line);
     };
     return { ...silentLog, notice: note('*'), warning: note('#') };
   }
 }
 
 /** All trust each other, as on one machine. */
-function peerOf({ host, peer }: SimulatedSocket) {
+function peerOf({ host, peer, port }: SimulatedSocket) {
   const addr = `${peer.host.address}:${peer.port}`;
   return {
     addr,
-    laddr: `${host.address}:${SERVER_PORT}`,
+    laddr: `${host.address}:${port}`,
     isLocal: true,
     isUnixSocket: false,
     isTls: false,

@@ -1,9 +1,8 @@
 /** A cluster as it is before anything fails: who has which slots, and who follows whom. */
 import { SLOT_COUNT } from '../../../src/keyspace/key-slot.js';
-import { SERVER_PORT } from '../whole-server.js';
+import { BUS_PORT, SERVER_PORT } from '../ports.js';
 import type { Host } from '../world.js';
 
-export const BUS_PORT = 16_379;
 /** cluster-node-timeout: T in the rules. */
 export const TIMEOUT_MS = 2000;
 /** All is in order so long after the healing: 2.5 T and a second, two ranks, three split votes. */

@@ -2,9 +2,9 @@
 import type { Packet } from '../../../../src/cluster/bus/packet.js';
 import type { ClusterSettings } from '../../../../src/cluster/state/outside.js';
 import type { SlotRange } from '../../../../src/server/api/slot-moves.js';
-import { SERVER_PORT } from '../../whole-server.js';
+import { BUS_PORT, SERVER_PORT } from '../../ports.js';
 import type { World } from '../../world.js';
-import { BUS_PORT, Layout, TIMEOUT_MS } from '../layout.js';
+import { Layout, TIMEOUT_MS } from '../layout.js';
 import { Machine, TICK_MS } from './machine.js';
 import { Wires } from './wires.js';
 

@@ -1,0 +1,94 @@
+/**
+ * What must hold of a cluster's data. Each write is synced before its reply, and a master has one replica at most.
+ *
+ *     C6    No acknowledged write is lost by a plain CLUSTER FAILOVER, a move of slots, or a restart. Only a
+ *           replica that replaces a failed master may lack some.
+ *     WAIT  Even that one has each write for which WAIT has answered 1.
+ *     C7    A master has keys only of slots that it owns, imports or is emptying, and counts them rightly.
+ *     W1    No write is there twice.
+ */
+import { Violation } from '../../world.js';
+import type { ClusterServer } from './cluster-server.js';
+import type { Receipt, Writer } from './writer.js';
+
+/** A replica has asked for votes, since its master has failed. */
+interface Failover {
+  readonly atUs: number;
+  readonly masterAddress: string;
+  /** What the replica had, of the keys that were its master's or on their way there. */
+  readonly texts: ReadonlyMap<Writer, string>;
+}
+
+export class DataChecks {
+  readonly counts = { handovers: 0, failovers: 0, moves: 0, failedMoves: 0 };
+  private readonly failovers: Failover[] = [];
+
+  constructor(
+    private readonly servers: readonly ClusterServer[],
+    private readonly writers: readonly Writer[],
+  ) {
+    for (const server of servers) this.follow(server);
+  }
+
+  private follow(server: ClusterServer): void {
+    const { counts } = this;
+    let isCalm = false;
+    server.onLog = (line) => {
+      if (/^Migration of slots.*: success/.test(line)) counts.moves++;
+      if (/^Migration of slots.*: failed/.test(line)) counts.failedMoves++;
+      if (line.startsWith('Failover election won')) counts[isCalm ? 'handovers' : 'failovers']++;
+      if (!line.startsWith('Starting a failover election')) return;
+      isCalm = server.cluster.state['manual'].canStart;
+      // It may win, and lose its power before it can say so.
+      if (!isCalm) this.noteFailover(server);
+    };
+  }
+
+  private noteFailover(replica: ClusterServer): void {
+    const { head } = replica.view;
+    const master = this.servers.find(({ view }) => view.myself.id === head.id)!;
+    const affected = this.writers.filter(({ key, slot }) => {
+      return replica.view.slots.ownerOf(slot) === head || master.text(key) !== '';
+    });
+    const texts = new Map(affected.map((writer) => [writer, replica.text(writer.key)]));
+    this.failovers.push({ atUs: replica.host.world.nowUs, masterAddress: head.ip, texts });
+  }
+
+  /** After each turn of a server. */
+  checkKeys(server: ClusterServer): void {
+    const { cluster, host, view } = server;
+    if (!server.isReady || !view.myself.isMaster) return;
+    for (const { key, slot } of this.writers) {
+      const count = view.facts.keysIn(slot);
+      if (count !== Number(server.text(key) !== '')) {
+        throw new Violation(`C7: ${host.name} counts ${count} keys in slot ${slot}`);
+      }
+      if (count === 0 || server.owns(slot) || view.slots.importing.has(slot)) continue;
+      if (!cluster.moves.strays.has(slot))
+        throw new Violation(`C7: ${host.name} has a key of slot ${slot}`);
+    }
+  }
+
+  /** In the end. @param text what a client reads of the writer's key */
+  checkItems(writer: Writer, text: string): void {
+    const items = text.match(/<\d+>/g) ?? [];
+    const found = new Set<string>(items);
+    if (found.size < items.length) throw new Violation(`W1: ${writer.key} has an item twice`);
+    for (const receipt of writer.receipts) {
+      if (found.has(receipt.item) || this.mayBeLost(receipt, writer)) continue;
+      const { address, isReplicated, item, sentUs } = receipt;
+      throw new Violation(
+        `${isReplicated ? 'WAIT' : 'C6'}: slot ${writer.slot} lacks ${item}, which ${address} has ` +
+          `acknowledged after ${Math.floor(sentUs / 1000)} ms`,
+      );
+    }
+  }
+
+  private mayBeLost({ address, isReplicated, item, sentUs }: Receipt, writer: Writer): boolean {
+    if (isReplicated) return false;
+    return this.failovers.some(({ atUs, masterAddress, texts }) => {
+      const isLacking = texts.get(writer)?.includes(item) === false;
+      return isLacking && (sentUs < atUs || address === masterAddress);
+    });
+  }
+}

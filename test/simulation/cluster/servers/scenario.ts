@@ -1,0 +1,207 @@
+/**
+ * Whole servers in a cluster: three masters, up to three replicas, and clients that follow redirects. An admin
+ * asks for failovers and moves slots. See checks.ts for what must hold of the data; and in the end:
+ *
+ *     C9  The cluster is up on all nodes. From each of them a client reaches each key by two redirects at most.
+ */
+import { type Fault, Faults, machineNames } from '../../faults.js';
+import { Network } from '../../network.js';
+import { Draws } from '../../random.js';
+import type { Bug, Counts, Scenario } from '../../scenario.js';
+import { type Host, Violation, type World } from '../../world.js';
+import { HEALED_MS, Layout } from '../layout.js';
+import { serverBugs } from './bugs.js';
+import { Caller } from './caller.js';
+import { DataChecks } from './checks.js';
+import { ClusterServer } from './cluster-server.js';
+import { Writer } from './writer.js';
+
+const LENGTH_MS = 12_000;
+const MASTERS = 3;
+/** Two of each master. */
+const KEYS = ['b', 'f', 'c', 'g', 'a', 'd'];
+/** A move takes so many slots along with a key's. */
+const MORE_SLOTS = 3;
+/** The cluster is up by then, and clients and faults come. */
+const BEGIN_US = 2_200_000;
+const LOOK_US = 200_000;
+/** Longer than a client waits for an answer. */
+const QUIET_US = 1_500_000;
+
+function serversOf(seed: number): number {
+  return new Draws(seed, 'size').pick([3, 4, 5, 6, 6, 6]);
+}
+
+export const clusterServers: Scenario<ClusterServer> = {
+  name: 'cluster-servers',
+  bugs: serverBugs,
+  servers: 6,
+  serversOf,
+  // Clients reach all nodes always, also those that are cut off from the others.
+  clients: 0,
+  faultKinds: [
+    'cut',
+    'half',
+    'slow',
+    'isolate',
+    'reset',
+    'kill',
+    'power',
+    'sleep',
+    'jump',
+    'full',
+    'lag',
+    'torn',
+    'failover',
+    'failover',
+    'reshard',
+    'reshard',
+    'reshard',
+  ],
+  lengthMs: LENGTH_MS,
+  async run(world, faults, { bug, untilMs = LENGTH_MS }) {
+    const run = new ServersRun(world, bug);
+    await run.begin(faults);
+    await world.run(BEGIN_US + untilMs * 1000);
+    if (untilMs === LENGTH_MS && world.failure === undefined) await run.heal();
+    return run.counts;
+  },
+};
+
+class ServersRun {
+  private readonly network: Network;
+  private readonly servers: readonly ClusterServer[];
+  private readonly writers: readonly Writer[];
+  private readonly clientHost: Host;
+  private readonly faults: Faults;
+  private readonly checks: DataChecks;
+
+  constructor(
+    private readonly world: World,
+    plant: Bug<ClusterServer> = () => {},
+  ) {
+    const hosts = machineNames(clusterServers)
+      .slice(0, serversOf(world.seed))
+      .map((name) => world.host(name));
+    const layout = new Layout(hosts, MASTERS);
+    const addresses = hosts.map(({ address }) => address);
+    this.network = new Network(world);
+    this.clientHost = world.host('c1');
+    this.servers = hosts.map((host) => new ClusterServer(this.network, host, layout));
+    this.writers = KEYS.map(
+      (key) => new Writer(key, this.newCaller(), addresses, world.draws(`writer ${key}`)),
+    );
+    this.checks = new DataChecks(this.servers, this.writers);
+    this.faults = new Faults(this.network, this.servers, hosts);
+    for (const server of this.servers) {
+      server.undergoes = (fault) => this.act(server, fault);
+      server.onMade = () => {
+        plant(server);
+        server.afterEachTurn(() => this.checks.checkKeys(server));
+      };
+    }
+  }
+
+  get counts(): Counts {
+    const { checks, servers, writers } = this;
+    const receipts = writers.flatMap((writer) => writer.receipts);
+    return {
+      ...checks.counts,
+      writes: receipts.length,
+      waits: receipts.filter(({ isReplicated }) => isReplicated).length,
+      redirects: writers.reduce((sum, { caller }) => sum + caller.redirects, 0),
+      tornSaves: servers.reduce((sum, { tornSaves }) => sum + tornSaves, 0),
+    };
+  }
+
+  private newCaller(): Caller {
+    return new Caller(this.network, this.clientHost);
+  }
+
+  async begin(faults: readonly Fault[]): Promise<void> {
+    const { servers, world, writers } = this;
+    for (const server of servers) world.at(0, undefined, 'start', () => server.start());
+    await world.run(BEGIN_US);
+    for (const writer of writers) writer.resume();
+    this.faults.schedule(faults, BEGIN_US);
+  }
+
+  // ---- the admin
+
+  private act(server: ClusterServer, fault: Fault): void {
+    const { servers, writers } = this;
+    const { head, slots } = server.view;
+    if (fault.kind === 'torn') server.tear = fault;
+    else if (fault.kind === 'failover') {
+      this.order(
+        servers.find(({ view }) => view.myself.master?.id === head.id),
+        'FAILOVER',
+      );
+      writers.find(({ slot }) => slots.ownerOf(slot) === head)?.hurry();
+    } else {
+      const writer = writers[Math.floor(fault.size * writers.length)]!;
+      const { slot } = writer;
+      const source = servers.find((each) => each.owns(slot));
+      this.order(source, `MIGRATESLOTS SLOTSRANGE ${slot} ${slot + MORE_SLOTS} NODE ${head.id}`);
+      writer.hurry();
+    }
+  }
+
+  private order(server: ClusterServer | undefined, command: string): void {
+    if (server === undefined) return;
+    this.world.milestone(server.host, `is sent CLUSTER ${command}`);
+    this.newCaller().call(server.host.address, ['CLUSTER', ...command.split(' ')], () => {});
+  }
+
+  // ---- the end
+
+  async heal(): Promise<void> {
+    const { servers, world, writers } = this;
+    for (const server of servers) server.tear = undefined;
+    this.faults.heal();
+    for (const writer of writers) writer.stop();
+    world.milestone(undefined, '=== all is well from here on');
+    const awakeUs = Math.max(world.nowUs, ...servers.map(({ host }) => host.busyUntilUs));
+    await world.run(awakeUs + QUIET_US);
+    while (this.amiss() !== undefined && world.nowUs < awakeUs + HEALED_MS * 1000) {
+      await world.run(world.nowUs + LOOK_US);
+    }
+    const amiss = this.amiss();
+    if (amiss !== undefined) world.fail(new Violation(amiss));
+    for (const server of servers) this.readAll(server);
+    await world.run(world.nowUs + QUIET_US);
+  }
+
+  private amiss(): string | undefined {
+    for (const server of this.servers) {
+      const { cluster, host, isReady, view } = server;
+      const isWell = isReady && view.isUp && view.all.every((node) => node.isWorking);
+      if (!isWell) return `C9: the cluster is not well on ${host.name}`;
+      if (cluster.moves['running'].length > 0 || cluster.state['manual'].isPending) {
+        return `C9: a handover on ${host.name} does not end`;
+      }
+      for (const { key, slot } of this.writers) {
+        const owners = this.servers.filter((each) => each.owns(slot));
+        if (owners.length !== 1 || owners[0]!.view.myself.id !== view.slots.ownerOf(slot)?.id) {
+          return `C9: ${host.name} and others differ on slot ${slot}`;
+        }
+        const text = view.slots.ownerOf(slot) === view.head ? owners[0]!.text(key) : '';
+        if (server.text(key) !== text && !view.slots.importing.has(slot)) {
+          return `C7: ${host.name} keeps wrong data of slot ${slot}`;
+        }
+      }
+    }
+    return undefined;
+  }
+
+  private readAll({ host }: ClusterServer): void {
+    const caller = this.newCaller();
+    for (const writer of this.writers) {
+      caller.route(host.address, ['GET', writer.key], (reply) => {
+        if (reply instanceof Error)
+          throw new Violation(`C9: who asks ${host.name} gets ${reply.message}`);
+        this.checks.checkItems(writer, String(reply ?? ''));
+      });
+    }
+  }
+}

@@ -1,0 +1,87 @@
+/** A client that appends numbered items to one key, wherever that is, and notes what it was promised. */
+import { keySlot } from '../../../../src/keyspace/key-slot.js';
+import type { Draws } from '../../random.js';
+import type { SimulatedEvent } from '../../world.js';
+import type { Caller } from './caller.js';
+
+const GAP_US = 80_000;
+/** While something is handed over it writes so many items with hardly a pause. */
+const BURST = 25;
+const BURST_GAP_US = 100;
+const WAIT_CHANCE = 0.3;
+const WAIT_MS = '50';
+
+export interface Receipt {
+  readonly item: string;
+  readonly sentUs: number;
+  /** Who has acknowledged it. */
+  readonly address: string;
+  /** Whether WAIT has said that a replica has it. */
+  isReplicated: boolean;
+}
+
+export class Writer {
+  readonly slot: number;
+  readonly receipts: Receipt[] = [];
+  private sent = 0;
+  private burstEnd = 0;
+  private address: string | undefined = undefined;
+  private pause: SimulatedEvent | undefined = undefined;
+  private isOver = false;
+
+  constructor(
+    readonly key: string,
+    readonly caller: Caller,
+    private readonly addresses: readonly string[],
+    private readonly draws: Draws,
+  ) {
+    this.slot = keySlot(Buffer.from(key), 0, key.length);
+  }
+
+  /** Has the next item written, after a while. */
+  resume(): void {
+    const { host } = this.caller;
+    const gapUs = this.draws.about(this.sent < this.burstEnd ? BURST_GAP_US : GAP_US);
+    this.pause = host.world.after(gapUs, host, 'client', () => this.write());
+  }
+
+  hurry(): void {
+    this.burstEnd = this.sent + BURST;
+    if (this.pause === undefined) return;
+    this.pause.isCancelled = true;
+    this.resume();
+  }
+
+  stop(): void {
+    this.isOver = true;
+  }
+
+  private write(): void {
+    this.pause = undefined;
+    if (this.isOver) return;
+    const { caller, draws, key } = this;
+    const item = `<${++this.sent}>`;
+    const sentUs = caller.host.world.nowUs;
+    caller.route(
+      this.address ?? draws.pick(this.addresses),
+      ['APPEND', key, item],
+      (reply, address) => {
+        this.address = reply instanceof Error ? undefined : address;
+        if (reply instanceof Error) this.resume();
+        else this.acknowledged({ item, sentUs, address, isReplicated: false });
+      },
+    );
+  }
+
+  private acknowledged(receipt: Receipt): void {
+    this.receipts.push(receipt);
+    if (this.sent < this.burstEnd || !this.draws.chance(WAIT_CHANCE)) {
+      this.resume();
+      return;
+    }
+    this.caller.call(receipt.address, ['WAIT', '1', WAIT_MS], (replicas) => {
+      receipt.isReplicated = replicas === 1;
+      this.resume();
+    });
+  }
+}

@@ -1,0 +1,3 @@
+/** Where each simulated server listens. */
+export const SERVER_PORT = 6379;
+export const BUS_PORT = 16_379;

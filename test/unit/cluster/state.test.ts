@@ -1,0 +1,254 @@
+/** What the nodes of a cluster decide, case by case: state machines on a simulated clock and network. */
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { NodeFlag, type Packet } from '../../../src/cluster/bus/packet.js';
+import { TIMEOUT_MS } from '../../simulation/cluster/layout.js';
+import { Group, speakAsRedis70 } from '../../simulation/cluster/states/group.js';
+import { disorder, lackOfService } from '../../simulation/cluster/states/liveness.js';
+import type { Machine } from '../../simulation/cluster/states/machine.js';
+import type { Wire } from '../../simulation/cluster/states/wires.js';
+import { BUS_PORT, SERVER_PORT } from '../../simulation/ports.js';
+import { World } from '../../simulation/world.js';
+
+type Six = [Machine, Machine, Machine, Machine, Machine, Machine];
+
+/** Masters a, b and c, and a replica of each. Slot 0 is a's. */
+function cluster(seed = 1) {
+  const group = new Group(new World(seed), 6, 3);
+  onTestFinished(() => expect(group.world.failure).toBeUndefined());
+  const reach = (amiss: typeof disorder) => {
+    group.runUntil(() => amiss(group) === undefined, 5 * TIMEOUT_MS);
+    expect(amiss(group)).toBeUndefined();
+  };
+  group.start();
+  reach(disorder);
+  const [a, b, c, ra, rb, rc] = group.machines as Six;
+  return {
+    group,
+    a,
+    b,
+    c,
+    ra,
+    rb,
+    rc,
+    agree: () => reach(disorder),
+    serve: () => reach(lackOfService),
+  };
+}
+
+function cut({ network }: Group, { host }: Machine, others: readonly Machine[]): void {
+  for (const other of others) {
+    network.path(host, other.host).isCut = true;
+    network.path(other.host, host).isCut = true;
+  }
+}
+
+/** What it would say now. */
+function pongOf(machine: Machine): Packet {
+  const header = machine.state['messages']['header']();
+  return machine.detached({ type: 'pong', header, gossip: [], extensions: {} });
+}
+
+function deliver(packet: Packet, to: Machine): void {
+  to.receive(packet, to.view.nodes.get(packet.header.sender)!.inbound as Wire);
+}
+
+function open(source: Machine, target: Machine): void {
+  target.command('SETSLOT', (admin) => admin.import(0, source.id));
+  source.command('SETSLOT', (admin) => admin.migrate(0, target.id));
+}
+
+describe('nodes', () => {
+  it('become a cluster by MEET, with epochs of their own', () => {
+    const { a, agree, b, group } = cluster();
+    for (const machine of group.machines) machine.command('RESET', (admin) => admin.reset(true));
+    a.command('ADDSLOTS', (admin) => admin.addSlots([...Array(16384).keys()]));
+    for (const { ip } of group.machines)
+      b.command('MEET', (admin) => admin.meet(ip, SERVER_PORT, BUS_PORT));
+    // Having had no slots is no reason to wait.
+    expect(a.view.isUp).toBe(true);
+    agree();
+  });
+
+  it('give up a handshake that nobody answers', () => {
+    const { a, group } = cluster();
+    a.command('MEET', (admin) => admin.meet('10.0.9.9', SERVER_PORT, BUS_PORT));
+    expect(a.view.nodes.size).toBe(7);
+    group.run(TIMEOUT_MS + 100);
+    expect(a.view.nodes.size).toBe(6);
+  });
+
+  it.each([
+    ['new addresses', (i: number) => `10.0.1.${i}`],
+    ["each other's addresses", (i: number) => `10.0.0.${6 - i}`],
+  ])('find each other when all come back with %s', (_, address) => {
+    const { agree, group } = cluster();
+    group.machines.forEach((machine, i) => {
+      machine.dies(false);
+      machine.ip = address(i);
+    });
+    group.start();
+    agree();
+  });
+
+  it('neither save nor tell of changes while nothing changes', () => {
+    const { a, b, group } = cluster();
+    open(a, b);
+    group.run(100);
+    const spies = group.machines.flatMap((each) => [
+      vi.spyOn(each, 'save'),
+      vi.spyOn(each, 'changed'),
+    ]);
+    group.run(5 * TIMEOUT_MS);
+    for (const spy of spies) expect(spy).not.toHaveBeenCalled();
+  });
+
+  it('do not believe an epoch that would leave no room to count on', () => {
+    const { a, b } = cluster();
+    const pong = pongOf(b);
+    deliver({ ...pong, header: { ...pong.header, currentEpoch: Number.MAX_SAFE_INTEGER } }, a);
+    expect(a.view.currentEpoch).toBe(3);
+  });
+
+  it('leave no circle when two follow each other', () => {
+    const { a, agree, ra, rb } = cluster();
+    for (const each of [ra, rb]) {
+      each.command('RESET', (admin) => admin.reset(false));
+      each.command('MEET', (admin) => admin.meet(a.ip, SERVER_PORT, BUS_PORT));
+    }
+    agree();
+    expect(ra.command('REPLICATE', (admin) => admin.replicate(rb.id))).toBe(true);
+    expect(rb.command('REPLICATE', (admin) => admin.replicate(ra.id))).toBe(true);
+    agree();
+  });
+});
+
+describe('a master', () => {
+  it('that is killed is replaced within the node timeout and two ticks', () => {
+    const { a, group, ra } = cluster();
+    a.dies(false);
+    expect(group.runUntil(() => ra.acceptsWrites, TIMEOUT_MS + 200)).toBe(true);
+  });
+
+  it.each([1, 2, 3, 4, 5])(
+    'that is cut off stops less than T/2 after its replica begins (%i)',
+    (seed) => {
+      const { a, group, ra } = cluster(seed);
+      group.run(seed * 190);
+      cut(group, a, group.machines);
+      expect(group.runUntil(() => ra.acceptsWrites, 2 * TIMEOUT_MS)).toBe(true);
+      group.run(TIMEOUT_MS / 2 - 100);
+      expect(a.acceptsWrites).toBe(false);
+    },
+  );
+
+  it('is suspected though no connection to it ever comes about', () => {
+    const { a, b, group } = cluster();
+    a.dies(true);
+    b.dies(false);
+    b.start();
+    group.run(TIMEOUT_MS + 300);
+    expect(b.view.nodes.get(a.id)!.isWorking).toBe(false);
+  });
+
+  it('is replaced if a new node answers at its address', () => {
+    const { a, group, ra } = cluster();
+    a.dies(false);
+    a.disk.text = '';
+    a.start();
+    expect(group.runUntil(() => ra.acceptsWrites, 2 * TIMEOUT_MS)).toBe(true);
+  });
+
+  it('is not replaced by a replica that must not, and all know of that', () => {
+    const { a, b, group, ra } = cluster();
+    Object.assign(ra.settings, { neverFailsOver: true });
+    a.dies(false);
+    expect(group.runUntil(() => ra.acceptsWrites, 4 * TIMEOUT_MS)).toBe(false);
+    expect(b.view.nodes.get(ra.id)!.is(NodeFlag.NoFailover)).toBe(true);
+  });
+
+  it('stays replaced when packets from before come late', () => {
+    const { a, agree, b, ra } = cluster();
+    const late = [pongOf(ra), pongOf(a)];
+    ra.command('FAILOVER', (admin) => admin.failover('plain'));
+    agree();
+    for (const packet of late) deliver(packet, b);
+    expect(b.view.slots.owners[0]!.id).toBe(ra.id);
+  });
+
+  it('outranks a dead one that has claimed its slots under the same epoch', () => {
+    const { a, b, c, group, ra, serve } = cluster();
+    cut(group, ra, [a, c]);
+    ra.command('FAILOVER', (admin) => admin.failover('takeover'));
+    a.command('BUMPEPOCH', (admin) => admin.bumpEpoch());
+    group.runUntil(() => b.view.slots.owners[0]!.id === ra.id, TIMEOUT_MS);
+    ra.dies(true);
+    serve();
+  });
+
+  it('takes no slot, epoch or place that it cannot save, and gives no vote', () => {
+    const { a, b, c, group, ra, rb } = cluster();
+    open(a, b);
+    for (const { disk } of [b, c, rb]) disk.freeBytes = 0;
+    expect(b.command('take', (admin) => admin.takeSlots([0, 1], 7))).toBe(false);
+    expect(b.command('SETSLOT', (admin) => admin.assign(0, b.id))).toBe(false);
+    expect(b.command('BUMPEPOCH', (admin) => admin.bumpEpoch())).toBe(false);
+    expect(rb.command('FAILOVER', (admin) => admin.failover('takeover'))).toBe(false);
+    ra.command('FAILOVER', (admin) => admin.failover('force'));
+    group.run(TIMEOUT_MS);
+    expect([a.owns(0), b.view.myself.configEpoch, b.view.slots.importing.size]).toEqual([
+      true,
+      2,
+      1,
+    ]);
+    expect(disorder(group)).toBeUndefined();
+  });
+});
+
+describe('slots', () => {
+  it('stay open over failovers at both ends, and a replica does not name them', () => {
+    const { a, agree, b, ra, rb } = cluster();
+    open(a, b);
+    for (const replica of [ra, rb]) {
+      replica.command('FAILOVER', (admin) => admin.failover('plain'));
+      agree();
+    }
+    expect(ra.disk.text).toContain(`[0->-${rb.id}]`);
+    expect(rb.disk.text).toContain(`[0-<-${ra.id}]`);
+    expect(a.disk.text + b.disk.text).not.toContain('[');
+  });
+
+  it('that are open are told to respd alone', () => {
+    const { a, b, group, ra, rb } = cluster();
+    speakAsRedis70(ra);
+    group.run(2 * TIMEOUT_MS);
+    open(a, b);
+    group.run(10);
+    expect([ra.view.slots.hasOpen, rb.view.slots.hasOpen]).toEqual([false, true]);
+  });
+
+  it('that go to a third master are not taken by who imports them', () => {
+    const { a, agree, b, c } = cluster();
+    open(a, b);
+    c.command('take', (admin) => admin.takeSlots([0], 10));
+    agree();
+    expect([c.owns(0), c.view.myself.configEpoch]).toEqual([true, 11]);
+  });
+
+  it('that are given up and claimed again are safe from older claims', () => {
+    const { a, b } = cluster();
+    a.command('DELSLOTS', (admin) => admin.deleteSlots([0]));
+    deliver(pongOf(a), b);
+    expect([...b.view.slots.unclaimed]).toEqual([0]);
+    a.command('ADDSLOTS', (admin) => admin.addSlots([0]));
+    deliver(pongOf(a), b);
+    expect([...b.view.slots.unclaimed]).toEqual([]);
+  });
+
+  it("with keys are taken at the start if they are nobody's, and else imported", () => {
+    const { a, b } = cluster();
+    b.keys.add(0).add(1);
+    b.command('DELSLOTS', (admin) => admin.deleteSlots([0]));
+    b.command('start', (admin) => admin.adoptKeys());
+    expect([b.owns(0), b.view.slots.importing.get(1)?.id]).toEqual([true, a.id]);
+  });
+});
