@@ -4,10 +4,13 @@
  * Numbers of different machines, or of a quiet and a busy hour, do not compare; ratios taken side
  * by side do. The modes are speed (by groups of commands), memory, pauses and startup.
  */
+
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { benchAppend } from './append.mjs';
 import { benchCalm } from './calm.mjs';
+import { benchCluster } from './cluster.mjs';
+import { benchFailover } from './failover.mjs';
 import { benchHitRates } from './hit-rates.mjs';
 import { benchLoad } from './load.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
@@ -25,7 +28,7 @@ const USAGE = `npm run bench -- [what ...] [options]
 
 what: ${Object.keys(GROUPS).join(', ')}, a single test such as get, all;
       memory, members, pauses, calm, hit-rates, upkeep, startup, persist, load,
-      replay, append, sync.                                                           [strings]
+      replay, append, sync, cluster, failover.                                        [strings]
 
   --pipeline 1,16,64   depths of pipelining
   --rounds 3           counted rounds; the median is reported
@@ -64,6 +67,8 @@ const MODES = [
   'replay',
   'append',
   'sync',
+  'cluster',
+  'failover',
 ];
 
 function parseCommandLine() {
@@ -131,6 +136,8 @@ async function main() {
   }
   if (what.includes('append')) results.push(await benchAppend({ writes: keys ?? APPEND_WRITES }));
   if (what.includes('sync')) results.push(await benchSync({ keys: keys ?? PERSIST_KEYS }));
+  if (what.includes('cluster')) results.push(await benchCluster(speedOptions));
+  if (what.includes('failover')) results.push(await benchFailover());
 
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);

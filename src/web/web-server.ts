@@ -254,7 +254,11 @@ export class WebServer {
     const { link } = session;
     const ask = endpoint ?? (() => describe(session));
     const answer = await session
-      .inTurn(() => ask({ link, query, history }))
+      .inTurn(() => {
+        // Else a replica in a cluster sends the page to its master.
+        if (this.server.cluster !== undefined) link.command('READONLY').catch(() => {});
+        return ask({ link, query, history });
+      })
       .catch((error) => {
         throw withHeaders(error, headers);
       });

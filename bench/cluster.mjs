@@ -1,0 +1,129 @@
+/**
+ * What being a node of a cluster costs: CPU per request and bytes per key beside a single respd, the bus among a
+ * hundred nodes, and turns of the event loop while a big key and whole slots move.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formCluster, nodeOptions, startNode, until } from './cluster-nodes.mjs';
+import { insideSummary, startObserved } from './observed.mjs';
+import { cpuTimeNs } from './process-stats.mjs';
+import { machine, machineLine, median, table } from './report.mjs';
+import { redisCommand, respdCommand, startServer } from './servers.mjs';
+import { runOnce } from './speed.mjs';
+import { chooseTests } from './tests.mjs';
+import { ask, drive, Template } from './wire.mjs';
+
+const KEYS = 1_000_000;
+const REQUESTS = 500_000;
+const DEPTH = 16;
+const NODES = 100;
+const BUS_SECONDS = 20;
+const TURN_LIMIT_MS = 5;
+
+/** @typedef {[what: string, figure: number, limit?: number]} Row */
+
+/** @param {{ rounds: number }} options */
+export async function benchCluster({ rounds }) {
+  console.log(`\n## A node of a cluster\n\n${machineLine(machine())}\n`);
+  const rows = [...(await requests(rounds)), ...(await moves()), ...(await bus())];
+  const cells = rows.map(([what, figure, limit]) => [what, figure.toFixed(2), String(limit ?? '')]);
+  console.log(table(['what', 'figure', 'limit'], cells));
+  const broken = rows
+    .filter(([, figure, limit = Infinity]) => Number(figure.toFixed(2)) > limit)
+    .map(([what]) => what);
+  return { name: 'cluster', rows, broken };
+}
+
+/** @param {number} port @param {string[]} args with a number in them */
+function fill(port, args) {
+  return drive({ port, connections: 1, depth: 500, total: KEYS, template: new Template(args) });
+}
+
+/** @param {number} port */
+async function usedBytes(port) {
+  return Number(/used_memory:(\d+)/.exec(await ask(port, ['INFO', 'memory']))?.[1]);
+}
+
+/** A node works out each key's slot however many it has: this one has all. @param {number} rounds @returns {Promise<Row[]>} */
+async function requests(rounds) {
+  const single = await startServer('respd', respdCommand());
+  const node = await startNode(respdCommand());
+  await formCluster([node], 1);
+  const grown = [];
+  for (const { port } of [single, node]) {
+    const before = await usedBytes(port);
+    await fill(port, ['SET', 'key:############', 'xxx']);
+    await sleep(1000);
+    grown.push((await usedBytes(port)) - before);
+  }
+  /** @type {Row[]} */
+  const rows = [['bytes more for each key', Math.round((grown[1] - grown[0]) / KEYS), 8]];
+  for (const test of chooseTests(['set', 'get'])) {
+    const ratios = [];
+    for (let round = 0; round <= rounds; round++) {
+      const alone = await runOnce(test, DEPTH, REQUESTS, single);
+      ratios.push((await runOnce(test, DEPTH, REQUESTS, node)).cpuUs / alone.cpuUs);
+    }
+    rows.push([
+      `CPU per ${test.name} at P=${DEPTH}, of a single respd's`,
+      median(ratios.slice(1)),
+      1.05,
+    ]);
+  }
+  await Promise.all([single.stop(), node.stop()]);
+  return rows;
+}
+
+/** @returns {Promise<Row[]>} */
+async function moves() {
+  const source = await startObserved(TURN_LIMIT_MS, await nodeOptions());
+  const target = await startObserved(TURN_LIMIT_MS, await nodeOptions());
+  const [sourceId, targetId] = await formCluster([source, target], 1);
+  await fill(source.port, ['SET', 'key:############', 'xxx']);
+  await fill(source.port, ['SADD', 'bar', 'member:############']);
+  /** @param {string} what @param {() => Promise<unknown>} move @returns {Promise<Row[]>} */
+  const measure = async (what, move) => {
+    await Promise.all([source, target].map(insideSummary));
+    const began = performance.now();
+    await move();
+    const seconds = (performance.now() - began) / 1000;
+    const [from, to] = await Promise.all([source, target].map(insideSummary));
+    return [
+      [`${what}: seconds`, seconds],
+      [
+        `${what}: longest turn of the source, ms`,
+        from?.worstOwnTurnMs ?? Number.NaN,
+        TURN_LIMIT_MS,
+      ],
+      [`${what}: longest turn of the target, ms`, to?.worstOwnTurnMs ?? Number.NaN, TURN_LIMIT_MS],
+    ];
+  };
+  await until(target, `CLUSTER SETSLOT 5061 IMPORTING ${sourceId}`, '+OK');
+  const byKey = await measure('MIGRATE, a set of a million', () =>
+    until(source, `MIGRATE 127.0.0.1 ${target.port} bar 0 60000 COPY`, '+OK'),
+  );
+  await until(target, 'CLUSTER SETSLOT 5061 STABLE', '+OK');
+  const bySlots = await measure('MIGRATESLOTS, that and half a million keys', async () => {
+    await until(source, `CLUSTER MIGRATESLOTS SLOTSRANGE 0 8191 NODE ${targetId}`, '+OK');
+    await until(source, 'CLUSTER COUNTKEYSINSLOT 8191', ':0');
+  });
+  await Promise.all([source.stop(), target.stop()]);
+  return [...byKey, ...bySlots];
+}
+
+/** One respd among real nodes, with the default timeout. @returns {Promise<Row[]>} */
+async function bus() {
+  const nodes = [await startNode(respdCommand())];
+  while (nodes.length < NODES) nodes.push(await startNode(redisCommand()));
+  await formCluster(nodes, NODES);
+  await sleep(BUS_SECONDS * 1000);
+  const before = nodes.map(({ pid }) => cpuTimeNs(pid));
+  await sleep(BUS_SECONDS * 1000);
+  const [own, ...others] = nodes.map(
+    ({ pid }, i) => (cpuTimeNs(pid) - before[i]) / 1e7 / BUS_SECONDS,
+  );
+  await Promise.all(nodes.map((node) => node.stop()));
+  return [
+    [`% of a core for an idle node among ${NODES}, the whole process`, own, 2],
+    ['the same for redis-server', median(others)],
+  ];
+}

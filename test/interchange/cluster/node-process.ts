@@ -1,0 +1,110 @@
+/** Nodes of a cluster as processes, respd or redis-server, put together by redis-cli. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect } from 'vitest';
+import type { Opened } from '../../support/opened.js';
+import { freePort } from '../../support/programs.js';
+import { RespClient, text } from '../../support/resp-client.js';
+import { ServerProcess } from '../../support/server-process.js';
+
+export type Kind = 'respd' | 'redis';
+
+export class NodeProcess {
+  id = '';
+  client!: RespClient;
+  process!: ServerProcess;
+
+  private constructor(
+    readonly kind: Kind,
+    readonly dir: string,
+    readonly port: number,
+    private readonly busPort: number,
+  ) {}
+
+  static async start(opened: Opened, kind: Kind): Promise<NodeProcess> {
+    const node = opened.keep(
+      new NodeProcess(kind, opened.folder(), await freePort(), await freePort()),
+    );
+    await node.run();
+    return node;
+  }
+
+  /** Starts it with the files that it has. */
+  async run(kind = this.kind): Promise<void> {
+    const args =
+      `--port ${this.port} --bind 127.0.0.1 --cluster-enabled yes --cluster-port ${this.busPort} ` +
+      '--cluster-node-timeout 2000 --repl-diskless-sync-delay 0 --enable-debug-command yes';
+    this.process = await ServerProcess[kind](this.dir, ...args.split(' ')).ready();
+    this.client = await RespClient.connect(this.port);
+    this.id = await this.text('CLUSTER MYID');
+  }
+
+  get address(): string {
+    return `127.0.0.1:${this.port}`;
+  }
+
+  text(request: string): Promise<string> {
+    return text(this.client, request);
+  }
+
+  async until(request: string, wanted: string | RegExp): Promise<void> {
+    await expect.poll(() => this.text(request), { timeout: 60_000 }).toMatch(wanted);
+  }
+
+  /** kill -9 */
+  async close(): Promise<void> {
+    this.client?.close();
+    await this.process?.kill();
+  }
+}
+
+/** `redis-cli --cluster …` @throws if it fails, with what it has said */
+export async function manage(words: string): Promise<string> {
+  const run = promisify(execFile)(
+    'redis-cli',
+    ['--cluster', ...words.split(' '), '--cluster-yes'],
+    { maxBuffer: 1 << 26, timeout: 200_000 },
+  );
+  run.child.stdin!.end('yes\n');
+  const { stdout } = await run.catch((error) => {
+    throw new Error(`${error.message}\n${error.stdout.slice(-3000)}`);
+  });
+  return stdout;
+}
+
+/** The replicas follow the masters in their order. */
+export async function startCluster(opened: Opened, masterKinds: Kind[], replicaKinds: Kind[] = []) {
+  const all: NodeProcess[] = [];
+  for (const kind of [...masterKinds, ...replicaKinds])
+    all.push(await NodeProcess.start(opened, kind));
+  const masters = all.slice(0, masterKinds.length);
+  await manage(`create ${masters.map(({ address }) => address).join(' ')}`);
+  for (const [i, replica] of all.slice(masters.length).entries()) {
+    await manage(
+      `add-node ${replica.address} ${masters[i].address} --cluster-slave --cluster-master-id ${masters[i].id}`,
+    );
+    await replica.until('INFO replication', 'master_link_status:up');
+  }
+  await settled(all);
+  return all;
+}
+
+/** All are up, and agree on roles and slots. */
+export async function settled(nodes: readonly NodeProcess[]): Promise<void> {
+  const viewOf = async (node: NodeProcess) =>
+    (await node.text('CLUSTER NODES'))
+      .replace(/myself,| \d+ \d+ \d+(?= \w*connected)/g, '')
+      .split('\n')
+      .sort()
+      .join('\n');
+  await expect
+    .poll(async () => [...new Set(await Promise.all(nodes.map(viewOf)))], { timeout: 60_000 })
+    .toEqual([expect.any(String)]);
+  for (const node of nodes) await node.until('CLUSTER INFO', 'cluster_state:ok');
+}
+
+export function reshard(from: NodeProcess, to: NodeProcess, slots: number): Promise<string> {
+  return manage(
+    `reshard ${from.address} --cluster-from ${from.id} --cluster-to ${to.id} --cluster-slots ${slots}`,
+  );
+}
