@@ -39,8 +39,9 @@ export function keyPositions(spec: CommandDeclaration, args: Args): readonly Key
 
 /** The arguments that say which hash slot a request belongs to: its keys, or its shard channels. */
 export function slotArguments(command: Command, args: Args): number[] {
-  if (command.movableKeys) return keyPositions(command.spec, args).map(({ index }) => index);
-  const { keyFirst, keyLast, keyStep } = command;
+  const { keyFirst, keyLast, keyStep, movableKeys, spec } = command;
+  // A command's own function knows better than its specs: of two STOREs, the last one counts.
+  if (movableKeys) return (spec.getKeys?.(args) ?? keyPositions(spec, args)).map(({ index }) => index);
   const last = keyLast < 0 ? args.count + keyLast : keyLast;
   const found: number[] = [];
   for (let i = keyFirst; i > 0 && i <= last && i < args.count; i += keyStep) found.push(i);

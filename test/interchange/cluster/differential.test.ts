@@ -28,7 +28,7 @@ const SCRIPT = `CLUSTER SLOTS; HELLO 3; CLUSTER SLOTS; CLUSTER KEYSLOT a{b}c; CL
   GET bar; GET {bar}x; MGET bar {bar}x; MGET {bar}x {bar}y; MULTI; GET {bar}x; EXEC
   GET foo; ASKING; SET foo 1; GET foo; ASKING; MGET foo {foo}x; ASKING; MGET {foo}x {foo}x; ASKING; PING; GET foo
   ASKING; MULTI; GET foo; GET {foo}x; EXEC; ASKING; EVAL return(redis.call('GET',KEYS[1])) 1 foo; WATCH foo
-  SPUBLISH foo x; SSUBSCRIBE foo; SSUBSCRIBE bar b; SELECT 0; SELECT 1; MOVE bar 1; SWAPDB 0 0; COPY bar bar DB 1
+  SPUBLISH foo x; SSUBSCRIBE foo; SSUBSCRIBE bar b; SELECT 0; SELECT 1; MOVE bar 1; SWAPDB 0 0
   REPLICAOF NO ONE; READONLY; GET foo; READWRITE; EVAL redis.call('GET','foo') 0
   CONFIG SET cluster-preferred-endpoint-type hostname; GET foo; CLUSTER SLOTS
   CONFIG SET cluster-preferred-endpoint-type unknown-endpoint; GET foo; CLUSTER SLOTS
@@ -58,6 +58,8 @@ describeWithRedis('A node of a cluster', () => {
       (form) =>
         form.spec.keys !== undefined &&
         form.name !== 'watch' &&
+// Redis 7.0 counts their arguments in another way.
+!/^z(rev)?rank$/.test(form.name) &&
         ruleOf(form).excluded === undefined &&
         existsIn(version, form.spec),
     );

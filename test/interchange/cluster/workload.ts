@@ -93,10 +93,10 @@ async function exchange(port: number, requests: (string | number)[][]): Promise<
   return replies.map(({ reply }) => showReply(reply));
 }
 
-/** Where in a failover a request falls is chance: a dead node and a cluster that is down are one kind. */
+/** Where in a failover a request falls is chance: a dead node, redirections to it and a cluster that is down are one kind. */
 function kindOf(error: Error): string {
   const text = `${error.constructor.name} ${error.message}`;
-  return /CLUSTERDOWN The cluster is down|ECONN|EPIPE|closed|Timeout|Disconnects|offline/i.test(
+  return /CLUSTERDOWN The cluster is down|redirections.*MOVED|ECONN|EPIPE|closed|Timeout|Disconnects|offline/i.test(
     text,
   )
     ? 'unavailable'
