@@ -4,7 +4,7 @@
  *
  * Each step stands where it does for a reason:
  *
- *     0  a cluster node saves what it has learnt, and sends     they must not be served what is elsewhere
+ *     0  a cluster node saves what admins changed, and sends    they must not be served what is elsewhere
  *        waiting clients on whose slots have moved
  *     1  clients that waited for keys get them, and go on       what they change belongs to this turn
  *     2  keys go whose time has come

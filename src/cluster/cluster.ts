@@ -49,6 +49,8 @@ export class Cluster implements ClusterApi, ServerPart {
   private timer: TimerHandle | undefined;
   /** Whether clients may wait here for what is elsewhere by now. */
   private hasNewRoutes = false;
+  /** Whether an admin is about to be answered: what was changed has to be on the disk first. */
+  private hasNewOrders = false;
 
   constructor(private readonly parts: ClusterParts) {
     const { config, network, routes } = parts;
@@ -103,7 +105,8 @@ export class Cluster implements ClusterApi, ServerPart {
 
   /** The end of a turn, before replies leave. */
   beforeSleep(): void {
-    this.store.saveIfStale();
+    if (this.hasNewOrders) this.store.saveIfStale();
+    this.hasNewOrders = false;
     if (!this.hasNewRoutes) return;
     this.hasNewRoutes = false;
     sendClientsOn(this.parts);
@@ -140,6 +143,7 @@ export class Cluster implements ClusterApi, ServerPart {
       this.role.noteShard(this.state.view.myself);
       this.moves.tick();
     }
+    this.store.saveIfStale();
     routes.confirm(this.nowMs);
   }
 
@@ -188,6 +192,7 @@ export class Cluster implements ClusterApi, ServerPart {
   // ---- ClusterApi
 
   change(run: (admin: ClusterAdmin) => void): void {
+    this.hasNewOrders = true;
     this.state.command(this.nowMs, run);
   }
 

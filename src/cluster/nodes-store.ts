@@ -120,10 +120,9 @@ export class NodesStore {
     return this.failure === undefined;
   }
 
-  /** Has it saved at the end of the turn. @returns whether that is likely to work */
+  /** Has it saved by the next `saveIfStale`. @returns whether that is likely to work */
   saveSoon(): boolean {
     this.isStale = true;
-    this.parts.turn.schedule();
     return this.failure === undefined;
   }
 

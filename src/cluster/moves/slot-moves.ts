@@ -172,7 +172,7 @@ export class SlotMoves implements SlotMovesApi {
     if (channel !== STRAYS_CHANNEL) return false;
     if (message === this.strays.toString()) return true;
     this.strays.restore(message);
-    this.view.outputs.save(false);
+    this.view.outputs.save(true);
     return true;
   }
 

@@ -64,11 +64,12 @@ export class StrayKeys {
   }
 
   drop(slots: readonly number[]): void {
+    const before = this.toString();
     for (const slot of slots) {
       this.expected.delete(slot);
       if (this.view.facts.keysIn(slot) > 0) this.dropped.add(slot);
     }
-    this.noteChange();
+    if (this.toString() !== before) this.noteChange();
     this.removeSoon();
   }
 
@@ -89,7 +90,9 @@ export class StrayKeys {
     }
     const { inherited } = this;
     this.inherited = [];
-    if (inherited.length > 0) this.drop(inherited.filter((slot) => !isServed(slot)));
+    if (inherited.length === 0) return;
+    this.drop(inherited.filter((slot) => !isServed(slot)));
+    this.noteChange();
   }
 
   /** At the start, when nobody is served yet. */
@@ -139,7 +142,7 @@ export class StrayKeys {
   }
 
   private noteChange(): void {
-    this.view.outputs.save(false);
+    this.view.outputs.save(true);
     this.tellReplicas();
   }
 

@@ -38,7 +38,8 @@ export class Claims {
       .filter(({ isClaimed, owner }) => !isClaimed || owner!.configEpoch < epoch);
     if (won.length === 0) return;
     view.give(won, claimant);
-    view.changed(true);
+    // A resharding tells every node of every slot: who only looks on need not wait for its disk each time.
+    view.changed(claimant === view.head || won.some(({ owner }) => owner === view.head));
     if (this.isNewHead(claimant, won)) this.roles.followSuccessor(claimant);
     else {
       const lost = won.filter(({ owner }) => owner === view.myself);

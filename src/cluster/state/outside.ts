@@ -16,8 +16,8 @@ export interface ClusterOutputs {
   disconnect(link: BusLink): void;
   send(link: BusLink, packet: Packet): void;
   /**
-   * Writes the file of nodes: at once and onto the disk if what follows depends on it (a vote), else by the end
-   * of the turn, before packets and replies leave.
+   * Writes the file of nodes: at once and onto the disk if what follows depends on it (a vote), else with the next
+   * tick, or before an admin is answered.
    * @returns false: it can't be written, and what depends on it must not happen
    */
   save(isUrgent: boolean): boolean;

@@ -41,7 +41,8 @@ export function keyPositions(spec: CommandDeclaration, args: Args): readonly Key
 export function slotArguments(command: Command, args: Args): number[] {
   const { keyFirst, keyLast, keyStep, movableKeys, spec } = command;
   // A command's own function knows better than its specs: of two STOREs, the last one counts.
-  if (movableKeys) return (spec.getKeys?.(args) ?? keyPositions(spec, args)).map(({ index }) => index);
+  if (movableKeys)
+    return (spec.getKeys?.(args) ?? keyPositions(spec, args)).map(({ index }) => index);
   const last = keyLast < 0 ? args.count + keyLast : keyLast;
   const found: number[] = [];
   for (let i = keyFirst; i > 0 && i <= last && i < args.count; i += keyStep) found.push(i);

@@ -58,8 +58,8 @@ describeWithRedis('A node of a cluster', () => {
       (form) =>
         form.spec.keys !== undefined &&
         form.name !== 'watch' &&
-// Redis 7.0 counts their arguments in another way.
-!/^z(rev)?rank$/.test(form.name) &&
+        // Redis 7.0 counts their arguments in another way.
+        !/^z(rev)?rank$/.test(form.name) &&
         ruleOf(form).excluded === undefined &&
         existsIn(version, form.spec),
     );
