@@ -86,6 +86,8 @@ export interface FaultRange {
   readonly clients: number;
   /** For how long new ones come. */
   readonly lengthMs: number;
+  /** Changes the drawn faults to ones that harm this scenario more. */
+  sharpen?(faults: readonly Fault[], draws: Draws): Fault[];
 }
 
 /** The servers' machines, and then the clients'. */
@@ -115,7 +117,7 @@ export function drawFaults(seed: number, range: FaultRange): Fault[] {
       size: draws.fraction(),
     });
   }
-  return faults;
+  return range.sharpen?.(faults, draws) ?? faults;
 }
 
 export function describeFault(fault: Fault, names: readonly string[]): string {

@@ -101,9 +101,11 @@ export class Election {
   }
 
   /** Whether it is of no use to wait: the request was outdated, or its epoch is another's. */
-  private isLost({ epoch, masterEpoch }: Attempt): boolean {
+  private isLost({ epoch, masterEpoch, voters }: Attempt): boolean {
     const { all, head } = this.view;
     if (epoch === 0) return false;
+    // A master that was replaced and its successor would be two votes of one shard.
+    for (const voter of voters) if (!voter.isVoter) return true;
     return head.configEpoch > masterEpoch || all.some((node) => node.configEpoch === epoch);
   }
 

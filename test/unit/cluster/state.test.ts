@@ -175,6 +175,26 @@ describe('a master', () => {
     expect(b.view.slots.owners[0]!.id).toBe(ra.id);
   });
 
+  it('and its successor are not two votes', () => {
+    const { a, b, group, ra, rb } = cluster();
+    cut(group, ra, group.machines);
+    ra.command('FAILOVER', (admin) => admin.failover('force'));
+    const vote = (voter: Machine) => {
+      deliver(
+        {
+          type: 'auth-ack',
+          header: { ...pongOf(voter).header, currentEpoch: ra.view.currentEpoch },
+        },
+        ra,
+      );
+    };
+    vote(b);
+    rb.view.currentEpoch += 5;
+    rb.command('FAILOVER', (admin) => admin.failover('takeover'));
+    vote(rb);
+    expect(ra.view.head.id).toBe(a.id);
+  });
+
   it('outranks a dead one that has claimed its slots under the same epoch', () => {
     const { a, b, c, group, ra, serve } = cluster();
     cut(group, ra, [a, c]);

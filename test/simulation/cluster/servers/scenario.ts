@@ -10,6 +10,7 @@ import { Draws } from '../../random.js';
 import type { Bug, Counts, Scenario } from '../../scenario.js';
 import { type Host, Violation, type World } from '../../world.js';
 import { HEALED_MS, Layout } from '../layout.js';
+import { sharpen } from '../sharpen.js';
 import { serverBugs } from './bugs.js';
 import { Caller } from './caller.js';
 import { DataChecks } from './checks.js';
@@ -59,6 +60,7 @@ export const clusterServers: Scenario<ClusterServer> = {
     'reshard',
   ],
   lengthMs: LENGTH_MS,
+  sharpen,
   async run(world, faults, { bug, untilMs = LENGTH_MS }) {
     const run = new ServersRun(world, bug);
     await run.begin(faults);

@@ -2,7 +2,9 @@
  * What must hold of votes, epochs and slots at every instant.
  *
  *     C1   A node's votes of one epoch go to one candidate, also over a crash.
- *     C2   No two nodes win an election for the same epoch.
+ *     C2   No two nodes win an election for the same epoch among the same masters. Majorities of two
+ *          different sets need not meet, and the protocol changes the set without agreement: a master and its
+ *          successor may each vote. The equal epochs are then mended like those taken without votes (C8).
  *     C3   The epoch that a master has sent never falls, nor that of its last vote. No epoch that a node knows
  *          is above its currentEpoch.
  *     C4   A slot passes only to a greater epoch, unless its owner has given it up or an admin says so.
@@ -24,8 +26,11 @@ class Past {
   /** Candidates, by epoch. */
   readonly votes = new Map<number, Machine>();
   sentEpoch = 0;
+  /** Whose place it has last asked for. */
+  master = '';
   /** Who claimed the group's slots in its view, at the last look. */
   claimants: (ClusterNode | undefined)[] = [];
+  readonly epochs: number[] = [];
 }
 
 export class Safety implements Watcher {
@@ -70,16 +75,27 @@ export class Safety implements Watcher {
   logged(machine: Machine, text: string): void {
     if (text.includes('already voted')) this.counts.splitVotes++;
     if (text.startsWith('Migrating to')) this.counts.migrations++;
+    if (text.startsWith('Starting a failover'))
+      this.pasts[machine.host.index]!.master = machine.view.head.id;
     const epoch = WON.exec(text)?.[1];
     if (epoch === undefined) return;
-    const other = this.winners.get(epoch);
+    const election = `${epoch} ${this.electorateOf(machine)}`;
+    const other = this.winners.get(election);
     if (other !== undefined) {
       throw new Violation(
         `C2: ${other.host.name} and ${machine.host.name} have won epoch ${epoch}`,
       );
     }
-    this.winners.set(epoch, machine);
+    this.winners.set(election, machine);
     this.counts.elections++;
+  }
+
+  /** The masters with slots that a winner knew just before it won. */
+  private electorateOf({ host, view }: Machine): string[] {
+    const others = view.all
+      .filter((node) => node.isVoter && node !== view.myself)
+      .map(({ id }) => id);
+    return [...new Set([...others, this.pasts[host.index]!.master])].sort();
   }
 
   changed(machine: Machine): void {
@@ -98,14 +114,19 @@ export class Safety implements Watcher {
   }
 
   private checkOwners({ host, isInCommand, packet, view }: Machine): void {
-    const { claimants } = this.pasts[host.index]!;
+    const { claimants, epochs } = this.pasts[host.index]!;
     const { slots } = view;
     this.group.slots.forEach((slot, i) => {
       const before = claimants[i];
       const owner = slots.ownerOf(slot);
+      const epochBefore = epochs[i]!;
+      epochs[i] = owner?.configEpoch ?? 0;
       claimants[i] = slots.unclaimed.has(slot) ? undefined : owner;
       if (before === undefined || before === owner || isInCommand) return;
-      if (owner !== undefined && owner.configEpoch > before.configEpoch) return;
+      // An UPDATE is two claims: its sender's comes first, and meets the epoch from before.
+      const isUpdated = packet?.type === 'update' && packet.node === before.id;
+      if (owner !== undefined && owner.configEpoch > (isUpdated ? epochBefore : before.configEpoch))
+        return;
       if (before !== view.myself && (!before.isMaster || !view.nodes.has(before.id))) return;
       if (packet?.header.sender === before.id && !hasSlot(packet.header.slots, slot)) return;
       const text = `slot ${slot} passes from ${before} (${before.configEpoch}) to ${owner} (${owner?.configEpoch})`;

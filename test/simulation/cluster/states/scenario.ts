@@ -9,6 +9,7 @@ import { Draws } from '../../random.js';
 import type { Bug, Counts, Scenario } from '../../scenario.js';
 import { Violation, type World } from '../../world.js';
 import { HEALED_MS } from '../layout.js';
+import { sharpen } from '../sharpen.js';
 import { stateBugs } from './bugs.js';
 import { Group, speakAsRedis70 } from './group.js';
 import { canServe, disorder, lackOfService } from './liveness.js';
@@ -55,6 +56,7 @@ export const clusterStates: Scenario<Machine> = {
     'reshard',
   ],
   lengthMs: LENGTH_MS,
+  sharpen,
   async run(world, faults, { bug, untilMs = LENGTH_MS }) {
     const run = new StatesRun(world, faults, bug);
     world.runPlain(untilMs * 1000);
