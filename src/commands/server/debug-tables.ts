@@ -14,10 +14,11 @@ export function databaseTables(db: Database, full: boolean): string {
 export function dictTables(dict: Dict, full: boolean): string {
   const [main, target] = dict.buckets;
   if (target === 0) return tableText(0, main, dict.size, full ? dict.chainLengths(0) : undefined);
-  const mainChains = dict.chainLengths(0);
-  const moved = dict.size - entriesOf(mainChains);
+  // To count means to walk a table: the smaller one tells of both.
+  const moved =
+    target < main ? entriesOf(dict.chainLengths(1)) : dict.size - entriesOf(dict.chainLengths(0));
   return (
-    tableText(0, main, dict.size - moved, full ? mainChains : undefined) +
+    tableText(0, main, dict.size - moved, full ? dict.chainLengths(0) : undefined) +
     tableText(1, target, moved, full ? dict.chainLengths(1) : undefined)
   );
 }
