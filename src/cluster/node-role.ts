@@ -7,6 +7,8 @@ import type { ClusterParts } from './parts.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ServerFacts } from './state/outside.js';
 
+const DATE_TOLERANCE_MS = 100;
+
 export class NodeRole implements ServerFacts {
   private master: ClusterNode | undefined;
   /** Since when it follows that master, by the monotonic clock. */
@@ -15,6 +17,8 @@ export class NodeRole implements ServerFacts {
   private seenBeforeMs: number | undefined;
   /** The shard that the data are of. */
   private dataShard = '';
+  /** The date minus the monotonic clock. */
+  private dateOffsetMs = 0;
 
   constructor(private readonly parts: ClusterParts) {}
 
@@ -100,6 +104,9 @@ export class NodeRole implements ServerFacts {
 
   unixMs(monotonicMs: number): number {
     const { clock } = this.parts;
-    return monotonicMs + clock.now() - clock.monotonicNow();
+    const offsetMs = clock.now() - clock.monotonicNow();
+    // Two clocks are never read at once, and the same time is to have the same date each time it is told.
+    if (Math.abs(offsetMs - this.dateOffsetMs) > DATE_TOLERANCE_MS) this.dateOffsetMs = offsetMs;
+    return monotonicMs + this.dateOffsetMs;
   }
 }

@@ -5,7 +5,7 @@
  * Two nodes must not share the file, and Node.js can't lock one. So `nodes.conf.lock` names the process and the
  * bus port of who has it, and counts while that process lives and that port answers. After a crash it is taken over.
  */
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
 import { LoadError } from '../server/persistence/loading-data.js';
 import { plainFile } from '../text/plain-file.js';
@@ -96,6 +96,11 @@ export class NodesStore {
 
   /** @returns whether what the node knows is on the disk */
   save(): boolean {
+    return this.write('power failure');
+  }
+
+  /** @param outlasts after worse than this the file may be the one before */
+  private write(outlasts: 'crash' | 'power failure'): boolean {
     const { disk, log } = this.parts;
     this.isStale = false;
     if (disk === undefined) return true;
@@ -104,6 +109,7 @@ export class NodesStore {
     const before = this.failure;
     try {
       replaceSmallFile(disk, this.path, Buffer.from(text, 'latin1'));
+      if (outlasts === 'power failure') disk.syncFolder(dirname(this.path));
       this.failure = undefined;
       if (before !== undefined) log.notice(`${this.path} can be written again.`);
     } catch (error) {
@@ -127,7 +133,7 @@ export class NodesStore {
   }
 
   saveIfStale(): void {
-    if (this.isStale) this.save();
+    if (this.isStale) this.write(this.view.isSaveOwed ? 'power failure' : 'crash');
   }
 
   // ---- the lock

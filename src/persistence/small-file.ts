@@ -1,6 +1,9 @@
 /** Files that are read and written whole. All functions throw what the disk throws. */
 import { dirname } from 'node:path';
-import type { Disk } from './disk.js';
+import type { Disk, Done } from './disk.js';
+
+/** The file is mounted by itself, or its folder is not this process's to write to. */
+const NOT_REPLACEABLE = new Set(['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EROFS']);
 
 export function readSmallFile(disk: Disk, path: string): Buffer {
   const fd = disk.open(path, 'read');
@@ -12,16 +15,53 @@ export function readSmallFile(disk: Disk, path: string): Buffer {
   }
 }
 
-/** After a crash the file is the old one or the new one; once this has returned, the new one. */
+/** After a crash the file is the old one or the new one; once its folder is synced, the new one. */
 export function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): void {
   const temporary = `${path}.tmp`;
   const fd = disk.open(temporary, 'whole', path);
   try {
-    for (let at = 0; at < bytes.length; ) at += disk.writeAt(fd, bytes, at, bytes.length - at, at);
+    writeAll(disk, fd, bytes);
     disk.sync(fd);
   } finally {
     disk.close(fd);
   }
   disk.rename(temporary, path);
-  disk.syncFolder(dirname(path));
+}
+
+/** The same, with the folder's sync, and without waiting for the disk. A file that can be written but not replaced is overwritten. */
+export async function replaceSmallFileLater(
+  disk: Disk,
+  path: string,
+  bytes: Uint8Array,
+): Promise<'replaced' | 'in place'> {
+  const temporary = `${path}.tmp`;
+  try {
+    await fillLater(disk, disk.open(temporary, 'whole', path), bytes);
+    disk.rename(temporary, path);
+  } catch (error) {
+    if (disk.isFile(temporary)) disk.remove(temporary);
+    if (!NOT_REPLACEABLE.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    await fillLater(disk, disk.open(path, 'repair'), bytes);
+    return 'in place';
+  }
+  await finished((done) => disk.syncFolderLater(dirname(path), done));
+  return 'replaced';
+}
+
+async function fillLater(disk: Disk, fd: number, bytes: Uint8Array): Promise<void> {
+  try {
+    writeAll(disk, fd, bytes);
+    disk.truncate(fd, bytes.length);
+    await finished((done) => disk.syncLater(fd, done));
+  } finally {
+    disk.close(fd);
+  }
+}
+
+function writeAll(disk: Disk, fd: number, bytes: Uint8Array): void {
+  for (let at = 0; at < bytes.length; ) at += disk.writeAt(fd, bytes, at, bytes.length - at, at);
+}
+
+function finished(begin: (done: Done) => void): Promise<void> {
+  return new Promise((resolve, reject) => begin((error) => (error ? reject(error) : resolve())));
 }

@@ -39,7 +39,7 @@ export class Claims {
     if (won.length === 0) return;
     view.give(won, claimant);
     // A resharding tells every node of every slot: who only looks on need not wait for its disk each time.
-    view.changed(claimant === view.head || won.some(({ owner }) => owner === view.head));
+    view.changed(won.some(({ owner }) => owner === view.myself));
     if (this.isNewHead(claimant, won)) this.roles.followSuccessor(claimant);
     else {
       const lost = won.filter(({ owner }) => owner === view.myself);
