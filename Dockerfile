@@ -7,7 +7,7 @@ RUN npm ci && npm pack --pack-destination /
 FROM node:20-slim
 COPY --from=build /respd-*.tgz /
 RUN npm install --global /respd-*.tgz && rm /respd-*.tgz \
-  && for name in server check-aof check-rdb; do ln -s respd /usr/local/bin/redis-$name; done \
+  && for name in server sentinel check-aof check-rdb; do ln -s respd /usr/local/bin/redis-$name; done \
   && install -d -o node -g node /data
 COPY deploy/entrypoint.sh /usr/local/bin/
 USER node

@@ -89,4 +89,11 @@ const tool = (name, source = `tools/${name}.js`) => ({
 /** The process that writes snapshots. */
 const worker = tool('snapshot-worker', 'persistence/snapshot/worker-main.js');
 
-export default defineConfig([server, commonJs, tool('check-aof'), tool('check-rdb'), worker]);
+export default defineConfig([
+  server,
+  commonJs,
+  tool('check-aof'),
+  tool('check-rdb'),
+  tool('respd-sentinel', 'tools/sentinel.js'),
+  worker,
+]);

@@ -21,6 +21,8 @@ export interface ServerOptions {
   randomBytes?: (count: number) => Buffer;
   /** The config file's absolute path, for INFO and CONFIG REWRITE. */
   configFile?: string;
+  /** Whether it watches other servers, and has no keys itself. */
+  isSentinel?: boolean;
   /** Who supervises the process, for INFO. */
   supervisedBy?: string;
   /** Check the arenas' every free; slow. For tests. */

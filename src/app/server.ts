@@ -16,9 +16,11 @@ import { ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { Replication } from '../replication/replication.js';
 import { ReplyWriter } from '../resp/reply-writer.js';
 import { LuaEngine } from '../scripting/lua/engine.js';
+import { sentinelCommands } from '../sentinel/commands/index.js';
+import { Sentinel } from '../sentinel/sentinel.js';
 import { Acl } from '../server/acl/acl.js';
 import { Call } from '../server/api/call.js';
-import type { ServerApi } from '../server/api/server.js';
+import type { ServerApi, ServerMode } from '../server/api/server.js';
 import { REDIS_VERSION } from '../server/api/version.js';
 import { Blocking } from '../server/blocking/blocking.js';
 import { Pauses } from '../server/blocking/pauses.js';
@@ -76,6 +78,7 @@ import type { ServerOptions } from './server-options.js';
 import { Upkeep } from './upkeep.js';
 
 export class Server implements ServerApi {
+  readonly mode: ServerMode;
   readonly config: Config;
   readonly clock: ServerClock;
   readonly log: ServerLog;
@@ -105,6 +108,8 @@ export class Server implements ServerApi {
   readonly replication: Replication;
   /** Undefined: it is no node of one. */
   readonly cluster: Cluster | undefined;
+  /** Undefined: it is none. */
+  readonly sentinel: Sentinel | undefined;
   readonly upkeep: Upkeep;
   readonly network: Network;
   readonly spareFiles: SpareFiles;
@@ -143,7 +148,8 @@ export class Server implements ServerApi {
     this.startedMs = clock.monotonicNow();
     this.runId = this.randomHex(20);
 
-    const isNode = config.values['cluster-enabled'] && options.isFork !== true;
+    this.mode = modeOf(options);
+    const isNode = this.mode === 'cluster';
     this.keyspace = new Keyspace({
       databases: config.values.databases,
       random: this.random,
@@ -152,7 +158,9 @@ export class Server implements ServerApi {
     });
     this.pauses = new Pauses({ clock, gate, keyspace: this.keyspace });
     this.routes = isNode ? new Routes(clock, config, this.pauses) : undefined;
-    this.commands = new CommandTableImpl(options.commands ?? allCommands);
+    this.commands = new CommandTableImpl(
+      options.commands ?? (options.isSentinel ? sentinelCommands() : allCommands),
+    );
     this.replyWriter = new ReplyWriter((code) => stats.countError(code));
     this.call = new Call(this, this.keyspace, this.replyWriter);
     const messages = new MessageBuffer();
@@ -299,6 +307,7 @@ export class Server implements ServerApi {
     });
     this.cron = new Cron(clock, () => config.values.hz, stats);
     this.cluster = this.routes && this.makeCluster(this.routes, options);
+    this.sentinel = options.isSentinel ? this.makeSentinel(options) : undefined;
     this.clientPeaks = new ClientPeaks(clients, clock);
     this.info = this.makeInfo(options);
     this.debug = new ServerDebug({
@@ -335,7 +344,7 @@ export class Server implements ServerApi {
       this.upkeep,
       this.storage,
       this.replication,
-      this.cluster ?? {},
+      this.cluster ?? this.sentinel ?? {},
       this.scripting,
       this.migration,
       this.network,
@@ -434,6 +443,7 @@ export class Server implements ServerApi {
     this.advice.atStart();
     this.cron.start();
     this.cluster?.begin();
+    this.sentinel?.begin();
   }
 
   /** Takes a connection that is no socket of its own: for tests, embedding, the web face. */
@@ -451,6 +461,7 @@ export class Server implements ServerApi {
       this.turn.finish();
       this.clients.closeAll();
       await closed;
+      if (this.sentinel !== undefined) await this.sentinel.store.finish();
       this.onStopped(exitCode);
     })();
     return this.stopping;
@@ -583,6 +594,10 @@ export class Server implements ServerApi {
     });
   }
 
+  private makeSentinel({ configFile, disk = nodeDisk }: ServerOptions): Sentinel {
+    return new Sentinel({ ...this, configFile, disk, exit: (code) => void this.stop(code) });
+  }
+
   private makeUpkeep(): Upkeep {
     const { scripting } = this;
     return new Upkeep({
@@ -626,6 +641,8 @@ export class Server implements ServerApi {
       replication: this.replication,
       tracking: this.tracking,
       migration: this.migration,
+      mode: this.mode,
+      sentinel: this.sentinel,
       scripting: () => this.scripting.counts,
       stats: this.stats,
       expireCycle: this.upkeep.expireCycle,
@@ -727,6 +744,11 @@ export class Server implements ServerApi {
       for (const part of this.parts) part.resetStats?.();
     };
   }
+}
+
+function modeOf({ config, isFork, isSentinel }: ServerOptions): ServerMode {
+  if (isSentinel) return 'sentinel';
+  return config.values['cluster-enabled'] && !isFork ? 'cluster' : 'standalone';
 }
 
 /** The version that scripts are told: in words, and as 0x00MMmmpp. */

@@ -1,10 +1,9 @@
 /** What the log says at the start: versions, where the configuration came from, and the logo. */
-import type { Log } from '../server/api/log.js';
+import type { ServerApi } from '../server/api/server.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../server/api/version.js';
 import type { RunRequest } from '../server/config/command-line.js';
-import type { Config } from '../server/config/config.js';
 
-export function logStart(log: Log, config: Config, request: RunRequest): void {
+export function logStart({ config, log, mode }: ServerApi, request: RunRequest): void {
   const { values } = config;
   const pid = process.pid;
   log.notice('oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo');
@@ -25,7 +24,6 @@ export function logStart(log: Log, config: Config, request: RunRequest): void {
     log.notice('Configuration loaded');
   }
   const isTerminal = process.stdout.isTTY === true && values.logfile === '';
-  const mode = values['cluster-enabled'] ? 'cluster' : 'standalone';
   if (isTerminal || values['always-show-logo']) {
     for (const line of logo(mode, values.port, pid)) log.notice(line);
   } else {

@@ -10,6 +10,7 @@
 import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
 import { allCommands } from '../commands/index.js';
+import { sentinelCommands } from '../sentinel/commands/index.js';
 import { AclStartError } from '../server/acl/acl.js';
 import { userLineCheck } from '../server/acl/user-lines.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../server/api/version.js';
@@ -39,6 +40,11 @@ import { OomScore } from './oom-score.js';
 import { PidFile } from './pid-file.js';
 import { setProcessTitle } from './process-title.js';
 import { showProgress } from './progress.js';
+import {
+  applySentinelDefaults,
+  dropDataDirectives,
+  sentinelFileRefusal,
+} from './sentinel-start.js';
 import { handleSignals } from './signals.js';
 import { Supervisor } from './supervisor.js';
 import { warmUp } from './warm-up.js';
@@ -68,10 +74,6 @@ export async function runCommandLine(args: readonly string[], programName: strin
 }
 
 async function runServer(request: RunRequest): Promise<void> {
-  if (request.isSentinel) {
-    process.stderr.write('This version of respd has no sentinel mode.\n');
-    process.exit(1);
-  }
   keepDebuggerClosed();
   collectAlone();
   const workingDirectory = process.cwd();
@@ -82,7 +84,9 @@ async function runServer(request: RunRequest): Promise<void> {
     await daemonize(workingDirectory, input.filesRead);
     return;
   }
-  const log = openServerLog(config);
+  const log = openServerLog(config, request);
+  const refusal = request.isSentinel ? sentinelFileRefusal(request.configFile) : undefined;
+  if (refusal !== undefined) fail(log, refusal);
   const pidFile = new PidFile(pidFilePath(config), log);
   const supervisor = new Supervisor(values.supervised, log);
   const oomScore = new OomScore(config, log);
@@ -91,6 +95,7 @@ async function runServer(request: RunRequest): Promise<void> {
     log,
     clock: new RealClock(),
     configFile: request.configFile,
+    isSentinel: request.isSentinel,
     executable: process.argv[1],
     supervisedBy: supervisor.kind,
     onCrash: (signal) => endBySignal(signal, log),
@@ -106,19 +111,20 @@ async function runServer(request: RunRequest): Promise<void> {
   const server = new Server(options);
   const web = new WebFace(server);
   applyRenames(server, extras);
+  orConfigFailure(() => server.sentinel?.configure(extras.sentinel));
   if (request.configFile !== undefined) {
     config.rewriter = configRewriter(request.configFile, config, nodeFiles(), () => ({
       users: server.acl.configuredLines(),
     }));
   }
-  logStart(log, config, request);
+  logStart(server, request);
   for (const warning of extras.warnings) log.warning(warning);
   const failures = new Failures(server, log);
   handleSignals(server, log);
   showProgress(server, log);
-  setProcessTitle(config, request.configFile);
+  setProcessTitle(server, request.configFile);
   config.onChange(['proc-title-template', 'port', 'tls-port', 'bind'], () => {
-    setProcessTitle(config, request.configFile);
+    setProcessTitle(server, request.configFile);
     return undefined;
   });
   loadUsers(server, extras);
@@ -137,13 +143,13 @@ async function runServer(request: RunRequest): Promise<void> {
   tellParent('ready');
   log.notice('Server initialized');
   failures.isServing = true;
-  if (!(await loadData(server, log, failures))) return;
+  if (!request.isSentinel && !(await loadData(server, log, failures))) return;
   server.begin();
   for (const { kind } of server.network.listeners()) {
     log.notice(`Ready to accept connections ${kind}`);
   }
   supervisor.ready();
-  warmUp();
+  if (!request.isSentinel) warmUp();
 }
 
 /** @returns whether the server is still wanted */
@@ -168,7 +174,9 @@ function readConfig(
     directories: files,
     warn: (text) => process.stderr.write(`${text}\n`),
   });
-  try {
+  const commands = request.isSentinel ? sentinelCommands() : allCommands;
+  if (request.isSentinel) applySentinelDefaults(config);
+  return orConfigFailure(() => {
     const extras = loadConfig(
       config,
       files,
@@ -179,12 +187,20 @@ function readConfig(
       },
       {
         isSentinel: request.isSentinel,
-        commandExists: isCommand,
-        checkUser: userLineCheck(allCommands, config),
+        commandExists: (name) => commands.some((spec) => spec.name === lowerAscii(name)),
+        checkUser: userLineCheck(commands, config),
       },
     );
     process.chdir(config.values.dir);
+    if (request.isSentinel) extras.warnings.push(...dropDataDirectives(config));
     return { config, extras };
+  });
+}
+
+/** Ends the process if `read` finds the configuration wrong. */
+function orConfigFailure<T>(read: () => T): T {
+  try {
+    return read();
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     const text = fatalConfigText(error, REDIS_VERSION);
@@ -194,11 +210,11 @@ function readConfig(
   }
 }
 
-function openServerLog(config: Config): OpenLog {
+function openServerLog(config: Config, { isSentinel }: RunRequest): OpenLog {
   const { loglevel, logfile, daemonize: isDaemon } = config.values;
   try {
     const file = logfile === '' && isDaemon && isDaemonChild() ? '/dev/null' : logfile;
-    const role = () => (config.values.replicaof === null ? 'M' : 'S');
+    const role = isSentinel ? () => 'X' : () => (config.values.replicaof === null ? 'M' : 'S');
     const log = openLog({ level: loglevel, file, format: config.values['log-format'], role });
     process.once('exit', () => log.finish());
     config.onChange(['loglevel', 'log-format'], (now) => {
@@ -213,10 +229,6 @@ function openServerLog(config: Config): OpenLog {
     tellParent(text);
     process.exit(1);
   }
-}
-
-function isCommand(name: string): boolean {
-  return allCommands.some((spec) => spec.name === lowerAscii(name));
 }
 
 /** As Redis: a file where one is named, and for daemons always. */

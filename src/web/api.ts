@@ -8,7 +8,7 @@
 import type { History } from './history.js';
 import { HttpError } from './http.js';
 import { infoField, parseInfo } from './info-text.js';
-import { CommandError, type Link, type Reply } from './link.js';
+import { type Link, optional, type Reply } from './link.js';
 
 /** Keys looked at per request, and members of a collection shown per request. */
 const KEYS_PER_PAGE = 100;
@@ -229,16 +229,6 @@ function inDatabase(
 ): Promise<Reply[]> {
   const select = link.command('SELECT', query.get('db') ?? '0');
   return Promise.all([select, ...commands.map((args) => link.command(...args))]);
-}
-
-/** What not every server or user can say, as null. */
-async function optional(reply: Promise<Reply>): Promise<Reply> {
-  try {
-    return await reply;
-  } catch (error) {
-    if (error instanceof CommandError && error.code !== 'CLOSED') return null;
-    throw error;
-  }
 }
 
 function named(key: Buffer): { key: string; name: Shown } {

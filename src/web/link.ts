@@ -67,6 +67,16 @@ export class Link {
   }
 }
 
+/** What not every server or user can say, as null. */
+export async function optional(reply: Promise<Reply>): Promise<Reply> {
+  try {
+    return await reply;
+  } catch (error) {
+    if (error instanceof CommandError && error.code !== 'CLOSED') return null;
+    throw error;
+  }
+}
+
 function toBytes(arg: Argument): Buffer {
   return Buffer.isBuffer(arg) ? arg : Buffer.from(String(arg));
 }

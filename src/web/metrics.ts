@@ -4,17 +4,16 @@
  *
  * Each scrape builds its values anew: nothing has to be kept up to date in between.
  */
-import type { Metric, Registry } from 'prom-client';
-import { type InfoFields, infoField, infoParts, parseInfo } from './info-text.js';
-import { CommandError, type Link, type Reply } from './link.js';
-import { COUNTERS, GAUGES, INSTANCE_LABELS } from './metric-names.js';
 
-const PREFIX = 'redis_';
+import { type InfoFields, infoField, infoParts, parseInfo } from './info-text.js';
+import { type Link, optional, type Reply } from './link.js';
+import { COUNTERS, GAUGES, INSTANCE_LABELS } from './metric-names.js';
+import { Metrics, type Sample } from './metric-set.js';
+import { addSentinel } from './sentinel-metrics.js';
+
 /** Words that stand for a number. */
 const WORDS: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
 const CONFIG_GAUGES = ['maxclients', 'maxmemory', 'io-threads'];
-/** One line of a metric; `part` follows the metric's name (`_sum`). */
-type Sample = readonly [labels: Record<string, string>, value: number, part?: string];
 
 /**
  * @returns text in the format of `contentType`
@@ -27,6 +26,10 @@ export async function scrape(link: Link): Promise<{ text: string; contentType: s
   metrics.gauge('up', 'Whether the server has answered.', 1);
   addFields(metrics, info);
   addInstance(metrics, info);
+  if (info.has('sentinel')) {
+    await addSentinel(metrics, info, link);
+    return metrics.render();
+  }
   const databases = await addConfig(metrics, link);
   addKeyspace(metrics, info, databases);
   addCommands(metrics, info);
@@ -35,41 +38,6 @@ export async function scrape(link: Link): Promise<{ text: string; contentType: s
   await addSlowLog(metrics, link);
   await addLatency(metrics, link);
   return metrics.render();
-}
-
-/** Collects values; prom-client writes them. */
-class Metrics {
-  constructor(private readonly registry: Registry) {}
-
-  gauge(name: string, help: string, value: number): void {
-    this.add('gauge', name, help, [[{}, value]]);
-  }
-
-  add(
-    type: 'gauge' | 'counter' | 'summary',
-    name: string,
-    help: string,
-    samples: readonly Sample[],
-  ): void {
-    if (samples.length === 0) return;
-    const fullName = PREFIX + name;
-    const values = samples.map(([labels, value, part]) => ({
-      labels,
-      value,
-      metricName: part === undefined ? fullName : fullName + part,
-    }));
-    const metric = {
-      name: fullName,
-      help,
-      type,
-      get: async () => ({ name: fullName, help, type, values }),
-    };
-    this.registry.registerMetric(metric as unknown as Metric);
-  }
-
-  async render(): Promise<{ text: string; contentType: string }> {
-    return { text: await this.registry.metrics(), contentType: this.registry.contentType };
-  }
 }
 
 function addFields(metrics: Metrics, info: InfoFields): void {
@@ -99,7 +67,7 @@ function addInstance(metrics: Metrics, info: InfoFields): void {
 
 /** @returns the number of databases; 0 if CONFIG GET may not be used */
 async function addConfig(metrics: Metrics, link: Link): Promise<number> {
-  const reply = await allowed(link.command('CONFIG', 'GET', ...CONFIG_GAUGES, 'databases'));
+  const reply = await optional(link.command('CONFIG', 'GET', ...CONFIG_GAUGES, 'databases'));
   if (!Array.isArray(reply)) return 0;
   let databases = 0;
   for (let i = 0; i + 1 < reply.length; i += 2) {
@@ -188,7 +156,7 @@ function addReplication(metrics: Metrics, info: InfoFields): void {
 }
 
 async function addCluster(metrics: Metrics, link: Link): Promise<void> {
-  const reply = await allowed(link.command('CLUSTER', 'INFO'));
+  const reply = await optional(link.command('CLUSTER', 'INFO'));
   for (const [field, text] of parseInfo(`# Cluster\r\n${reply ?? ''}`).get('cluster')!) {
     if (!field.startsWith('cluster_')) continue;
     const name = GAUGES[field] ?? field.replace('-', '_');
@@ -197,8 +165,8 @@ async function addCluster(metrics: Metrics, link: Link): Promise<void> {
 }
 
 async function addSlowLog(metrics: Metrics, link: Link): Promise<void> {
-  const length = await allowed(link.command('SLOWLOG', 'LEN'));
-  const entries = await allowed(link.command('SLOWLOG', 'GET', 1));
+  const length = await optional(link.command('SLOWLOG', 'LEN'));
+  const entries = await optional(link.command('SLOWLOG', 'GET', 1));
   if (typeof length === 'number')
     metrics.gauge('slowlog_length', 'Entries of the slow log.', length);
   if (!Array.isArray(entries)) return;
@@ -209,7 +177,7 @@ async function addSlowLog(metrics: Metrics, link: Link): Promise<void> {
 }
 
 async function addLatency(metrics: Metrics, link: Link): Promise<void> {
-  const events = await allowed(link.command('LATENCY', 'LATEST'));
+  const events = await optional(link.command('LATENCY', 'LATEST'));
   if (!Array.isArray(events)) return;
   const last: Sample[] = [];
   const spikes: Sample[] = [];
@@ -220,16 +188,6 @@ async function addLatency(metrics: Metrics, link: Link): Promise<void> {
   }
   metrics.add('gauge', 'latency_spike_last', 'When such an event was last noted, Unix time.', last);
   metrics.add('gauge', 'latency_spike_duration_seconds', 'How long it took.', spikes);
-}
-
-/** What a command that not every user may use says; undefined: this one may not. */
-async function allowed(reply: Promise<Reply>): Promise<Reply | undefined> {
-  try {
-    return await reply;
-  } catch (error) {
-    if (error instanceof CommandError && error.code !== 'CLOSED') return undefined;
-    throw error;
-  }
 }
 
 /** A field's number; NaN for a text. */

@@ -102,10 +102,10 @@ test('a file that is not there is told', () => {
   expect(err).toContain("can't open config file '/no/such/redis.conf'");
 });
 
-test('sentinel mode is refused clearly while there is none', () => {
+test('a Sentinel does not start without a file', () => {
   expect(run('--sentinel')).toMatchObject({
     status: 1,
-    err: expect.stringMatching(/no sentinel mode/),
+    out: expect.stringMatching(/needs config file/),
   });
 });
 

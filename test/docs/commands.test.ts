@@ -2,9 +2,11 @@
  * The table in docs/commands.md is made from the declarations. After a change:
  * `UPDATE_DOCS=1 npx vitest run test/docs`.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { allCommands } from '../../src/commands/index.js';
+import { sentinelCommands } from '../../src/sentinel/commands/index.js';
 import type { CommandSpec } from '../../src/server/api/command.js';
 import { RESPD_VERSION } from '../../src/server/api/version.js';
 
@@ -13,7 +15,8 @@ const SECTION = /(<!-- commands -->\n)[\s\S]*?(<!-- \/commands -->)/;
 
 test('commands.md lists every command', () => {
   const text = readFileSync(PAGE, 'utf8');
-  const wanted = text.replace(SECTION, `$1${commandTable(allCommands)}$2`);
+  const specs = [...allCommands, ...sentinelCommands().filter(({ group }) => group === 'sentinel')];
+  const wanted = text.replace(SECTION, `$1${commandTable(specs)}$2`);
   if (process.env['UPDATE_DOCS']) writeFileSync(PAGE, wanted);
   else expect(text).toBe(wanted);
 });

@@ -10,6 +10,7 @@
  *
  * Every line ends with CRLF, the last one too: clients look for it behind a field's value.
  */
+
 import type { InfoApi } from '../../server/api/server.js';
 import { clientsSection } from './clients-section.js';
 import { commandStatsSection, errorStatsSection, latencyStatsSection } from './command-sections.js';
@@ -19,6 +20,7 @@ import { keyspaceSection, modulesSection } from './keyspace-section.js';
 import { memorySection } from './memory-section.js';
 import { persistenceSection } from './persistence-section.js';
 import { clusterSection, replicationSection } from './replication-section.js';
+import { sentinelSection } from './sentinel-section.js';
 import { serverSection } from './server-section.js';
 import { debugSection, statsSection } from './stats-section.js';
 
@@ -40,11 +42,13 @@ const SECTIONS: readonly InfoSection[] = [
   debugSection,
 ];
 
+const OF_SENTINEL = [serverSection, clientsSection, statsSection, cpuSection, sentinelSection];
+
 export class Info implements InfoApi {
   constructor(private readonly context: InfoContext) {}
 
   render(sections: readonly string[]): string {
-    return chosen(sections)
+    return chosen(this.context.mode === 'sentinel' ? OF_SENTINEL : SECTIONS, sections)
       .map((section) => this.text(section))
       .join('\r\n');
   }
@@ -59,11 +63,11 @@ export class Info implements InfoApi {
 }
 
 /** The sections that these words name, in any case; no words: the default ones. */
-function chosen(words: readonly string[]): InfoSection[] {
+function chosen(sections: readonly InfoSection[], words: readonly string[]): InfoSection[] {
   const asked = new Set(words.map((word) => word.toLowerCase()));
   const defaults = words.length === 0 || asked.has('default');
   const all = asked.has('all') || asked.has('everything');
-  return SECTIONS.filter(
+  return sections.filter(
     ({ name, aliases, shown }) =>
       asked.has(name) ||
       aliases?.some((alias) => asked.has(alias)) ||

@@ -30,7 +30,7 @@ export const serverSection: InfoSection = {
     yield ['redis_git_sha1', '00000000'];
     yield ['redis_git_dirty', 0];
     yield ['redis_build_id', REDIS_BUILD_ID];
-    yield ['redis_mode', config.values['cluster-enabled'] ? 'cluster' : 'standalone'];
+    yield ['redis_mode', context.mode];
     yield ['os', `${os.type()} ${os.release()} ${os.machine()}`];
     yield ['arch_bits', process.arch === 'arm' || process.arch === 'ia32' ? 32 : 64];
     yield ['monotonic_clock', 'POSIX clock_gettime'];

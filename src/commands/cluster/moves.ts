@@ -5,8 +5,8 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import type { SlotOrder, SlotRange } from '../../server/api/slot-moves.js';
+import { replyFields } from '../reply-fields.js';
 import { clusterOf } from './cluster-of.js';
-import { replyFields } from './replies.js';
 import { slotArg } from './slot-args.js';
 import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH, SLOT_RANGES } from './specs.js';
 

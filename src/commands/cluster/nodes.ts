@@ -1,4 +1,5 @@
 /** CLUSTER subcommands about nodes: who belongs to the cluster, and in which role. */
+
 import { isIP } from 'node:net';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -6,8 +7,9 @@ import type { Call } from '../../server/api/call.js';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
+import { replyFields } from '../reply-fields.js';
 import { changing, clusterOf } from './cluster-of.js';
-import { infoText, replyFields } from './replies.js';
+import { infoText } from './replies.js';
 import { CHANGES_CLUSTER, MAX_GIVEN_EPOCH } from './specs.js';
 
 const MAX_PORT = 65535;

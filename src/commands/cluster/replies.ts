@@ -1,20 +1,8 @@
 /** What a node knows of its cluster, in the forms that clients read. */
+
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { ClusterSummary, ServedRange, Shard } from '../../server/api/cluster.js';
-
-/** A map of texts and integers; what is undefined is left out. */
-export function replyFields(
-  reply: ReplyWriter,
-  fields: Readonly<Record<string, string | number | undefined>>,
-): void {
-  const present = Object.entries(fields).filter(([, value]) => value !== undefined);
-  reply.map(present.length);
-  for (const [name, value] of present) {
-    reply.bulkText(name);
-    if (typeof value === 'number') reply.int(value);
-    else reply.bulkText(value!);
-  }
-}
+import { replyFields } from '../reply-fields.js';
 
 export function infoText(summary: ClusterSummary): string {
   const lines = [

@@ -138,7 +138,8 @@ function parseHello(call: Call): HelloOptions {
 
 function replyWithServer(call: Call): void {
   const { client, reply, server } = call;
-  reply.map(7);
+  const hasRole = server.mode !== 'sentinel';
+  reply.map(hasRole ? 7 : 6);
   reply.bulkText('server');
   reply.bulkText('redis');
   reply.bulkText('version');
@@ -148,9 +149,11 @@ function replyWithServer(call: Call): void {
   reply.bulkText('id');
   reply.int(client.id);
   reply.bulkText('mode');
-  reply.bulkText(server.config.values['cluster-enabled'] ? 'cluster' : 'standalone');
-  reply.bulkText('role');
-  reply.bulkText('master');
+  reply.bulkText(server.mode);
+  if (hasRole) {
+    reply.bulkText('role');
+    reply.bulkText(server.replication.isReplica ? 'replica' : 'master');
+  }
   reply.bulkText('modules');
   reply.array(0);
 }

@@ -28,7 +28,10 @@ import type { SlowLogApi } from './slowlog.js';
 import type { TrackingApi } from './tracking.js';
 import type { TransactionsApi } from './transactions.js';
 
+export type ServerMode = 'standalone' | 'cluster' | 'sentinel';
+
 export interface ServerApi {
+  readonly mode: ServerMode;
   readonly keyspace: Keyspace;
   readonly config: Config;
   readonly clients: ClientRegistry;

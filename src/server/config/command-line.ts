@@ -41,7 +41,7 @@ export interface RunRequest {
 export interface CommandLineContext {
   /** What relative paths are relative to; absolute. */
   readonly workingDirectory: string;
-  /** The name the program was started by: one with "redis-sentinel" in it is a sentinel. */
+  /** The name the program was started by: "respd-sentinel", "redis-sentinel" and their like are a sentinel. */
   readonly programName?: string;
 }
 
@@ -50,7 +50,8 @@ export function parseCommandLine(
   args: readonly string[],
   { workingDirectory, programName = '' }: CommandLineContext,
 ): CommandLine {
-  const isSentinel = programName.includes('redis-sentinel') || args.includes('--sentinel');
+  const isSentinel =
+    /(redis|respd|valkey)-sentinel[^/\\]*$/.test(programName) || args.includes('--sentinel');
   const [first] = args;
   if (first === undefined) return { mode: 'run', readsStdin: false, isSentinel };
   const special = specialOption(first, args.length);

@@ -135,7 +135,7 @@ export class RewriteDraft {
     if (registered !== undefined) return registered.primary;
     if (!FILE_ONLY.has(name) && !isForeign(name)) return undefined;
     const isSentinelLine = this.isSentinel && name === 'sentinel' && second !== undefined;
-    return isSentinelLine ? `sentinel ${second}` : name;
+    return isSentinelLine ? `sentinel ${second.toLowerCase()}` : name;
   }
 }
 

@@ -1,11 +1,12 @@
 /**
- * A connection on which respd is the client: to where keys or slots are sent, from the page to its own server.
- * It speaks RESP2, and replies come in the order of their requests.
+ * A connection on which respd is the client: to where keys or slots are sent, to what a Sentinel watches, from
+ * the page to its own server. It speaks RESP2, and replies come in the order of their requests.
  *
  *     connecting ──> open ──> closed          whoever ends it; nothing is told after `onClose`
  *
  * It has no clock: how long to wait is for its owner to say.
  */
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import Denque from 'denque';
 import Parser from 'redis-parser';
@@ -56,6 +57,11 @@ export class RespClient {
     stream.on('drain', () => this.state === 'open' && events.onWritable?.());
     stream.on('error', (error) => this.lost(error));
     for (const event of ['end', 'close']) stream.on(event, () => this.lost(undefined));
+  }
+
+  /** The address of this end; '' where there is none. */
+  get localIp(): string {
+    return (this.stream as Socket).localAddress ?? '';
   }
 
   /** Bytes that wait to be sent. */

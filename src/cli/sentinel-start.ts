@@ -1,0 +1,35 @@
+/** Where the start of a Sentinel differs from that of a server. */
+import { accessSync, constants } from 'node:fs';
+import type { Config } from '../server/config/config.js';
+import { systemErrorText } from '../text/system-error.js';
+
+const SENTINEL_PORT = 26379;
+
+/** Before the file is read. */
+export function applySentinelDefaults(config: Config): void {
+  config.force('port', SENTINEL_PORT);
+  config.force('protected-mode', false);
+}
+
+/** A Sentinel has no data, and must not overwrite those of a server in the same folder. @returns warnings */
+export function dropDataDirectives(config: Config): string[] {
+  const given = (['save', 'appendonly', 'replicaof', 'cluster-enabled'] as const).filter(
+    (name) => !config.isDefault(name),
+  );
+  config.force('save', []);
+  config.force('appendonly', false);
+  config.force('replicaof', null);
+  config.force('cluster-enabled', false);
+  return given.map((name) => `${name} has no effect on a Sentinel.`);
+}
+
+/** Why it can't keep its state; undefined: it can. */
+export function sentinelFileRefusal(path: string | undefined): string | undefined {
+  if (path === undefined) return 'Sentinel needs config file on disk to save state. Exiting...';
+  try {
+    accessSync(path, constants.W_OK);
+    return undefined;
+  } catch (error) {
+    return `Sentinel config file ${path} is not writable: ${systemErrorText(error)}. Exiting...`;
+  }
+}

@@ -1,0 +1,151 @@
+/** SENTINEL subcommands by which an operator says what is watched, and how. */
+import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import { globMatchText } from '../../text/glob.js';
+import { parseAddress } from '../state/addresses.js';
+import { GONE_MS } from '../state/pings.js';
+import { isHost, parseCount } from '../state/settings.js';
+import {
+  ADDRESS,
+  answerWhenSaved,
+  COMMON,
+  groupOf,
+  MASTER_NAME,
+  pairs,
+  sentinelOf,
+  wordsFrom,
+} from './subcommand.js';
+
+const BAD_QUORUM = new ReplyError('ERR Invalid quorum');
+const SMALL_QUORUM = new ReplyError('ERR Quorum must be 1 or greater.');
+const BAD_HOST = new ReplyError('ERR Invalid IP address or hostname specified');
+const BAD_PORT = new ReplyError('ERR Invalid port');
+const NO_SUCH_PORT = new ReplyError('ERR Invalid port number.');
+
+const monitor: CommandSpec = {
+  ...COMMON,
+  name: 'monitor',
+  summary: 'Begins to watch a master.',
+  arity: 6,
+  args: [{ name: 'name', type: 'string' }, ...ADDRESS, { name: 'quorum', type: 'integer' }],
+  reply: 'OK',
+  run(call: Call) {
+    const { args } = call;
+    const { admin, view } = sentinelOf(call).state;
+    const [name = '', host = ''] = wordsFrom(call, 2);
+    const quorum = args.int(5, BAD_QUORUM);
+    const address = parseAddress(host, String(args.int(4, BAD_PORT)));
+    if (quorum <= 0) throw SMALL_QUORUM;
+    if (parseCount(args.text(5)) === undefined) throw BAD_QUORUM;
+    if (!isHost(host) || !view.addresses.isAllowed(host)) throw BAD_HOST;
+    if (address === undefined) throw NO_SUCH_PORT;
+    const added = new Promise<void>((done) => view.addresses.lookUp(host, done)).then(() => {
+      if (view.addresses.ipOf(host) === '') throw BAD_HOST;
+      admin.monitor(name, address, quorum);
+    });
+    answerWhenSaved(call, undefined, added);
+  },
+};
+
+const remove: CommandSpec = {
+  ...COMMON,
+  name: 'remove',
+  summary: 'Stops watching a master.',
+  arity: 3,
+  args: [MASTER_NAME],
+  reply: 'OK',
+  run(call: Call) {
+    sentinelOf(call).state.admin.remove(groupOf(call));
+    answerWhenSaved(call);
+  },
+};
+
+const set: CommandSpec = {
+  ...COMMON,
+  name: 'set',
+  summary: 'Changes how a master is watched.',
+  arity: -5,
+  args: [MASTER_NAME, pairs('option')],
+  reply: 'OK',
+  run(call: Call) {
+    const { admin, view } = sentinelOf(call).state;
+    const group = groupOf(call);
+    // It begins when this command is over, and so has what was set before a wrong option, too.
+    view.save();
+    admin.set(group, wordsFrom(call, 3));
+    answerWhenSaved(call);
+  },
+};
+
+const reset: CommandSpec = {
+  ...COMMON,
+  name: 'reset',
+  summary: 'Forgets the replicas and Sentinels of all masters whose name matches.',
+  arity: 3,
+  args: [{ name: 'pattern', type: 'pattern' }],
+  reply: 'integer',
+  run(call: Call) {
+    const { admin, view } = sentinelOf(call).state;
+    const groups = [...view.groups.values()].filter(({ name }) =>
+      globMatchText(call.args.text(2), name),
+    );
+    for (const group of groups) admin.reset(group);
+    view.save();
+    call.reply.int(groups.length);
+  },
+};
+
+const prune: CommandSpec = {
+  ...COMMON,
+  name: 'prune',
+  summary:
+    'Forgets the replicas and Sentinels of a master that have been down for an hour, or for so long.',
+  since: '9.0.0',
+  arity: -3,
+  args: [MASTER_NAME, { name: 'milliseconds', type: 'integer', optional: true }],
+  reply: { arrayOf: 'bulk' },
+  run(call: Call) {
+    const { args } = call;
+    if (args.count > 4) throw SYNTAX_ERROR;
+    const downForMs = args.count === 4 ? args.intWithin(3, 0, Number.MAX_SAFE_INTEGER) : GONE_MS;
+    const gone = sentinelOf(call).state.admin.prune(groupOf(call), downForMs);
+    answerWhenSaved(call, (reply) => reply.bulkTexts(gone));
+  },
+};
+
+const failover: CommandSpec = {
+  ...COMMON,
+  name: 'failover',
+  summary:
+    'Has a replica take the place of a master: at once, or after an election and without loss.',
+  arity: -3,
+  args: [
+    MASTER_NAME,
+    {
+      name: 'coordinated',
+      type: 'pure-token',
+      token: 'COORDINATED',
+      optional: true,
+      since: '9.0.0',
+    },
+  ],
+  reply: 'OK',
+  run(call: Call) {
+    const { args, reply } = call;
+    const isCoordinated = args.count === 4 && args.is(3, 'COORDINATED');
+    if (args.count > 3 && !isCoordinated) throw SYNTAX_ERROR;
+    sentinelOf(call).state.admin.failover(groupOf(call), isCoordinated ? 'coordinated' : 'forced');
+    reply.ok();
+  },
+};
+
+export const masterSubcommands: readonly CommandSpec[] = [
+  failover,
+  monitor,
+  prune,
+  remove,
+  reset,
+  set,
+];

@@ -1,0 +1,77 @@
+/** What the subcommands of SENTINEL share. */
+import { answerWith } from '../../commands/answer.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { ReplyWriter } from '../../resp/reply-writer.js';
+import type { Call } from '../../server/api/call.js';
+import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { ServerApi } from '../../server/api/server.js';
+import type { Sentinel } from '../sentinel.js';
+import type { Group } from '../state/group.js';
+
+const NO_SUCH_MASTER = new ReplyError('ERR No such master with that name');
+const NOT_SAVED = new ReplyError('ERR Failed to save config file. Check server logs.');
+
+export const MASTER_NAME: ArgSpec = { name: 'master-name', type: 'string' };
+export const ADDRESS: readonly ArgSpec[] = [
+  { name: 'ip', type: 'string' },
+  { name: 'port', type: 'integer' },
+];
+export const COMMON = {
+  since: '2.8.4',
+  group: 'sentinel',
+  complexity: 'O(N) where N is the number of instances concerned',
+  flags: ['admin', 'sentinel', 'only_sentinel'],
+} as const satisfies Partial<CommandSpec>;
+
+/** Options with their values, one pair or more. */
+export function pairs(name: string): ArgSpec {
+  return {
+    name: 'data',
+    type: 'block',
+    multiple: true,
+    args: [
+      { name, type: 'string' },
+      { name: 'value', type: 'string' },
+    ],
+  };
+}
+
+/** Only a server that is a Sentinel has these commands. */
+export function sentinelOf({ server }: Call): Sentinel {
+  const { sentinel } = server as ServerApi & { readonly sentinel: Sentinel };
+  sentinel.state.view.wake();
+  return sentinel;
+}
+
+/** The master that the first argument names. @throws ReplyError */
+export function groupOf(call: Call): Group {
+  const group = sentinelOf(call).state.view.groups.get(call.args.text(2));
+  if (group === undefined) throw NO_SUCH_MASTER;
+  return group;
+}
+
+export function wordsFrom({ args }: Call, first: number): string[] {
+  return Array.from({ length: args.count - first }, (_, i) => args.text(first + i));
+}
+
+/**
+ * Answers once the file has the change. If it can't be saved, the change stays all the same.
+ * @param change a change that takes time; it may fail with a ReplyError
+ */
+export function answerWhenSaved(
+  call: Call,
+  answer: (reply: ReplyWriter) => void = (reply) => reply.ok(),
+  change: Promise<void> = Promise.resolve(),
+): void {
+  const { store } = sentinelOf(call);
+  const outcome = change.then(
+    () =>
+      new Promise<ReplyError | undefined>((done) =>
+        store.save((isSaved) => done(isSaved ? undefined : NOT_SAVED)),
+      ),
+    (error: ReplyError) => error,
+  );
+  answerWith(call, outcome, (reply, error) =>
+    error === undefined ? answer(reply) : reply.error(error),
+  );
+}

@@ -1,0 +1,108 @@
+/**
+ * Writes a Sentinel's configuration file. The event loop doesn't wait for the disk: a slow one would put the
+ * Sentinel into TILT just when it is needed. One write is under way at a time, and serves all who asked before it.
+ */
+import type { Disk } from '../persistence/disk.js';
+import { readSmallFile, replaceSmallFileLater } from '../persistence/small-file.js';
+import type { Acl } from '../server/acl/acl.js';
+import type { Clock } from '../server/api/clock.js';
+import type { Log } from '../server/api/log.js';
+import type { Config } from '../server/config/config.js';
+import { fileText } from '../server/config/config-lines.js';
+import { bytesFromText } from '../server/config/config-text.js';
+import { rewriteConfigText } from '../server/config/rewrite.js';
+import { RareLine } from '../server/rare-line.js';
+import { quoteBytes } from '../text/quote.js';
+import { systemErrorText } from '../text/system-error.js';
+import { DIRECTIVE_NAMES, writeDirectives } from './directives.js';
+import type { SentinelView } from './state/view.js';
+
+export interface ConfigStoreParts {
+  readonly acl: Acl;
+  readonly clock: Clock;
+  readonly config: Config;
+  /** Undefined: the state lasts as long as the process. */
+  readonly configFile: string | undefined;
+  readonly disk: Disk;
+  readonly log: Log;
+}
+
+const RETRY_MS = 1000;
+
+export class ConfigStore {
+  private readonly waiting: ((isSaved: boolean) => void)[] = [];
+  /** The write that is under way, and those behind it. */
+  private writing: Promise<void> = Promise.resolve();
+  /** When to try again what has failed, by the monotonic clock. */
+  private retryMs = Number.POSITIVE_INFINITY;
+  private readonly rare = new RareLine();
+
+  constructor(
+    private readonly parts: ConfigStoreParts,
+    private readonly view: SentinelView,
+  ) {}
+
+  save(done: (isSaved: boolean) => void): void {
+    this.retryMs = Number.POSITIVE_INFINITY;
+    if (this.waiting.push(done) > 1) return;
+    this.writing = this.writing.then(async () => {
+      const served = this.waiting.splice(0);
+      const isSaved = await this.write();
+      for (const tell of served) this.parts.clock.defer(() => tell(isSaved));
+    });
+  }
+
+  retry(): void {
+    if (this.parts.clock.monotonicNow() >= this.retryMs) this.save(() => {});
+  }
+
+  /** Resolves when nothing is left to be written. */
+  finish(): Promise<void> {
+    return this.writing;
+  }
+
+  private async write(): Promise<boolean> {
+    const { clock, configFile: path, disk, log } = this.parts;
+    if (path === undefined) return true;
+    try {
+      const old = disk.isFile(path) ? fileText(readSmallFile(disk, path)) : '';
+      const how = await replaceSmallFileLater(disk, path, bytesFromText(this.rewritten(old)));
+      if (how === 'in place') {
+        this.warn(
+          `${path} can't be replaced and is written in place, which a crash may tear. Give Sentinel the whole folder.`,
+        );
+      }
+      log.notice('Sentinel new configuration saved on disk');
+      return true;
+    } catch (error) {
+      this.retryMs = clock.monotonicNow() + RETRY_MS;
+      this.warn(
+        `WARNING: Sentinel was not able to save the new configuration on disk!!!: ${systemErrorText(error)}. It gives no vote until it can.`,
+      );
+      return false;
+    }
+  }
+
+  private warn(text: string): void {
+    if (this.rare.isDue(text)) this.parts.log.warning(text);
+  }
+
+  private rewritten(old: string): string {
+    const { acl, config } = this.parts;
+    return rewriteConfigText(old, config, {
+      isSentinel: true,
+      users: acl.configuredLines(),
+      addLines: (draft) => {
+        for (const name of DIRECTIVE_NAMES) draft.markProcessed(`sentinel ${name}`);
+        for (const { isNeeded, words } of writeDirectives(this.view)) {
+          const [name, ...args] = words;
+          const isBare = (word: string) => name !== 'announce-ip' && /^[!$-&(-[\]-~]+$/.test(word);
+          const rest = args.map((word) =>
+            isBare(word) ? word : quoteBytes(Buffer.from(word, 'latin1')),
+          );
+          draft.put(`sentinel ${name}`, `sentinel ${name} ${rest.join(' ')}`, isNeeded);
+        }
+      },
+    });
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Sentinels agree that a master is down (odown), and on who replaces it.
+ *
+ * An epoch elects one leader for a master: a round asks for votes in one epoch, counts those of that epoch alone,
+ * and its winner publishes that epoch. The counter of epochs is shared by all masters, and may move on meanwhile.
+ * (Redis counts by the counter, so where several masters fail at once it can lose votes or elect two.)
+ *
+ * A round that everybody has answered and nobody has won is followed by another, after a short and random while.
+ */
+import { type Failover, type Group, NOBODY, type Peer, type Vote } from './group.js';
+import type { Links } from './links.js';
+import type { Answer } from './outside.js';
+import { isSentinelId, parseCount } from './settings.js';
+import type { SentinelView } from './view.js';
+import type { Votes } from './votes.js';
+
+/** An answer holds for so many periods. */
+const ANSWER_PERIODS = 5;
+/** Others notice a death within a period of PINGs: until then they are asked so many times as often. */
+const HURRY = 5;
+const RETRY_MIN_MS = 500;
+const RETRY_SPREAD_MS = 1500;
+
+export class Election {
+  /** A vote has come, or this Sentinel's own is saved. */
+  onVote: (group: Group) => void = () => {};
+
+  constructor(
+    private readonly view: SentinelView,
+    private readonly links: Links,
+    private readonly votes: Votes,
+  ) {}
+
+  /** Each tick, outside of TILT: asks the others, and counts who says that the master is down. */
+  check(group: Group): void {
+    const { view } = this;
+    const { nowMs, periods } = view;
+    const { failover, master, options } = group;
+    const isElecting = failover?.state === 'wait_start';
+    const isEarly = nowMs - master.downMs < 2 * periods['ping-period'];
+    let agreeing = 1;
+    for (const peer of group.peers) {
+      if (nowMs - peer.answeredMs > ANSWER_PERIODS * periods['ask-period']) peer.saysDown = false;
+      if (peer.saysDown) agreeing++;
+      const periodMs = periods['ask-period'] / (isEarly && !peer.saysDown ? HURRY : 1);
+      if ((master.isDown || isElecting) && nowMs - peer.askedMs > periodMs) this.ask(peer);
+    }
+    const isAgreed = master.isDown && agreeing >= options.quorum;
+    if (isAgreed === (group.agreedDownMs !== 0)) return;
+    group.agreedDownMs = isAgreed ? nowMs : 0;
+    if (isAgreed) view.event('warning', '+odown', master, `#quorum ${agreeing}/${options.quorum}`);
+    else view.event('warning', '-odown', master);
+  }
+
+  /** Masters that fail together share an epoch; but one that is known by hellos alone may be a forced failover's. */
+  takeEpoch(group: Group, failover: Failover): void {
+    const { view } = this;
+    const { currentEpoch, electionEpoch } = view;
+    const isForced = failover.cause === 'forced';
+    const isShared =
+      !isForced && electionEpoch === currentEpoch && this.votes.isFree(group, currentEpoch);
+    failover.epoch = isShared ? currentEpoch : currentEpoch + 1;
+    view.raiseEpoch(failover.epoch);
+    if (!isForced) view.electionEpoch = failover.epoch;
+  }
+
+  beginRound(group: Group, failover: Failover): void {
+    failover.retryMs = 0;
+    this.votes.cast(group, { leader: this.view.myId, epoch: failover.epoch });
+    this.votes.whenSaved(group, () => this.onVote(group));
+    for (const peer of group.peers) this.ask(peer);
+  }
+
+  /** How it stands; begins the next round when that is due. */
+  outcome(group: Group, failover: Failover): 'won' | 'lost' | 'open' {
+    const { nowMs, outside, periods } = this.view;
+    const { options, peers, savedVote, vote } = group;
+    // It has voted for another since, whom it must not get in the way of.
+    if (vote.epoch > failover.epoch) return 'lost';
+    if (savedVote === vote && (failover.cause === 'forced' || this.isElected(group, vote)))
+      return 'won';
+    if (
+      nowMs - failover.startMs >
+      Math.min(periods['election-timeout'], options['failover-timeout'])
+    )
+      return 'lost';
+    const isRival = (other?: Vote) =>
+      other !== undefined && other.epoch >= vote.epoch && other.leader !== vote.leader;
+    if (peers.some((peer) => isRival(peer.vote) && this.isElected(group, peer.vote!)))
+      return 'lost';
+    const present = peers.filter(({ isWorking }) => isWorking);
+    if (present.length + 1 < this.needed(group) || savedVote !== vote) return 'open';
+    if (present.some(({ answeredEpoch }) => answeredEpoch < failover.epoch)) return 'open';
+    failover.retryMs ||= nowMs + RETRY_MIN_MS + outside.random() * RETRY_SPREAD_MS;
+    if (nowMs < failover.retryMs) return 'open';
+    if (failover.cause === 'odown' && group.agreedDownMs === 0) return 'lost';
+    this.takeEpoch(group, failover);
+    this.beginRound(group, failover);
+    return 'open';
+  }
+
+  needed({ majority, options }: Group): number {
+    return Math.max(majority, options.quorum);
+  }
+
+  private isElected(group: Group, { epoch, leader }: Vote): boolean {
+    const cast = [group.savedVote, ...group.peers.map(({ vote }) => vote)];
+    const count = cast.filter((vote) => vote?.epoch === epoch && vote.leader === leader).length;
+    return count >= this.needed(group);
+  }
+
+  private ask(peer: Peer): void {
+    const { links, view } = this;
+    if (!links.hasRoom(peer)) return;
+    const { failover, master } = peer.group;
+    const wantsVote = failover?.state === 'wait_start' && failover.cause !== 'forced';
+    const epoch = wantsVote ? failover.epoch : view.currentEpoch;
+    const question = [...view.words(master.address), String(epoch), wantsVote ? view.myId : NOBODY];
+    peer.askedMs = view.nowMs;
+    links.send(peer, ['SENTINEL', 'is-master-down-by-addr', ...question], (answer) => {
+      if (master.isDropped || peer.isDropped || !Array.isArray(answer)) return;
+      this.answered(peer, answer);
+      if (!wantsVote) return;
+      peer.answeredEpoch = epoch;
+      this.onVote(peer.group);
+    });
+  }
+
+  private answered(peer: Peer, [isDown, leader, votedEpoch]: Answer[]): void {
+    const { view } = this;
+    peer.answeredMs = view.nowMs;
+    peer.saysDown = isDown === 1;
+    const epoch = parseCount(String(votedEpoch));
+    if (typeof leader !== 'string' || !isSentinelId(leader) || epoch === undefined) return;
+    if (peer.vote?.epoch !== epoch)
+      view.outside.log('notice', `${peer.runId} voted for ${leader} ${epoch}`);
+    peer.vote = { leader, epoch };
+    view.raiseEpoch(epoch);
+  }
+}

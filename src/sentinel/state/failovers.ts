@@ -1,0 +1,270 @@
+/**
+ * A failover, as its leader runs it. Each step follows as soon as its answer has come.
+ *
+ *     wait_start ──> select_slave ──> send_slaveof_noone ──> wait_promotion ──> reconf_slaves ──> +switch-master
+ *     elected        by fresh INFOs   the order is sent      INFO says master   `parallel-syncs` at a time
+ *
+ * Up to the promotion it can be given up. From then on the new address is told, under the election's epoch.
+ *
+ * A coordinated one has the master hand over by its own FAILOVER, which holds writes until the replica has all.
+ */
+import { chooseReplica } from './choice.js';
+import type { Election } from './election.js';
+import type { DataServer, Failover, Group } from './group.js';
+import type { Hellos } from './hellos.js';
+import type { Infos } from './infos.js';
+import type { Links } from './links.js';
+import type { Members } from './members.js';
+import type { CrashPoint, SentinelView } from './view.js';
+
+export interface FailoverParts {
+  readonly view: SentinelView;
+  readonly election: Election;
+  readonly hellos: Hellos;
+  readonly infos: Infos;
+  readonly links: Links;
+  readonly members: Members;
+}
+
+export class Failovers {
+  constructor(private readonly parts: FailoverParts) {
+    parts.election.onVote = (group) => this.advance(group);
+    parts.infos.onReport = ({ group }) => this.advance(group);
+  }
+
+  /** Each tick, outside of TILT. Only a tick begins one: ticks come at random, so Sentinels seldom begin together. */
+  check(group: Group): void {
+    const { infos, view } = this.parts;
+    const { attemptMs, failover } = group;
+    if (failover?.state === 'wait_promotion') infos.ask(failover.promoted!);
+    if (failover !== undefined) this.advance(group);
+    if (failover !== undefined || group.agreedDownMs === 0) return;
+    const waitMs = attemptMs + 2 * group.options['failover-timeout'] - view.nowMs;
+    if (attemptMs === 0 || waitMs <= 0) this.begin(group, 'odown');
+    else if (group.toldAttemptMs !== attemptMs) {
+      group.toldAttemptMs = attemptMs;
+      const date = new Date(view.outside.unixMs() + waitMs).toUTCString();
+      view.outside.log('notice', `Next failover delay: I will not start a failover before ${date}`);
+    }
+  }
+
+  begin(group: Group, cause: Failover['cause']): void {
+    const { election, view } = this.parts;
+    const { nowMs } = view;
+    const failover: Failover = {
+      cause,
+      startMs: nowMs,
+      epoch: 0,
+      state: 'wait_start',
+      stateMs: nowMs,
+      retryMs: 0,
+      promoted: undefined,
+    };
+    group.failover = failover;
+    election.takeEpoch(group, failover);
+    view.event('warning', '+try-failover', group.master);
+    election.beginRound(group, failover);
+  }
+
+  /** Goes on, as far as that is possible. */
+  private advance(group: Group): void {
+    const { failover } = group;
+    if (failover === undefined || this.parts.view.tilt.isOn) return;
+    const { state } = failover;
+    if (state === 'wait_start') this.awaitElection(group, failover);
+    else if (state === 'select_slave') this.select(group, failover);
+    else if (state === 'reconf_slaves') this.reconfigure(group, failover);
+    else this.promote(group, failover);
+    if (failover.state !== state) this.advance(group);
+  }
+
+  private awaitElection(group: Group, failover: Failover): void {
+    const { election, infos, view } = this.parts;
+    const outcome = election.outcome(group, failover);
+    if (outcome === 'lost') {
+      const { name, peers, usableVoters } = group;
+      this.abort(group, 'not-elected');
+      view.outside.log(
+        'notice',
+        `${usableVoters} of ${peers.length + 1} Sentinels of ${name} answer, and a leader needs ${election.needed(group)} votes.`,
+      );
+    }
+    if (outcome !== 'won') return;
+    view.event('warning', '+elected-leader', group.master);
+    if (this.crashes('crash-after-election')) return;
+    this.enter(failover, 'select_slave', group.master);
+    for (const replica of group.replicas) infos.ask(replica);
+  }
+
+  private select(group: Group, failover: Failover): void {
+    const { view } = this.parts;
+    const isAwaited = ({ isWorking, reportMs }: DataServer) =>
+      isWorking && reportMs < failover.stateMs;
+    if (
+      view.nowMs - failover.stateMs < view.periods['ping-period'] &&
+      group.replicas.some(isAwaited)
+    )
+      return;
+    failover.promoted = chooseReplica(view, group);
+    if (failover.promoted === undefined) {
+      this.abort(group, 'no-good-slave');
+      return;
+    }
+    view.event('warning', '+selected-slave', failover.promoted);
+    this.enter(failover, 'send_slaveof_noone', failover.promoted);
+  }
+
+  private promote(group: Group, failover: Failover): void {
+    const { infos, links, view } = this.parts;
+    const { master, options } = group;
+    const promoted = failover.promoted!;
+    const isCoordinated = failover.cause === 'coordinated';
+    const isSent = failover.state === 'wait_promotion';
+    if (isSent && promoted.report.role === 'master' && promoted.reportMs >= failover.stateMs) {
+      this.publish(group, failover);
+    } else if (
+      view.nowMs - failover.stateMs >
+      options[isCoordinated ? 'down-after-milliseconds' : 'failover-timeout']
+    ) {
+      if (isCoordinated) links.send(master, ['FAILOVER', 'ABORT']);
+      this.abort(group, 'slave-timeout');
+    } else if (
+      promoted.isReachable &&
+      (!isSent || (!isCoordinated && this.isOrderLost(promoted)))
+    ) {
+      if (isCoordinated) this.handOver(group, failover);
+      else links.order(promoted, undefined);
+      promoted.reconfMs = view.nowMs;
+      if (!isSent) this.enter(failover, 'wait_promotion', promoted);
+      infos.ask(promoted);
+    }
+  }
+
+  /** Whether the link that an order went over has broken since. */
+  private isOrderLost({ contact, reconfMs }: DataServer): boolean {
+    return contact.commands !== undefined && contact.commands.createdMs > reconfMs;
+  }
+
+  private handOver(group: Group, failover: Failover): void {
+    const { address, listedAs } = failover.promoted!;
+    // While the master holds writes it holds hellos, and PINGs behind them: it must not come to look dead.
+    const timeoutMs = Math.ceil(group.options['down-after-milliseconds'] / 2);
+    const words = ['FAILOVER', 'TO', listedAs, String(address.port), 'TIMEOUT', String(timeoutMs)];
+    this.parts.links.send(group.master, words, (answer) => {
+      if (
+        answer instanceof Error &&
+        group.failover === failover &&
+        failover.state === 'wait_promotion'
+      )
+        this.abort(group, 'master-refused');
+    });
+  }
+
+  /** The replica is a master: there is no way back. */
+  private publish(group: Group, failover: Failover): void {
+    const { hellos, links, members, view } = this.parts;
+    const promoted = failover.promoted!;
+    view.event('warning', '+promoted-slave', promoted);
+    if (failover.cause === 'coordinated') {
+      // They have these roles already, but not in their files, and their clients don't know.
+      links.order(promoted, undefined);
+      links.order(group.master, promoted.address);
+    }
+    group.configEpoch = failover.epoch;
+    this.enter(failover, 'reconf_slaves', group.master);
+    view.save(() => this.crashes('crash-after-promotion'));
+    members.reconfigureClients(group, 'leader', promoted.address);
+    hellos.greetAll(group);
+  }
+
+  private reconfigure(group: Group, failover: Failover): void {
+    const { members, view } = this.parts;
+    const promoted = failover.promoted!;
+    const others = group.replicas.filter((replica) => replica !== promoted);
+    for (const replica of others) this.noteProgress(replica, promoted);
+    const isLate = view.nowMs - failover.stateMs > group.options['failover-timeout'];
+    // If the new master is down already, this failover has to make way for the next.
+    if (
+      !isLate &&
+      !promoted.isDown &&
+      others.some(({ isDown, reconf }) => !isDown && reconf !== 'done')
+    ) {
+      this.sendOn(others, promoted);
+      return;
+    }
+    if (isLate) view.event('warning', '+failover-end-for-timeout', group.master);
+    view.event('warning', '+failover-end', group.master);
+    for (const replica of isLate ? others : []) {
+      if (replica.reconf === undefined) this.repoint(replica, promoted, '+slave-reconf-sent-be');
+    }
+    members.switchMaster(group, promoted.address);
+  }
+
+  private noteProgress(replica: DataServer, promoted: DataServer): void {
+    const { infos, view } = this.parts;
+    if (replica.reconf === 'sent' && infos.follows(replica, promoted)) {
+      replica.reconf = 'inprog';
+      view.event('notice', '+slave-reconf-inprog', replica);
+    }
+    if (replica.reconf === 'inprog' && replica.report.isLinkUp) {
+      replica.reconf = 'done';
+      view.event('notice', '+slave-reconf-done', replica);
+    }
+    if (replica.reconf === 'sent' && this.isOrderLost(replica)) replica.reconf = undefined;
+  }
+
+  /** Sends replicas to the new master, as long as fewer than `parallel-syncs` are on their way. */
+  private sendOn(replicas: readonly DataServer[], promoted: DataServer): void {
+    const { view } = this.parts;
+    const underWay = () =>
+      replicas.filter(({ reconf }) => reconf === 'sent' || reconf === 'inprog').length;
+    for (const replica of replicas) {
+      if (underWay() >= promoted.group.options['parallel-syncs']) return;
+      if (replica.reconf === undefined && !replica.isDown)
+        this.repoint(replica, promoted, '+slave-reconf-sent');
+      else if (
+        replica.reconf === 'sent' &&
+        view.nowMs - replica.reconfMs > view.periods['slave-reconf-timeout']
+      ) {
+        replica.reconf = 'done';
+        view.event('notice', '-slave-reconf-sent-timeout', replica);
+      }
+    }
+  }
+
+  private repoint(replica: DataServer, promoted: DataServer, event: string): void {
+    const { links, view } = this.parts;
+    if (!replica.isReachable) return;
+    links.order(replica, promoted.address);
+    replica.reconf = 'sent';
+    replica.reconfMs = view.nowMs;
+    view.event('notice', event, replica);
+  }
+
+  private enter(failover: Failover, state: Failover['state'], about: DataServer): void {
+    const { view } = this.parts;
+    failover.state = state;
+    failover.stateMs = view.nowMs;
+    view.event(
+      about.kind === 'master' ? 'warning' : 'notice',
+      `+failover-state-${state.replaceAll('_', '-')}`,
+      about,
+    );
+  }
+
+  private abort(group: Group, reason: string): void {
+    // What an operator has tried in vain must not delay a failover that is needed.
+    if (group.failover!.cause !== 'odown' && group.vote.leader === this.parts.view.myId)
+      group.attemptMs = 0;
+    group.failover = undefined;
+    this.parts.view.event('warning', `-failover-abort-${reason}`, group.master);
+  }
+
+  private crashes(point: CrashPoint): boolean {
+    const { crashPoints, outside } = this.parts.view;
+    if (!crashPoints.has(point)) return false;
+    outside.log('warning', 'Sentinel CRASH because of SENTINEL simulate-failure');
+    outside.crash();
+    return true;
+  }
+}

@@ -1,0 +1,123 @@
+/** Servers are asked for INFO: it names a master's replicas, and shows who has another role than it should. */
+import type { DataServer } from './group.js';
+import type { Links } from './links.js';
+import type { Members } from './members.js';
+import { parseReport, type Report } from './report.js';
+import type { SentinelView } from './view.js';
+
+/** While something is about to change, a server is asked so often. */
+const HURRIED_MS = 1000;
+/** A replica that says it is a master may be right: the hello that would tell so gets this many periods. */
+const HELLO_PERIODS = 4;
+
+export class Infos {
+  /** Told of each report, outside of TILT. */
+  onReport: (server: DataServer) => void = () => {};
+
+  constructor(
+    private readonly view: SentinelView,
+    private readonly links: Links,
+    private readonly members: Members,
+  ) {}
+
+  /** Each tick. */
+  check(server: DataServer): void {
+    const { nowMs, periods } = this.view;
+    const { askedMs, contact, group, kind, report } = server;
+    const isHurried =
+      group.master.isDown || group.failover !== undefined || report.linkDownMs !== 0;
+    const periodMs =
+      report.role !== kind || (kind === 'slave' && isHurried) ? HURRIED_MS : Infinity;
+    // Behind a new link there may be a new process.
+    const isNew = askedMs < (contact.commands?.createdMs ?? 0);
+    if (isNew || nowMs - askedMs > Math.min(periodMs, periods['info-period'])) this.ask(server);
+  }
+
+  ask(server: DataServer): void {
+    if (!this.links.hasRoom(server)) return;
+    server.askedMs = this.view.nowMs;
+    this.links.send(server, ['INFO'], (info) => {
+      if (typeof info !== 'string' || server.isDropped) return;
+      const report = info === server.info ? server.report : parseReport(info, server.report);
+      if (report === undefined) return;
+      server.info = info;
+      this.take(server, report);
+      if (server.kind === 'master') this.findReplicas(server);
+      if (this.view.tilt.isOn) return;
+      if (server.kind === 'slave') this.repair(server);
+      this.onReport(server);
+    });
+  }
+
+  private take(server: DataServer, report: Report): void {
+    const { view } = this;
+    const { group, kind, report: before } = server;
+    server.report = report;
+    server.reportMs = view.nowMs;
+    if (server.runId !== '' && server.runId !== report.runId) {
+      view.event('notice', '+reboot', server);
+      if (kind === 'master' && group.options['master-reboot-down-after-period'] > 0)
+        server.rebootMs = view.nowMs;
+    }
+    server.runId = report.runId;
+    const { master, role } = report;
+    if (
+      master !== undefined &&
+      (master.host !== before.master?.host || master.port !== before.master.port)
+    ) {
+      server.followsMs = view.nowMs;
+      view.addresses.lookUp(master.host);
+    }
+    if (role === before.role) return;
+    server.roleMs = view.nowMs;
+    server.followsMs = view.nowMs;
+    view.event(
+      'verbose',
+      role === kind ? '+role-change' : '-role-change',
+      server,
+      `new reported role is ${role}`,
+    );
+  }
+
+  private findReplicas(master: DataServer): void {
+    const { members, view } = this;
+    for (const address of master.report.replicas) {
+      view.withAddress(address, () => {
+        if (master.isDropped) return;
+        const known = members.serverAt(master.group, address);
+        if (known !== undefined) known.listedAs = address.host;
+        else {
+          view.event('notice', '+slave', members.addReplica(master.group, address));
+          view.save();
+        }
+      });
+    }
+  }
+
+  /** A replica is sent back to the master, when it is sure that this Sentinel's view is not the old one. */
+  private repair(replica: DataServer): void {
+    const { view } = this;
+    const { nowMs, periods } = view;
+    const { failover, master, options } = replica.group;
+    const isSane =
+      master.isWorking &&
+      master.report.role === 'master' &&
+      nowMs - master.reportMs < 2 * periods['info-period'];
+    if (!isSane || failover !== undefined || replica.isDown || this.follows(replica, master))
+      return;
+    const isMaster = replica.report.role === 'master';
+    const patienceMs = isMaster
+      ? HELLO_PERIODS * periods['publish-period']
+      : options['failover-timeout'];
+    if (nowMs - Math.max(replica.followsMs, replica.downMs) <= patienceMs) return;
+    replica.followsMs = nowMs;
+    this.links.order(replica, master.address);
+    view.event('notice', isMaster ? '+convert-to-slave' : '+fix-slave-config', replica);
+  }
+
+  /** Whether a server has last said that it is a replica of this one. */
+  follows({ report }: DataServer, master: DataServer): boolean {
+    if (report.role !== 'slave' || report.master === undefined) return false;
+    return this.view.addresses.areSame(report.master, master.address);
+  }
+}

@@ -1,0 +1,192 @@
+/** Connections to servers and other Sentinels: they are opened, authenticated, used, and given up when silent. */
+import type { Address } from './addresses.js';
+import type { Contact, DataServer, Instance, Link } from './group.js';
+import type { Answer } from './outside.js';
+import type { SentinelView } from './view.js';
+
+export const HELLO_CHANNEL = '__sentinel__:hello';
+/** Nothing is sent by routine while so many commands wait for their answer, for each user of the link. */
+const PENDING_MAX = 100;
+/** A link for hellos hears this Sentinel's own: it is dead after so many periods of silence. */
+const SILENT_PERIODS = 3;
+/** Errors that pass by themselves, or follow from another. */
+const PASSING = /^(LOADING|MASTERDOWN|BUSY|NOTBUSY|EXECABORT)/;
+const SHOWN_ERROR_MAX = 200;
+
+type Purpose = 'commands' | 'hellos';
+
+export class Links {
+  onHello: (text: string) => void = () => {};
+
+  constructor(private readonly view: SentinelView) {}
+
+  /** Each tick. */
+  keep(instance: Instance): void {
+    const { addresses, nowMs, periods } = this.view;
+    const { address, contact, kind } = instance;
+    this.closeSilent(instance);
+    const lacksHellos = kind !== 'sentinel' && contact.hellos === undefined;
+    if (contact.commands !== undefined && !lacksHellos) return;
+    if (nowMs - contact.dialledMs < periods['ping-period']) return;
+    contact.dialledMs = nowMs;
+    const ip = addresses.ipOf(address.host);
+    addresses.lookUp(address.host, () => {
+      if (addresses.ipOf(address.host) === ip) return;
+      this.disconnect(contact);
+      contact.dialledMs = 0;
+    });
+    if (ip === '') return;
+    if (contact.commands === undefined) this.openCommands(instance, ip);
+    if (lacksHellos) this.openHellos(instance, ip);
+  }
+
+  /** Whether it may be sent what is sent again and again. */
+  hasRoom({ contact }: Instance): boolean {
+    return (
+      contact.commands?.isOpen === true && contact.commands.pending < PENDING_MAX * contact.users
+    );
+  }
+
+  /** Does nothing without a link. */
+  send(instance: Instance, words: readonly string[], onAnswer?: (answer: Answer) => void): void {
+    const { commands } = instance.contact;
+    if (commands !== undefined) this.sendOn(commands, instance, words, onAnswer);
+  }
+
+  /**
+   * Gives a server its master, for good. Its clients are closed, so that they ask for the master again.
+   * @param master undefined: it is to be one
+   */
+  order(server: DataServer, master: Address | undefined): void {
+    this.send(server, ['MULTI']);
+    this.send(server, [
+      'SLAVEOF',
+      ...(master === undefined ? ['NO', 'ONE'] : this.view.words(master)),
+    ]);
+    this.send(server, ['CONFIG', 'REWRITE']);
+    for (const type of ['normal', 'pubsub']) this.send(server, ['CLIENT', 'KILL', 'TYPE', type]);
+    this.send(server, ['EXEC']);
+    server.askedMs = 0;
+  }
+
+  disconnect(contact: Contact): void {
+    close(contact, 'commands');
+    close(contact, 'hellos');
+  }
+
+  private closeSilent({ contact, group }: Instance): void {
+    const { nowMs, periods } = this.view;
+    const { answeredMs, commands, hellos, waitingSinceMs } = contact;
+    const oldMs = nowMs - periods['min-link-reconnect-period'];
+    const waitedMs = waitingSinceMs === 0 ? 0 : nowMs - Math.max(waitingSinceMs, answeredMs);
+    if (commands !== undefined && commands.createdMs < oldMs) {
+      if (waitedMs > group.options['down-after-milliseconds'] / 2) close(contact, 'commands');
+    }
+    if (hellos !== undefined && hellos.createdMs < oldMs) {
+      if (nowMs - hellos.heardMs > SILENT_PERIODS * periods['publish-period'])
+        close(contact, 'hellos');
+    }
+  }
+
+  private openCommands(instance: Instance, ip: string): void {
+    const { contact } = instance;
+    // The PING that follows it is waited for from now on.
+    contact.waitingSinceMs ||= this.view.nowMs;
+    contact.pingedMs = 0;
+    this.open(instance, ip, 'commands');
+  }
+
+  private openHellos(instance: Instance, ip: string): void {
+    const link = this.open(instance, ip, 'hellos');
+    if (link === undefined) return;
+    this.sendOn(link, instance, ['SUBSCRIBE', HELLO_CHANNEL], (answer) => {
+      if (answer instanceof Error) close(instance.contact, 'hellos');
+      else link.isOpen = true;
+    });
+  }
+
+  private open(instance: Instance, ip: string, purpose: Purpose): Link | undefined {
+    const { view } = this;
+    const { address, contact } = instance;
+    const connection = view.outside.connect(ip, address.port, {
+      onOpen: () => {
+        link.isOpen ||= purpose === 'commands';
+      },
+      onMessage: view.input((message) => {
+        link.heardMs = view.nowMs;
+        const text = Array.isArray(message) && message[0] === 'message' ? message[2] : undefined;
+        if (typeof text === 'string') this.onHello(text);
+      }),
+      onClose: () => {
+        contact[purpose] = undefined;
+      },
+    });
+    if (connection === undefined) return undefined;
+    const link = {
+      connection,
+      createdMs: view.nowMs,
+      heardMs: view.nowMs,
+      isOpen: false,
+      pending: 0,
+    };
+    contact[purpose] = link;
+    const [user, password] = this.credentials(instance);
+    if (password !== '')
+      this.sendOn(link, instance, ['AUTH', ...(user === '' ? [] : [user]), password]);
+    const name = `sentinel-${view.myId.slice(0, 8)}-${purpose === 'commands' ? 'cmd' : 'pubsub'}`;
+    this.sendOn(link, instance, ['CLIENT', 'SETNAME', name]);
+    return link;
+  }
+
+  private credentials({ group, kind }: Instance): [user: string, password: string] {
+    const { outside, settings } = this.view;
+    if (kind !== 'sentinel') return [group.options['auth-user'], group.options['auth-pass']];
+    if (settings['sentinel-pass'] === '') return ['', outside.password];
+    return [settings['sentinel-user'], settings['sentinel-pass']];
+  }
+
+  private sendOn(
+    link: Link,
+    instance: Instance,
+    words: readonly string[],
+    onAnswer?: (answer: Answer) => void,
+  ): void {
+    const { contact, group } = instance;
+    const name = words[0]!;
+    const renamed = group.renames.get(name);
+    link.pending++;
+    link.connection.send(renamed === undefined ? words : [renamed, ...words.slice(1)], (answer) => {
+      this.view.wake();
+      link.pending--;
+      if (answer instanceof Error) this.refused(instance, name, answer.message);
+      else if (contact.refusals.size > 0) contact.refusals.delete(name);
+      onAnswer?.(answer);
+    });
+  }
+
+  /** A wrong password would look like a dead server: the log tells them apart, once. */
+  private refused(instance: Instance, command: string, error: string): void {
+    const { contact, kind } = instance;
+    const [code = ''] = error.split(' ', 1);
+    // The password may be right at the next try.
+    if (code === 'NOAUTH') this.disconnect(contact);
+    if (PASSING.test(code) || contact.refusals.get(command) === code) return;
+    contact.refusals.set(command, code);
+    const names =
+      kind === 'sentinel' ? 'sentinel-user and sentinel-pass' : 'auth-user and auth-pass';
+    const hint = /^(NOAUTH|WRONGPASS|NOPERM)/.test(code)
+      ? ` Check ${names}, and that user's rights.`
+      : '';
+    // An unknown command is quoted back with its arguments, which may be a password.
+    const said = error.replace(/, with args.*/s, '').slice(0, SHOWN_ERROR_MAX);
+    this.view.outside.log(
+      'warning',
+      `${this.view.describe(instance)} is alive, but refuses ${command}: "${said}".${hint}`,
+    );
+  }
+}
+
+function close(contact: Contact, purpose: Purpose): void {
+  contact[purpose]?.connection.close();
+  contact[purpose] = undefined;
+}

@@ -1,0 +1,115 @@
+/** Who is watched: masters, replicas and other Sentinels come, go and change places. */
+import type { Address } from './addresses.js';
+import { Contact, DataServer, Group, type Instance, NOBODY, Peer } from './group.js';
+import type { Links } from './links.js';
+import { DEFAULT_OPTIONS } from './settings.js';
+import type { SentinelView } from './view.js';
+
+export class Members {
+  constructor(
+    private readonly view: SentinelView,
+    private readonly links: Links,
+  ) {}
+
+  addGroup(name: string, address: Address, quorum: number): Group {
+    const { currentEpoch, groups, nowMs, periods } = this.view;
+    const options = {
+      ...DEFAULT_OPTIONS,
+      quorum,
+      'down-after-milliseconds': periods['default-down-after'],
+      'failover-timeout': periods['default-failover-timeout'],
+    };
+    const group = new Group(name, address, options, nowMs);
+    // It may have watched this master before, and voted.
+    group.vote = { leader: NOBODY, epoch: currentEpoch };
+    groups.set(name, group);
+    return group;
+  }
+
+  removeGroup(group: Group): void {
+    this.view.groups.delete(group.name);
+    group.failover = undefined;
+    for (const instance of [...group.servers, ...group.peers]) this.drop(instance);
+  }
+
+  /** Forgets all that was found out; epochs and the vote stay. */
+  reset(group: Group): void {
+    for (const instance of [...group.servers, ...group.peers]) this.drop(instance);
+    this.beginWith(new DataServer('master', group, group.master.address, this.view.nowMs));
+  }
+
+  serverAt(group: Group, address: Address): DataServer | undefined {
+    return group.servers.find((server) => this.view.addresses.areSame(server.address, address));
+  }
+
+  addReplica(group: Group, address: Address, contact?: Contact): DataServer {
+    const replica = new DataServer('slave', group, address, this.view.nowMs, contact);
+    group.replicas.push(replica);
+    return replica;
+  }
+
+  addPeer(group: Group, address: Address, id: string): Peer {
+    const { addresses, nowMs } = this.view;
+    const twin = this.allPeers().find(
+      (other) => other.runId === id && addresses.areSame(other.address, address),
+    );
+    const peer = new Peer(group, address, twin?.contact ?? new Contact(nowMs));
+    peer.runId = id;
+    group.peers.push(peer);
+    return peer;
+  }
+
+  allPeers(): Peer[] {
+    return [...this.view.groups.values()].flatMap(({ peers }) => peers);
+  }
+
+  drop(instance: Instance): void {
+    const { contact, group } = instance;
+    instance.isDropped = true;
+    group.replicas = group.replicas.filter((other) => other !== instance);
+    group.peers = group.peers.filter((other) => other !== instance);
+    if (--contact.users === 0) this.links.disconnect(contact);
+  }
+
+  /** The master is at this address now, and all other servers are its replicas. Their links stay. */
+  switchMaster(group: Group, address: Address): void {
+    const { view } = this;
+    const { master, name, servers } = group;
+    const heir = this.serverAt(group, address);
+    const words = [name, ...view.words(master.address), ...view.words(address)];
+    view.announce('warning', '+switch-master', words.join(' '), group);
+    this.beginWith(
+      new DataServer('master', group, heir?.address ?? address, view.nowMs, heir?.contact),
+    );
+    for (const server of servers) {
+      if (server !== heir)
+        view.event('notice', '+slave', this.addReplica(group, server.address, server.contact));
+      this.drop(server);
+    }
+    view.save();
+  }
+
+  /** Has the operator's script tell clients of a new master. To be called before `switchMaster`. */
+  reconfigureClients(group: Group, role: 'leader' | 'observer', to: Address): void {
+    const { view } = this;
+    const script = group.options['client-reconfig-script'];
+    if (script === '') return;
+    view.outside.runScript([
+      script,
+      group.name,
+      role,
+      'start',
+      ...view.words(group.master.address),
+      ...view.words(to),
+    ]);
+  }
+
+  private beginWith(master: DataServer): void {
+    const { group } = master;
+    group.master = master;
+    group.failover = undefined;
+    group.agreedDownMs = 0;
+    group.attemptMs = 0;
+    for (const peer of group.peers) peer.saysDown = false;
+  }
+}

@@ -1,0 +1,63 @@
+/** What a Sentinel takes from a server's INFO. */
+import { type Address, parseAddress } from './addresses.js';
+import { parseCount } from './settings.js';
+
+export type Role = 'master' | 'slave';
+
+export interface Report {
+  readonly runId: string;
+  readonly role: Role;
+  readonly replicas: readonly Address[];
+  // What it has said when it last was a replica.
+  readonly master: Address | undefined;
+  readonly isLinkUp: boolean;
+  /** For how long its link has been down; negative: it has never been up. */
+  readonly linkDownMs: number;
+  readonly priority: number;
+  readonly offset: number;
+  readonly isAnnounced: boolean;
+}
+
+export const NO_REPORT: Report = {
+  runId: '',
+  role: 'slave',
+  replicas: [],
+  master: undefined,
+  isLinkUp: false,
+  linkDownMs: 0,
+  priority: 100,
+  offset: 0,
+  isAnnounced: true,
+};
+
+const REPLICA_LINE = /^slave\d+:ip=([^,\r\n]*),port=(\d+)/gm;
+
+/** @param before the last report of this server @returns undefined: the text names no role */
+export function parseReport(info: string, before: Report): Report | undefined {
+  const role = field(info, 'role');
+  if (role !== 'master' && role !== 'slave') return undefined;
+  const runId = field(info, 'run_id') ?? before.runId;
+  if (role === 'master') {
+    const replicas = [...info.matchAll(REPLICA_LINE)].flatMap(
+      ([, ip, port]) => parseAddress(ip, port) ?? [],
+    );
+    const offset = runId === before.runId ? before.offset : 0;
+    return { ...before, runId, role, replicas, offset, linkDownMs: 0 };
+  }
+  return {
+    runId,
+    role,
+    replicas: [],
+    master: parseAddress(field(info, 'master_host'), field(info, 'master_port')),
+    isLinkUp: field(info, 'master_link_status') === 'up',
+    linkDownMs: Number(field(info, 'master_link_down_since_seconds')) * 1000 || 0,
+    priority: parseCount(field(info, 'slave_priority')) ?? NO_REPORT.priority,
+    offset: Number(field(info, 'slave_repl_offset')) || 0,
+    isAnnounced: field(info, 'replica_announced') !== '0',
+  };
+}
+
+function field(info: string, name: string): string | undefined {
+  const at = info.indexOf(`\n${name}:`);
+  return at < 0 ? undefined : info.slice(at + name.length + 2, info.indexOf('\r', at));
+}

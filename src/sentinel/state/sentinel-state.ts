@@ -1,0 +1,89 @@
+/**
+ * What a Sentinel knows and decides, as a plain state machine: ticks, answers, hellos and commands in; commands,
+ * votes, writes of its file and events out (outside.ts). The same code runs in a server and in the simulation.
+ *
+ *     Links ──> Pings ──> sdown ──> Election ──> odown, a leader ──> Failovers
+ *           ──> Infos ──> replicas, and their roles ─────────────────────┘ │
+ *           <─> Hellos <── the master's address and its epoch <────────────┘
+ *
+ * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
+ */
+import { Admin } from './admin.js';
+import { Election } from './election.js';
+import { Failovers } from './failovers.js';
+import { DataServer, type Instance } from './group.js';
+import { Hellos } from './hellos.js';
+import { Infos } from './infos.js';
+import { Links } from './links.js';
+import { Members } from './members.js';
+import type { Outside } from './outside.js';
+import { Pings } from './pings.js';
+import { SentinelView } from './view.js';
+import { Votes } from './votes.js';
+
+const TICK_MIN_MS = 50;
+const TICK_SPREAD_MS = 50;
+
+/** Who uses one of its parts from outside calls `view.wake()` first. */
+export class SentinelState {
+  readonly view: SentinelView;
+  readonly admin: Admin;
+  readonly hellos: Hellos;
+  readonly members: Members;
+  readonly votes: Votes;
+  private readonly links: Links;
+  private readonly pings: Pings;
+  private readonly infos: Infos;
+  private readonly election: Election;
+  private readonly failovers: Failovers;
+
+  /** @param newId its id, unless its file has one */
+  constructor(outside: Outside, newId: string) {
+    const view = new SentinelView(outside, newId);
+    const links = new Links(view);
+    const members = new Members(view, links);
+    this.view = view;
+    this.links = links;
+    this.members = members;
+    this.votes = new Votes(view);
+    this.pings = new Pings(view, links);
+    this.infos = new Infos(view, links, members);
+    this.hellos = new Hellos(view, links, members);
+    this.election = new Election(view, links, this.votes);
+    const { election, hellos, infos } = this;
+    this.failovers = new Failovers({ view, election, hellos, infos, links, members });
+    this.admin = new Admin(view, links, members, this.failovers);
+  }
+
+  /** After how long the next tick is due. */
+  nextTickMs(): number {
+    return TICK_MIN_MS + this.view.outside.random() * TICK_SPREAD_MS;
+  }
+
+  tick(): void {
+    const { view } = this;
+    view.wake();
+    for (const group of view.groups.values()) {
+      this.watch(group.master);
+      for (const replica of group.replicas) this.watch(replica);
+      for (const peer of group.peers) this.watch(peer);
+      if (view.tilt.isOn) continue;
+      this.election.check(group);
+      this.failovers.check(group);
+    }
+  }
+
+  /** Ends all links. */
+  stop(): void {
+    for (const { peers, servers } of this.view.groups.values()) {
+      for (const { contact } of [...servers, ...peers]) this.links.disconnect(contact);
+    }
+  }
+
+  private watch(instance: Instance): void {
+    this.links.keep(instance);
+    this.pings.check(instance);
+    if (instance instanceof DataServer) this.infos.check(instance);
+    this.hellos.check(instance);
+  }
+}

@@ -1,0 +1,172 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { DIRECTIVE_NAMES, DirectiveError } from '../../../src/sentinel/directives.js';
+import { MY_ID, masterInfo, OTHER_ID, Rig, replicaInfo } from './rig.js';
+
+const [A, B, C] = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
+
+function watching(...more: string[]): Rig {
+  const rig = new Rig(
+    `monitor m ${A} 1 1`,
+    'down-after-milliseconds m 5000',
+    'failover-timeout m 60000',
+    ...more,
+  );
+  rig.servers
+    .set(A, masterInfo(B, C))
+    .set(B, replicaInfo(A))
+    .set(C, replicaInfo(A, 'slave_repl_offset:9'));
+  rig.pass(1000);
+  return rig;
+}
+
+test('a dead master is replaced by the replica with most data, with commands under their new names', () => {
+  const rig = watching('rename-command m config hidden', `announce-ip ${C}`, 'announce-port 7');
+  rig.servers.delete(A);
+  rig.pass(4000);
+  expect(rig.count('+sdown')).toBe(0);
+  rig.pass(2200);
+  expect(rig.lines).toContain(`+switch-master m ${A} 1 ${C} 1`);
+  expect(rig.sent).toEqual(
+    expect.arrayContaining([
+      'hidden REWRITE',
+      `PUBLISH __sentinel__:hello ${C},7,${MY_ID},1,m,${C},1,1`,
+    ]),
+  );
+});
+
+test('failover-timeout says when a stray replica is sent back, and twice it when the next attempt comes', () => {
+  const rig = watching(`known-sentinel m 127.0.0.9 1 ${OTHER_ID}`);
+  rig.servers.set(B, replicaInfo(C));
+  rig.pass(60_000);
+  expect(rig.count('+fix-slave-config')).toBe(0);
+  rig.pass(21_000);
+  expect(rig.count('+fix-slave-config')).toBe(1);
+  rig.servers.delete(A);
+  rig.pass(124_000);
+  expect(rig.count('+try-failover')).toBe(1);
+  expect(rig.lines).toContain('1 of 2 Sentinels of m answer, and a leader needs 2 votes.');
+  rig.pass(3000);
+  expect(rig.count('+try-failover')).toBe(2);
+});
+
+test('a name that resolves no more holds up neither a failover, nor a start, nor the news of one', () => {
+  const rig = new Rig('resolve-hostnames yes', 'announce-hostnames yes', 'monitor m one 1 1');
+  rig.names.set('one', A).set('two', B);
+  rig.servers.set(A, masterInfo('two')).set(B, replicaInfo('one'));
+  rig.pass(2000);
+  rig.names.clear();
+  rig.servers.delete(A);
+  rig.pass(32_000);
+  expect(rig.lines).toContain('+switch-master m one 1 two 1');
+
+  const restarted = new Rig(...rig.file);
+  restarted.state.hellos.hear(`${C},1,${OTHER_ID},5,m,three,1,5`);
+  restarted.pass(100);
+  expect(restarted.file).toEqual(
+    expect.arrayContaining(['monitor m three 1 1', 'config-epoch m 5']),
+  );
+});
+
+test.each([
+  [['monotonic', 'uptime', 'date'], 'This process has stood still', true],
+  [['uptime', 'date'], 'This machine has slept', true],
+  [['date'], 'The date was moved', false],
+])('a leap of %s: %s', (clocks, line, isTilt) => {
+  const rig = watching();
+  for (const clock of clocks) rig.clocks[clock] += 60_000;
+  rig.pass(4000);
+  expect([rig.count(line), rig.state.view.tilt.isOn]).toEqual([1, isTilt]);
+  rig.pass(2000);
+  expect([rig.count('+sdown'), rig.state.view.tilt.isOn]).toEqual([0, false]);
+});
+
+test('who is down for an hour is called gone, and is forgotten on request', () => {
+  const rig = watching(`known-sentinel m 127.0.0.9 1 ${OTHER_ID}`);
+  rig.servers.set(A, masterInfo(C)).delete(B);
+  rig.pass(3_500_000, 1000);
+  expect(rig.state.admin.prune(rig.group, 3_600_000)).toEqual([]);
+  rig.pass(200_000, 1000);
+  expect(rig.count('+gone')).toBe(2);
+  expect(rig.state.admin.prune(rig.group, 3_600_000)).toHaveLength(2);
+  expect(rig.file.filter((line) => line.startsWith('known'))).toEqual([`known-replica m ${C} 1`]);
+});
+
+test('a vote is given only when it is saved', () => {
+  const rig = watching();
+  const leaders: string[] = [];
+  for (const canSave of [false, true]) {
+    rig.canSave = canSave;
+    rig.state.votes.answer({ host: A, port: 1 }, { leader: OTHER_ID, epoch: 1 }, ({ leader }) =>
+      leaders.push(leader),
+    );
+    rig.pass(100);
+  }
+  expect(leaders).toEqual(['*', OTHER_ID]);
+});
+
+test('a value with a line break is refused', () => {
+  const { group, state } = watching();
+  expect(() => state.admin.set(group, ['auth-pass', 'x\nport 1'])).toThrow();
+  expect(group.options['auth-pass']).toBe('');
+});
+
+const word = fc.oneof(
+  fc.constantFrom(
+    'm',
+    A,
+    B,
+    '0',
+    '1',
+    '7',
+    '-1',
+    '9'.repeat(15),
+    '9'.repeat(20),
+    'yes',
+    OTHER_ID,
+    '__proto__',
+  ),
+  fc.string(),
+);
+
+test('whatever hellos and answers say, the file can be read again', () => {
+  const hello = fc.tuple(
+    ...[B, '1', OTHER_ID, '3', 'm', C, '1', '2'].map((right) =>
+      fc.oneof({ weight: 4, arbitrary: fc.constant(right) }, word),
+    ),
+  );
+  const answer = fc.oneof(
+    word,
+    word.map((host) => masterInfo(host)),
+    word.map((host) => replicaInfo(host)),
+    fc.array(word),
+    word.map((text) => new Error(text)),
+    fc.constant(null),
+  );
+  const property = fc.property(fc.array(hello), fc.infiniteStream(answer), (hellos, answers) => {
+    const rig = watching();
+    rig.answer = () => answers.next().value;
+    for (const fields of hellos) {
+      rig.state.hellos.hear(fields.join());
+      rig.pass(3000, 500);
+    }
+    expect(new Rig(...rig.file).file).toEqual(rig.file);
+  });
+  fc.assert(property, { seed: 26, numRuns: 150 });
+});
+
+test('any line is taken, or refused with its number', () => {
+  const property = fc.property(
+    fc.constantFrom(...DIRECTIVE_NAMES),
+    fc.array(word, { maxLength: 3 }),
+    (name, words) => {
+      try {
+        new Rig(`monitor m ${A} 1 1`, [name, 'm', ...words].join(' '));
+        return true;
+      } catch (error) {
+        return error instanceof DirectiveError && error.index === 1;
+      }
+    },
+  );
+  fc.assert(property, { seed: 26, numRuns: 1000 });
+});
