@@ -24,6 +24,7 @@ test('a server has the data of the one that it follows, and goes on alone when t
   const reader = opened.redis(replica);
   await untilConnected(reader);
   expect(await reader.get('a')).toBe('1');
+  expect(await reader.call('HELLO')).toContain('replica');
   await expect(reader.set('a', '2')).rejects.toThrow('READONLY');
 
   await writer.set('b', '2');

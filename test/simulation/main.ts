@@ -15,6 +15,7 @@ import { describeFault, drawFaults, type Fault, machineNames } from './faults.js
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { type Bug, type Outcome, runScenario, type Scenario } from './scenario.js';
+import { sentinels } from './sentinel/scenario.js';
 import { shorten } from './shorten.js';
 import { Trace } from './trace.js';
 
@@ -83,4 +84,5 @@ await runIfWanted(persistence);
 await runIfWanted(replication);
 await runIfWanted(clusterStates);
 await runIfWanted(clusterServers);
+await runIfWanted(sentinels);
 if (wanted.includes('cluster-cost')) console.table([15_000, 5000, 2000].map(busCost));

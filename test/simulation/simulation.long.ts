@@ -1,4 +1,5 @@
 /** More seeds than the first suite has time for, and the bugs that take long to be found. */
+
 import { describe, expect, it } from 'vitest';
 import { clusterServers } from './cluster/servers/scenario.js';
 import { busCost } from './cluster/states/cost.js';
@@ -7,6 +8,7 @@ import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
 import { runScenario, type Scenario } from './scenario.js';
+import { sentinels } from './sentinel/scenario.js';
 
 it.each([persistence, replication])(
   'Nothing is wrong with $name, whatever fails',
@@ -19,7 +21,7 @@ it.each(Object.entries(replication.bugs))('A planted bug is found: %s', async (_
   expect((await runSeeds(replication, 1, 30, bug)).failure).toBeDefined();
 });
 
-function describeCluster<Victim>(scenario: Scenario<Victim>, seeds: number): void {
+function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): void {
   describe(scenario.name, () => {
     it('has nothing wrong, whatever fails, and has seen what it is for', async () => {
       const { counts, failure } = await runSeeds(scenario, 1, seeds);
@@ -32,13 +34,14 @@ function describeCluster<Victim>(scenario: Scenario<Victim>, seeds: number): voi
     });
 
     it.each(Object.entries(scenario.bugs))('finds a planted bug: %s', async (_, bug) => {
-      expect((await runSeeds(scenario, 1, seeds, bug)).failure).toMatch(/^(C\d+|WAIT):/);
+      expect((await runSeeds(scenario, 1, seeds, bug)).failure).toMatch(/^([CS]\d+|WAIT):/);
     });
   });
 }
 
-describeCluster(clusterStates, 5000);
-describeCluster(clusterServers, 20);
+describeScenario(clusterStates, 5000);
+describeScenario(clusterServers, 20);
+describeScenario(sentinels, 5000);
 
 it('In a cluster of 100 the bus takes each node at most 2 % of a core', () => {
   expect(busCost(15_000).corePercent).toBeLessThan(2);

@@ -1,4 +1,5 @@
 /** Whole servers in simulated worlds: the first seeds, and whether the simulation finds what is wrong. */
+
 import { describe, expect, it } from 'vitest';
 import { clusterServers } from './cluster/servers/scenario.js';
 import { clusterStates } from './cluster/states/scenario.js';
@@ -7,6 +8,7 @@ import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
 import { runScenario } from './scenario.js';
+import { sentinels } from './sentinel/scenario.js';
 import { shorten } from './shorten.js';
 
 /** A machine that is busy with other things needs patience. */
@@ -36,6 +38,10 @@ describe('The simulation of a cluster', PATIENCE, () => {
   it('finds nothing wrong with whole servers', async () => {
     expect((await runSeeds(clusterServers, 1, 1)).failure).toBeUndefined();
   });
+});
+
+it('The simulation of Sentinels finds nothing wrong', PATIENCE, async () => {
+  expect((await runSeeds(sentinels, 1, 10)).failure).toBeUndefined();
 });
 
 it.each(Object.entries(persistence.bugs))(

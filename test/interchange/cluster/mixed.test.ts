@@ -1,10 +1,12 @@
 /** One cluster of respd and redis-server, with real tools and real clients. */
+
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Opened } from '../../support/opened.js';
 import { describeWithRedis } from '../../support/real-redis.js';
 import { run } from '../../support/resp-client.js';
-import { type Kind, manage, NodeProcess, reshard, settled, startCluster } from './node-process.js';
+import type { Kind } from '../../support/tcp-process.js';
+import { manage, reshard, settled, startCluster, startNode } from './node-process.js';
 import { Workload } from './workload.js';
 
 const opened = new Opened();
@@ -83,7 +85,7 @@ describeWithRedis('A cluster of respd and redis-server', () => {
     expect(await b.text('GET bar')).toBe('1');
     await settled(nodes);
 
-    const added = await NodeProcess.start(opened, 'respd');
+    const added = await startNode(opened, 'respd');
     await manage(`add-node ${added.address} ${b.address}`);
     await settled([...nodes, added]);
     await reshard(b, added, 20);
@@ -101,14 +103,13 @@ describeWithRedis('A cluster of respd and redis-server', () => {
   test('has a node replaced by one of the other kind, with its files', async () => {
     const nodes = await startCluster(opened, ['redis', 'respd', 'respd']);
     const [a] = nodes;
-    const { id } = a;
     await a.text('SET bar 1');
     for (const kind of ['respd', 'redis'] as const) {
       await a.text('SAVE');
       await a.close();
       await a.run(kind);
       await a.until('GET bar', /^1$/);
-      expect(a.id).toBe(id);
+      expect(await a.text('CLUSTER MYID')).toBe(a.id);
       await settled(nodes);
     }
   });

@@ -4,58 +4,19 @@ import { promisify } from 'node:util';
 import { expect } from 'vitest';
 import type { Opened } from '../../support/opened.js';
 import { freePort } from '../../support/programs.js';
-import { RespClient, text } from '../../support/resp-client.js';
-import { ServerProcess } from '../../support/server-process.js';
+import { type Kind, TcpProcess } from '../../support/tcp-process.js';
 
-export type Kind = 'respd' | 'redis';
+export type NodeProcess = TcpProcess & { readonly id: string };
 
-export class NodeProcess {
-  id = '';
-  client!: RespClient;
-  process!: ServerProcess;
-
-  private constructor(
-    readonly kind: Kind,
-    readonly dir: string,
-    readonly port: number,
-    private readonly busPort: number,
-  ) {}
-
-  static async start(opened: Opened, kind: Kind): Promise<NodeProcess> {
-    const node = opened.keep(
-      new NodeProcess(kind, opened.folder(), await freePort(), await freePort()),
-    );
-    await node.run();
-    return node;
-  }
-
-  /** Starts it with the files that it has. */
-  async run(kind = this.kind): Promise<void> {
-    const args =
-      `--port ${this.port} --bind 127.0.0.1 --cluster-enabled yes --cluster-port ${this.busPort} ` +
-      '--cluster-node-timeout 2000 --repl-diskless-sync-delay 0 --enable-debug-command yes';
-    this.process = await ServerProcess[kind](this.dir, ...args.split(' ')).ready();
-    this.client = await RespClient.connect(this.port);
-    this.id = await this.text('CLUSTER MYID');
-  }
-
-  get address(): string {
-    return `127.0.0.1:${this.port}`;
-  }
-
-  text(request: string): Promise<string> {
-    return text(this.client, request);
-  }
-
-  async until(request: string, wanted: string | RegExp): Promise<void> {
-    await expect.poll(() => this.text(request), { timeout: 60_000 }).toMatch(wanted);
-  }
-
-  /** kill -9 */
-  async close(): Promise<void> {
-    this.client?.close();
-    await this.process?.kill();
-  }
+export async function startNode(opened: Opened, kind: Kind): Promise<NodeProcess> {
+  const node = await TcpProcess.start(opened, kind, [
+    'cluster-enabled yes',
+    `cluster-port ${await freePort()}`,
+    'cluster-node-timeout 2000',
+    'repl-diskless-sync-delay 0',
+    'enable-debug-command yes',
+  ]);
+  return Object.assign(node, { id: await node.text('CLUSTER MYID') });
 }
 
 /** `redis-cli --cluster …` @throws if it fails, with what it has said */
@@ -75,8 +36,7 @@ export async function manage(words: string): Promise<string> {
 /** The replicas follow the masters in their order. */
 export async function startCluster(opened: Opened, masterKinds: Kind[], replicaKinds: Kind[] = []) {
   const all: NodeProcess[] = [];
-  for (const kind of [...masterKinds, ...replicaKinds])
-    all.push(await NodeProcess.start(opened, kind));
+  for (const kind of [...masterKinds, ...replicaKinds]) all.push(await startNode(opened, kind));
   const masters = all.slice(0, masterKinds.length);
   await manage(`create ${masters.map(({ address }) => address).join(' ')}`);
   for (const [i, replica] of all.slice(masters.length).entries()) {

@@ -7,9 +7,9 @@
  */
 import { afterEach, expect, it } from 'vitest';
 import { describeWithRedis } from '../../support/real-redis.js';
+import { Wire } from '../../support/wire.js';
 import { type Kind, Member } from './member.js';
 import { differences } from './same-data.js';
-import { Wire } from './wire.js';
 import { Writer } from './writer.js';
 
 const COMMANDS = Number(process.env.REPLICATION_COUNT || 100_000);

@@ -1,0 +1,69 @@
+/** A machine with one server of each group, as far as a Sentinel can see them. When it dies, all of them do. */
+import type { Answer } from '../../../src/sentinel/state/outside.js';
+import { type End, Station } from './lines.js';
+
+export class DataHost extends Station {
+  /** By port: the address of each replica's master. It outlives a restart, as after CONFIG REWRITE. */
+  readonly masters = new Map<number, string>();
+  /** Ports at which it has ever said that it is a master. */
+  readonly saidMaster = new Set<number>();
+
+  protected begin(): void {}
+
+  serve(words: readonly string[], end: End, reply: (answer: Answer) => void): void {
+    const [name, first, second] = words;
+    const { port } = end;
+    if (name === 'SUBSCRIBE') end.isSubscribed = true;
+    else if (name === 'SLAVEOF') this.follow(port, first === 'NO' ? undefined : first);
+    else if (name === 'FAILOVER' && first === 'TO') this.handOver(port, second);
+    else if (name === 'PUBLISH' || name === 'EXEC') {
+      for (const other of this.ends) {
+        if (other.port !== port || other === end) continue;
+        if (name === 'EXEC') other.close();
+        else if (other.isSubscribed)
+          other.carry(() => other.peer.events!.onMessage(['message', first, second]));
+      }
+    }
+    reply(name === 'PING' ? 'PONG' : name === 'INFO' ? this.info(port) : 'OK');
+  }
+
+  private follow(port: number, master: string | undefined): void {
+    this.host.world.milestone(this.host, `at ${port} follows ${master ?? 'nobody'}`);
+    if (master === undefined) this.masters.delete(port);
+    else this.masters.set(port, master);
+  }
+
+  private handOver(port: number, to: string): void {
+    const heir = this.replicas(port).find(({ host }) => host.address === to);
+    if (heir === undefined || this.masters.has(port)) return;
+    heir.follow(port, undefined);
+    this.follow(port, to);
+  }
+
+  /** Those that have a link to it. */
+  private replicas(port: number): DataHost[] {
+    const { host, lines } = this;
+    return [...lines.stations.values()].filter(
+      (other): other is DataHost =>
+        other instanceof DataHost &&
+        other.masters.get(port) === host.address &&
+        host.isUp &&
+        other.host.isUp &&
+        !lines.path(host, other.host).isCut,
+    );
+  }
+
+  private info(port: number): string {
+    const head = `# Server\r\nrun_id:${this.host.name}-${this.host.life}\r\n`;
+    const master = this.masters.get(port);
+    if (master === undefined) {
+      this.saidMaster.add(port);
+      return `${head}role:master\r\n${this.replicas(port)
+        .map(({ host }, i) => `slave${i}:ip=${host.address},port=${port}\r\n`)
+        .join('')}`;
+    }
+    const isUp = (this.lines.stations.get(master) as DataHost).replicas(port).includes(this);
+    const link = isUp ? 'up' : 'down\r\nmaster_link_down_since_seconds:1';
+    return `${head}role:slave\r\nmaster_host:${master}\r\nmaster_port:${port}\r\nmaster_link_status:${link}\r\n`;
+  }
+}

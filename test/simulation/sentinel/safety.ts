@@ -1,0 +1,136 @@
+/**
+ * What must hold at every instant.
+ *
+ *     S1  one vote for a master in an epoch, over crashes too
+ *     S2  one leader for a master in an epoch, with most votes of that very epoch
+ *     S3  no epoch sinks; after a crash none is below what the file had
+ *     S4  an epoch names one address, and that server has said that it is a master
+ *     S5  no order without the right to it
+ */
+import type { Group, Vote } from '../../../src/sentinel/state/group.js';
+import { Violation } from '../world.js';
+import type { DataHost } from './data-host.js';
+import type { End, Lines } from './lines.js';
+import type { Watcher, Witness } from './watcher.js';
+
+/** Events that must happen at times, or the runs show nothing. */
+const COUNTED = [
+  '+elected-leader',
+  '-failover-abort-not-elected',
+  '+convert-to-slave',
+  '+fix-slave-config',
+  '+tilt',
+];
+
+export class Safety implements Witness {
+  readonly counts = Object.fromEntries(
+    [...COUNTED, 'secondRounds', 'sharedEpochs'].map((name) => [name, 0]),
+  );
+  /** What may be settled only once. */
+  private readonly settled = new Map<string, string>();
+  private readonly epochs = new Map<Watcher, number[]>();
+  private readonly wonEpochs = new Set<number>();
+
+  constructor(
+    private readonly lines: Lines,
+    private readonly watchers: readonly Watcher[],
+    private readonly plant: (watcher: Watcher) => void,
+  ) {
+    lines.onOrder = (from, words) => this.ordered(from, words);
+  }
+
+  started(watcher: Watcher): void {
+    this.plant(watcher);
+    this.epochs.set(
+      watcher,
+      watcher.file.filter(([name]) => name.endsWith('-epoch')).map((words) => Number(words.at(-1))),
+    );
+    this.changed(watcher);
+  }
+
+  voted({ host }: Watcher, port: number, { epoch, leader }: Vote): void {
+    if (leader !== '*') this.once(voteOf(host.name, port, epoch), leader);
+  }
+
+  event(watcher: Watcher, name: string, payload: string): void {
+    if (name in this.counts) this.counts[name]++;
+    if (name !== '+elected-leader' && name !== '+try-failover') return;
+    const group = watcher.state.view.groups.get(payload.split(' ')[1])!;
+    if (name === '+elected-leader') this.elected(watcher, group);
+    else if (group.failover!.cause === 'odown' && group.agreedDownMs === 0) {
+      throw new Violation(`S5: ${watcher.host.name} begins a failover without odown`);
+    }
+  }
+
+  changed(watcher: Watcher): void {
+    const { currentEpoch, groups } = watcher.state.view;
+    const all = [...groups.values()];
+    const now = [
+      ...all.flatMap(({ configEpoch, vote }) => [configEpoch, vote.epoch]),
+      currentEpoch,
+    ];
+    const before = this.epochs.get(watcher)!;
+    if (now.some((epoch, i) => epoch < before[i] || epoch > currentEpoch)) {
+      throw new Violation(`S3: the epochs of ${watcher.host.name} were ${before}, and are ${now}`);
+    }
+    this.epochs.set(watcher, now);
+    for (const { configEpoch, currentMaster, name } of all) {
+      const { host, port } = currentMaster.address;
+      this.once(`S4: the address of ${name} in epoch ${configEpoch}`, host);
+      if (configEpoch > 0 && !(this.lines.stations.get(host) as DataHost).saidMaster.has(port)) {
+        throw new Violation(
+          `S4: ${watcher.host.name} names ${host}, which has never been the master of ${name}`,
+        );
+      }
+    }
+  }
+
+  private elected(watcher: Watcher, { attemptMs, failover, master, name }: Group): void {
+    const { epoch, startMs } = failover!;
+    const { port } = master.address;
+    this.voted(watcher, port, { leader: watcher.id, epoch });
+    this.once(
+      `S2: the leader of ${name} in epoch ${epoch}`,
+      `${watcher.host.name} in life ${watcher.host.life}`,
+    );
+    const votes = this.watchers.filter(
+      ({ host }) => this.settled.get(voteOf(host.name, port, epoch)) === watcher.id,
+    ).length;
+    if (2 * votes <= this.watchers.length) {
+      throw new Violation(
+        `S2: ${watcher.host.name} leads ${name} in epoch ${epoch} with ${votes} votes`,
+      );
+    }
+    if (attemptMs - startMs > 1000) this.counts.secondRounds++;
+    if (this.wonEpochs.has(epoch)) this.counts.sharedEpochs++;
+    this.wonEpochs.add(epoch);
+  }
+
+  private ordered({ host, peer, port, station }: End, words: readonly string[]): void {
+    const { groups, nowMs, tilt } = (station as Watcher).state.view;
+    const { failover, options, replicas } = groups.get(`m${port}`)!;
+    const fail = (why: string) => {
+      throw new Violation(`S5: ${host.name} sends ${words.join(' ')} to ${peer.host.name} ${why}`);
+    };
+    if (tilt.isOn) fail('in TILT');
+    if (words[1] === 'NO' && failover?.promoted?.address.host !== peer.host.address)
+      fail('and has not chosen it');
+    if (
+      failover?.state !== 'reconf_slaves' ||
+      nowMs - failover.stateMs > options['failover-timeout']
+    )
+      return;
+    const underWay = replicas.filter(({ reconf }) => reconf === 'sent' || reconf === 'inprog');
+    if (underWay.length >= options['parallel-syncs']) fail('beyond parallel-syncs');
+  }
+
+  private once(what: string, value: string): void {
+    const before = this.settled.get(what) ?? value;
+    if (before !== value) throw new Violation(`${what} was ${before}, and is ${value}`);
+    this.settled.set(what, value);
+  }
+}
+
+function voteOf(voter: string, port: number, epoch: number): string {
+  return `S1: the vote of ${voter} for m${port} in epoch ${epoch}`;
+}
