@@ -9,14 +9,12 @@ import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { Cluster } from '../cluster/cluster.js';
 import { Routes } from '../cluster/routes.js';
-import { allCommands } from '../commands/index.js';
 import { Keyspace } from '../keyspace/keyspace.js';
 import { nodeDisk } from '../persistence/disk.js';
 import { ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { Replication } from '../replication/replication.js';
 import { ReplyWriter } from '../resp/reply-writer.js';
 import { LuaEngine } from '../scripting/lua/engine.js';
-import { sentinelCommands } from '../sentinel/commands/index.js';
 import { Sentinel } from '../sentinel/sentinel.js';
 import { Acl } from '../server/acl/acl.js';
 import { Call } from '../server/api/call.js';
@@ -74,6 +72,7 @@ import { ServerDebug } from './debug.js';
 import { Fork } from './fork.js';
 import { ClientPeaks } from './info/client-peaks.js';
 import { Info } from './info/info.js';
+import { commandsOf, modeOf } from './mode.js';
 import type { ServerOptions } from './server-options.js';
 import { Upkeep } from './upkeep.js';
 
@@ -158,9 +157,7 @@ export class Server implements ServerApi {
     });
     this.pauses = new Pauses({ clock, gate, keyspace: this.keyspace });
     this.routes = isNode ? new Routes(clock, config, this.pauses) : undefined;
-    this.commands = new CommandTableImpl(
-      options.commands ?? (options.isSentinel ? sentinelCommands() : allCommands),
-    );
+    this.commands = new CommandTableImpl(options.commands ?? commandsOf(options));
     this.replyWriter = new ReplyWriter((code) => stats.countError(code));
     this.call = new Call(this, this.keyspace, this.replyWriter);
     const messages = new MessageBuffer();
@@ -744,11 +741,6 @@ export class Server implements ServerApi {
       for (const part of this.parts) part.resetStats?.();
     };
   }
-}
-
-function modeOf({ config, isFork, isSentinel }: ServerOptions): ServerMode {
-  if (isSentinel) return 'sentinel';
-  return config.values['cluster-enabled'] && !isFork ? 'cluster' : 'standalone';
 }
 
 /** The version that scripts are told: in words, and as 0x00MMmmpp. */

@@ -7,10 +7,9 @@
  * status 1, nothing left behind.
  */
 
+import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
-import { allCommands } from '../commands/index.js';
-import { sentinelCommands } from '../sentinel/commands/index.js';
 import { AclStartError } from '../server/acl/acl.js';
 import { userLineCheck } from '../server/acl/user-lines.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../server/api/version.js';
@@ -174,7 +173,7 @@ function readConfig(
     directories: files,
     warn: (text) => process.stderr.write(`${text}\n`),
   });
-  const commands = request.isSentinel ? sentinelCommands() : allCommands;
+  const commands = commandsOf(request);
   if (request.isSentinel) applySentinelDefaults(config);
   return orConfigFailure(() => {
     const extras = loadConfig(

@@ -1,0 +1,17 @@
+/** What a server is (alone, a node of a cluster, a Sentinel), and the commands that it has as such. */
+import { allCommands } from '../commands/index.js';
+import { sentinelCommands } from '../sentinel/commands/index.js';
+import type { CommandSpec } from '../server/api/command.js';
+import type { ServerMode } from '../server/api/server.js';
+import type { ServerOptions } from './server-options.js';
+
+export function modeOf({ config, isFork, isSentinel }: ServerOptions): ServerMode {
+  if (isSentinel) return 'sentinel';
+  return config.values['cluster-enabled'] && !isFork ? 'cluster' : 'standalone';
+}
+
+export function commandsOf({
+  isSentinel,
+}: Pick<ServerOptions, 'isSentinel'>): readonly CommandSpec[] {
+  return isSentinel ? sentinelCommands() : allCommands;
+}
