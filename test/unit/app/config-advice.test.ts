@@ -86,12 +86,12 @@ describe('An administrator', () => {
   });
 
   it('hears in one line what is set and has no effect', () => {
-    const { atStart, set } = advice(['io-threads 4', 'cluster-migration-barrier 2', 'timeout 5']);
+    const { atStart, set } = advice(['io-threads 4', 'disable-thp no', 'timeout 5']);
     expect(atStart).toEqual([
-      'WARNING: without effect in this version of respd: cluster-migration-barrier, io-threads',
+      'WARNING: without effect in this version of respd: io-threads, disable-thp',
     ]);
-    expect(set('cluster-node-timeout', '5')).toEqual([
-      'WARNING: without effect in this version of respd: cluster-node-timeout',
+    expect(set('jemalloc-bg-thread', 'no')).toEqual([
+      'WARNING: without effect in this version of respd: jemalloc-bg-thread',
     ]);
     expect(set('timeout', '6')).toEqual([]);
   });

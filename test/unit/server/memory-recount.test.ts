@@ -246,12 +246,11 @@ function ageField(main: Duplex): void {
 }
 
 /** Entries that are read by a group, taken over, acknowledged, deleted. */
-function shareOut(main: Duplex): void {
+function shareOut(main: Duplex, entries = random.below(random.chance(0.2) ? 6000 : 300)): void {
   const stream = key('stream');
   const group = `g${random.below(3)}`;
   const consumer = () => `consumer ${random.below(5)}`;
   send(main, 'XGROUP', 'CREATE', stream, group, '0', 'MKSTREAM');
-  const entries = random.below(random.chance(0.2) ? 6000 : 300);
   for (let i = 0; i < entries; i++) send(main, 'XADD', stream, `${START_MS + i}`, 'field', `${i}`);
   const count = `${random.below(5000)}`;
   for (let i = 0; i < 3; i++) {
@@ -348,6 +347,10 @@ describe('what the counters of memory say', () => {
       begin(seed);
       const clients = Array.from({ length: CLIENTS }, () => connect());
       const storm = new Storm();
+      // A stream that is large enough for an arena of its own seldom comes about by chance.
+      if (seed === SEEDS[0]) shareOut(clients[0]!, 12_000);
+      await settle();
+      seen.look();
       expect(faults()).toEqual([]);
       for (let sent = 0; sent < COUNT; ) {
         const log: string[] = [];
