@@ -25,6 +25,8 @@ export class StrayKeys {
   private readonly expected = new Set<number>();
   /** What a file or a master has said: to go, unless they are this node's when it is a master. */
   private inherited: readonly number[] = [];
+  /** As a replica: slots that its master has lost and not yet emptied. It may be replaced before it can say so. */
+  private readonly mastersLost = new Set<number>();
   private told = '';
   private toldMs = 0;
   private isScheduled = false;
@@ -40,7 +42,7 @@ export class StrayKeys {
   }
 
   toString(): string {
-    return slotsText([...this.dropped, ...this.expected, ...this.inherited]);
+    return slotsText([...this.dropped, ...this.expected, ...this.inherited, ...this.mastersLost]);
   }
 
   /** @param text what `toString` has given: before a restart, or on the master */
@@ -65,9 +67,10 @@ export class StrayKeys {
 
   drop(slots: readonly number[]): void {
     const before = this.toString();
+    const stray = this.view.myself.isMaster ? this.dropped : this.mastersLost;
     for (const slot of slots) {
       this.expected.delete(slot);
-      if (this.view.facts.keysIn(slot) > 0) this.dropped.add(slot);
+      if (this.view.facts.keysIn(slot) > 0) stray.add(slot);
     }
     if (this.toString() !== before) this.noteChange();
     this.removeSoon();
@@ -88,7 +91,8 @@ export class StrayKeys {
       this.empty(slot, Number.POSITIVE_INFINITY);
       if (this.dropped.size === 0) this.noteChange();
     }
-    const { inherited } = this;
+    const inherited = [...this.inherited, ...this.mastersLost];
+    this.mastersLost.clear();
     this.inherited = [];
     if (inherited.length === 0) return;
     this.drop(inherited.filter((slot) => !isServed(slot)));
@@ -102,6 +106,12 @@ export class StrayKeys {
   }
 
   tick(): void {
+    const { facts, head, outputs, slots } = this.view;
+    for (const slot of this.mastersLost) {
+      if (facts.keysIn(slot) > 0 && slots.owners[slot] !== head) continue;
+      this.mastersLost.delete(slot);
+      outputs.save(false);
+    }
     this.removeSoon();
     if (this.parts.clock.monotonicNow() - this.toldMs > REPEAT_MS) this.tellReplicas();
   }

@@ -42,7 +42,7 @@ export class Claims {
     view.changed(won.some(({ owner }) => owner === view.myself));
     if (this.isNewHead(claimant, won)) this.roles.followSuccessor(claimant);
     else {
-      const lost = won.filter(({ owner }) => owner === view.myself);
+      const lost = won.filter(({ owner }) => owner === view.head && owner !== claimant);
       if (lost.length > 0) view.outputs.dropSlots(toSlots(lost));
     }
     reviewOpenSlots(view, claimant);

@@ -23,7 +23,7 @@ export interface ClusterOutputs {
   save(isUrgent: boolean): boolean;
   /** The server becomes a replica of a node, or follows it to a new address; undefined: a master. */
   follow(master: ClusterNode | undefined): void;
-  /** Slots are another's now: their keys have to go. Channels and clients that wait follow from `changed`. */
+  /** Slots of this node, or of its master, are another's now: their keys have to go. */
   dropSlots(slots: readonly number[]): void;
   /** All data go. */
   dropAll(): void;

@@ -232,6 +232,7 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
   }
 
   dropSlots(slots: readonly number[]): void {
+    if (!this.view.myself.isMaster) return;
     for (const slot of this.keys) if (slots.includes(slot)) this.keys.delete(slot);
   }
 
