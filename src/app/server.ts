@@ -99,6 +99,7 @@ export class Server implements ServerApi {
   readonly propagation: Propagation;
   readonly gate = new Gate();
   readonly turn: Turn;
+  readonly call: Call;
   readonly execution: Execution;
   readonly pubsub: Pubsub;
   readonly tracking: Tracking;
@@ -126,7 +127,6 @@ export class Server implements ServerApi {
   private readonly watches: Watches;
   private readonly clientPeaks: ClientPeaks;
   private readonly replyWriter: ReplyWriter;
-  private readonly call: Call;
   private readonly acceptPolicy: AcceptPolicy;
   private readonly advice: ConfigAdvice;
   private readonly onStopped: (exitCode: number) => void;
@@ -297,7 +297,7 @@ export class Server implements ServerApi {
       data: this.storage.keeper,
       log,
       pauses: this.pauses,
-      isLoading: () => this.loading.isActive,
+      lacksData: () => this.loading.isActive || this.mode === 'sentinel',
       isBusy: () => this.scripting.isSuspended,
       isCronPaused: () => this.cron.paused || this.scripting.isSuspended,
       stop: () => this.stop(),
@@ -398,6 +398,10 @@ export class Server implements ServerApi {
   /** The port for TLS in use, 0 when there is none. */
   get tlsPort(): number {
     return this.network.tlsPort;
+  }
+
+  get isStopped(): boolean {
+    return this.stopping !== undefined;
   }
 
   /**

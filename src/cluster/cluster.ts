@@ -18,6 +18,7 @@ import type { ClusterAdmin, ClusterApi, LinkDirection } from '../server/api/clus
 import type { Peer } from '../server/clients/peers.js';
 import { Transport } from '../server/clients/transport.js';
 import type { ServerPart } from '../server/part.js';
+import { FirstSync } from './birth.js';
 import { Bus } from './bus/bus.js';
 import type { BusConnection } from './bus/bus-connection.js';
 import { BusListener } from './bus/bus-listener.js';
@@ -45,6 +46,7 @@ export class Cluster implements ClusterApi, ServerPart {
   private readonly role: NodeRole;
   private readonly store: NodesStore;
   private readonly explainer: Explainer;
+  private firstSync: FirstSync | undefined;
   /** Of the next tick; undefined: it has not begun, or has stopped. */
   private timer: TimerHandle | undefined;
   /** Whether clients may wait here for what is elsewhere by now. */
@@ -81,11 +83,11 @@ export class Cluster implements ClusterApi, ServerPart {
 
   // ---- its life
 
-  /** Is the node again that its file tells of. @throws LoadError */
-  restore(): void {
+  /** Is the node again that its file tells of. @param text in place of the file @throws LoadError */
+  restore(text?: string): void {
     const { view } = this.state;
     view.nowMs = this.nowMs;
-    this.store.read();
+    this.store.read(text);
     this.role.restore(view.myself);
     this.parts.routes.update(view);
   }
@@ -97,6 +99,8 @@ export class Cluster implements ClusterApi, ServerPart {
   }
 
   begin(): void {
+    if (this.state.view.isNewborn)
+      this.firstSync = new FirstSync(this.parts.replication, this.state);
     this.moves.strays.removeAll();
     this.state.command(this.nowMs, (admin) => admin.adoptKeys());
     this.store.save();
@@ -105,6 +109,7 @@ export class Cluster implements ClusterApi, ServerPart {
 
   /** The end of a turn, before replies leave. */
   beforeSleep(): void {
+    if (this.firstSync?.goOn() === false) this.firstSync = undefined;
     if (this.hasNewOrders) this.store.saveIfStale();
     this.hasNewOrders = false;
     if (!this.hasNewRoutes) return;

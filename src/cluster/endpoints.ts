@@ -1,7 +1,22 @@
 /** How a node is named to a client. */
 import type { Client } from '../server/api/client.js';
+import { ipOf } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
-import type { NodeFacts } from './node-line.js';
+import { type NodeFacts, nodeFacts } from './node-line.js';
+import type { ClusterNode } from './state/cluster-node.js';
+import type { ClusterView } from './state/view.js';
+
+/** Where a client finds a node. One that has met no other doesn't know its own address, but the client does. */
+export function factsFor(
+  client: Client,
+  node: ClusterNode,
+  view: ClusterView,
+  { values }: Config,
+): NodeFacts {
+  const facts = nodeFacts(view, node);
+  const isHere = values['cluster-one-host'] || (node === view.myself && facts.ip === '');
+  return isHere ? { ...facts, ip: ipOf(client.laddr) || facts.ip } : facts;
+}
 
 /** @returns undefined: the client is to use the host that it has asked */
 export function endpointOf({ hostname, ip }: NodeFacts, { values }: Config): string | undefined {

@@ -10,6 +10,7 @@ import { readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
 import { LoadError } from '../server/persistence/loading-data.js';
 import { plainFile } from '../text/plain-file.js';
 import { systemErrorText } from '../text/system-error.js';
+import { NEWBORN_LINE } from './birth.js';
 import type { StrayKeys } from './moves/stray-keys.js';
 import { NodesFileError, readNodes, writeNodes } from './nodes-file.js';
 import type { ClusterParts } from './parts.js';
@@ -41,18 +42,19 @@ export class NodesStore {
 
   // ---- reading
 
-  /** @throws LoadError */
-  read(): void {
+  /** @param given in place of the file's text @throws LoadError */
+  read(given?: string): void {
     const { log } = this.parts;
     const { path, view } = this;
     try {
-      const text = this.textOf(path);
+      const text = given ?? this.textOf(path);
       if (text.trim() === '') {
         log.notice(`No cluster configuration found, I'm ${view.myself.id}`);
         return;
       }
       if (EPOCHS.test(text)) readNodes(text, view);
       else this.readTorn(text);
+      view.isNewborn = text.endsWith(NEWBORN_LINE);
       this.strays.restore(STRAYS.exec(text)?.[1] ?? '');
       log.notice(`Node configuration loaded, I'm ${view.myself.id}`);
     } catch (error) {

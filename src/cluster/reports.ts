@@ -10,11 +10,10 @@ import type {
   Shard,
   ShardNode,
 } from '../server/api/cluster.js';
-import { ipOf } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
 import type { Bus } from './bus/bus.js';
 import { NodeFlag } from './bus/packet.js';
-import { endpointOf, portFor } from './endpoints.js';
+import { endpointOf, factsFor, portFor } from './endpoints.js';
 import { type NodeFacts, nodeFacts, nodeLine } from './node-line.js';
 import { unknownNode } from './state/admin.js';
 import type { ClusterNode } from './state/cluster-node.js';
@@ -101,7 +100,7 @@ export class Reports implements ClusterReports {
     const ranges = masters.flatMap((master) => {
       const replicas = replicasOf(master).filter((node) => this.healthOf(node) === 'online');
       const nodes = [master, ...replicas].map((node) => {
-        const facts = this.factsFor(client, node);
+        const facts = factsFor(client, node, this.view, this.config);
         return { ...this.addressOf(node, facts), port: portFor(client, facts) };
       });
       return slotRanges(master.slots).map((range) => ({ ...range, nodes }));
@@ -136,17 +135,14 @@ export class Reports implements ClusterReports {
   }
 
   private line(node: ClusterNode, client: Client): string {
-    const facts = nodeFacts(this.view, node);
+    const { config, view } = this;
+    // A node that is alone names no address here, as in Redis.
+    const facts = config.values['cluster-one-host']
+      ? factsFor(client, node, view, config)
+      : nodeFacts(view, node);
     const { busPort, hostname, ip } = facts;
     const address = `${ip}:${portFor(client, facts)}@${busPort}${hostname && `,${hostname}`}`;
     return nodeLine(this.view, node, address);
-  }
-
-  /** A node that has met no other doesn't know its address. The one by which the client has come is one. */
-  private factsFor(client: Client, node: ClusterNode): NodeFacts {
-    const facts = nodeFacts(this.view, node);
-    const isUnknown = node === this.view.myself && facts.ip === '';
-    return isUnknown ? { ...facts, ip: ipOf(client.laddr) } : facts;
   }
 
   private addressOf({ id }: ClusterNode, facts: NodeFacts): NodeAddress {
@@ -154,7 +150,7 @@ export class Reports implements ClusterReports {
   }
 
   private shardNode(node: ClusterNode, client: Client): ShardNode {
-    const facts = this.factsFor(client, node);
+    const facts = factsFor(client, node, this.view, this.config);
     return {
       ...this.addressOf(node, facts),
       port: facts.port,

@@ -7,8 +7,7 @@ import type { PausesApi } from '../server/api/pauses.js';
 import { Served, type SlotRoutes } from '../server/api/slot-routes.js';
 import type { Config } from '../server/config/config.js';
 import { SlotRouter } from '../server/execution/slot-router.js';
-import { endpointOf, portFor } from './endpoints.js';
-import { nodeFacts } from './node-line.js';
+import { endpointOf, factsFor, portFor } from './endpoints.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import { MIN_PATIENCE_MS } from './state/cluster-state.js';
 import type { ClusterView } from './state/view.js';
@@ -110,7 +109,7 @@ export class Routes implements SlotRoutes {
   }
 
   private addressOf(node: ClusterNode, client: Client): string {
-    const facts = nodeFacts(this.view, node);
+    const facts = factsFor(client, node, this.view, this.config);
     return `${endpointOf(facts, this.config) ?? ''}:${portFor(client, facts)}`;
   }
 }

@@ -18,6 +18,7 @@
  * start, all are.
  */
 import { Worker } from 'node:worker_threads';
+import { IS_NODE } from '../platform/runtime.js';
 import { setImmediate } from '../platform/timers.js';
 import { type BigArray, RELEASE_MIN, release } from './release.js';
 
@@ -47,7 +48,8 @@ export class ReleaseThread {
   /** Whether arrays go to it: some time after its start. */
   isUp = false;
   private worker: Worker | undefined;
-  private hasFailed = false;
+  /** What it does rests on the insides of Node.js. */
+  private hasFailed = !IS_NODE;
   /** Arrays that came before it was up. */
   private waiting: BigArray[] = [];
 

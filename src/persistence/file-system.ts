@@ -9,6 +9,7 @@
  *
  * None of it is a reason for a save to fail.
  */
+
 import {
   close,
   closeSync,
@@ -22,6 +23,7 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs';
+import { IS_NODE } from '../platform/runtime.js';
 import { setImmediate } from '../platform/timers.js';
 
 /** Says how something that was left to other threads has ended. */
@@ -107,7 +109,9 @@ export interface Appending {
 
 export function appendingOn(platform: NodeJS.Platform): Appending {
   const flags = constants.O_WRONLY | constants.O_CREAT;
-  if (platform !== 'win32') return { flags: flags | constants.O_APPEND, write: writeSync };
+  // Deno refuses O_APPEND together with O_TRUNC.
+  if (platform !== 'win32' && IS_NODE)
+    return { flags: flags | constants.O_APPEND, write: writeSync };
   return {
     flags,
     write: (fd, buf, off, len) => writeSync(fd, buf, off, len, fstatSync(fd).size),

@@ -12,7 +12,7 @@
  */
 import { parseDouble } from '../text/double.js';
 import { parseInt64, parseInteger } from '../text/int64.js';
-import { encodeRequest } from './encode-request.js';
+import { encodeWords } from './encode-request.js';
 import { NOT_A_FLOAT, NOT_AN_INT32, NOT_AN_INTEGER } from './errors.js';
 import type { ReplyError } from './reply-error.js';
 
@@ -187,6 +187,6 @@ export class Args {
 
   /** The request as it would be sent again: a RESP array of bulk strings. */
   encode(): Buffer {
-    return encodeRequest(...Array.from({ length: this.count }, (_, i) => this.view(i)));
+    return encodeWords(Array.from({ length: this.count }, (_, i) => this.view(i)));
   }
 }

@@ -4,6 +4,7 @@ import type { TimerHandle } from '../server/api/clock.js';
 import { ConfigError } from '../server/config/config-error.js';
 import { fromLatin1, toLatin1 } from '../server/config/config-text.js';
 import type { FileExtras } from '../server/config/file.js';
+import type { Cron } from '../server/cron.js';
 import type { Dial } from '../server/network/dial.js';
 import { addressOf } from '../server/network/listeners.js';
 import type { Network } from '../server/network/network.js';
@@ -17,6 +18,7 @@ import type { Answer, Connection, ConnectionEvents, Outside } from './state/outs
 import { SentinelState } from './state/sentinel-state.js';
 
 export interface SentinelParts extends ConfigStoreParts {
+  readonly cron: Cron;
   readonly dial: Dial;
   readonly network: Network;
   readonly pubsub: Pubsub;
@@ -71,8 +73,9 @@ export class Sentinel implements ServerPart {
   }
 
   private tick(): void {
-    const { clock } = this.parts;
+    const { clock, cron } = this.parts;
     this.timer = clock.setTimer(() => this.tick(), this.state.nextTickMs());
+    if (cron.paused) return;
     this.state.tick();
     this.scripts.tick();
     this.store.retry();

@@ -213,7 +213,7 @@ export class ManualClock implements ServerClock {
   }
 
   /** As if the process had slept for `ms`: what has fallen due meanwhile runs once, now. */
-  protected leap(ms: number): void {
+  leap(ms: number): void {
     this.monotonicMs += ms;
     for (const timer of this.timers.filter(({ atMs }) => atMs <= this.monotonicMs)) {
       if (!this.timers.includes(timer)) continue;

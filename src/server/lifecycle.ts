@@ -63,7 +63,8 @@ export interface LifecycleParts {
   replicas(): ShutdownReplicas;
   /** How long replicas are waited for, in ms: `shutdown-timeout`. */
   timeoutMs(): number;
-  isLoading(): boolean;
+  /** Whether a dump.rdb may have more than the server: it is loading, or is a Sentinel. */
+  lacksData(): boolean;
   /** Whether a script is halfway through: signals wait until it is done. */
   isBusy(): boolean;
   /** Whether the cron stands still (DEBUG PAUSE-CRON): signals wait for it then. */
@@ -237,9 +238,9 @@ export class ServerLifecycle implements Lifecycle {
 
   /** @returns false: the server must go on */
   private async savesIfDue({ save, force }: ShutdownOptions): Promise<boolean> {
-    const { data, isLoading, log, pauses } = this.parts;
+    const { data, lacksData, log, pauses } = this.parts;
     // Half of the data must not take the place of all.
-    if (save === false || isLoading() || !(save ?? data.hasSavePoints)) return true;
+    if (save === false || lacksData() || !(save ?? data.hasSavePoints)) return true;
     log.notice('Saving the final RDB snapshot before exiting.');
     pauses.set('shutdown', { waits: 'all' });
     if (await data.save()) return true;

@@ -5,10 +5,12 @@
  * Keys and values are bytes. In JSON they are texts where they are valid UTF-8, else `{ "hex": … }`;
  * the page names a key by its bytes in base64url.
  */
+import { pairs } from '../resp/reply-text.js';
+import { type Argument, type Link, optional, type Reply } from '../server/network/link.js';
+import { isPlainPattern } from '../text/glob.js';
 import type { History } from './history.js';
 import { HttpError } from './http.js';
 import { infoField, parseInfo } from './info-text.js';
-import { type Link, optional, type Reply } from './link.js';
 
 /** Keys looked at per request, and members of a collection shown per request. */
 const KEYS_PER_PAGE = 100;
@@ -16,6 +18,12 @@ const KEYS_PER_SAMPLE = 200;
 const MEMBERS_PER_PAGE = 100;
 /** Bytes of a string shown. */
 const STRING_SHOWN = 4096;
+/** … and at most, where the page asks for more. */
+const STRING_SHOWN_MAX = 256 * 1024;
+/** Groups of a stream, and consumers of each. */
+const GROUPS_SHOWN = 100;
+/** A search looks at so many keys per request. */
+const KEYS_PER_SEARCH = 1000;
 /** A member longer than this is shown by its beginning, in bytes. */
 const MEMBER_SHOWN = 512;
 
@@ -25,6 +33,8 @@ export interface ApiRequest {
   readonly link: Link;
   readonly query: URLSearchParams;
   readonly history: History;
+  /** How many of the server's clients are the page's own. */
+  readonly ownClients: number;
 }
 
 export type Endpoint = (request: ApiRequest) => Promise<unknown>;
@@ -39,12 +49,17 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   sample,
 };
 
-async function overview({ link, query, history }: ApiRequest): Promise<unknown> {
+async function overview({ link, query, history, ownClients }: ApiRequest): Promise<unknown> {
   const info = parseInfo(await link.text('INFO', 'default', 'commandstats'));
   const sections: Record<string, Record<string, string>> = {};
   for (const [name, fields] of info) sections[name] = Object.fromEntries(fields);
   const nodes = infoField(info, 'cluster_enabled') === '1' ? await clusterNodes(link) : null;
-  return { info: sections, nodes, history: history.since(Number(query.get('since') ?? 0)) };
+  return {
+    info: sections,
+    nodes,
+    ownClients,
+    history: history.since(Number(query.get('since') ?? 0)),
+  };
 }
 
 async function clusterNodes(link: Link): Promise<unknown> {
@@ -80,11 +95,7 @@ function splitField(field: string): [string, string] {
 
 /** A page of key names. */
 async function keys({ link, query }: ApiRequest): Promise<unknown> {
-  const args = ['SCAN', cursorOf(query), 'MATCH', query.get('match') || '*'];
-  const type = query.get('type');
-  if (type) args.push('TYPE', type);
-  const [, reply] = await inDatabase(link, query, [[...args, 'COUNT', KEYS_PER_PAGE * 2]]);
-  const [cursor, names] = reply as [Buffer, Buffer[]];
+  const [cursor, names] = await findNames(link, query);
   const about = await Promise.all(
     names.flatMap((name) => [link.command('TYPE', name), link.command('PTTL', name)]),
   );
@@ -96,6 +107,30 @@ async function keys({ link, query }: ApiRequest): Promise<unknown> {
       ttlMs: about[2 * i + 1],
     })),
   };
+}
+
+/** A key whose name is the pattern itself comes first, also if that name has `[` or `*` in it. */
+async function findNames(
+  link: Link,
+  query: URLSearchParams,
+): Promise<[cursor: string, names: Buffer[]]> {
+  const pattern = Buffer.from(query.get('match') || '*');
+  const type = query.get('type');
+  await inDatabase(link, query, []);
+  const exactType = String((await optional(link.command('TYPE', pattern))) ?? 'none');
+  const isFound = exactType !== 'none' && exactType === (type || exactType);
+  const exact = isFound && cursorOf(query) === '0' ? [pattern] : [];
+  if (isPlainPattern(pattern)) return ['0', exact];
+  const count = String(pattern) === '*' && !type ? KEYS_PER_PAGE * 2 : KEYS_PER_SEARCH;
+  const filter = ['MATCH', pattern, ...(type ? ['TYPE', type] : [])];
+  const [cursor, names] = (await link.command(
+    'SCAN',
+    cursorOf(query),
+    ...filter,
+    'COUNT',
+    count,
+  )) as [Buffer, Buffer[]];
+  return [String(cursor), [...exact, ...names.filter((name) => !name.equals(pattern))]];
 }
 
 /** Some keys with their size and use: from many of these the page makes its top lists. */
@@ -134,7 +169,7 @@ async function key({ link, query }: ApiRequest): Promise<unknown> {
   ]);
   if (String(type) === 'none') throw new HttpError(404, 'There is no such key.');
   const read = VALUES[String(type)];
-  const value = await read?.(link, name, cursorOf(query));
+  const value = await read?.(link, name, cursorOf(query), query.has('long'));
   return {
     ...named(name),
     type: String(type),
@@ -142,7 +177,23 @@ async function key({ link, query }: ApiRequest): Promise<unknown> {
     encoding: encoding === null ? null : String(encoding),
     bytes,
     ...value,
+    groups: String(type) === 'stream' ? await groupsOf(link, name) : undefined,
   };
+}
+
+/** As XINFO tells of them, each with its consumers as `members`. */
+async function groupsOf(link: Link, stream: Buffer): Promise<unknown[]> {
+  const list = async (...args: Argument[]) =>
+    (((await optional(link.command('XINFO', ...args))) ?? []) as Reply[][]).slice(0, GROUPS_SHOWN);
+  const fields = (flat: Reply[]) =>
+    Object.fromEntries(
+      pairs(flat.map((item) => (Buffer.isBuffer(item) ? shownShort(item) : item))),
+    );
+  const describe = async (group: Reply[]) => ({
+    ...fields(group),
+    members: (await list('CONSUMERS', stream, group[1] as Buffer)).map(fields),
+  });
+  return Promise.all((await list('GROUPS', stream)).map(describe));
 }
 
 /** A page of a value: rows of one or two columns, and where the next begins ('': nowhere). */
@@ -152,15 +203,16 @@ interface ValuePage {
   next: string;
 }
 
-type ReadValue = (link: Link, key: Buffer, cursor: string) => Promise<ValuePage>;
+type ReadValue = (link: Link, key: Buffer, cursor: string, isLong: boolean) => Promise<ValuePage>;
 
 const VALUES: Readonly<Record<string, ReadValue>> = {
-  async string(link, key) {
+  async string(link, key, _cursor, isLong) {
+    const bytes = isLong ? STRING_SHOWN_MAX : STRING_SHOWN;
     const [length, value] = await Promise.all([
       link.command('STRLEN', key),
-      link.command('GETRANGE', key, 0, STRING_SHOWN - 1),
+      link.command('GETRANGE', key, 0, bytes - 1),
     ]);
-    const isCut = (length as number) > STRING_SHOWN;
+    const isCut = (length as number) > bytes;
     return { length: length as number, rows: [[shown(value as Buffer, isCut)]], next: '' };
   },
 
@@ -190,7 +242,7 @@ const VALUES: Readonly<Record<string, ReadValue>> = {
       link.command('HSCAN', key, cursor, 'COUNT', MEMBERS_PER_PAGE),
     ]);
     const [next, flat] = page as [Buffer, Buffer[]];
-    return { length: length as number, rows: pairs(flat), next: scanned(next) };
+    return { length: length as number, rows: shownPairs(flat), next: scanned(next) };
   },
 
   async zset(link, key, cursor) {
@@ -199,7 +251,7 @@ const VALUES: Readonly<Record<string, ReadValue>> = {
       link.command('ZCARD', key),
       link.command('ZRANGE', key, from, from + MEMBERS_PER_PAGE - 1, 'WITHSCORES'),
     ]);
-    const rows = pairs(flat as Buffer[]);
+    const rows = shownPairs(flat as Buffer[]);
     return { length: length as number, rows, next: after(from, rows.length, length as number) };
   },
 
@@ -212,7 +264,7 @@ const VALUES: Readonly<Record<string, ReadValue>> = {
     const list = entries as [Buffer, Buffer[]][];
     const rows = list.map(([id, fields]) => [
       String(id),
-      pairs(fields)
+      shownPairs(fields)
         .map(([field, value]) => `${plain(field!)}: ${plain(value!)}`)
         .join(', '),
     ]);
@@ -247,12 +299,8 @@ function after(from: number, count: number, length: number): string {
   return count > 0 && from + count < length ? String(from + count) : '';
 }
 
-function pairs(flat: readonly Buffer[]): Shown[][] {
-  const rows: Shown[][] = [];
-  for (let i = 0; i + 1 < flat.length; i += 2) {
-    rows.push([shownShort(flat[i]!), shownShort(flat[i + 1]!)]);
-  }
-  return rows;
+function shownPairs(flat: readonly Buffer[]): Shown[][] {
+  return pairs(flat.map(shownShort));
 }
 
 function shownShort(bytes: Buffer): Shown {
@@ -269,7 +317,9 @@ function plain(value: Shown): string {
 /** @param isCut whether the last character may be there in part, which is then left out */
 function shown(bytes: Buffer, isCut = false): Shown {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: isCut });
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, {
+      stream: isCut,
+    });
   } catch {
     return { hex: bytes.toString('hex') };
   }

@@ -46,6 +46,8 @@ export interface HistoryParts {
   info(sections: readonly string[]): string;
   /** Microseconds that all commands have taken so far. */
   commandUsec(): number;
+  /** The page's own share of clients and traffic. */
+  readonly own: { readonly count: number; readonly inBytes: number; readonly outBytes: number };
 }
 
 export class History {
@@ -87,11 +89,12 @@ export class History {
       time: now.time,
       commandsPerSecond: commands / seconds,
       cpu: (now.cpuSeconds - before.cpuSeconds) / seconds,
-      usecPerCommand: commands > 0 ? (now.commandUsec - before.commandUsec) / commands : 0,
+      usecPerCommand:
+        commands > 0 ? Math.max(0, now.commandUsec - before.commandUsec) / commands : 0,
       usedBytes: numberIn(info, 'used_memory'),
       residentBytes: numberIn(info, 'used_memory_rss'),
       hitRate: lookups > 0 ? hits / lookups : null,
-      clients: numberIn(info, 'connected_clients'),
+      clients: numberIn(info, 'connected_clients') - this.parts.own.count,
       inBytesPerSecond: Math.max(0, now.inBytes - before.inBytes) / seconds,
       outBytesPerSecond: Math.max(0, now.outBytes - before.outBytes) / seconds,
     });
@@ -106,8 +109,8 @@ export class History {
       cpuSeconds: numberIn(info, 'used_cpu_sys') + numberIn(info, 'used_cpu_user'),
       hits: numberIn(info, 'keyspace_hits'),
       misses: numberIn(info, 'keyspace_misses'),
-      inBytes: numberIn(info, 'total_net_input_bytes'),
-      outBytes: numberIn(info, 'total_net_output_bytes'),
+      inBytes: numberIn(info, 'total_net_input_bytes') - this.parts.own.inBytes,
+      outBytes: numberIn(info, 'total_net_output_bytes') - this.parts.own.outBytes,
     };
   }
 }

@@ -25,6 +25,8 @@ const SECURITY_HEADERS = {
   'Cross-Origin-Resource-Policy': 'same-origin',
 } as const;
 
+export const JSON_TYPE = 'application/json; charset=utf-8';
+
 export function send(
   response: ServerResponse,
   status: number,
@@ -48,7 +50,20 @@ export function sendJson(
   value: unknown,
   headers: Record<string, string> = {},
 ): void {
-  send(response, status, 'application/json; charset=utf-8', JSON.stringify(value), headers);
+  send(response, status, JSON_TYPE, JSON.stringify(value), headers);
+}
+
+/** @throws HttpError when it is longer than `maxBytes` */
+export async function readBody(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of request) {
+    bytes += (chunk as Buffer).length;
+    if (bytes > maxBytes)
+      throw new HttpError(413, `The request is too long: ${maxBytes} bytes at most.`);
+    chunks.push(chunk as Buffer);
+  }
+  return Buffer.concat(chunks);
 }
 
 /** @throws HttpError when it is longer than `maxBytes` or no JSON object */
@@ -56,15 +71,9 @@ export async function readJson(
   request: IncomingMessage,
   maxBytes: number,
 ): Promise<Record<string, unknown>> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of request) {
-    bytes += (chunk as Buffer).length;
-    if (bytes > maxBytes) throw new HttpError(413, 'The request is too long.');
-    chunks.push(chunk as Buffer);
-  }
+  const body = await readBody(request, maxBytes);
   try {
-    const value: unknown = JSON.parse(Buffer.concat(chunks).toString());
+    const value: unknown = JSON.parse(String(body));
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
   } catch {
     // said below

@@ -5,8 +5,8 @@
  * Each scrape builds its values anew: nothing has to be kept up to date in between.
  */
 
+import { type Link, optional, type Reply } from '../server/network/link.js';
 import { type InfoFields, infoField, infoParts, parseInfo } from './info-text.js';
-import { type Link, optional, type Reply } from './link.js';
 import { COUNTERS, GAUGES, INSTANCE_LABELS } from './metric-names.js';
 import { Metrics, type Sample } from './metric-set.js';
 import { addSentinel } from './sentinel-metrics.js';

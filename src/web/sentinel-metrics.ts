@@ -1,6 +1,7 @@
 /** What `/metrics` says of the masters that a Sentinel watches. */
+
+import { type Link, optional, type Reply } from '../server/network/link.js';
 import { type InfoFields, infoParts } from './info-text.js';
-import { type Link, optional, type Reply } from './link.js';
 import type { Metrics, Sample } from './metric-set.js';
 
 /** By field of SENTINEL MASTER. */

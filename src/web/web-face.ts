@@ -2,10 +2,7 @@
  * Has the web face follow `http-port` and `http-bind`. Its code is loaded when there is a port to
  * listen on for the first time: who doesn't use it starts no later for it.
  */
-import type { Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
 import type { Server } from '../app/server.js';
-import { networkPeer } from '../server/clients/peers.js';
 import { ListenError } from '../server/network/listeners.js';
 import type { WebServer } from './web-server.js';
 
@@ -36,9 +33,7 @@ export class WebFace {
     const port = this.server.config.values['http-port'];
     if (port === 0 && !this.options.zeroIsAny) return;
     const { WebServer } = await import('./web-server.js');
-    const { keepsProcess } = this.options;
-    const attach = (stream: Duplex, client: Socket): void => this.attach(stream, client);
-    this.web ??= new WebServer(this.server, { attach, keepsProcess });
+    this.web ??= new WebServer(this.server, this.options);
     try {
       await this.web.start();
     } catch (error) {
@@ -49,11 +44,6 @@ export class WebFace {
 
   async stop(): Promise<void> {
     await this.web?.stop();
-  }
-
-  /** To the server, such a connection comes from where the HTTP client is. */
-  private attach(stream: Duplex, client: Socket): void {
-    this.server.attach(stream, networkPeer(client));
   }
 
   /** @returns what is wrong with the new address, in words for CONFIG SET */

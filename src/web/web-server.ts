@@ -4,22 +4,24 @@
  *
  *     browser ──HTTP──> session ──RESP, as its user──> server
  *
- * It is off unless a port is set, listens on loopback unless told otherwise, and reads only. A user
+ * It is off unless a port is set, and listens on loopback unless told otherwise. It reads only, but for
+ * page-command.ts and rest.ts, which each have to be switched on. A user
  * who needs a password logs in on the page, and names it in HTTP's Basic scheme for /metrics.
  */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import {
   createServer,
   type Server as HttpListener,
   type IncomingMessage,
   type ServerResponse,
 } from 'node:http';
-import type { AddressInfo, Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
+import type { AddressInfo } from 'node:net';
+import { extname } from 'node:path';
 import xxhash from 'xxhashjs';
 import type { Server } from '../app/server.js';
 import { setTimeout } from '../platform/timers.js';
 import { descriptorOf } from '../server/clients/transport.js';
+import { CommandError } from '../server/network/link.js';
 import { addressOf, tellAcceptErrors } from '../server/network/listeners.js';
 import { RareLine } from '../server/rare-line.js';
 import { ENDPOINTS } from './api.js';
@@ -33,8 +35,9 @@ import {
   send,
   sendJson,
 } from './http.js';
-import { CommandError } from './link.js';
 import { scrape } from './metrics.js';
+import { runPageCommand } from './page-command.js';
+import { answerRest, isRest } from './rest.js';
 import { type Session, Sessions } from './sessions.js';
 
 const LOGIN_MAX_BYTES = 4096;
@@ -44,18 +47,14 @@ const HEADERS_TIMEOUT_MS = 10_000;
 /** Connections at once to one address, which is enough for a dozen browsers. */
 const MAX_CONNECTIONS = 100;
 
-/** The page's files, beside this one (and, in the package, beside the bundle). */
-const FILES: Readonly<Record<string, readonly [file: string, contentType: string]>> = {
-  '/': ['index.html', 'text/html; charset=utf-8'],
-  '/style.css': ['style.css', 'text/css; charset=utf-8'],
-  '/app.js': ['app.js', 'text/javascript; charset=utf-8'],
-  '/charts.js': ['charts.js', 'text/javascript; charset=utf-8'],
-  '/dom.js': ['dom.js', 'text/javascript; charset=utf-8'],
-  '/format.js': ['format.js', 'text/javascript; charset=utf-8'],
-  '/cluster.js': ['cluster.js', 'text/javascript; charset=utf-8'],
-  '/keys.js': ['keys.js', 'text/javascript; charset=utf-8'],
-  '/replication.js': ['replication.js', 'text/javascript; charset=utf-8'],
-  '/icon.svg': ['icon.svg', 'image/svg+xml'],
+/** The page's files are beside this one (and, in the package, beside the bundle). */
+const PAGE = new URL('./page/', import.meta.url);
+const FILES = readdirSync(PAGE);
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.svg': 'image/svg+xml',
 };
 
 /** The HTTP status that says best what an error reply says. */
@@ -69,8 +68,6 @@ const STATUS_OF_CODE: Readonly<Record<string, number>> = {
 };
 
 export interface WebServerOptions {
-  /** Gives the server a connection that serves this HTTP client. */
-  attach(stream: Duplex, client: Socket): void;
   /** Whether the process goes on while it listens. */
   readonly keepsProcess: boolean;
 }
@@ -84,15 +81,13 @@ export class WebServer {
     private readonly server: Server,
     private readonly options: WebServerOptions,
   ) {
-    const { clock, info, stats } = server;
+    const { clock, commands, info } = server;
+    this.sessions = new Sessions(server);
     this.history = new History({
       now: () => clock.monotonicNow(),
       info: (sections) => info.render(sections),
-      commandUsec: () => stats.commandMicros,
-    });
-    this.sessions = new Sessions({
-      now: () => clock.monotonicNow(),
-      attach: (stream, { socket }) => options.attach(stream, socket),
+      commandUsec: () => commands.everything.reduce((sum, { usec }) => sum + usec, 0),
+      own: this.sessions,
     });
   }
 
@@ -175,10 +170,12 @@ export class WebServer {
   }
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { pathname, searchParams } = new URL(request.url ?? '/', 'http://localhost');
+    const url = new URL(request.url ?? '/', 'http://localhost');
+    const { pathname, searchParams } = url;
     if (pathname === '/health/live') return sendJson(response, 200, { status: 'ok' });
     if (pathname === '/health') return this.health(response);
     if (pathname === '/metrics' && isRead(request)) return this.metrics(request, response);
+    if (isRest(this.server, request, url)) return answerRest(this.server, response, url);
     if (!isOwnName(request.headers.host, this.server.config.values['http-hosts'])) {
       throw new HttpError(
         421,
@@ -192,27 +189,24 @@ export class WebServer {
     if (isPost && isForeign(request)) throw new HttpError(403, 'Not from another site.');
     if (isPost && pathname === '/api/login') return this.login(request, response);
     if (isPost && pathname === '/api/logout') return this.logout(request, response);
+    if (isPost && pathname === '/api/command')
+      return runPageCommand(this.server, response, this.sessions.find(request));
     if (isPost) throw new HttpError(404, 'There is nothing here to post to.');
     if (pathname.startsWith('/api/')) {
       return this.callApi(pathname.slice('/api/'.length), searchParams, request, response);
     }
-    const file = FILES[pathname];
-    if (file === undefined) throw new HttpError(404, 'There is no such page.');
-    this.sendFile(request, response, ...file);
+    const file = pathname.slice(1) || 'index.html';
+    if (!FILES.includes(file)) throw new HttpError(404, 'There is no such page.');
+    this.sendFile(request, response, file);
   }
 
   /** A file of the page; a browser that has it as it is keeps it. */
-  private sendFile(
-    request: IncomingMessage,
-    response: ServerResponse,
-    name: string,
-    contentType: string,
-  ): void {
-    const content = readFileSync(new URL(`./page/${name}`, import.meta.url));
+  private sendFile(request: IncomingMessage, response: ServerResponse, name: string): void {
+    const content = readFileSync(new URL(name, PAGE));
     const tag = `"${xxhash.h32(content, 0).toString(16)}"`;
     const headers = { ETag: tag, 'Cache-Control': 'no-cache' };
     if (request.headers['if-none-match'] === tag) response.writeHead(304, headers).end();
-    else send(response, 200, contentType, content, headers);
+    else send(response, 200, CONTENT_TYPES[extname(name)]!, content, headers);
   }
 
   /** For load balancers and orchestrators: whether it is good to send clients here. */
@@ -246,18 +240,21 @@ export class WebServer {
   ): Promise<void> {
     const endpoint = Object.hasOwn(ENDPOINTS, name) ? ENDPOINTS[name] : undefined;
     if (endpoint === undefined && name !== 'session') throw new HttpError(404, 'No such question.');
+    if (this.server.mode === 'sentinel' && ['keys', 'key', 'sample', 'slowlog'].includes(name)) {
+      throw new HttpError(404, 'A Sentinel has no keys and no slow log.');
+    }
     const known = this.sessions.find(request);
     const session = known ?? this.sessions.begin(request);
     const headers: Record<string, string> = {};
     if (known === undefined) headers['Set-Cookie'] = Sessions.cookie(session.token);
     const { history } = this;
     const { link } = session;
-    const ask = endpoint ?? (() => describe(session));
+    const ask = endpoint ?? (() => describe(session, this.server));
     const answer = await session
       .inTurn(() => {
         // Else a replica in a cluster sends the page to its master.
         if (this.server.cluster !== undefined) link.command('READONLY').catch(() => {});
-        return ask({ link, query, history });
+        return ask({ link, query, history, ownClients: this.sessions.count });
       })
       .catch((error) => {
         throw withHeaders(error, headers);
@@ -281,7 +278,7 @@ export class WebServer {
     session.isLoggedIn = true;
     const before = this.sessions.find(request);
     if (before !== undefined) this.sessions.end(before);
-    sendJson(response, 200, await describe(session), {
+    sendJson(response, 200, await describe(session, this.server), {
       'Set-Cookie': Sessions.cookie(session.token),
     });
   }
@@ -316,11 +313,11 @@ function isRead({ method }: IncomingMessage): boolean {
 }
 
 /** Who the session is, and whether it may ask anything. */
-async function describe({ link, isLoggedIn }: Session): Promise<unknown> {
+async function describe({ link, isLoggedIn }: Session, { config }: Server): Promise<unknown> {
   try {
     await link.command('PING');
     const user = await link.text('ACL', 'WHOAMI').catch(() => 'default');
-    return { user, isLoggedIn, needsLogin: false };
+    return { user, isLoggedIn, needsLogin: false, mayWrite: config.values['http-write'] };
   } catch (error) {
     if (error instanceof CommandError && error.code === 'NOAUTH') {
       return { user: null, isLoggedIn: false, needsLogin: true };

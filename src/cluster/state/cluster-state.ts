@@ -151,6 +151,11 @@ export class ClusterState {
     this.input(nowMs, () => run(this.admin));
   }
 
+  /** Tells all nodes how this one stands, without waiting for their turn. */
+  announce(): void {
+    this.messages.pongAll();
+  }
+
   publish(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void {
     this.messages.publish(channel, message, isSharded);
   }
@@ -177,7 +182,7 @@ export class ClusterState {
   /** The end of an input: what it has changed is kept and told. */
   private settle(): void {
     const { view } = this;
-    if (view.isChanged) this.health.update();
+    if (view.isChanged || view.isNewborn) this.health.update();
     const { unsaved } = view;
     view.unsaved = 'no';
     if (unsaved === 'now') view.save();

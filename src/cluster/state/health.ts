@@ -52,15 +52,17 @@ export class Health {
       this.firstLookMs = nowMs;
       this.distrust();
     }
-    if (myself.isMaster && !view.isUp && nowMs - this.firstLookMs < START_DELAY_MS) return;
+    const mayBeReplaced = myself.isMaster && !view.isUp && !view.isNewborn;
+    if (mayBeReplaced && nowMs - this.firstLookMs < START_DELAY_MS) return;
     const isAmongMost = this.holdsForMost((node) => node.isWorking);
     if (!isAmongMost && view.slots.assigned > 0) this.minorityMs = nowMs;
     if (this.doubtedMs !== undefined && this.isReassured(this.doubtedMs))
       this.doubtedMs = undefined;
     const isUp = isAmongMost && this.doubtedMs === undefined && this.isCovered();
     if (isUp === view.isUp) return;
-    if (isUp && myself.isMaster && nowMs - this.minorityMs < this.rejoinMs) return;
+    if (mayBeReplaced && nowMs - this.minorityMs < this.rejoinMs) return;
     view.isUp = isUp;
+    view.isNewborn = false;
     view.isChanged = true;
     view.log(isUp ? 'notice' : 'warning', `Cluster state changed: ${isUp ? 'ok' : 'fail'}`);
   }
@@ -80,10 +82,10 @@ export class Health {
   }
 
   private isReassured(doubtedMs: number): boolean {
-    const { myself, nowMs } = this.view;
+    const { isNewborn, myself, nowMs } = this.view;
     if (!myself.isVoter) return true;
     // Redis says over a link of its own, after its PONG, whose the slots are by now.
-    if (nowMs - doubtedMs < MIN_REJOIN_MS) return false;
+    if (!isNewborn && nowMs - doubtedMs < MIN_REJOIN_MS) return false;
     return this.holdsForMost((node) => node === myself || node.pongReceivedMs >= doubtedMs);
   }
 

@@ -32,6 +32,8 @@ export class ClusterView {
   lastVoteEpoch = 0;
   /** Whether commands are served. */
   isUp = false;
+  /** Whether it was started together with all others, and has never served. */
+  isNewborn = false;
 
   /** Whether the file of nodes is old, and has to be on the disk soon. */
   unsaved: 'no' | 'soon' | 'now' = 'no';

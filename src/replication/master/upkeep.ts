@@ -50,7 +50,7 @@ export class MasterUpkeep {
     this.checkEnough();
   }
 
-  private ping(): void {
+  ping(): void {
     if (this.parts.isHandingOver()) return;
     this.parts.stream.append(PING);
     this.parts.scheduleTurn();

@@ -23,7 +23,7 @@ import type {
   LoginAttempt,
   UserDescription,
 } from '../api/acl.js';
-import { type AclUser, type Client, ClientGate } from '../api/client.js';
+import { type Client, ClientGate } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
 import type { Clock } from '../api/clock.js';
 import type { Command } from '../api/command-table.js';
@@ -208,7 +208,7 @@ export class Acl implements AclApi {
     this.become(client as AclClient, this.defaultUser, this.isOpen);
   }
 
-  private become(client: AclClient, user: User, isAuthenticated: boolean): void {
+  become(client: AclClient, user: User, isAuthenticated: boolean): void {
     client.user = user;
     client.authenticated = isAuthenticated;
     this.updateGate(client);
@@ -328,7 +328,7 @@ export class Acl implements AclApi {
     return this.users.has(name);
   }
 
-  user(name: string): AclUser | undefined {
+  user(name: string): User | undefined {
     return this.users.get(name);
   }
 

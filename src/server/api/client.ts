@@ -68,6 +68,8 @@ export const ClientGate = {
   Asking: 1 << 6,
   /** It is a node that sends whole slots: it is sent nowhere else, and says itself what has expired. */
   SlotSource: 1 << 7,
+  /** It asks for the page: its commands are in none of the figures that the page shows. */
+  Uncounted: 1 << 8,
 } as const;
 
 /** Who a client has authenticated as. */

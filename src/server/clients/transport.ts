@@ -11,13 +11,14 @@
  * client (output-queue.ts), which so knows at any time how much it has waiting.
  *
  * Both save about half a microsecond per request each (`npm run bench -- --pipeline 1`). Where the
- * handle or its descriptor can't be had (Windows, TLS, a Duplex in a test) the public events and
+ * handle or its descriptor can't be had (Windows, Bun, Deno, TLS, a Duplex in a test) the public events and
  * `write` do the same work.
  */
 import { writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { IS_NODE } from '../../platform/runtime.js';
 import { nextTick } from '../../platform/timers.js';
 
 /** Bytes that one read may bring (Node's own choice for sockets). */
@@ -84,7 +85,8 @@ export class Transport {
     const holder = socket as unknown as { _handle: Handle | null };
     const handle = holder._handle;
     const fd = handle?.fd;
-    if (handle === null || typeof fd !== 'number' || fd < 0) return Transport.over(socket);
+    if (!IS_NODE || handle === null || typeof fd !== 'number' || fd < 0)
+      return Transport.over(socket);
     holder._handle = null;
     let transport: Transport | undefined;
     const options = {

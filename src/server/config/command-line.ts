@@ -36,6 +36,8 @@ export interface RunRequest {
   /** The options as lines of a config file, read last; undefined without any argument at all. */
   readonly optionsText?: string;
   readonly isSentinel: boolean;
+  /** `--tls`: with a certificate that is made on the spot. */
+  readonly wantsTls?: true;
 }
 
 export interface CommandLineContext {
@@ -71,6 +73,7 @@ export function parseCommandLine(
     readsStdin,
     optionsText: lines.text,
     isSentinel,
+    wantsTls: lines.wantsTls,
   };
 }
 
@@ -108,12 +111,15 @@ function testMemory(count: number): CommandLine {
 /** Gathers arguments into lines. */
 class OptionLines {
   text = '';
+  wantsTls: true | undefined;
   /** Whether the option at hand has a value, so that `--` begins the next one. */
   private hasValue = true;
 
   /** @param next the argument behind this one */
   add(argument: string, next: string | undefined): void {
-    if (this.hasValue && argument.startsWith('--')) this.addName(argument, next);
+    const isLastWord = next === undefined || next.startsWith('-');
+    if (this.hasValue && argument === '--tls' && isLastWord) this.wantsTls = true;
+    else if (this.hasValue && argument.startsWith('--')) this.addName(argument, next);
     else this.addValue(argument);
   }
 
@@ -142,18 +148,29 @@ class OptionLines {
 
 /** What `--help` prints. */
 export const HELP_TEXT = `Usage: respd [FILE] [--directive value ...] [-]
-       respd -                       (read the configuration from standard input)
-       respd -v or --version
-       respd -h or --help
+       respd FILE --sentinel         a Sentinel
+       respd cli [COMMAND ...]       a client; see respd cli --help
+       respd cluster                 a whole cluster; see respd cluster --help
+       respd --version
 
 FILE is a redis.conf. Options override it, and are named like its directives; "-" as the
 first or last argument reads more of them from standard input.
 
+Options that Redis does not have:
+  --tls                     the port speaks TLS, with a certificate made on the spot
+  --http-port PORT          a page, /metrics and /health; see also --http-bind, --http-hosts
+  --http-write yes          the page may run commands and change keys
+  --http-token TOKEN        commands by HTTP, for @upstash/redis; as --http-token-user
+  --log-format json         the log as lines of JSON
+  --rdb-version N           dumps that an older Redis can read
+  --replica-refuse-empty-master yes
+                            a replica keeps its data if its master has lost them
+  --cluster-one-host yes    clients are sent on at the address by which they have come
+
 Examples:
-       respd                         (the defaults: port 6379, all addresses)
-       respd /etc/redis/6379.conf
-       respd --port 7777 --replicaof 127.0.0.1 8888
-       respd /etc/myredis.conf --loglevel verbose
-       echo 'maxmemory 128mb' | respd -
-       respd /etc/sentinel.conf --sentinel
+       respd                         (port 6379; data are kept in ./dump.rdb)
+       respd --port 7777 --save ""   (nothing is kept)
+       respd --appendonly yes --http-port 8080
+       respd --maxmemory 128mb --maxmemory-policy allkeys-lru
+       respd --port 6380 --replicaof 127.0.0.1 6379
 `;

@@ -62,12 +62,20 @@ function oneLine(reason: string, { file, line, text, directive, hint }: ConfigEr
 
 /**
  * The error as a server that is being started prints it, in the lines that tools look for in
- * Redis's; the hint and the name of the file are ours and come last.
+ * Redis's; the hint and the name of the file are ours and come last. An option has no line.
  */
 export function fatalConfigText(error: ConfigError, redisVersion: string): string {
   const hint = error.hint === undefined ? [] : [error.hint];
   if (error.code === 'UNREADABLE_FILE' && error.line === undefined) {
     return `${[error.reason, ...hint].join('\n')}\n`;
+  }
+  if (error.line !== undefined && error.file === undefined) {
+    const lines = [
+      'respd: an option of the command line is wrong.',
+      `>>> '${error.text}'`,
+      error.reason,
+    ];
+    return `${[...lines, error.hint ?? 'See respd --help.'].join('\n')}\n`;
   }
   const lines = ['', `*** FATAL CONFIG FILE ERROR (Redis ${redisVersion}) ***`];
   if (error.line !== undefined) {

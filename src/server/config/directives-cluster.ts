@@ -76,6 +76,11 @@ export const clusterDirectives = {
     { about: 'Name of this node in the logs of all.' },
     { check: checkNodeName },
   ),
+  'cluster-one-host': yesNo('no', {
+    about:
+      'All nodes are on this host: a client is sent to the others at the address by which it has ' +
+      'reached this one.',
+  }),
   'cluster-preferred-endpoint-type': oneOf(['ip', 'hostname', 'unknown-endpoint'], 'ip', {
     about: 'What clients are sent to other nodes by.',
   }),

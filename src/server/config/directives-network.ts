@@ -79,6 +79,16 @@ export const networkDirectives = {
       'Host names, with blanks between them, by which browsers may call the page, besides localhost, ' +
       'addresses and the name of this machine.',
   }),
+  'http-write': yesNo('no', {
+    about: 'Whether the page may run commands and change keys, as far as its user may.',
+  }),
+  'http-token': optionalText({
+    about:
+      'Who shows this token may send commands to http-port, in the REST form of Upstash. Without ' +
+      'one, nobody may.',
+    sensitive: true,
+  }),
+  'http-token-user': text('default', { about: 'The user whose rights http-token gives.' }),
   'proto-max-bulk-len': memory({ min: MIB, max: LONG_MAX }, 512 * MIB, {
     about: 'The longest single argument that a request may hold.',
   }),

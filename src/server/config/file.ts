@@ -51,6 +51,7 @@ export interface FileExtras {
   readonly users: { readonly name: string; readonly rules: readonly string[] }[];
   readonly sentinel: {
     readonly words: readonly string[];
+    readonly file?: string;
     readonly line: number;
     readonly text: string;
   }[];
@@ -275,10 +276,10 @@ class ConfigReader {
   }
 
   /** A lone `sentinel` is what `--sentinel` becomes, and says nothing more. */
-  private addSentinel(words: readonly string[], { line, text }: Place): string | undefined {
+  private addSentinel(words: readonly string[], place: Place): string | undefined {
     if (words.length === 0) return undefined;
     if (!this.rules.isSentinel) return 'sentinel directive while not in sentinel mode';
-    this.extras.sentinel.push({ words, line, text });
+    this.extras.sentinel.push({ words, ...place });
     return undefined;
   }
 

@@ -45,6 +45,7 @@ const SHORT_OPTION = /^-[a-z]$/i;
 const LONG_OPTION = /^--([^=:\s]+)/;
 /** How other programs are told of their config file. */
 const FILE_OPTION = /^-*(?:c|f|conf|config|config-?file)$/i;
+const TLS_OPTION = /^-*(?:tls|tsl|ssl)(?:=|$)/i;
 const OTHER_DASH = /^[\u2010-\u2015\u2212]/;
 const ASSIGNMENT = /^([^=:\s]+)(?:[=:](.*))?$/s;
 const PLAIN_WORD = /^[\w.:/*@%+,-]+$/;
@@ -76,6 +77,7 @@ export function hintFor(line: RefusedLine): string | undefined {
     const next = words.findIndex((word, at) => at > 0 && isOwnOption(word));
     if (next > 0) return hintFor({ ...line, text: valueText(words.slice(0, next)) });
     if (FILE_OPTION.test(words[0] ?? '')) return FILE_RULE;
+    if (TLS_OPTION.test(words[0] ?? '')) return 'It stands alone. Write: --tls';
   }
   const { name, args, rules } = taken(words, line.isOption);
   const directive = findDirective(name)?.directive;
@@ -99,6 +101,8 @@ export function hintFor(line: RefusedLine): string | undefined {
 export function hintForFile(name: string): string | undefined {
   if (OTHER_DASH.test(name)) return `${DASHES_RULE} This is ${lookalikeIn(name)!.name}.`;
   if (/^\d+$/.test(name)) return `A port is an option. Write: --port ${name}`;
+  const program = nearest(name, ['cli', 'cluster']);
+  if (program !== undefined) return `Write: respd ${program}`;
   const [first = ''] = name.split(/[=:]/);
   return findDirective(first) === undefined ? undefined : `${DASHES_RULE} Write: --${first}`;
 }

@@ -12,7 +12,9 @@
  *
  * While nothing sets a bit of the gate, none of this runs.
  */
+
 import type { Args } from '../../resp/args.js';
+import type { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
@@ -94,7 +96,22 @@ export interface CommandListeners {
   };
 }
 
+/**
+ * Decides on a request before the gate does.
+ * @param pass lets it go its usual way
+ * @returns what has become of it; or an error, which is to be its reply
+ */
+export type Interceptor = (
+  client: ClientImpl,
+  command: RegisteredCommand,
+  args: Args,
+  pass: () => Verdict,
+) => Verdict | ReplyError;
+
 export class CommandProcessor {
+  /** Set together with ServerGate.Intercepted. */
+  interceptor: Interceptor | undefined = undefined;
+
   constructor(private readonly parts: CommandProcessorParts) {}
 
   /** Runs a request on `call.args`. @returns false: it has to wait, and is to be run again */
@@ -117,7 +134,7 @@ export class CommandProcessor {
       commandStats.rejected(command);
       this.refused(client, command);
     } else {
-      const verdict = this.pass(client, command, 'request');
+      const verdict = this.admit(client, command);
       if (verdict === 'postponed') {
         pushes.end();
         this.parts.listeners.onPaused(client);
@@ -128,6 +145,34 @@ export class CommandProcessor {
     this.end(client, command, mark);
     if (this.parts.listeners.waiting().hasReady) this.serveOthers(client);
     return true;
+  }
+
+  private admit(client: ClientImpl, command: RegisteredCommand): Verdict {
+    if ((client.gate & ClientGate.Uncounted) !== 0) return this.passUncounted(client, command);
+    if (this.interceptor === undefined) return this.pass(client, command, 'request');
+    return this.intercept(client, command);
+  }
+
+  private intercept(client: ClientImpl, command: RegisteredCommand): Verdict {
+    const { call, commandStats, reply } = this.parts;
+    const outcome = this.interceptor!(client, command, call.args, () =>
+      this.pass(client, command, 'request'),
+    );
+    if (typeof outcome === 'string') return outcome;
+    reply.error(outcome);
+    commandStats.rejected(command);
+    return 'rejected';
+  }
+
+  private passUncounted(client: ClientImpl, command: RegisteredCommand): Verdict {
+    const { call, commandStats } = this.parts;
+    const { calls, failed, notRun, rejected } = command;
+    const { hits, misses } = call.keyspace;
+    const verdict = this.pass(client, command, 'request');
+    if (verdict === 'run' && command.notRun === notRun) commandStats.skipped(command);
+    Object.assign(command, { calls, failed, rejected });
+    Object.assign(call.keyspace, { hits, misses });
+    return verdict;
   }
 
   /** Whether nothing is set but the bit of HOTKEYS, which may stay set for long, and forbids nothing. */

@@ -43,6 +43,8 @@ export const ServerGate = {
   LoadingBeside: 1 << 11,
   /** The server is a replica whose data are old, or not there yet: most commands may be refused. */
   Stale: 1 << 12,
+  /** A test records requests, or has them fail or hang (`CommandProcessor.interceptor`). */
+  Intercepted: 1 << 13,
 } as const;
 
 /** The server's gate: which of these bits are set. */

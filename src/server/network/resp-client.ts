@@ -1,6 +1,6 @@
 /**
- * A connection on which respd is the client: to where keys or slots are sent, to what a Sentinel watches, from
- * the page to its own server. It speaks RESP2, and replies come in the order of their requests.
+ * A connection on which respd is the client: to where keys or slots are sent, to what a Sentinel watches, and
+ * below each Link. It speaks RESP2, and replies come in the order of their requests.
  *
  *     connecting ──> open ──> closed          whoever ends it; nothing is told after `onClose`
  *
@@ -10,12 +10,14 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import Denque from 'denque';
 import Parser from 'redis-parser';
-import { encodeRequest } from '../../resp/encode-request.js';
+import { encodeWords } from '../../resp/encode-request.js';
 
 /** A reply as RESP2 has it. */
 export type Reply = Buffer | number | null | Error | Reply[];
 
 export interface RespClientEvents {
+  /** Changes the bytes that come before they are parsed. May throw. */
+  convert?(bytes: Buffer): Buffer;
   /** It has come about, or what waited to be sent is gone: there is room. */
   onWritable?(): void;
   /** A reply that no `send` waits for: to what `write` has sent, or a message. Without this, it ends the connection. */
@@ -50,7 +52,7 @@ export class RespClient {
       },
     });
     stream.on('data', (bytes: Buffer) => {
-      const failure = parse(parser, bytes);
+      const failure = parse(parser, bytes, events);
       for (const reply of replies.splice(0)) this.replied(reply);
       if (failure !== undefined) this.lost(failure);
     });
@@ -75,7 +77,7 @@ export class RespClient {
    */
   send(words: readonly (string | Uint8Array)[], onReply: (reply: Reply) => void): void {
     this.waiting.push(onReply);
-    this.write(encodeRequest(...words));
+    this.write(encodeWords(words));
   }
 
   /** Sends requests that are encoded already, or a piece of one. @returns false: wait for `onWritable` */
@@ -105,9 +107,10 @@ export class RespClient {
 }
 
 /** @returns why the bytes are no replies: a wrong first byte, an impossible length, nesting without end */
-function parse(parser: Parser, bytes: Buffer): Error | undefined {
+function parse(parser: Parser, bytes: Buffer, { convert }: RespClientEvents): Error | undefined {
   try {
-    parser.execute(bytes);
+    const converted = convert?.(bytes) ?? bytes;
+    if (converted.length > 0) parser.execute(converted);
     return undefined;
   } catch (error) {
     return error as Error;

@@ -2,10 +2,12 @@
 
 import { chart } from './charts.js';
 import { cluster } from './cluster.js';
+import { showConsole } from './console.js';
 import { ApiError, ask, bytesElement, el, post, table } from './dom.js';
 import * as format from './format.js';
-import { showKeys, showTop } from './keys.js';
+import { showKeys } from './keys.js';
 import { replication } from './replication.js';
+import { showTop } from './top.js';
 
 const REFRESH_MS = 1000;
 const SLOW_REFRESH_MS = 3000;
@@ -18,7 +20,8 @@ const login = /** @type {HTMLDialogElement} */ (byId('login'));
 /** @type {Record<string, (main: HTMLElement) => void>} */
 const VIEWS = {
   overview: showOverview,
-  keys: (main) => showKeys(main, failed),
+  keys: (main) => showKeys(main, { failed, mayWrite }),
+  console: (main) => showConsole(main, { failed, mayWrite }),
   top: (main) => showTop(main, failed),
   slow: showSlowLog,
   clients: showClients,
@@ -27,6 +30,7 @@ const VIEWS = {
 /** @type {any[]} */
 let history = [];
 let timer = 0;
+let mayWrite = false;
 
 /** @param {string} id */
 function byId(id) {
@@ -37,11 +41,12 @@ function byId(id) {
 
 function route() {
   clearTimeout(timer);
-  const name = location.hash.slice(1) || 'overview';
+  const name = location.hash.slice(1).split('?')[0] || 'overview';
   for (const link of byId('views').querySelectorAll('a')) {
     if (link.hash === `#${name}`) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
+  status.textContent = '';
   main.replaceChildren();
   (VIEWS[name] ?? showOverview)(main);
 }
@@ -71,6 +76,7 @@ function showOverview() {
     const {
       info,
       nodes,
+      ownClients,
       history: more,
     } = await ask('overview', { since: history.at(-1)?.time ?? 0 });
     history = [...history, ...more].slice(-HISTORY_LENGTH);
@@ -79,9 +85,13 @@ function showOverview() {
     byId('server').textContent =
       `${server.redis_version ?? ''} · port ${server.tcp_port ?? '–'} · up ${format.duration(Number(server.uptime_in_seconds ?? 0))}`;
     main.replaceChildren(
-      figures(info, clients, memory, stats),
-      curves(),
-      ...[cluster(nodes), replication(info), commands(info), keyspace(info)].filter(
+      figures(
+        info,
+        { ...clients, connected_clients: String(clients.connected_clients - ownClients) },
+        memory,
+        stats,
+      ),
+      ...[cluster(nodes), replication(info), curves(), commands(info), keyspace(info)].filter(
         (part) => part !== null,
       ),
     );
@@ -148,7 +158,7 @@ function curves() {
   const of = (/** @type {string} */ name) => history.map((moment) => moment[name]);
   return el(
     'div',
-    { class: 'panels' },
+    { class: 'panels below' },
     panel(
       'Throughput',
       chart('Commands a second', times, [of('commandsPerSecond')], format.count),
@@ -289,7 +299,7 @@ function showSlowLog() {
           [
             ['When', ''],
             ['Took', 'number'],
-            ['Command', ''],
+            ['Command', 'bytes'],
             ['Client', ''],
           ],
           rows,
@@ -302,7 +312,9 @@ function showSlowLog() {
 
 function showClients() {
   repeat(SLOW_REFRESH_MS, async () => {
-    const clients = await ask('clients');
+    const clients = (await ask('clients')).filter(
+      (/** @type {any} */ client) => client['lib-name'] !== 'respd-web',
+    );
     const rows = clients.map((/** @type {any} */ client) => [
       client.id,
       client.addr,
@@ -320,7 +332,7 @@ function showClients() {
       el(
         'section',
         { class: 'panel' },
-        el('h2', {}, `${rows.length} clients`),
+        el('h2', {}, `Clients: ${rows.length}`),
         table(
           [
             ['ID', 'number'],
@@ -375,7 +387,9 @@ byId('logout').addEventListener('click', async () => {
 });
 
 /** @param {any} session */
-function showUser({ user, isLoggedIn }) {
+function showUser(session) {
+  const { user, isLoggedIn } = session;
+  mayWrite = session.mayWrite;
   const button = byId('logout');
   button.textContent = `Log out ${user}`;
   button.hidden = !isLoggedIn;

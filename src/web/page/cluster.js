@@ -2,6 +2,10 @@
 import { el, table } from './dom.js';
 
 const SHOWN_RANGES = 6;
+const SLOTS = 16384;
+/** In degrees. With the golden angle, neighbours differ however many there are. */
+const FIRST_HUE = 250;
+const HUE_STEP = 137.5;
 /** What a flag says of a node's state; the first that it has counts. */
 const STATES = [
   ['fail', 'has failed'],
@@ -21,21 +25,53 @@ export function cluster(facts) {
   /** Masters by their first slot, each with its replicas behind it. @param {typeof nodes[0]} node */
   const place = (node) => {
     const master = byId.get(node.masterId);
-    return Number.parseInt((master ?? node).ranges[0] ?? '16384', 10) + (master ? 0.5 : 0);
+    return Number.parseInt((master ?? node).ranges[0] ?? String(SLOTS), 10) + (master ? 0.5 : 0);
   };
-  const rows = nodes
-    .sort((a, b) => place(a) - place(b))
-    .map(({ address, flags, masterId, ranges }) => [
+  nodes.sort((a, b) => place(a) - place(b));
+  const owners = nodes.filter(({ ranges }) => ranges.length > 0);
+  /** Something in a master's colour. @param {string} id */
+  const mark = (id) => {
+    const element = el('i', {
+      class: byId.get(id)?.flags.includes('fail') ? 'owner failed' : 'owner',
+    });
+    element.style.setProperty(
+      '--hue',
+      String(FIRST_HUE + HUE_STEP * owners.findIndex((node) => node.id === id)),
+    );
+    return element;
+  };
+  const pieces = owners.flatMap(({ address, id, ranges }) =>
+    ranges.map((range) => {
+      const [from = 0, to = from] = range.split('-').map(Number);
+      const piece = Object.assign(mark(id), { title: `${range}: ${address}` });
+      Object.assign(piece.style, {
+        left: `${(100 * from) / SLOTS}%`,
+        width: `${(100 * (to - from + 1)) / SLOTS}%`,
+      });
+      return piece;
+    }),
+  );
+  const rows = nodes.map(({ address, flags, id, masterId, ranges }) => [
+    el(
+      'span',
+      {},
+      ranges.length > 0 && mark(id),
       flags.includes('myself') ? `${address} (this one)` : address,
-      masterId === '-' ? 'master' : `replica of ${byId.get(masterId)?.address ?? masterId}`,
-      STATES.find(([flag = '']) => flags.includes(flag))?.[1] ?? 'answers',
-      ranges.slice(0, SHOWN_RANGES).join(', ') + (ranges.length > SHOWN_RANGES ? ' …' : ''),
-    ]);
+    ),
+    masterId === '-' ? 'master' : `replica of ${byId.get(masterId)?.address ?? masterId}`,
+    STATES.find(([flag = '']) => flags.includes(flag))?.[1] ?? 'answers',
+    ranges.slice(0, SHOWN_RANGES).join(', ') + (ranges.length > SHOWN_RANGES ? ' …' : ''),
+  ]);
   return el(
     'section',
     { class: 'panel below' },
     el('h2', {}, 'Cluster'),
     ...facts.explanation.map((sentence) => el('p', {}, sentence)),
+    el(
+      'div',
+      { class: 'slots', role: 'img', 'aria-label': 'All slots, in the colours of their masters' },
+      ...pieces,
+    ),
     table(
       [
         ['Node', ''],

@@ -1,5 +1,9 @@
 /** Making elements, and asking the server. */
 
+/** Characters of a name that are shown, and how many of them are of its end. */
+export const NAME_SHOWN = 80;
+const NAME_END = 20;
+
 /**
  * @param {string} tag
  * @param {Record<string, unknown>} [props] properties; `class` and those with a dash are attributes
@@ -23,6 +27,42 @@ export function el(tag, props = {}, ...children) {
 export function bytesElement(value) {
   if (typeof value === 'string') return el('code', {}, value);
   return el('code', { class: 'hex', title: 'These bytes are no text (UTF-8).' }, value.hex);
+}
+
+/**
+ * As `bytesElement`; of a long name the beginning and the end.
+ * @param {string | { hex: string }} name
+ */
+export function nameElement(name) {
+  const element = bytesElement(name === '' ? '""' : name);
+  const text = element.textContent ?? '';
+  if (text.length > NAME_SHOWN)
+    element.textContent = `${text.slice(0, NAME_SHOWN - NAME_END)}…${text.slice(-NAME_END)}`;
+  return element;
+}
+
+/** @param {Record<string, unknown>} props */
+export function input(props) {
+  return /** @type {HTMLInputElement} */ (
+    el('input', { autocomplete: 'off', spellcheck: false, ...props })
+  );
+}
+
+export function databaseField(value = '0') {
+  return input({ type: 'number', min: 0, value, name: 'db', required: true });
+}
+
+/**
+ * @param {() => unknown} submit
+ * @param {(Node | false)[]} children
+ */
+export function bar(submit, ...children) {
+  const form = el('form', { class: 'bar' }, ...children);
+  form.addEventListener('submit', (event) => {
+    event.preventDefault();
+    submit();
+  });
+  return form;
 }
 
 /**
@@ -73,7 +113,18 @@ export function ask(name, query = {}) {
  * @returns {Promise<any>}
  */
 export function post(name, body) {
-  return answer(fetch(`/api/${name}`, { method: 'POST', body: JSON.stringify(body) }));
+  const headers = { 'Content-Type': 'application/json' };
+  return answer(fetch(`/api/${name}`, { method: 'POST', headers, body: JSON.stringify(body) }));
+}
+
+/**
+ * @param {Record<string, unknown>} command `db`, and `line` or `words`
+ * @returns {Promise<{ text: string, isError: boolean }>}
+ */
+export async function run(command) {
+  // The session may have ended while the page stood open.
+  await ask('session');
+  return post('command', command);
 }
 
 /** @param {Promise<Response>} request */

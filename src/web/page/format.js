@@ -52,3 +52,28 @@ export function ttl(ms) {
 export function time(ms) {
   return new Date(ms).toLocaleTimeString();
 }
+
+const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
+const MAX_INDENT = 20;
+
+/**
+ * JSON, laid out. Only blanks change: JSON.stringify would round large numbers and reorder keys.
+ * @param {unknown} text
+ * @returns {string | undefined} undefined: it is no object or array of JSON
+ */
+export function json(text) {
+  if (typeof text !== 'string' || !/^\s*[{[]/.test(text)) return undefined;
+  try {
+    JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  let depth = 0;
+  const line = (/** @type {number} */ indent) => `\n${'  '.repeat(Math.min(indent, MAX_INDENT))}`;
+  return text.replace(JSON_TOKEN, (token) => {
+    if (token === '{' || token === '[') return token + line(++depth);
+    if (token === '}' || token === ']') return line(--depth) + token;
+    if (token === ',') return token + line(depth);
+    return token === ':' ? ': ' : token.trim();
+  });
+}

@@ -141,13 +141,11 @@ describe('the command line', () => {
         'A user can only be defined once in config files',
     ],
   ])('is refused in the words of Redis: %j', (args, text, reason) => {
-    expect(fatal(...args)).toMatch(
-      /^\n\*\*\* FATAL CONFIG FILE ERROR \(Redis 7\.2\.6\) \*\*\*\nReading the configuration file, at line \d\n/,
-    );
+    expect(fatal(...args)).toMatch(/^respd: an option of the command line is wrong.\n/);
     expect(
       fatal(...args)
         .split('\n')
-        .slice(3, 5),
+        .slice(1, 3),
     ).toEqual([`>>> ${text}`, reason]);
   });
 

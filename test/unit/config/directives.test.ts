@@ -19,10 +19,14 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'http-port': 'metrics and a page to look at are beside Redis 7.2',
   'http-bind': 'where that port is',
   'http-hosts': 'who may call it by which name',
+  'http-write': 'whether the page may change anything',
+  'http-token': 'commands by HTTP, for serverless code',
+  'http-token-user': 'the rights of that token',
   'log-format': 'logs for machines: Redis 7.2 can only write its own lines',
   'hide-user-data-from-log': 'files of Valkey 8 have it, and it keeps a promise to users',
   'rdb-version': 'files for an older server, which Redis 7.2 can only write in its own version',
   'replica-refuse-empty-master': 'a master that has lost its data takes those of its replicas, too',
+  'cluster-one-host': 'a cluster on a laptop has clients that come by several addresses',
 };
 /** Where respd's defaults are not Redis's, by name, with the reason. There is none so far. */
 const OTHER_DEFAULTS: Readonly<Record<string, string>> = {};

@@ -156,6 +156,8 @@ describe('A line that is refused', () => {
   });
 
   it('of the command line is told as an option', () => {
+    expect(hintOfOptions('prot 6380 ')).toMatch(/Write: --port 6380$/);
+    expect(hintOfOptions('tls yes ')).toMatch(/Write: --tls$/);
     expect(hintOfOptions('port=6380 ')).toMatch(/Write: --port 6380$/);
     expect(hintOfOptions('"-p" "6380" ')).toBe(
       '"-p" is an option of redis-cli. Write: --port 6380',

@@ -203,7 +203,12 @@ describe('lines that are no directives', () => {
     ]);
     expect(extras.users).toEqual([{ name: 'bob', rules: ['on', '+@all'] }]);
     expect(extras.sentinel).toEqual([
-      { words: ['monitor', 'a', 'b', '1', '2'], line: 4, text: 'sentinel monitor a b 1 2' },
+      {
+        words: ['monitor', 'a', 'b', '1', '2'],
+        file: '/etc/redis.conf',
+        line: 4,
+        text: 'sentinel monitor a b 1 2',
+      },
     ]);
   });
 

@@ -72,7 +72,7 @@ beforeEach(() => {
     },
     log: { ...silentLog, notice: note, warning: note },
     pauses,
-    isLoading: () => isLoading,
+    lacksData: () => isLoading,
     isBusy: () => isBusy,
     isCronPaused: () => isCronPaused,
     stop: async () => note('(stops)'),

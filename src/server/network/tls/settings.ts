@@ -23,6 +23,7 @@ import {
   type SecureContextOptions,
   type TlsOptions,
 } from 'node:tls';
+import { IS_NODE } from '../../../platform/runtime.js';
 import type { DirectiveValues } from '../../config/directives.js';
 import {
   errorWords,
@@ -192,9 +193,9 @@ function protocolOptions(text: string | null): number {
   return options;
 }
 
-function dhParameters(values: DirectiveValues, options: TlsOptions): string {
+function dhParameters(values: DirectiveValues, options: TlsOptions): string | undefined {
   const file = values['tls-dh-params-file'];
-  if (!file) return 'auto';
+  if (!file) return IS_NODE ? 'auto' : undefined;
   const dhparam = readDhParameters(resolve(values.dir, file));
   try {
     createSecureContext({ ...options, dhparam });

@@ -1,0 +1,92 @@
+/**
+ * Replies of RESP2 and RESP3 with their types, for who shows them to people.
+ *
+ * redis-parser reads RESP2 only, tells no status from a string, and rounds large integers. So each value is put into
+ * an array behind its first byte before that parser sees it:
+ *
+ *     ,3.5            *2 +, +3.5
+ *     %1 key value    *2 +% *2 key value
+ */
+
+export type TypedReply =
+  | { readonly type: ScalarType; readonly bytes: Buffer }
+  | { readonly type: AggregateType; readonly items: readonly TypedReply[] }
+  | { readonly type: 'null' };
+
+type ScalarType = (typeof SCALARS)[keyof typeof SCALARS];
+/** Keys and values of a map take turns. */
+type AggregateType = (typeof AGGREGATES)[keyof typeof AGGREGATES];
+
+const SCALARS = {
+  '+': 'status',
+  '-': 'error',
+  '!': 'error',
+  $: 'string',
+  '=': 'verbatim',
+  ':': 'integer',
+  '(': 'integer',
+  ',': 'double',
+  '#': 'boolean',
+} as const;
+const AGGREGATES = { '*': 'array', '~': 'set', '%': 'map', '>': 'push' } as const;
+const LINE_FEED = 10;
+/** `txt:` */
+const FORMAT_BYTES = 4;
+
+export class ReplyTagger {
+  /** The beginning of a line whose end has not come. */
+  private line = '';
+  /** Bytes of a string that are still to come, its line break included. */
+  private stringBytes = 0;
+
+  /** @param bytes the next piece of a connection's replies @throws Error: they are none */
+  tag(bytes: Buffer): Buffer {
+    const pieces: Buffer[] = [];
+    for (let at = 0; at < bytes.length; ) {
+      const isString = this.stringBytes > 0;
+      const end = isString
+        ? at + this.stringBytes
+        : bytes.indexOf(LINE_FEED, at) + 1 || bytes.length;
+      const piece = bytes.subarray(at, end);
+      at = end;
+      if (isString) {
+        this.stringBytes -= piece.length;
+        pieces.push(piece);
+        continue;
+      }
+      this.line += piece.toString('latin1');
+      if (!this.line.endsWith('\r\n')) continue;
+      pieces.push(Buffer.from(this.tagLine(this.line[0]!, this.line.slice(1, -2)), 'latin1'));
+      this.line = '';
+    }
+    return Buffer.concat(pieces);
+  }
+
+  private tagLine(mark: string, rest: string): string {
+    if ('+-:(,#'.includes(mark)) return `*2\r\n+${mark}\r\n+${rest}\r\n`;
+    if (mark === '_' || rest === '-1') return '$-1\r\n';
+    if (!'$=!*~%>|'.includes(mark) || !/^\d{1,10}$/.test(rest)) {
+      throw new Error('the other side does not speak the protocol of Redis');
+    }
+    const count = Number(rest);
+    if (mark in SCALARS) {
+      this.stringBytes = count + 2;
+      return `*2\r\n+${mark}\r\n$${count}\r\n`;
+    }
+    // Attributes are followed by the value that they are about.
+    return `*${mark === '|' ? 3 : 2}\r\n+${mark}\r\n*${'%|'.includes(mark) ? 2 * count : count}\r\n`;
+  }
+}
+
+/** @param tagged what redis-parser has made of the bytes of `tag`. Attributes are left out. */
+export function typedReply(tagged: unknown): TypedReply {
+  if (tagged === null) return { type: 'null' };
+  const [first, content, value] = tagged as [Buffer, Buffer | unknown[], unknown];
+  const mark = String(first);
+  if (mark === '|') return typedReply(value);
+  if (Array.isArray(content)) {
+    return { type: AGGREGATES[mark as keyof typeof AGGREGATES], items: content.map(typedReply) };
+  }
+  const bytes = mark === '=' ? content.subarray(FORMAT_BYTES) : content;
+  return { type: SCALARS[mark as keyof typeof SCALARS], bytes };
+}

@@ -1,0 +1,51 @@
+/** Commands that come by HTTP: each request has a connection of its own, which ends with it. */
+import type { ServerResponse } from 'node:http';
+import { connectInside } from '../app/own-connection.js';
+import type { Server } from '../app/server.js';
+import type { TypedReply } from '../resp/reply-tagger.js';
+import type { User } from '../server/acl/user.js';
+import { networkPeer } from '../server/clients/peers.js';
+import { Link } from '../server/network/link.js';
+
+/** A request's body may have so many bytes. */
+export const COMMANDS_MAX_BYTES = 32 * 1024 * 1024;
+
+/** These would change nothing that lasts, or have not exactly one reply. */
+const NEEDS_CONNECTION =
+  /^(auth|hello|select|reset|quit|multi|exec|discard|(un)?watch|[ps]?(un)?subscribe|monitor|p?sync|replconf|client\|(reply|tracking)|script\|debug)$/;
+/** No name of a command is longer. */
+const NAME_MAX = 128;
+
+export class OneRequest {
+  readonly link: Link;
+
+  constructor(
+    private readonly server: Server,
+    response: ServerResponse,
+    user: User,
+  ) {
+    const { socket } = response.req;
+    this.link = new Link(connectInside(server, networkPeer(socket), user).near);
+    if (socket.destroyed) this.link.close();
+    else response.once('close', () => this.link.close());
+  }
+
+  /** @returns undefined: it may be sent */
+  refusal(words: readonly Buffer[]): string | undefined {
+    const { commands } = this.server;
+    const [first = '', second] = words
+      .slice(0, 2)
+      .map((word) => word.toString('latin1', 0, NAME_MAX));
+    const name = (commands.byName(`${first}|${second}`) ?? commands.byName(first))?.fullName ?? '';
+    return NEEDS_CONNECTION.test(name)
+      ? `ERR '${name}' needs a connection that stays, and HTTP has none`
+      : undefined;
+  }
+
+  async run(words: readonly Buffer[]): Promise<TypedReply> {
+    const refusal = this.refusal(words);
+    return refusal === undefined
+      ? this.link.request(words)
+      : { type: 'error', bytes: Buffer.from(refusal) };
+  }
+}

@@ -1,0 +1,62 @@
+/** A line to type commands into, and their replies, the newest first. */
+import { bar, databaseField, el, input, run } from './dom.js';
+
+const KEPT_REPLIES = 100;
+/** @type {Record<string, number>} */
+const STEPS = { ArrowUp: -1, ArrowDown: 1 };
+/** Lines that were sent. @type {string[]} */
+const typed = [];
+
+/**
+ * @param {HTMLElement} main
+ * @param {import('./key-changes.js').Viewer} viewer
+ */
+export function showConsole(main, { failed, mayWrite }) {
+  if (!mayWrite) {
+    main.append(
+      el(
+        'p',
+        { class: 'empty' },
+        'This page reads only. With ',
+        el('code', {}, 'http-write yes'),
+        ' it runs commands.',
+      ),
+    );
+    return;
+  }
+  const database = databaseField();
+  const field = input({ placeholder: 'SET greeting hello', required: true, autocapitalize: 'off' });
+  const replies = el('section', { class: 'panel replies', role: 'log', hidden: true });
+  let at = typed.length;
+  field.addEventListener('keydown', (event) => {
+    const step = STEPS[event.key];
+    if (step === undefined) return;
+    event.preventDefault();
+    at = Math.max(0, Math.min(typed.length, at + step));
+    field.value = typed[at] ?? '';
+  });
+  const submit = async () => {
+    const line = field.value;
+    const reply = el('pre', {}, '…');
+    at = typed.push(line);
+    field.value = '';
+    replies.hidden = false;
+    replies.prepend(el('div', {}, el('code', { class: 'note' }, `> ${line}`), reply));
+    replies.children[KEPT_REPLIES]?.remove();
+    const { isError, text } = await run({ db: database.value, line }).catch((error) => {
+      if (error.status === 401) failed(error);
+      return { isError: true, text: error.message };
+    });
+    Object.assign(reply, { textContent: text, className: isError ? 'error' : '' });
+  };
+  main.append(
+    bar(
+      submit,
+      el('label', {}, 'Database', database),
+      el('label', { class: 'wide' }, 'Command', field),
+      el('button', {}, 'Run'),
+    ),
+    replies,
+  );
+  requestAnimationFrame(() => field.focus());
+}

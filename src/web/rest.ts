@@ -1,0 +1,145 @@
+/**
+ * Commands by HTTP, as `@upstash/redis` and its like send them. Who shows `http-token` is `http-token-user`.
+ *
+ *     POST /             ["SET", "k", "v"]          {"result": "OK"}, or 400 and {"error": "…"}
+ *     POST /pipeline     [["INCR", "n"], …]         one such object for each
+ *     POST /multi-exec   likewise, as a transaction
+ *     GET  /set/k/v      the words are the path, then the body of a POST, then the query
+ *
+ * Source: https://upstash.com/docs/redis/features/restapi
+ */
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Server } from '../app/server.js';
+import type { TypedReply } from '../resp/reply-tagger.js';
+import { jsonReply } from '../resp/reply-text.js';
+import type { User } from '../server/acl/user.js';
+import { toLatin1 } from '../server/config/config-text.js';
+import { HttpError, JSON_TYPE, readBody, send } from './http.js';
+import { COMMANDS_MAX_BYTES, OneRequest } from './one-request.js';
+
+const TOKEN_PARAMETER = '_token';
+const METHODS = ['GET', 'HEAD', 'POST', 'PUT'];
+const LIST_PATHS = ['/pipeline', '/multi-exec'];
+
+/** A proxy in front of the page may send tokens of its own: they mean nothing while none is set. */
+export function isRest({ config }: Server, request: IncomingMessage, url: URL): boolean {
+  if (request.method === 'POST' && ['/', ...LIST_PATHS].includes(url.pathname)) return true;
+  return Boolean(config.values['http-token']) && tokenOf(request, url) !== undefined;
+}
+
+export async function answerRest(
+  server: Server,
+  response: ServerResponse,
+  url: URL,
+): Promise<void> {
+  const { req: request } = response;
+  if (!METHODS.includes(request.method!))
+    throw new HttpError(405, 'ERR unknown method', { Allow: METHODS.join(', ') });
+  if ((request.headers['upstash-response-format'] ?? 'json') !== 'json') {
+    throw new HttpError(400, 'ERR replies by HTTP are JSON only');
+  }
+  const connection = new OneRequest(server, response, userOf(server, tokenOf(request, url)));
+  const body = await readBody(request, COMMANDS_MAX_BYTES);
+  const encoding = request.headers['upstash-encoding'] === 'base64' ? 'base64' : 'utf8';
+  const outcome = (reply: TypedReply) =>
+    reply.type === 'error' ? jsonReply(reply) : `{"result":${jsonReply(reply, encoding)}}`;
+  if (LIST_PATHS.includes(url.pathname)) {
+    const commands = listOf(parseJson(body)).map(wordsOf);
+    const replies = await (url.pathname === '/pipeline' ? pipeline : transaction)(
+      connection,
+      commands,
+    );
+    return send(response, 200, JSON_TYPE, `[${replies.map(outcome)}]`);
+  }
+  const reply = await connection.run(
+    url.pathname === '/' ? wordsOf(parseJson(body)) : wordsOfUrl(url, body),
+  );
+  send(response, reply.type === 'error' ? 400 : 200, JSON_TYPE, outcome(reply));
+}
+
+function tokenOf({ headers }: IncomingMessage, { searchParams }: URL): string | undefined {
+  return (
+    /^bearer +(.*)/i.exec(headers.authorization ?? '')?.[1] ??
+    searchParams.get(TOKEN_PARAMETER) ??
+    undefined
+  );
+}
+
+/** @throws HttpError */
+function userOf({ acl, config, stats }: Server, given = ''): User {
+  const { 'http-token': token, 'http-token-user': name } = config.values;
+  if (!token)
+    throw new HttpError(401, 'NOAUTH this server takes no commands by HTTP: set http-token');
+  const digest = (text: string) => createHash('sha256').update(text).digest();
+  if (!timingSafeEqual(digest(given), digest(token))) {
+    stats.authFailures++;
+    throw new HttpError(401, 'WRONGPASS the token is missing or wrong');
+  }
+  const user = acl.user(toLatin1(name));
+  if (!user?.isOn) throw new HttpError(401, 'WRONGPASS http-token-user names no user that is on');
+  return user;
+}
+
+function pipeline(
+  connection: OneRequest,
+  commands: readonly Buffer[][],
+): Promise<readonly TypedReply[]> {
+  return Promise.all(commands.map((words) => connection.run(words)));
+}
+
+/** @throws HttpError, CommandError: nothing has run */
+async function transaction(
+  connection: OneRequest,
+  commands: readonly Buffer[][],
+): Promise<readonly TypedReply[]> {
+  const { link } = connection;
+  await link.command('MULTI');
+  const queued = await pipeline(connection, commands);
+  const reply = queued.find(({ type }) => type === 'error') ?? (await link.request(['EXEC']));
+  if ('items' in reply) return reply.items;
+  throw new HttpError(400, 'bytes' in reply ? String(reply.bytes) : 'EXECABORT');
+}
+
+// ---- from a request to words
+
+function parseJson(body: Buffer): unknown {
+  const text = String(body);
+  try {
+    return JSON.parse(/\d{16}/.test(text) ? withQuotedNumbers(text) : text);
+  } catch {
+    throw new HttpError(400, 'ERR the request holds no JSON');
+  }
+}
+
+/** JSON.parse would round an integer of 64 bits. */
+function withQuotedNumbers(json: string): string {
+  let isInString = false;
+  return json.replace(/\\.|"|-?\d[\d.e+-]*/gi, (token) => {
+    if (token === '"') isInString = !isInString;
+    return isInString || token === '"' ? token : `"${token}"`;
+  });
+}
+
+function listOf(value: unknown): unknown[] {
+  if (Array.isArray(value) && value.length > 0) return value;
+  throw new HttpError(400, 'ERR a command, or a list of commands, is an array that is not empty');
+}
+
+function wordsOf(command: unknown): Buffer[] {
+  return listOf(command).map((word) => {
+    if (typeof word !== 'object') return Buffer.from(String(word));
+    throw new HttpError(400, 'ERR the words of a command are texts, numbers, true or false');
+  });
+}
+
+function wordsOfUrl({ pathname, searchParams }: URL, body: Buffer): Buffer[] {
+  const byte = (_: string, hex: string) => String.fromCharCode(Number.parseInt(hex, 16));
+  const path = pathname.replace(/^\/|\/$/g, '').split('/');
+  const query = [...searchParams].filter(([name]) => name !== TOKEN_PARAMETER).flat();
+  return [
+    ...path.map((word) => Buffer.from(word.replace(/%([\da-f]{2})/gi, byte), 'latin1')),
+    ...(body.length > 0 ? [body] : []),
+    ...query.filter((word) => word !== '').map((word) => Buffer.from(word)),
+  ];
+}
