@@ -3,7 +3,7 @@
  * two files in a loop. Imports of types count like any other, for a type drags its module along in
  * a reader's head as well.
  *
- *     main.ts, index.ts
+ *     main.ts, index.ts, runners                 (runners: what vitest and Jest load)
  *     cli  tools  library                        (the command line: signals, daemon, pid file; check
  *                                                 tools; what createServer takes and gives)
  *     web
@@ -62,8 +62,9 @@ const MAY_IMPORT = {
   sentinel: fromCommands,
   app: ['replication', 'cluster', 'sentinel', ...fromApp],
   web: fromApp,
-  library: ['web', ...fromApp],
-  cli: ['web', ...fromApp],
+  library: ['web', 'cluster', 'sentinel', ...fromApp],
+  cli: ['web', 'cluster', ...fromApp],
+  runners: ['library'],
 };
 
 /** What every room above them may import. */

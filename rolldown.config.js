@@ -47,7 +47,12 @@ const executable = {
 
 /** Server and library share their chunks; a tool is a file of its own, so that a start reads no more. */
 const server = {
-  input: { main: 'build/main.js', index: 'build/index.js' },
+  input: {
+    main: 'build/main.js',
+    index: 'build/index.js',
+    vitest: 'build/runners/vitest.js',
+    'vitest-worker': 'build/runners/vitest-worker.js',
+  },
   external: /^[^./]/,
   platform: 'node',
   plugins: [pageFiles, asciiOnly, executable],
@@ -64,7 +69,11 @@ const server = {
 
 /** The library for programs that `require` it, Jest's tests among them. */
 const commonJs = {
-  input: { index: 'build/index.js' },
+  input: {
+    index: 'build/index.js',
+    jest: 'build/runners/jest.js',
+    'jest-worker': 'build/runners/jest-worker.js',
+  },
   external: /^[^./]/,
   platform: 'node',
   plugins: [asciiOnly],

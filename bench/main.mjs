@@ -12,6 +12,7 @@ import { benchCalm } from './calm.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchFailover } from './failover.mjs';
 import { benchHitRates } from './hit-rates.mjs';
+import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
 import { benchPauses } from './pauses.mjs';
@@ -28,7 +29,7 @@ const USAGE = `npm run bench -- [what ...] [options]
 
 what: ${Object.keys(GROUPS).join(', ')}, a single test such as get, all;
       memory, members, pauses, calm, hit-rates, upkeep, startup, persist, load,
-      replay, append, sync, cluster, failover.                                        [strings]
+      replay, append, sync, cluster, failover, library.                               [strings]
 
   --pipeline 1,16,64   depths of pipelining
   --rounds 3           counted rounds; the median is reported
@@ -69,6 +70,7 @@ const MODES = [
   'sync',
   'cluster',
   'failover',
+  'library',
 ];
 
 function parseCommandLine() {
@@ -138,6 +140,7 @@ async function main() {
   if (what.includes('sync')) results.push(await benchSync({ keys: keys ?? PERSIST_KEYS }));
   if (what.includes('cluster')) results.push(await benchCluster(speedOptions));
   if (what.includes('failover')) results.push(await benchFailover());
+  if (what.includes('library')) results.push(await benchLibrary());
 
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);

@@ -36,15 +36,22 @@ const SHOWN: Readonly<Record<string, readonly Level[]>> = {
 
 /**
  * @param loglevel what is to be seen; undefined: all
+ * @param sender stands before each line
  * @throws ConfigError if it is no log
  */
-export function logOfCaller(log: unknown, loglevel: string | undefined): ServerLog {
+export function logOfCaller(
+  log: unknown,
+  loglevel: string | undefined,
+  sender?: string,
+): ServerLog {
   if (log === undefined) return silentLog;
+  const prefix = sender === undefined ? '' : `${sender} | `;
   const known = [...new Set(Object.values(METHODS).flat())];
   const methods = new Map<string, (message: string) => void>();
   for (const name of typeof log === 'object' && log !== null ? known : []) {
     const method = (log as Record<string, unknown>)[name];
-    if (typeof method === 'function') methods.set(name, (message) => method.call(log, message));
+    if (typeof method === 'function')
+      methods.set(name, (message) => method.call(log, prefix + message));
     else if (method !== undefined) throw notALog(`its ${name} is no function`);
   }
   if (methods.size === 0) throw notALog(`expected an object with ${known.join(', ')}`);

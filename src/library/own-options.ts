@@ -6,6 +6,7 @@ import type { UserLine } from '../server/acl/acl.js';
 import { ConfigError } from '../server/config/config-error.js';
 import type { DirectiveOptions } from '../server/config/directives.js';
 import type { CallerLog } from './caller-log.js';
+import type { Word } from './server-types.js';
 
 /** Every directive; `port`, `tls-port` and `http-port` may be `'any'`: a free one. */
 export interface CreateServerOptions extends DirectiveOptions {
@@ -42,14 +43,30 @@ export interface CreateServerOptions extends DirectiveOptions {
    * which forgets `close()` ends all the same.
    */
   keepsProcess?: boolean;
+  /**
+   * Keys to begin with. A text, a number or bytes are a string; an array is a list, an object a hash, a Set a
+   * set, and a Map of scores a sorted set.
+   */
+  data?: Readonly<Record<string, DataValue>>;
+  /** A file of commands that are run after that: one in each line, as they are typed into redis-cli. */
+  dataFile?: string;
+  /** Has `port` speak TLS, with a certificate that is made on the spot. `caFile` names its authority. */
+  tls?: boolean;
   /** Checks every block of memory that is freed; slow, for respd's own tests. */
   debugArena?: boolean;
 }
 
-const PORTS = ['port', 'tls-port', 'http-port'] as const;
+export type DataValue =
+  | Word
+  | readonly Word[]
+  | Readonly<Record<string, Word>>
+  | ReadonlySet<Word>
+  | ReadonlyMap<Word, number>;
+
+export const PORTS = ['port', 'tls-port', 'http-port'] as const;
 
 /** Who names one of these has data in files, or will have. */
-const OF_FILES = ['dir', 'dbfilename', 'save', 'appendonly'] as const;
+export const OF_FILES = ['dir', 'dbfilename', 'save', 'appendonly'] as const;
 /** Directives that speak of a process of its own. */
 const OF_A_PROCESS = [
   'daemonize',
@@ -72,15 +89,14 @@ export interface OwnOptions {
   readonly debugArena: boolean | undefined;
 }
 
+/** The options of one start: without data, which come later, and with the directives that `tls` stands for. */
+export type StartOptions = Omit<CreateServerOptions, 'data' | 'dataFile' | 'tls'>;
+
 /** @throws ConfigError for a value that can't be meant */
-export function readOptions(options: CreateServerOptions): {
+export function readOptions(options: StartOptions): {
   own: OwnOptions;
   directives: DirectiveOptions;
 } {
-  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
-    const given = typeof options === 'number' ? `{ port: ${options} }` : 'an object';
-    throw new ConfigError('BAD_VALUE', `createServer takes options: ${given}`);
-  }
   const { clock = 'real', startMs, random, log, user, files, ...others } = options;
   const { keepsProcess = !isTestProcess(), debugArena, ...directives } = others;
   expect('clock', ['real', 'manual', 'date'].includes(clock), "'real', 'manual' or 'date'");
@@ -114,7 +130,7 @@ export function idleDirectives(directives: DirectiveOptions): string[] {
   return OF_A_PROCESS.filter((name) => isOn(directives[name]));
 }
 
-function isOn(value: unknown): boolean {
+export function isOn(value: unknown): boolean {
   const isOff = value === undefined || value === false || value === '' || value === 'no';
   return !isOff && !(Array.isArray(value) && value.length === 0);
 }
@@ -129,6 +145,6 @@ function usersOf(user: string | readonly string[] | undefined): UserLine[] {
   });
 }
 
-function expect(directive: string, isRight: boolean, wanted: string): void {
+export function expect(directive: string, isRight: boolean, wanted: string): void {
   if (!isRight) throw new ConfigError('BAD_VALUE', `expected ${wanted}`, { directive });
 }

@@ -1,6 +1,8 @@
 /** CLUSTER MIGRATESLOTS, and MIGRATE of big keys. */
+
 import { cpSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { createCluster } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
 import { RandomWrites } from '../support/random-writes.js';
 import { run, showReply } from '../support/resp-client.js';
@@ -141,4 +143,27 @@ test('half of an import is removed by whoever has it next: after a crash, and af
   await nodes.until(replica, 'KEYS *', /^foo$/);
   for (const node of [a, b, replica]) await nodes.stop(node);
   expect(await (await nodes.start({ dir })).ask('KEYS *')).toBe('["foo"]');
+});
+
+test('A replica that takes over before its master could tell it of a move keeps no key of it', async () => {
+  const cluster = opened.keep(
+    await createCluster({ clock: 'manual', data: { b: 'moves', f: 'stays' } }),
+  );
+  const [source, target, , replica] = cluster.nodes;
+  await cluster.cut([source], [replica]);
+  await opened
+    .redis(source.server)
+    .cluster(
+      'MIGRATESLOTS',
+      'SLOTSRANGE',
+      3300,
+      3300,
+      'NODE',
+      target.server.call('CLUSTER', 'MYID'),
+    );
+  await expect.poll(() => cluster.advance(100).then(() => source.server.keys())).toEqual(['f']);
+  await cluster.kill(source);
+  await cluster.settled();
+  await cluster.advance(100);
+  expect([replica.server.keys(), target.server.keys()]).toEqual([['f'], ['b']]);
 });

@@ -108,7 +108,59 @@ describeWithProgram(CHROMIUM, 'the page in a browser', () => {
     await open('#slow');
     await page.getByText('slow command').waitFor();
     await page.getByRole('link', { name: 'Clients' }).click();
-    await page.getByRole('cell', { name: 'respd-web' }).waitFor();
+    await page.getByRole('cell', { name: 'ioredis' }).waitFor();
+    expect(await page.getByRole('cell', { name: 'respd-web' }).count()).toBe(0);
+  });
+
+  it('finds one key among many, lays out its JSON, and has it in the address', async () => {
+    for (let i = 0; i < 10_000; i++) server.call('SET', `${i % 2 ? 'user' : 'cart'}:${i}`, i);
+    server.call('SET', 'odd[1]', '{"id":12345678901234567890,"tags":[]}');
+    await open('#keys');
+    await page.locator('summary', { hasText: 'cart:' }).click();
+    await page
+      .getByRole('button', { name: /^cart:/ })
+      .first()
+      .waitFor();
+    for (const [pattern, name] of [
+      ['*:9999', 'user:9999'],
+      ['odd[1]', 'odd[1]'],
+    ]) {
+      await page.getByLabel('Pattern').fill(pattern);
+      await page.keyboard.press('Enter');
+      await page.getByText('1 found.').waitFor();
+      await page.getByRole('button', { name }).click();
+    }
+    await page.reload();
+    expect(await page.locator('pre').innerText()).toBe(
+      '{\n  "id": 12345678901234567890,\n  "tags": []\n}',
+    );
+    expect(await page.getByRole('button', { name: 'Delete' }).count()).toBe(0);
+  });
+
+  it('runs commands and changes keys where that is allowed', async () => {
+    await redis.config('SET', 'http-write', 'yes');
+    await open('#console');
+    for (const line of [
+      'XGROUP CREATE jobs workers 0 MKSTREAM',
+      'XGROUP CREATECONSUMER jobs workers Zoë',
+    ]) {
+      await page.getByLabel('Command').fill(line);
+      await page.keyboard.press('Enter');
+      await page
+        .locator('.replies div', { hasText: line })
+        .getByText(/^OK|integer/)
+        .waitFor();
+    }
+    await page.getByRole('link', { name: 'Keys' }).click();
+    await page.getByRole('button', { name: 'jobs' }).click();
+    await page.getByRole('cell', { name: 'Zoë' }).waitFor();
+    await page.getByLabel('Field').fill('to');
+    await page.getByRole('button', { name: 'Add' }).click();
+    await page.getByRole('cell', { name: 'to:' }).waitFor();
+    page.once('dialog', (dialog) => dialog.accept());
+    await page.getByRole('button', { name: 'Delete' }).click();
+    await page.getByText('No key found').waitFor();
+    expect(server.keys()).toEqual([]);
   });
 
   it('asks for a user where there is a password', async () => {

@@ -1,0 +1,59 @@
+/** A connection between two nodes that a test can block. As on a network that is cut, all waits and nothing fails. */
+import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+
+export class Wire extends Duplex {
+  private socket: Duplex | undefined;
+  /** What has happened at one end, and not reached the other. */
+  private readonly held: (() => void)[] = [];
+
+  constructor(
+    dial: (onReady: () => void) => Duplex,
+    onReady: () => void,
+    private readonly isBlocked: () => boolean,
+  ) {
+    super({ allowHalfOpen: false });
+    this.pass(() => {
+      const socket = dial(() => this.pass(onReady));
+      this.socket = socket;
+      socket.on('data', (bytes) => {
+        if (isBlocked()) socket.pause();
+        this.pass(() => (this.push(bytes) ? socket.resume() : socket.pause()));
+      });
+      socket.on('end', () => this.pass(() => this.push(null)));
+      socket.on('error', (error) => this.pass(() => this.destroy(error)));
+      socket.on('close', () => this.pass(() => this.destroy()));
+    });
+  }
+
+  get localAddress(): string | undefined {
+    return (this.socket as Socket | undefined)?.localAddress;
+  }
+
+  /** To be called when it may be free again. */
+  goOn(): void {
+    while (this.held.length > 0 && !this.destroyed && !this.isBlocked()) this.held.shift()!();
+  }
+
+  private pass(event: () => void): void {
+    this.held.push(event);
+    this.goOn();
+  }
+
+  override _read(): void {
+    this.socket?.resume();
+  }
+
+  override _write(bytes: Buffer, _encoding: string, done: () => void): void {
+    this.pass(() => this.socket!.write(bytes, () => done()));
+  }
+
+  override _final(done: () => void): void {
+    this.pass(() => this.socket!.end(() => done()));
+  }
+
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    this.socket?.destroy();
+    done(error);
+  }
+}

@@ -1,0 +1,104 @@
+/** From options to a server that listens. It has no data yet, and has not begun. */
+import { Server } from '../app/server.js';
+import { AclStartError } from '../server/acl/acl.js';
+import { ManualClock, RealClock } from '../server/clock.js';
+import { Config } from '../server/config/config.js';
+import { ConfigError } from '../server/config/config-error.js';
+import type { DirectiveName, DirectiveOptions } from '../server/config/directives.js';
+import { nodeFiles } from '../server/config/node-files.js';
+import { DateClock } from '../server/date-clock.js';
+import { type Dial, socketDial } from '../server/network/dial.js';
+import { WebFace } from '../web/web-face.js';
+import { logOfCaller } from './caller-log.js';
+import { idleDirectives, type OwnOptions, readOptions, type StartOptions } from './own-options.js';
+
+export interface OpenServer {
+  readonly server: Server;
+  readonly web: WebFace;
+  readonly manual: ManualClock | undefined;
+  readonly hasFiles: boolean;
+}
+
+/** What a server has as one of several. */
+export interface Surroundings {
+  /** Stands before each line of its log. */
+  readonly name: string;
+  readonly isSentinel: boolean;
+  /** @returns what is to open its connections to the others */
+  dialBy(sockets: Dial): Dial;
+}
+
+/** @throws ConfigError, ListenError, TlsConfigError; nothing is left open then */
+export async function openServer(options: StartOptions, among?: Surroundings): Promise<OpenServer> {
+  const { own, directives } = readOptions(options);
+  const config = configOf(directives, own);
+  const log = logOfCaller(own.log, directives.loglevel, among?.name);
+  for (const name of idleDirectives(directives)) {
+    log.warning(`${name} has no effect on a server inside another process.`);
+  }
+  const manual = own.clock === 'manual' ? new ManualClock(own.startMs) : undefined;
+  const server = new Server({
+    config,
+    clock: manual ?? new (own.clock === 'date' ? DateClock : RealClock)(own.keepsProcess),
+    log,
+    isSentinel: among?.isSentinel,
+    dial: among?.dialBy(socketDial(config, own.keepsProcess)),
+    random: own.random,
+    debugArena: own.debugArena,
+    freePorts: own.freePorts,
+    hasFiles: own.hasFiles,
+    keepsProcess: own.keepsProcess,
+  });
+  await server.listen();
+  try {
+    server.acl.loadAtStart(own.users);
+  } catch (error) {
+    await server.stop();
+    if (!(error instanceof AclStartError)) throw error;
+    throw new ConfigError('BAD_VALUE', error.reason, {
+      directive: own.users.length > 0 ? 'user' : 'aclfile',
+    });
+  }
+  const web = new WebFace(server, {
+    zeroIsAny: own.freePorts.has('http-port'),
+    keepsProcess: own.keepsProcess,
+  });
+  const open = { server, web, manual, hasFiles: own.hasFiles };
+  try {
+    await web.start();
+  } catch (error) {
+    await abandon(open);
+    throw error;
+  }
+  return open;
+}
+
+/** Ends it without saving. */
+export async function abandon({ server, web }: OpenServer): Promise<void> {
+  await Promise.all([web.stop(), server.stop()]);
+}
+
+function configOf(directives: DirectiveOptions, own: OwnOptions): Config {
+  const files = nodeFiles();
+  const config = new Config({ workingDirectory: process.cwd(), directories: files });
+  config.initialize('bind', ['127.0.0.1']);
+  config.initialize('port', 0);
+  config.initialize('save', []);
+  // Data in a process are few, and its replicas don't come in crowds that are worth waiting for.
+  config.initialize('repl-diskless-sync-delay', 0);
+  for (const [name, value] of Object.entries(directives)) {
+    if (value === undefined) continue;
+    config.initialize(name as DirectiveName, value as never);
+  }
+  if (config.values['cluster-enabled']) {
+    if (config.values.replicaof !== null) {
+      throw new ConfigError('CONFLICT', 'not allowed in cluster mode', { directive: 'replicaof' });
+    }
+    config.force('databases', 1);
+  }
+  // Where there are no files, a master's data need none either.
+  if (!own.hasFiles && directives['repl-diskless-load'] === undefined) {
+    config.initialize('repl-diskless-load', 'swapdb');
+  }
+  return config;
+}

@@ -1,0 +1,56 @@
+/** All keys and functions of a server, in memory: to be put back between two tests, or after a restart. */
+import type { Database } from '../../keyspace/database.js';
+import { PayloadWriter } from '../../persistence/rdb/payload.js';
+import { Args } from '../../resp/args.js';
+import type { DirectCommands } from './direct-commands.js';
+
+const RESTORE = Buffer.from('RESTORE');
+const FOR_EVER = Buffer.from('0');
+
+export class DataCopy {
+  /** Unix ms, by the server's clock. */
+  readonly takenMs: number;
+  /** By database: `RESTORE key ttl payload` for each key. */
+  private readonly requests = new Map<number, Args[]>();
+  private readonly functions: Buffer;
+
+  constructor(direct: DirectCommands) {
+    this.takenMs = Math.floor(direct.server.clock.now());
+    this.functions = direct.run(['FUNCTION', 'DUMP']) as Buffer;
+    for (const db of usedDatabases(direct)) this.requests.set(db.index, this.copy(db));
+  }
+
+  private copy(db: Database): Args[] {
+    const writer = new PayloadWriter();
+    const requests: Args[] = [];
+    for (let e = 1; e < db.dict.entryTop; e++) {
+      if (!db.dict.isUsed(e) || (db.isVolatile(e) && db.expiry(e) <= this.takenMs)) continue;
+      const ttl = db.isVolatile(e) ? String(db.expiryExact(e) - BigInt(this.takenMs)) : FOR_EVER;
+      requests.push(Args.from([RESTORE, db.keyName(e), ttl, writer.write(db, e, false)]));
+    }
+    return requests;
+  }
+
+  /** Takes the place of all that the server has. @param passedMs so much is taken off the times to live */
+  putBack(direct: DirectCommands, passedMs: number): void {
+    flush(direct);
+    direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
+    for (const [db, requests] of this.requests) {
+      direct.runAll(requests, db);
+      for (const args of passedMs > 0 ? requests : []) {
+        const ttl = args.int64(2);
+        if (ttl > 0n)
+          direct.run(['PEXPIRE', args.view(1), String(ttl - BigInt(Math.floor(passedMs)))], db);
+      }
+    }
+  }
+}
+
+/** Unlike FLUSHALL, it writes no dump.rdb and takes no time for empty databases. */
+export function flush(direct: DirectCommands): void {
+  for (const { index } of usedDatabases(direct)) direct.run(['FLUSHDB'], index);
+}
+
+function usedDatabases({ server }: DirectCommands): Database[] {
+  return server.keyspace.databases.filter(({ size }) => size > 0);
+}
