@@ -1,7 +1,10 @@
-/** What the log says at the start: versions, where the configuration came from, and the logo. */
+/** What the log says at the start: versions, where the configuration came from, the logo, and what to do next. */
+import { resolve } from 'node:path';
 import type { ServerApi } from '../server/api/server.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../server/api/version.js';
 import type { RunRequest } from '../server/config/command-line.js';
+import { valueText } from '../server/config/hints.js';
+import { reachableAt } from '../server/network/listeners.js';
 
 export function logStart({ config, log, mode }: ServerApi, request: RunRequest): void {
   const { values } = config;
@@ -29,6 +32,38 @@ export function logStart({ config, log, mode }: ServerApi, request: RunRequest):
   } else {
     log.notice(`Running mode=${mode}, port=${values.port}.`);
   }
+}
+
+/** Where the data will be, and how to reach them. */
+export function logFirstSteps({ config: { values }, log, mode }: ServerApi): void {
+  const files = [
+    ...(values.appendonly ? [values.appenddirname] : []),
+    ...(values.save.length > 0 ? [values.dbfilename] : []),
+  ].map((name) => resolve(values.dir, name));
+  if (files.length > 0) log.notice(`Data are kept in ${files.join(' and ')}`);
+  else if (mode !== 'sentinel')
+    log.notice('Data are in memory only. save or appendonly would keep them.');
+  log.notice(`To type commands: respd cli ${valueText(clientArguments(values))}`);
+}
+
+function clientArguments(values: ServerApi['config']['values']): string[] {
+  const {
+    bind,
+    dir,
+    port,
+    'tls-ca-cert-file': authority,
+    'tls-port': tlsPort,
+    unixsocket,
+  } = values;
+  if (port === 0 && tlsPort === 0) return ['-s', resolve(dir, unixsocket)];
+  const host = reachableAt(bind);
+  const tls = authority ? ['--tls', '--cacert', resolve(dir, authority)] : ['--tls'];
+  return [
+    ...(host === '127.0.0.1' ? [] : ['-h', host]),
+    '-p',
+    String(port || tlsPort),
+    ...(port === 0 ? tls : []),
+  ];
 }
 
 function logo(mode: string, port: number, pid: number): string[] {

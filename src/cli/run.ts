@@ -29,22 +29,25 @@ import { TlsConfigError } from '../server/network/tls/pem-files.js';
 import { LoadError } from '../server/persistence/loading-data.js';
 import { lowerAscii } from '../text/ascii-case.js';
 import { WebFace } from '../web/web-face.js';
-import { logStart } from './banner.js';
+import { logFirstSteps, logStart } from './banner.js';
 import { collectAlone } from './collector.js';
 import { ConfigInput } from './config-input.js';
 import { endBySignal, Failures } from './crash.js';
 import { daemonize, filesOfParent, isDaemonChild, tellParent } from './daemon.js';
 import { checkDebugger, keepDebuggerClosed } from './debugger.js';
+import { isLaunched, joinLauncher } from './launched.js';
 import { OomScore } from './oom-score.js';
 import { PidFile } from './pid-file.js';
 import { setProcessTitle } from './process-title.js';
 import { showProgress } from './progress.js';
+import { applyQuickTls } from './quick-tls.js';
 import {
   applySentinelDefaults,
   dropDataDirectives,
   sentinelFileRefusal,
 } from './sentinel-start.js';
 import { handleSignals } from './signals.js';
+import { runSubprogram } from './subprograms.js';
 import { Supervisor } from './supervisor.js';
 import { warmUp } from './warm-up.js';
 
@@ -55,6 +58,7 @@ const VERSION_TEXT =
 
 /** Runs the program that `args` ask for. */
 export async function runCommandLine(args: readonly string[], programName: string): Promise<void> {
+  if (await runSubprogram(args)) return;
   const request = parseCommandLine(args, { workingDirectory: process.cwd(), programName });
   switch (request.mode) {
     case 'version':
@@ -86,6 +90,10 @@ async function runServer(request: RunRequest): Promise<void> {
   const log = openServerLog(config, request);
   const refusal = request.isSentinel ? sentinelFileRefusal(request.configFile) : undefined;
   if (refusal !== undefined) fail(log, refusal);
+  if (request.wantsTls)
+    await applyQuickTls(config).catch((error) =>
+      fail(log, `--tls can't make its certificate: ${error.message}`),
+    );
   const pidFile = new PidFile(pidFilePath(config), log);
   const supervisor = new Supervisor(values.supervised, log);
   const oomScore = new OomScore(config, log);
@@ -138,12 +146,14 @@ async function runServer(request: RunRequest): Promise<void> {
     fail(log, 'Configured to not listen anywhere, exiting.');
   }
   for (const warning of await checkDebugger()) log.warning(warning);
+  if (isLaunched()) await joinLauncher(server);
   pidFile.write();
   tellParent('ready');
   log.notice('Server initialized');
   failures.isServing = true;
   if (!request.isSentinel && !(await loadData(server, log, failures))) return;
   server.begin();
+  if (!isLaunched()) logFirstSteps(server);
   for (const { kind } of server.network.listeners()) {
     log.notice(`Ready to accept connections ${kind}`);
   }
@@ -175,6 +185,7 @@ function readConfig(
   });
   const commands = commandsOf(request);
   if (request.isSentinel) applySentinelDefaults(config);
+  if (request.wantsTls) config.force('tls-auth-clients', 'no');
   return orConfigFailure(() => {
     const extras = loadConfig(
       config,
@@ -254,6 +265,12 @@ function startFailure(error: unknown, log: ServerLog): string {
   }
   if (!(error instanceof ListenError)) throw error;
   if (error.kind === 'unix') return `Failed opening Unix socket: ${error.reason}`;
+  if (error.code === 'EADDRINUSE') {
+    const option = error.kind === 'tcp' ? '--port' : `--${error.kind}-port`;
+    log.warning(
+      `Another program has port ${error.port}. End it, or take another port: ${option} ${error.port! + 1}`,
+    );
+  }
   return `Failed listening on port ${error.port} (${error.kind}), aborting.`;
 }
 

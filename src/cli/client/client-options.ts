@@ -1,0 +1,132 @@
+/** The arguments of `respd cli`. Options have the names that they have in redis-cli. */
+import { unescape as decode } from 'node:querystring';
+import { nearest } from '../../server/config/guesses.js';
+import { UsageError, wholeNumber } from '../usage-error.js';
+
+export interface ClientOptions {
+  host: string;
+  port: number;
+  /** Of a Unix socket; '': none. */
+  path: string;
+  user: string;
+  password: string;
+  db: number;
+  usesTls: boolean;
+  /** Files, by the names of Node's options for TLS. */
+  readonly tlsFiles: { ca?: string; cert?: string; key?: string };
+  /** Undefined: 2, or 3 for JSON. */
+  protocol: number | undefined;
+  /** Undefined: readable in a terminal, else raw. */
+  format: 'readable' | 'raw' | 'json' | undefined;
+  wantsHelp: boolean;
+  command: readonly string[];
+}
+
+export const CLIENT_HELP = `Usage: respd cli [OPTION ...] [COMMAND ...]
+
+Sends the command, or each line of standard input, or what you type.
+
+  -u URL              redis://user:password@host:port/db, rediss://... or unix:///path
+  -h HOST, -p PORT    by default 127.0.0.1 and 6379
+  -s PATH             a Unix socket
+  -a PASSWORD         or set REDISCLI_AUTH; --user NAME for another user than default
+  -n DB               the database
+  --tls               with --cacert FILE, and --cert FILE --key FILE if the server asks
+  -2, -3              the protocol: RESP2 (the default) or RESP3
+  --json              each reply as a line of JSON; it takes RESP3
+  --raw, --no-raw     values as they are (the default in a pipe), or with their types
+
+It follows the redirections of a cluster. The status is 1 if a command has failed.
+`;
+
+const MAX_PORT = 65535;
+const MAX_DB = 2 ** 31 - 1;
+
+/** @param value takes the next argument */
+type Option = (value: () => string, options: ClientOptions) => Partial<ClientOptions>;
+
+const OPTIONS = new Map<string, Option>([
+  ['-u', (value) => optionsOfUrl(value())],
+  ['-h', (value) => ({ host: value() })],
+  ['-p', (value) => ({ port: wholeNumber('-p', value(), 1, MAX_PORT) })],
+  ['-s', (value) => ({ path: value() })],
+  ['-a', (value) => ({ password: value() })],
+  ['--user', (value) => ({ user: value() })],
+  ['-n', (value) => ({ db: wholeNumber('-n', value(), 0, MAX_DB) })],
+  ['--tls', () => ({ usesTls: true })],
+  [
+    '--cacert',
+    (value, { tlsFiles }) => ({ usesTls: true, tlsFiles: { ...tlsFiles, ca: value() } }),
+  ],
+  [
+    '--cert',
+    (value, { tlsFiles }) => ({ usesTls: true, tlsFiles: { ...tlsFiles, cert: value() } }),
+  ],
+  ['--key', (value, { tlsFiles }) => ({ usesTls: true, tlsFiles: { ...tlsFiles, key: value() } })],
+  ['-2', () => ({ protocol: 2 })],
+  ['-3', () => ({ protocol: 3 })],
+  ['--json', () => ({ format: 'json' })],
+  ['--raw', () => ({ format: 'raw' })],
+  ['--no-raw', () => ({ format: 'readable' })],
+  ['--help', () => ({ wantsHelp: true })],
+  // redis-cli follows redirections only with this.
+  ['-c', () => ({})],
+]);
+const LONG_NAMES = new Map([
+  ['--url', '-u'],
+  ['--host', '-h'],
+  ['--port', '-p'],
+  ['--pass', '-a'],
+]);
+
+/** @throws UsageError */
+export function parseClientOptions(args: readonly string[], password = ''): ClientOptions {
+  const rest = [...args];
+  const options: ClientOptions = {
+    host: '127.0.0.1',
+    port: 6379,
+    path: '',
+    user: '',
+    password,
+    db: 0,
+    usesTls: false,
+    tlsFiles: {},
+    protocol: undefined,
+    format: undefined,
+    wantsHelp: args.join() === '-h',
+    command: rest,
+  };
+  while (!options.wantsHelp && rest[0]?.startsWith('-')) {
+    const name = rest.shift()!;
+    const option = OPTIONS.get(LONG_NAMES.get(name) ?? name);
+    if (option === undefined) {
+      const meant = name.length > 2 && nearest(name, [...OPTIONS.keys(), ...LONG_NAMES.keys()]);
+      throw new UsageError(
+        `There is no option ${name}. ${meant ? `Write: ${meant}` : 'See respd cli --help.'}`,
+      );
+    }
+    const value = () => {
+      if (rest.length === 0) throw new UsageError(`${name} needs a value.`);
+      return rest.shift()!;
+    };
+    Object.assign(options, option(value, options));
+  }
+  return options;
+}
+
+function optionsOfUrl(text: string): Partial<ClientOptions> {
+  const isUrl = /^(rediss?|unix):\/\//i.test(text) && URL.canParse(text);
+  if (!isUrl) throw new UsageError('-u takes a URL such as redis://127.0.0.1:6379.');
+  const { hostname, password, pathname, port, protocol, searchParams, username } = new URL(text);
+  const isUnix = protocol === 'unix:';
+  const given = {
+    host: hostname.replace(/^\[|\]$/g, ''),
+    port: Number(port),
+    path: isUnix && decode(pathname),
+    user: decode(username),
+    password: searchParams.get('password') ?? decode(password),
+    db: !isUnix && wholeNumber('The path of a URL', pathname.slice(1) || '0', 0, MAX_DB),
+    usesTls: protocol === 'rediss:',
+  };
+  return Object.fromEntries(Object.entries(given).filter(([, value]) => value));
+}

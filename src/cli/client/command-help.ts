@@ -1,0 +1,118 @@
+/** What `respd cli` knows of commands while they are typed. All of it comes from their declarations. */
+import { commandsOf } from '../../app/mode.js';
+import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import { lineWords } from '../../server/config/config-lines.js';
+
+const COMMANDS = [
+  ...new Map(
+    [true, false]
+      .flatMap((isSentinel) => commandsOf({ isSentinel }))
+      .map((spec) => [spec.name, spec]),
+  ).values(),
+];
+
+interface Found {
+  readonly spec: CommandSpec;
+  /** In capitals, with its container's. */
+  readonly name: string;
+  /** The words behind that. */
+  readonly given: readonly string[];
+}
+
+function find(words: readonly string[]): Found | undefined {
+  const named = (word = '', specs: readonly CommandSpec[] = []) =>
+    specs.find(({ name }) => name === word.toLowerCase());
+  const top = named(words[0], COMMANDS);
+  if (top === undefined) return undefined;
+  const sub = named(words[1], top.subcommands);
+  const count = sub === undefined ? 1 : 2;
+  return {
+    spec: sub ?? top,
+    name: words.slice(0, count).join(' ').toUpperCase(),
+    given: words.slice(count),
+  };
+}
+
+/** As readline wants it: what the last word may become, and that word. */
+export function complete(line: string): [string[], string] {
+  const words = line
+    .trimStart()
+    .replace(/^help +/i, '')
+    .split(/ +/);
+  const begun = words.pop()!;
+  const spec = find(words)?.spec;
+  const commands = words.length === 0 ? COMMANDS : spec?.subcommands;
+  const all = commands?.map(({ name }) => name) ?? spec?.args?.flatMap(tokensOf) ?? [];
+  const fitting = [...new Set(all)]
+    .map((word) => (/[a-z]/.test(begun) ? word.toLowerCase() : word.toUpperCase()))
+    .filter((word) => word.toLowerCase().startsWith(begun.toLowerCase()));
+  return [fitting.sort().map((word) => `${begun}${word.slice(begun.length)} `), begun];
+}
+
+/** The arguments that may still follow; '': none, or it can't be told. */
+export function hint(line: string): string {
+  const found = find(lineWords(line) ?? []);
+  if (found === undefined) return '';
+  let left = found.spec.args ?? [];
+  for (let at = 0; at < found.given.length && left.length > 0; ) {
+    const word = found.given[at]!.toUpperCase();
+    const needed = left.findIndex((arg) => !arg.optional || tokensOf(arg).length === 0);
+    const option = left
+      .slice(0, needed < 0 ? undefined : needed)
+      .find((arg) => tokensOf(arg).includes(word));
+    const arg = option ?? left[needed];
+    if (arg === undefined) break;
+    left = option === undefined ? left.slice(needed + 1) : left.filter((other) => other !== arg);
+    const words = wordsOf(arg, word);
+    at += words.length;
+    const more = arg.multiple
+      ? [`[${usageOnce({ ...arg, token: arg.multipleToken ? arg.token : undefined })} ...]`]
+      : [];
+    const missing = words.slice(words.length - Math.max(0, at - found.given.length));
+    if (missing.length + more.length > 0)
+      return [...missing, ...more, ...left.map(usage)].join(' ');
+  }
+  return left.map(usage).join(' ');
+}
+
+export function helpText(words: readonly string[]): string {
+  if (words.length === 0) {
+    return 'Type a command. Tab completes it, "help SET" explains it, Ctrl-C ends a wait, and "quit" leaves.';
+  }
+  const found = find(words);
+  if (found === undefined) return `There is no command ${words[0]}.`;
+  const describe = (name: string, { args = [], summary }: CommandSpec) =>
+    `${[name, ...args.map(usage)].join(' ')}\n    ${summary}`;
+  const { name, spec } = found;
+  return (
+    spec.subcommands?.map((sub) => describe(`${name} ${sub.name.toUpperCase()}`, sub)).join('\n') ??
+    describe(name, spec)
+  );
+}
+
+function usage(arg: ArgSpec): string {
+  const again = usageOnce({ ...arg, token: arg.multipleToken ? arg.token : undefined });
+  const text = usageOnce(arg) + (arg.multiple ? ` [${again} ...]` : '');
+  return arg.optional ? `[${text}]` : text;
+}
+
+function usageOnce({ args, display, name, token, type }: ArgSpec): string {
+  const value =
+    args?.map(usage).join(type === 'oneof' ? '|' : ' ') ??
+    (type === 'pure-token' ? '' : (display ?? name));
+  return `${token ?? ''} ${value}`.trim();
+}
+
+/** The words that an argument needs, if it begins with this one. */
+function wordsOf({ args, display, name, token, type }: ArgSpec, first: string): string[] {
+  const chosen = args?.find((arg) => tokensOf(arg).includes(first)) ?? args?.[0];
+  const parts = type === 'oneof' ? [chosen!] : args?.filter((arg, i) => i === 0 || !arg.optional);
+  const values =
+    parts?.flatMap((arg) => wordsOf(arg, first)) ??
+    (type === 'pure-token' ? [] : [display ?? name]);
+  return token === undefined ? values : [token, ...values];
+}
+
+function tokensOf({ args = [], token }: ArgSpec): string[] {
+  return [...(token === undefined ? [] : [token.toUpperCase()]), ...args.flatMap(tokensOf)];
+}

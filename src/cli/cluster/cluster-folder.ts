@@ -1,0 +1,67 @@
+/** The folder of `respd cluster`: one inside it for each node, named by its port. */
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { firstNodesFiles } from '../../cluster/birth.js';
+import { ID_LENGTH } from '../../cluster/bus/packet.js';
+import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
+import { UsageError } from '../usage-error.js';
+import { type ClusterShape, MAX_NODES } from './cluster-options.js';
+
+const FILE = 'nodes.conf';
+
+/**
+ * Takes the cluster that is in the folder, or lays out a new one.
+ * @param ip at which the nodes reach each other
+ * @returns the nodes' ports, and whether they are new
+ * @throws UsageError
+ */
+export function prepareFolder(
+  dir: string,
+  shape: Partial<ClusterShape>,
+  ip: string,
+): { ports: number[]; isNew: boolean } {
+  mkdirSync(dir, { recursive: true });
+  const known = readdirSync(dir)
+    .filter((name) => /^\d+$/.test(name) && existsSync(join(dir, name, FILE)))
+    .map(Number)
+    .sort((a, b) => a - b);
+  if (known.length > 0) {
+    checkShape(dir, known, shape);
+    return { ports: known, isNew: false };
+  }
+  const { masters = 3, replicas = masters === 1 ? 0 : 1, port: first = 7000 } = shape;
+  const length = masters * (1 + replicas);
+  if (length > MAX_NODES)
+    throw new UsageError(`That makes ${length} nodes; it runs ${MAX_NODES} at most.`);
+  const ports = Array.from({ length }, (_, i) => first + i);
+  const taken = ports.map((port) => join(dir, String(port))).find(existsSync);
+  if (taken !== undefined)
+    throw new UsageError(`${taken} is there already, and is no node's folder.`);
+  const newId = () => randomBytes(ID_LENGTH / 2).toString('hex');
+  const nodes = ports.map((port) => ({
+    id: newId(),
+    ip,
+    port,
+    tlsPort: 0,
+    busPort: port + BUS_PORT_OFFSET,
+  }));
+  for (const [i, text] of firstNodesFiles(nodes, masters).entries()) {
+    mkdirSync(join(dir, String(ports[i])));
+    writeFileSync(join(dir, String(ports[i]), FILE), text);
+  }
+  return { ports, isNew: true };
+}
+
+function checkShape(dir: string, ports: readonly number[], wanted: Partial<ClusterShape>): void {
+  const text = readFileSync(join(dir, String(ports[0]), FILE), 'latin1');
+  const masters = text.match(/connected \d/g)?.length ?? 0;
+  const found = { masters, replicas: ports.length / masters - 1, port: ports[0] };
+  for (const name of ['masters', 'replicas', 'port'] as const) {
+    if ((wanted[name] ?? found[name]) === found[name]) continue;
+    throw new UsageError(
+      `${dir} has a cluster of ${ports.length} nodes with ${masters} masters, from port ${ports[0]} on. ` +
+        `Leave out --${name}, or take another --dir.`,
+    );
+  }
+}

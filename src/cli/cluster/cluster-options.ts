@@ -1,0 +1,75 @@
+/** The arguments of `respd cluster`. */
+import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
+import { findDirective } from '../../server/config/directives.js';
+import { nearest } from '../../server/config/guesses.js';
+import { UsageError, wholeNumber } from '../usage-error.js';
+
+export interface ClusterShape {
+  readonly masters: number;
+  /** Of each master. */
+  readonly replicas: number;
+  /** Of the first node. */
+  readonly port: number;
+}
+
+export interface ClusterOptions {
+  /** As far as it was given. */
+  readonly shape: Partial<ClusterShape>;
+  /** Undefined: nothing is kept. */
+  readonly dir: string | undefined;
+  /** Of the first node; 0: none. */
+  readonly httpPort: number;
+  /** The other options with their values, by name: each node gets them. */
+  readonly directives: readonly (readonly [name: string, ...values: string[]])[];
+}
+
+export const CLUSTER_HELP = `Usage: respd cluster [--masters 3] [--replicas 1] [--port 7000] [--dir FOLDER] [--directive value ...]
+
+Runs a whole cluster on this machine, one process for each node. Ctrl-C ends all.
+
+  --masters N     how many share the slots
+  --replicas N    of each master
+  --port N        of the first node; the others follow it. So does --http-port.
+  --dir FOLDER    keeps data and identity there; without it, nothing is kept
+
+Other options are directives, and hold for each node. Nodes listen on 127.0.0.1 unless
+--bind says otherwise. A client is sent on at the address by which it has come.
+`;
+
+export const MAX_NODES = 100;
+const MAX_PORT = 65535 - MAX_NODES;
+const OWN = ['masters', 'replicas', 'port', 'dir', 'http-port'];
+/** The nodes could not share these, or could not be watched with them. */
+const REFUSED =
+  /^(daemonize|unixsocket|pidfile|tls(-.*)?|cluster-(enabled|port|config-file|announce-.*port))$/;
+
+/** @throws UsageError */
+export function parseClusterOptions(args: readonly string[]): ClusterOptions {
+  const all: [string, ...string[]][] = [];
+  for (const arg of args) {
+    if (arg.startsWith('--')) all.push(arg.slice(2).split(/=(.*)/s, 2) as [string]);
+    else if (all.length > 0) all.at(-1)!.push(arg);
+    else throw new UsageError(`${arg} is no option. See respd cluster --help.`);
+  }
+  const directives = all.filter(([name]) => !OWN.includes(name));
+  for (const [name] of directives) {
+    if (REFUSED.test(name))
+      throw new UsageError(`--${name} is for nodes that are started one by one.`);
+    const meant = findDirective(name) === undefined && nearest(name.replace(/^cluster-/, ''), OWN);
+    if (meant) throw new UsageError(`There is no option --${name}. Write: --${meant}`);
+  }
+  const text = (option: string) =>
+    all
+      .findLast(([name]) => name === option)
+      ?.slice(1)
+      .join(' ');
+  const number = (option: string, min: number, max: number) =>
+    text(option) === undefined ? undefined : wholeNumber(`--${option}`, text(option), min, max);
+  if (text('dir') === '') throw new UsageError('--dir takes a folder.');
+  const shape = {
+    masters: number('masters', 1, MAX_NODES),
+    replicas: number('replicas', 0, MAX_NODES),
+    port: number('port', 1, MAX_PORT - BUS_PORT_OFFSET),
+  };
+  return { shape, dir: text('dir'), httpPort: number('http-port', 0, MAX_PORT) ?? 0, directives };
+}

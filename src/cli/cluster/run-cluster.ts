@@ -1,0 +1,161 @@
+/** `respd cluster`: a process for each node, one log, one end. What passes between them is in launched.ts. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { reachableAt } from '../../server/network/listeners.js';
+import { LAUNCHED } from '../launched.js';
+import { UsageError } from '../usage-error.js';
+import { prepareFolder } from './cluster-folder.js';
+import { CLUSTER_HELP, type ClusterOptions, parseClusterOptions } from './cluster-options.js';
+
+const LOOPBACK = '127.0.0.1';
+
+/** @returns the exit status @throws UsageError */
+export async function runCluster(args: readonly string[]): Promise<number> {
+  if (args.includes('--help') || args[0] === '-h') {
+    process.stdout.write(CLUSTER_HELP);
+    return 0;
+  }
+  const options = parseClusterOptions(args);
+  const dir = resolve(options.dir ?? mkdtempSync(join(tmpdir(), 'respd-cluster-')));
+  const remove = (path: string) => rmSync(path, { recursive: true, force: true });
+  try {
+    const bound = reachableAt(valuesOf(options, 'bind') ?? [LOOPBACK]);
+    const { isNew, ports } = prepareFolder(
+      dir,
+      options.shape,
+      isIP(bound) === 0 ? LOOPBACK : bound,
+    );
+    const nodes = new Nodes(options, dir, ports);
+    await nodes.run();
+    // Else the next attempt, on other ports, would find a cluster there.
+    if (isNew && !nodes.mayHaveServed) for (const port of ports) remove(join(dir, String(port)));
+    return nodes.status;
+  } catch (error) {
+    const { message, syscall } = error as NodeJS.ErrnoException;
+    throw syscall === undefined ? error : new UsageError(message);
+  } finally {
+    if (options.dir === undefined) remove(dir);
+  }
+}
+
+class Nodes {
+  status = 0;
+  mayHaveServed = false;
+  private readonly running = new Set<ChildProcess>();
+  private listening = 0;
+  private ready = 0;
+  private isEnding = false;
+
+  constructor(
+    private readonly options: ClusterOptions,
+    private readonly dir: string,
+    private readonly ports: readonly number[],
+  ) {}
+
+  /** Resolves when all have ended. */
+  async run(): Promise<void> {
+    process.on('SIGINT', () => (this.isEnding ? this.killAll() : this.endAll()));
+    for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => this.endAll());
+    process.stdout.on('error', () => this.endAll());
+    await Promise.all(this.ports.map((port) => this.runNode(port)));
+  }
+
+  private runNode(port: number): Promise<void> {
+    // In a group of its own: Ctrl-C is to reach it once, and from here. Windows would open a window for that.
+    const child = fork(process.argv[1]!, this.argumentsOf(port), {
+      detached: process.platform !== 'win32',
+      env: { ...process.env, [LAUNCHED]: '1' },
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    });
+    this.running.add(child);
+    for (const input of [child.stdout!, child.stderr!]) {
+      createInterface({ input }).on('line', (line) => say(`${port} | ${line}`));
+    }
+    child.on('message', (news) => (news === 'listening' ? this.noteListening() : this.noteReady()));
+    return new Promise((done) => {
+      child.on('error', ({ message }) => say(`${port} | ${message}`));
+      child.on('close', (code, signal) => {
+        this.running.delete(child);
+        this.ended(port, signal ?? code);
+        done();
+      });
+    });
+  }
+
+  private argumentsOf(port: number): string[] {
+    const { dir, directives, httpPort } = this.options;
+    const all = [
+      ['bind', LOOPBACK],
+      ['cluster-one-host', 'yes'],
+      ['cluster-node-timeout', 5000],
+      ['repl-diskless-sync-delay', 0],
+      ['repl-ping-replica-period', 1],
+      ['masterauth', ...(valuesOf(this.options, 'requirepass') ?? [''])],
+      dir === undefined ? ['save', ''] : ['appendonly', 'yes'],
+      ...directives,
+      ['cluster-enabled', 'yes'],
+      ['databases', 1],
+      ['port', port],
+      ['http-port', httpPort && httpPort + this.ports.indexOf(port)],
+      ['dir', join(this.dir, String(port))],
+    ];
+    return all.flatMap(([name, ...values]) => [`--${name}`, ...values.map(String)]);
+  }
+
+  private noteListening(): void {
+    if (++this.listening < this.ports.length || this.isEnding) return;
+    this.mayHaveServed = true;
+    this.tell('begin');
+  }
+
+  private noteReady(): void {
+    const { dir, options, ports } = this;
+    if (++this.ready < ports.length) return;
+    say(
+      `The cluster is ready: ports ${ports.join(', ')}. To type commands: respd cli -p ${ports[0]}`,
+    );
+    say(
+      options.dir === undefined
+        ? 'Its data go when it ends. --dir keeps them.'
+        : `Its data are kept in ${dir}.`,
+    );
+  }
+
+  private ended(port: number, how: string | number | null): void {
+    if (this.isEnding || this.running.size === 0) this.status ||= how === 0 ? 0 : 1;
+    if (this.isEnding) return;
+    if (this.ready === this.ports.length) {
+      say(`Node ${port} has ended (${how}). ${this.running.size} go on.`);
+      return;
+    }
+    say(`Node ${port} could not start: its last lines say why.`);
+    this.status = 1;
+    this.endAll();
+  }
+
+  private endAll(): void {
+    this.isEnding = true;
+    this.tell('end');
+  }
+
+  private killAll(): void {
+    for (const child of this.running) child.kill('SIGKILL');
+  }
+
+  private tell(order: 'begin' | 'end'): void {
+    // One that has just ended needs no order.
+    for (const child of this.running) child.send(order, () => {});
+  }
+}
+
+function valuesOf({ directives }: ClusterOptions, directive: string): string[] | undefined {
+  return directives.findLast(([name]) => name === directive)?.slice(1);
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}

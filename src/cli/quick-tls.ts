@@ -1,0 +1,22 @@
+/** `--tls`: the port speaks TLS. The certificate is kept in `dir`, so that clients need its authority once. */
+import { join } from 'node:path';
+import type { Config } from '../server/config/config.js';
+
+const FOLDER = 'respd-tls';
+
+/** @throws Error: the folder can't be written */
+export async function applyQuickTls(config: Config): Promise<void> {
+  const { values } = config;
+  if (values['tls-port'] === 0) {
+    config.force('tls-port', values.port);
+    config.force('port', 0);
+  }
+  if (values['tls-cert-file']) return;
+  const { localCertificate } = await import('../app/local-certificate.js');
+  const paths = await localCertificate(join(values.dir, FOLDER));
+  config.force('tls-cert-file', paths['tls-cert-file']);
+  config.force('tls-key-file', paths['tls-key-file']);
+  // Who names an authority has clients with certificates.
+  if (values['tls-ca-cert-file'] || values['tls-ca-cert-dir']) return;
+  config.force('tls-ca-cert-file', paths['tls-ca-cert-file']);
+}

@@ -1,0 +1,14 @@
+/** The arguments of `respd cli` or `respd cluster` can't be meant, or what they ask for can't be done. */
+export class UsageError extends Error {}
+
+/** @throws UsageError */
+export function wholeNumber(
+  option: string,
+  text: string | undefined,
+  min: number,
+  max: number,
+): number {
+  const value = /^\d+$/.test(text ?? '') ? Number(text) : -1;
+  if (value >= min && value <= max) return value;
+  throw new UsageError(`${option} takes a number from ${min} to ${max}.`);
+}
