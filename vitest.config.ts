@@ -12,8 +12,12 @@ const ALONE = [
   'test/unit/server/observability/slow-commands.test.ts',
 ];
 
-/** Files go to and fro between respd and other servers: the second suite has that. */
-const LONG = ['test/interchange/**'];
+/** These start many processes, of respd and of other servers: the second suite has them. */
+export const LONG = [
+  'test/interchange/**/*.test.ts',
+  'test/crash/{damage,no-room,snapshot-worker,take-away}.test.ts',
+  'test/docs/operations.test.ts',
+];
 
 export default defineConfig({
   test: {

@@ -3,12 +3,13 @@
  * `npm run test:long`; CI runs both.
  */
 import { defineConfig } from 'vitest/config';
+import { LONG } from './vitest.config.js';
 
 export default defineConfig({
   test: {
     include: [
       'test/**/*.long.ts',
-      'test/interchange/**/*.test.ts',
+      ...LONG,
       'test/differential/differential.test.ts',
       'test/differential/lua/language.test.ts',
       'test/differential/propagation.test.ts',
@@ -22,6 +23,7 @@ export default defineConfig({
     },
     testTimeout: 600_000,
     hookTimeout: 600_000,
+    expect: { poll: { timeout: 50_000 } },
     maxWorkers: 2,
   },
 });

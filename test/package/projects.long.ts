@@ -1,15 +1,16 @@
 /**
  * The package in other people's projects: packed as for the registry, installed into an empty folder, and
- * used from ES and CommonJS modules, TypeScript, Jest and vitest.
+ * used from ES and CommonJS modules, TypeScript, Jest and vitest. The files that are imported here share that folder.
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { folder, ROOT, run, write } from './project.js';
+import './client.js';
+import './faults.js';
+import './manual.js';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** A test as web developers write it, with time in their hands. ioredis needs the real nextTick. */
 const FAKED = `
 test('a session expires', async () => {
@@ -24,53 +25,39 @@ test('a session expires', async () => {
   await server.close();
 });
 `;
+const HELPERS = `
+const fs = require('node:fs');
+const { Redis } = require('ioredis');
+test('helpers', async () => {
+  const shared = new Redis(process.env.REDIS_URL);
+  expect(await shared.quit()).toBe('OK');
+  fs.appendFileSync(__dirname + '/urls', process.env.REDIS_URL + '\\n');
+  const server = await require('respd').createServer({ tls: true, data: { tags: new Set(['a']) } });
+  const redis = new Redis(server.url, { tls: { ca: fs.readFileSync(server.caFile) } });
+  const before = server.snapshot();
+  server.flush();
+  server.restore(before);
+  server.fail();
+  await expect(redis.scard('tags')).rejects.toThrow('on purpose');
+  expect(await redis.scard('tags')).toBe(1);
+  await redis.quit();
+  await server.close();
+}, 60_000);
+`;
 /** Uses each exported name with its type. */
 const TYPED = `
-import { ConfigError, type CreateServerOptions, createServer, type DirectiveOptions, ListenError } from 'respd';
+import { ConfigError, type CreateServerOptions, createCluster, createServer, type DirectiveOptions, ListenError } from 'respd';
 const directives: DirectiveOptions = { maxmemory: '10mb', appendonly: false };
 const options: CreateServerOptions = { ...directives, port: 'any', clock: 'manual', user: ['ann on nopass +@all'] };
 await using server = await createServer(options);
 server.advance(1000);
+await using cluster = await createCluster({ masters: 2, data: { tags: new Set(['a']) } });
+using _fault = cluster.masterOf('a').server.fail({ times: 2 });
 const url: string = server.url;
 export { ConfigError, ListenError, url };
 // @ts-expect-error: there is no such directive
 createServer({ maxmemry: 1 });
 `;
-
-let folder: string;
-
-function run(program: string, ...args: string[]): string {
-  return execFileSync(program, args, {
-    cwd: folder,
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-}
-
-function write(name: string, text: string): void {
-  mkdirSync(dirname(join(folder, name)), { recursive: true });
-  writeFileSync(join(folder, name), text);
-}
-
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'respd-package-'));
-  const packed = execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], {
-    cwd: ROOT,
-    encoding: 'utf8',
-  });
-  write('package.json', '{"private": true}');
-  run(
-    'npm',
-    'install',
-    `./${packed.trim().split('\n').at(-1)}`,
-    'ioredis',
-    'jest',
-    'vitest',
-    'typescript@5.9',
-  );
-});
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('respd from a project of', () => {
   const ping =
@@ -113,7 +100,7 @@ describe('respd from a project of', () => {
       'jest/session.test.js',
       `${head}\nconst tool = jest;\nconst options = { doNotFake: ['nextTick'] };${FAKED}`,
     );
-    run('npx', 'jest', 'jest');
+    run('npx', 'jest', 'jest/session');
   });
 
   test('vitest, with fake timers', () => {
@@ -124,6 +111,70 @@ const options = {};`;
     write('vitest/session.test.ts', `${head}${FAKED}`);
     run('npx', 'vitest', 'run', '--dir', 'vitest');
   });
+});
+
+describe.each([
+  ['vitest', { globalSetup: 'respd/vitest' }, 1],
+  ['vitest', { setupFiles: 'respd/vitest/worker' }, 2],
+  ['jest', { globalSetup: 'respd/jest' }, 1],
+  ['jest', { globalSetup: 'respd/jest', setupFiles: ['respd/jest/worker'] }, 2],
+])('%s with %j', (runner, settings, servers) => {
+  test(`has REDIS_URL, of ${servers} for two workers, and the helpers`, () => {
+    const root = `setup-${runner}-${servers}`;
+    const all =
+      runner === 'jest'
+        ? { ...settings, cache: false }
+        : { test: { ...settings, root, globals: true } };
+    write(`${root}/config.mjs`, `export default ${JSON.stringify(all)}`);
+    for (const name of ['a', 'b']) write(`${root}/${name}.test.js`, HELPERS);
+    run(
+      'npx',
+      runner,
+      ...(runner === 'jest' ? [] : ['run']),
+      '--maxWorkers=2',
+      '--config',
+      join(folder, root, 'config.mjs'),
+    );
+    expect(run('sort', '-u', `${root}/urls`).match(/redis:/g)).toHaveLength(servers);
+  });
+});
+
+test.each([
+  ['bun', '1.5.0', []],
+  ['deno', '2.9.6', ['-A']],
+])('the library runs on %s %s', (runtime, version, options) => {
+  write(`${runtime}/package.json`, '{"private": true}');
+  run('npm', 'install', '--prefix', runtime, `${runtime}@${version}`);
+  write(
+    'runtime.mjs',
+    `import { readFileSync } from 'node:fs';
+    import { Cluster, Redis } from 'ioredis';
+    import { createCluster, createServer } from 'respd';
+    const server = await createServer({ tls: true, appendonly: true, dir: '${runtime}' });
+    const redis = new Redis(server.url, { tls: { ca: readFileSync(server.caFile) } });
+    const cluster = new Cluster((await createCluster()).addresses);
+    console.log(await redis.eval("return redis.call('SET', 'a', 1)", 0), await cluster.set('a', 1));
+    process.exit();`,
+  );
+  expect(run(`${runtime}/node_modules/.bin/${runtime}`, 'run', ...options, 'runtime.mjs')).toBe(
+    'OK OK\n',
+  );
+});
+
+test('a cluster of 3 + 3 is ready in 300 ms', () => {
+  write(
+    'start.mjs',
+    `import { createCluster } from 'respd';
+    for (let i = 0; i < 10; i++) {
+      const begin = performance.now();
+      const cluster = await createCluster({ masters: 3, replicas: 1 });
+      if (i > 0) console.log(String(performance.now() - begin));
+      await cluster.close();
+    }`,
+  );
+  const times = run('node', 'start.mjs').trim().split('\n').map(Number);
+  // Other tests share the cores, and can only make it slower.
+  expect(Math.min(...times)).toBeLessThan(300);
 });
 
 test.runIf(existsSync(join(ROOT, '.git')))('respd from git has its dist', () => {

@@ -29,15 +29,24 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** A TCP port of the loopback that was free a moment ago. */
-export function freePort(): Promise<number> {
+/** A TCP port of the loopback that was free a moment ago. @param wanted 0: any */
+export function freePort(wanted = 0): Promise<number> {
   return new Promise((resolve, reject) => {
     const probe = createServer();
     probe.once('error', reject);
-    probe.listen(0, '127.0.0.1', () => {
+    probe.listen(wanted, '127.0.0.1', () => {
       const address = probe.address();
       const port = typeof address === 'object' && address !== null ? address.port : 0;
       probe.close(() => resolve(port));
     });
   });
+}
+
+/** The first of so many free ports in a row, whose bus ports are free too. The system hands out none as low. */
+export async function freePortRow(count: number): Promise<number> {
+  for (let first = 10_000 + (process.pid % 200) * 40; ; first += count) {
+    const ports = Array.from({ length: count }, (_, i) => [first + i, first + i + 10_000]).flat();
+    const tried = await Promise.allSettled(ports.map((port) => freePort(port)));
+    if (tried.every(({ status }) => status === 'fulfilled')) return first;
+  }
 }

@@ -1,0 +1,134 @@
+/** `respd cli` and `respd cluster`, as they are installed. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { Opened } from '../support/opened.js';
+import { describeWithProgram, freePort, freePortRow } from '../support/programs.js';
+import { folder, run } from './project.js';
+
+const RESPD = join(folder, 'node_modules/.bin/respd');
+const PATIENCE = { timeout: 60_000 };
+const opened = new Opened();
+
+function respd(args: string, input = ''): Promise<{ status: unknown; out: string; err: string }> {
+  return new Promise((resolve) => {
+    const child = execFile(RESPD, args.split(' '), (error, out, err) =>
+      resolve({ status: error?.code ?? 0, out, err }),
+    );
+    child.stdin!.on('error', () => {}).end(input);
+  });
+}
+
+describe('respd cli in a pipe', () => {
+  test('runs lines, and fails if one has', async () => {
+    const { url } = await opened.server({ requirepass: 'p@ss' });
+    const input =
+      '\ufeffSET a "ü \\x41"\r\n\r\n# note\nINCR a\nGET "a\nMGET a b\nINCRBY n -9007199254740993';
+    expect(await respd(`cli -u ${url}/2`, input)).toEqual({
+      status: 1,
+      out: 'OK\nü A\n\n-9007199254740993\n',
+      err: expect.stringMatching(/^ERR value is not an integer.*\nA quote is not closed/),
+    });
+  });
+
+  test('streams messages until the server goes', async () => {
+    const server = await opened.server();
+    const result = respd(`cli -p ${server.port} --json SUBSCRIBE news`);
+    await server.waitFor({ subscribed: 1, timeoutMs: PATIENCE.timeout });
+    server.call('PUBLISH', 'news', 'hello');
+    await server.close();
+    expect(await result).toMatchObject({
+      status: 1,
+      out: '["subscribe","news",1]\n["message","news","hello"]\n',
+    });
+  });
+
+  test('says why it does not get in', async () => {
+    expect((await respd(`cli -p ${await freePort()} PING`)).err).toContain('No server listens at');
+    expect((await respd(`cli -u ${(await opened.server({ tls: true })).url} PING`)).err).toContain(
+      '--cacert',
+    );
+    expect((await respd('cli --jsno')).err).toContain('Write: --json');
+  });
+});
+
+describeWithProgram('tmux', 'respd cli in a terminal', () => {
+  test('completes, hints, remembers, and comes back from MONITOR', async () => {
+    const server = await opened.server();
+    const home = opened.folder();
+    const tmux = (...args: string[]) =>
+      run('tmux', '-S', join(home, 'socket'), '-f', '/dev/null', ...args);
+    const shows = (text: string) =>
+      expect.poll(() => tmux('capture-pane', '-p'), PATIENCE).toContain(text);
+    const type = (keys: string[], text: string) => {
+      tmux('send-keys', ...keys);
+      return shows(text);
+    };
+    tmux(
+      'new-session',
+      '-d',
+      '-y',
+      '50',
+      `HOME=${home} ${RESPD} cli -3 -n 1 -p ${server.port}; echo status $?; cat`,
+    );
+    opened.keep({ close: () => tmux('kill-server') });
+    await shows('[1]>');
+    await type(['hincrbyf'], 'hincrbyf');
+    await type(['Tab'], 'hincrbyfloat key field increment');
+    await type(['h f 1', 'Enter'], 'hincrbyfloat h f 1\n"1"');
+    await type(['Up', 'Enter'], '"2"');
+    await type(['auth secret', 'Enter'], '(error) ERR');
+    await type(['monitor', 'Enter'], 'OK');
+    await opened.redis(server).get('seen');
+    await shows('"get" "seen"');
+    await type(['C-c'], '"seen"\n127.0.0.1');
+    await type(['hgetall h', 'Enter'], '1# "f" => "2"');
+    await type(['C-d'], 'status 0');
+    expect(readFileSync(join(home, '.respd_history'), 'utf8')).toBe(
+      'hincrbyfloat h f 1\nmonitor\nhgetall h\n',
+    );
+  });
+});
+
+describe('respd cluster', () => {
+  async function start(args: string) {
+    const child = spawn(RESPD, `cluster ${args}`.split(' '));
+    opened.keep({ close: () => child.kill() });
+    let log = '';
+    child.stdout.on('data', (bytes) => {
+      log += bytes;
+    });
+    await expect.poll(() => log, PATIENCE).toContain('The cluster is ready');
+    return child;
+  }
+
+  test('comes back with data and identity, and leaves no node behind', async () => {
+    const [dir, port] = [opened.folder(), await freePortRow(4)];
+    const first = await start(`--masters 2 --port ${port} --dir ${dir}`);
+    const { out } = await respd(`cli -p ${port}`, 'CLUSTER MYID\nINCR a');
+    first.kill('SIGINT');
+    expect(await once(first, 'close')).toEqual([0, null]);
+    expect((await respd(`cluster --masters 3 --dir ${dir}`)).err).toContain(
+      '4 nodes with 2 masters',
+    );
+    const second = await start(`--dir ${dir}`);
+    expect((await respd(`cli -p ${port}`, 'CLUSTER MYID\nINCR a')).out).toBe(
+      out.replace(/1\n$/, '2\n'),
+    );
+    second.kill('SIGKILL');
+    for (let i = 0; i < 4; i++)
+      await expect.poll(() => freePort(port + i), PATIENCE).toBe(port + i);
+  });
+
+  test('ends as a whole if a port is taken', async () => {
+    const [dir, port] = [opened.folder(), await freePortRow(2)];
+    await opened.server({ port: port + 1 });
+    const { out, status } = await respd(
+      `cluster --masters 2 --replicas 0 --port ${port} --dir ${dir}`,
+    );
+    expect(out).toMatch(new RegExp(`^${port + 1} \\| .*take another port`, 'm'));
+    expect([status, readdirSync(dir)]).toEqual([1, []]);
+  });
+});

@@ -1,0 +1,62 @@
+/**
+ * Runs the examples of the README and of docs, a page in a folder. What stands behind `=>` must be the result. A
+ * comment before an example makes it a file, or says that it is run elsewhere (test/docs, CI).
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { freePortRow } from '../support/programs.js';
+import { folder, ROOT, run, write } from './project.js';
+
+const PAGES = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`)];
+const EXAMPLE = /(?:<!-- (.*) -->\n)?```(\w*)\n([\s\S]*?)```/g;
+/** Each stands for a free one. */
+const PORTS = [7000, 7001, 7002, 7003, 7004, 7005, 6380, 6381, 26379];
+/** A page names these imports in its first example only. */
+const IMPORTS = ["import { Redis } from 'ioredis';", "import { createServer } from 'respd';"];
+const SHELL = `
+trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
+redis-cli() { command redis-cli -e "$@"; }
+serve() {
+  log=$(mktemp -p .)
+  "$@" >$log &
+  until grep -q 'To type commands' $log; do kill -0 $!; sleep 0.1; done
+  # Nobody types the next line as fast as a script.
+  if [ "$1" = respd-sentinel ]; then until grep -q +slave $log; do sleep 0.1; done; fi
+}`;
+
+test.each(PAGES)('the examples of %s do what they say', async (page) => {
+  const first = await freePortRow(PORTS.length);
+  const text = readFileSync(join(ROOT, page), 'utf8').replace(
+    new RegExp(`\\b(${PORTS.join('|')})\\b`, 'g'),
+    (port) => String(first + PORTS.indexOf(Number(port))),
+  );
+  expect(text.replace(EXAMPLE, ''), 'an example without a fence').not.toMatch(/\n\n {4}\S/);
+  const home = `manual/${page}`;
+  write(`${home}/package.json`, '{"type": "module"}');
+  const script = [SHELL, `PATH='${folder}/node_modules/.bin':$PATH; cd ${home}`];
+  for (const { 1: mark, 2: language, 3: code, index } of text.matchAll(EXAMPLE)) {
+    if (mark?.startsWith('file: ')) write(`${home}/${mark.slice('file: '.length)}`, code);
+    else if (mark !== undefined) expect(mark).toMatch(/^(recipe: |commands: |run by CI)/);
+    else if (language === 'sh')
+      script.push(
+        code.replace(/^(.*) &( .*)?$/gm, 'serve $1').replace(/# => (.*)/g, "| grep -Fx '$1'"),
+      );
+    else if (language === 'yaml') script.push(...code.match(/(?<=run: )(?!npm ci).*/g)!);
+    else {
+      expect(language).toBe('js');
+      write(`${home}/${index}.js`, program(code));
+      script.push(`node ${index}.js`);
+    }
+  }
+  run('bash', '-exc', script.join('\n'));
+});
+
+function program(code: string): string {
+  return [
+    "import { deepStrictEqual } from 'node:assert';",
+    ...IMPORTS.filter((line) => !code.includes(line.split('from')[0])),
+    code.replace(/^(.*); \/\/ => (.*)/gm, 'deepStrictEqual($1, $2);'),
+    'process.exit();',
+  ].join('\n');
+}
