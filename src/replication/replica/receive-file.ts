@@ -29,7 +29,7 @@ export class ReceivedFile {
   constructor(
     private readonly disk: Disk,
     readonly temporary: string,
-    private readonly path: string,
+    readonly path: string,
   ) {
     const what = 'Opening the temp file needed for MASTER <-> REPLICA synchronization';
     this.fd = attempt(what, () => disk.open(temporary, 'whole', path));
@@ -74,26 +74,29 @@ export class ReceivedFile {
     });
   }
 
-  /**
-   * That was all: has it take its place.
-   * @param done told why it can't, in a sentence; undefined: it has
-   */
+  /** That was all: has it on the disk. @param done told why it is not, in a sentence; undefined: it is */
   finish(done: (failure: string | undefined) => void): void {
+    this.sync((error) => done(error ? this.failed(error) : undefined));
+  }
+
+  /** Has it take its place. @returns why it can't, in a sentence; undefined: it has */
+  install(): string | undefined {
     const { disk, path, temporary } = this;
-    this.sync((error) => {
-      try {
-        if (error) throw error;
-        disk.rename(temporary, path);
-      } catch (thrown) {
-        this.drop();
-        done(
-          `Failed trying to put the DB received from the master in place: ${systemErrorText(thrown)}`,
-        );
-        return;
-      }
-      this.close();
-      disk.syncFolderLater(dirname(path), () => done(undefined));
-    });
+    if (!this.isOpen) return 'The DB received from the master is not wanted any more';
+    try {
+      disk.rename(temporary, path);
+    } catch (error) {
+      return this.failed(error);
+    }
+    this.close();
+    // Until then a power failure may bring the old file back, which says where it is in the stream.
+    disk.syncFolderLater(dirname(path), () => {});
+    return undefined;
+  }
+
+  private failed(error: unknown): string {
+    this.drop();
+    return `Failed trying to put the DB received from the master in place: ${systemErrorText(error)}`;
   }
 
   /** It is not wanted any more. */

@@ -12,7 +12,7 @@
  * The append-only file is another story's from then on. While the data change it is off; then it begins
  * anew, with a copy of the master's file where there is one.
  */
-import { join } from 'node:path';
+
 import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
@@ -25,6 +25,7 @@ import type { Clients } from '../../server/clients/clients.js';
 import type { LoadOutcome, LoadSource } from '../../server/persistence/loading.js';
 import { openRdbFile } from '../../server/persistence/loading-rdb.js';
 import type { Storage } from '../../server/persistence/storage.js';
+import type { ReceivedFile } from './receive-file.js';
 import { StreamedSnapshot, type StreamedSnapshotOptions } from './receive-stream.js';
 
 export interface TakeoverParts {
@@ -126,12 +127,18 @@ export class Takeover {
     return reader.fault !== undefined || reader.types.some((count) => count > 0);
   }
 
-  /** Loads `dbfilename`, which the master's file has become. */
-  async file(): Promise<TakeoverEnd> {
-    const { config, storage } = this.parts;
-    const { values } = config;
-    const path = join(values.dir, values.dbfilename);
+  /** Has the master's file become `dbfilename`, and loads it. */
+  async file(received: ReceivedFile): Promise<TakeoverEnd> {
+    const { log, storage } = this.parts;
+    const { path } = received;
     await this.idle();
+    // From here until the file is open is one step: a save of the old data would take its name.
+    this.endSaving();
+    const failure = received.install();
+    if (failure !== undefined) {
+      log.warning(failure);
+      return { kind: 'failed' };
+    }
     this.replacing();
     this.flush();
     this.tellLoading();
@@ -163,6 +170,7 @@ export class Takeover {
   private inPlace(options: StreamedSnapshotOptions): [StreamedSnapshot, Promise<TakeoverEnd>] {
     const source = new StreamedSnapshot(this.parts.storage.rdbLoading, options);
     const begin = () => {
+      this.endSaving();
       this.replacing();
       this.flush();
     };
@@ -188,6 +196,7 @@ export class Takeover {
       begin() {},
       isRefused: () => this.keepsKeys && source.keysLoaded === 0 && this.refuse(),
       adopt: () => {
+        this.endSaving();
         this.replacing();
         log.notice('MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
         this.exchange(databases);
@@ -251,7 +260,12 @@ export class Takeover {
 
   /** What is under way with the old data has no future: they are about to go. */
   private replacing(): void {
-    const { log, onReplacing, storage } = this.parts;
+    this.parts.storage.appendOnly.file.suspend();
+    this.parts.onReplacing();
+  }
+
+  private endSaving(): void {
+    const { log, storage } = this.parts;
     if (storage.rdbSaves.isActive) {
       log.notice(
         'Replica is about to load the data received from the master, but there is a pending save ' +
@@ -259,8 +273,6 @@ export class Takeover {
       );
       storage.rdbSaves.kill();
     }
-    storage.appendOnly.file.suspend();
-    onReplacing();
   }
 
   private flush(): void {

@@ -164,7 +164,7 @@ export class FullSync {
         file.finish((failure) => {
           if (this.hasEnded) return;
           if (failure !== undefined) this.refuse(failure);
-          else this.await(takeover.file(), (end) => this.takenOver(end, rest));
+          else this.await(takeover.file(file), (end) => this.takenOver(end, rest));
         });
       },
       drop: () => file.drop(),

@@ -319,23 +319,29 @@ class Running {
   kill(): void {
     this.wasKilled = true;
     this.walk.stop();
+    // A signal takes a moment, in which the file could still take the place of a newer one.
+    if (this.request.name !== undefined) removeFile(this.parts.disk, this.temporaryPath);
     this.worker.kill();
+  }
+
+  private get temporaryPath(): string {
+    const { directory, temporary } = this.request;
+    return join(directory, temporary.join(String(this.pid)));
   }
 
   ended({ answer, signal }: WorkerEnd): void {
     this.walk.stop();
-    const { request, worker } = this;
-    const { directory, name, temporary } = request;
-    const { startedMs } = this;
+    const { request, startedMs, temporaryPath: path } = this;
+    const { directory, name } = request;
     const facts = { startedMs, copiedBytes: this.snapshot.copiedBytes };
-    const path = join(directory, temporary.join(String(worker.pid)));
     if (answer !== undefined && 'bytes' in answer) {
       const saved = name === undefined ? path : join(directory, name);
       request.onEnd({ ...facts, kind: 'saved', path: saved, bytes: answer.bytes });
       return;
     }
     removeFile(this.parts.disk, path);
-    if (answer !== undefined) request.onEnd({ ...facts, kind: 'failed', path, ...answer });
+    if (answer !== undefined && !this.wasKilled)
+      request.onEnd({ ...facts, kind: 'failed', path, ...answer });
     else request.onEnd({ ...facts, kind: 'killed', signal: this.wasKilled ? SIGUSR1 : signal });
   }
 }

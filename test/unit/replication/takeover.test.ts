@@ -120,6 +120,18 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
   });
 });
 
+test("a save of the old data never takes the place of the master's file", async () => {
+  await start();
+  const { dataLoading, rdbSaves } = rig.server.storage;
+  const sent = send(dataOf('new'));
+  while (role() !== 'connected') {
+    if (!dataLoading.isActive) rdbSaves.save();
+    await new Promise(setImmediate);
+  }
+  await sent;
+  expect(await rig.ask(client, 'KEYS *')).toBe('*1 $3 new');
+});
+
 test('nobody sees half of data that are damaged', async () => {
   await start();
   const data = dataOf('one', 'two');
