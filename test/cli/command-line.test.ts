@@ -111,13 +111,13 @@ test('a Sentinel does not start without a file', () => {
 
 test('a Sentinel leaves the dump of a server in its folder alone', async () => {
   const port = await freePort();
-  writeFileSync(join(dir, 'dump.rdb'), 'of a server');
-  writeFileSync(join(dir, 'sentinel.conf'), `port ${port}\ndir ${dir}\n`);
+  writeFileSync(join(dir, 'other.rdb'), 'of a server');
+  writeFileSync(join(dir, 'sentinel.conf'), `port ${port}\ndir ${dir}\ndbfilename other.rdb\n`);
   await start([join(dir, 'sentinel.conf'), '--sentinel']).sees(
     `To type commands: respd cli -p ${port}`,
   );
   expect(run('cli', '-p', String(port), 'SHUTDOWN', 'SAVE').status).toBe(0);
-  expect(readFileSync(join(dir, 'dump.rdb'), 'utf8')).toBe('of a server');
+  expect(readFileSync(join(dir, 'other.rdb'), 'utf8')).toBe('of a server');
 });
 
 test('a port that is in use is told, and the program ends with 1', async () => {

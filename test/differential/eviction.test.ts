@@ -258,8 +258,8 @@ describeWithRedis('eviction beside a real redis-server', () => {
       expect(ours).toEqual([`"set:${lazy}"`]);
       expect(theirs).toEqual(ours);
     }
-    const lazyFreed = await Promise.all(sides.map((side) => info(side, 'lazyfreed_objects')));
-    expect(lazyFreed).toEqual([1, 1]);
+    const lazyFreed = () => Promise.all(sides.map((side) => info(side, 'lazyfreed_objects')));
+    await expect.poll(lazyFreed).toEqual([1, 1]);
     // Redis may have evicted another key while its thread was yet to free the set.
     for (const folder of [dir, redis.dir]) {
       expect(removals(folder).slice(0, 2)).toEqual(['DEL set:no', 'UNLINK set:yes']);
