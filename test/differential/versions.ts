@@ -134,6 +134,19 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
       /hashtable|quicklist/.test(showReply(theirs.reply)),
   },
   {
+    command: 'object|encoding',
+    since: '7.2',
+    what: 'A ZADD with more members than a listpack may hold makes a skip list, also if none is new.',
+    explains: ({ ours, theirs }) =>
+      showReply(ours.reply).includes('skiplist') && showReply(theirs.reply).includes('listpack'),
+  },
+  {
+    command: '*',
+    since: '7.2',
+    what: "The Lua that comes with Redis refuses [[ within a long string; that of Debian's build reads on.",
+    explains: errorTexts(/nesting of \[\[/, /^ERR Error compiling/),
+  },
+  {
     command: 'client|setname',
     since: '7.2',
     what: 'Names are C strings to the check of their characters: it ends at a NUL.',
