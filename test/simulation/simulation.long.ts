@@ -1,14 +1,9 @@
 /** More seeds than the first suite has time for, and the bugs that take long to be found. */
 
-import { describe, expect, it } from 'vitest';
-import { clusterServers } from './cluster/servers/scenario.js';
-import { busCost } from './cluster/states/cost.js';
-import { clusterStates } from './cluster/states/scenario.js';
+import { expect, it } from 'vitest';
 import { persistence } from './persistence/scenario.js';
 import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
-import { runScenario, type Scenario } from './scenario.js';
-import { sentinels } from './sentinel/scenario.js';
 
 it.each([persistence, replication])(
   'Nothing is wrong with $name, whatever fails',
@@ -19,30 +14,4 @@ it.each([persistence, replication])(
 
 it.each(Object.entries(replication.bugs))('A planted bug is found: %s', async (_, bug) => {
   expect((await runSeeds(replication, 1, 30, bug)).failure).toBeDefined();
-});
-
-function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): void {
-  describe(scenario.name, () => {
-    it('has nothing wrong, whatever fails, and has seen what it is for', async () => {
-      const { counts, failure } = await runSeeds(scenario, 1, seeds);
-      expect(failure).toBeUndefined();
-      expect(Object.entries(counts).filter(([, count]) => count === 0)).toEqual([]);
-    });
-
-    it('runs a seed twice in the same way', async () => {
-      expect(await runScenario(scenario, 3)).toEqual(await runScenario(scenario, 3));
-    });
-
-    it.each(Object.entries(scenario.bugs))('finds a planted bug: %s', async (_, bug) => {
-      expect((await runSeeds(scenario, 1, seeds, bug)).failure).toMatch(/^([CS]\d+|WAIT):/);
-    });
-  });
-}
-
-describeScenario(clusterStates, 5000);
-describeScenario(clusterServers, 20);
-describeScenario(sentinels, 5000);
-
-it('In a cluster of 100 the bus takes each node at most 2 % of a core', () => {
-  expect(busCost(15_000).corePercent).toBeLessThan(2);
 });

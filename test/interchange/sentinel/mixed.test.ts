@@ -43,11 +43,15 @@ describeWithRedis('Sentinels', () => {
       });
       const redis = all.client({ failoverDetector: true });
       // ioredis gives up what it has queued if it hears of a failover while it connects.
-      const set = (key: string, value: number) =>
-        redis.set(key, value).catch((error: Error) => {
+      const send = async (...words: [string, ...unknown[]]) => {
+        try {
+          await redis.call(...words);
+        } catch (error) {
           expect(error.message).toBe('Connection is closed.');
-          return redis.set(key, value);
-        });
+          await expect.poll(() => redis.status).toBe('ready');
+          await send(...words);
+        }
+      };
       const faults: ((master: TcpProcess) => unknown)[][] = [
         [() => all.wire!.cut(), () => all.wire!.mend()],
         [
@@ -58,10 +62,10 @@ describeWithRedis('Sentinels', () => {
       ];
       for (const [i, [harm, mend]] of faults.entries()) {
         const master = await all.settled();
-        await set('before', i);
-        await redis.wait(2, 0);
+        await send('SET', 'before', i);
+        await send('WAIT', 2, 0);
         await harm(master);
-        await set('after', i);
+        await send('SET', 'after', i);
         await mend(master);
         expect(await all.settled()).not.toBe(master);
         await master.until('MGET before after', `${i} ${i}`);

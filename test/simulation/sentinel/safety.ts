@@ -4,7 +4,7 @@
  *     S1  one vote for a master in an epoch, over crashes too
  *     S2  one leader for a master in an epoch, with most votes of that very epoch
  *     S3  no epoch sinks; after a crash none is below what the file had
- *     S4  an epoch names one address, and that server has said that it is a master
+ *     S4  only an epoch that was won names an address: one, and that server has said that it is a master
  *     S5  no order without the right to it
  */
 import type { Group, Vote } from '../../../src/sentinel/state/group.js';
@@ -77,6 +77,11 @@ export class Safety implements Witness {
     for (const { configEpoch, currentMaster, name } of all) {
       const { host, port } = currentMaster.address;
       this.once(`S4: the address of ${name} in epoch ${configEpoch}`, host);
+      if (configEpoch > 0 && !this.settled.has(leaderOf(name, configEpoch))) {
+        throw new Violation(
+          `S4: ${watcher.host.name} has ${name} in epoch ${configEpoch}, which nobody has won`,
+        );
+      }
       if (configEpoch > 0 && !(this.lines.stations.get(host) as DataHost).saidMaster.has(port)) {
         throw new Violation(
           `S4: ${watcher.host.name} names ${host}, which has never been the master of ${name}`,
@@ -89,10 +94,7 @@ export class Safety implements Witness {
     const { epoch, startMs } = failover!;
     const { port } = master.address;
     this.voted(watcher, port, { leader: watcher.id, epoch });
-    this.once(
-      `S2: the leader of ${name} in epoch ${epoch}`,
-      `${watcher.host.name} in life ${watcher.host.life}`,
-    );
+    this.once(leaderOf(name, epoch), `${watcher.host.name} in life ${watcher.host.life}`);
     const votes = this.watchers.filter(
       ({ host }) => this.settled.get(voteOf(host.name, port, epoch)) === watcher.id,
     ).length;
@@ -129,6 +131,10 @@ export class Safety implements Witness {
     if (before !== value) throw new Violation(`${what} was ${before}, and is ${value}`);
     this.settled.set(what, value);
   }
+}
+
+function leaderOf(name: string, epoch: number): string {
+  return `S2: the leader of ${name} in epoch ${epoch}`;
 }
 
 function voteOf(voter: string, port: number, epoch: number): string {

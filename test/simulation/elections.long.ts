@@ -1,0 +1,35 @@
+/** Cluster and Sentinel with many seeds, and with planted bugs. */
+
+import { describe, expect, it } from 'vitest';
+import { clusterServers } from './cluster/servers/scenario.js';
+import { busCost } from './cluster/states/cost.js';
+import { clusterStates } from './cluster/states/scenario.js';
+import { runSeeds } from './run-seeds.js';
+import { runScenario, type Scenario } from './scenario.js';
+import { sentinels } from './sentinel/scenario.js';
+
+function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): void {
+  describe(scenario.name, () => {
+    it('has nothing wrong, whatever fails, and has seen what it is for', async () => {
+      const { counts, failure } = await runSeeds(scenario, 1, seeds);
+      expect(failure).toBeUndefined();
+      expect(Object.entries(counts).filter(([, count]) => count === 0)).toEqual([]);
+    });
+
+    it('runs a seed twice in the same way', async () => {
+      expect(await runScenario(scenario, 3)).toEqual(await runScenario(scenario, 3));
+    });
+
+    it.each(Object.entries(scenario.bugs))('finds a planted bug: %s', async (_, bug) => {
+      expect((await runSeeds(scenario, 1, seeds, bug)).failure).toMatch(/^([CS]\d+|WAIT):/);
+    });
+  });
+}
+
+describeScenario(clusterStates, 5000);
+describeScenario(clusterServers, 20);
+describeScenario(sentinels, 5000);
+
+it('In a cluster of 100 the bus takes each node at most 2 % of a core', () => {
+  expect(busCost(15_000).corePercent).toBeLessThan(2);
+});
