@@ -13,7 +13,9 @@ import { chooseTests } from './tests.mjs';
 import { ask, drive, Template } from './wire.mjs';
 
 const KEYS = 1_000_000;
-const REQUESTS = 500_000;
+/** A machine's speed changes by more than what is looked for: each round is many short runs in turn. */
+const REQUESTS = 40_000;
+const RUNS_PER_ROUND = 20;
 const DEPTH = 16;
 const NODES = 100;
 const BUS_SECONDS = 20;
@@ -59,7 +61,7 @@ async function requests(rounds) {
   const rows = [['bytes more for each key', Math.round((grown[1] - grown[0]) / KEYS), 8]];
   for (const test of chooseTests(['set', 'get'])) {
     const ratios = [];
-    for (let round = 0; round <= rounds; round++) {
+    for (let round = 0; round <= rounds * RUNS_PER_ROUND; round++) {
       const alone = await runOnce(test, DEPTH, REQUESTS, single);
       ratios.push((await runOnce(test, DEPTH, REQUESTS, node)).cpuUs / alone.cpuUs);
     }

@@ -91,7 +91,7 @@ async function runServer(request: RunRequest): Promise<void> {
   const refusal = request.isSentinel ? sentinelFileRefusal(request.configFile) : undefined;
   if (refusal !== undefined) fail(log, refusal);
   if (request.wantsTls)
-    await applyQuickTls(config).catch((error) =>
+    await applyQuickTls(config, log).catch((error) =>
       fail(log, `--tls can't make its certificate: ${error.message}`),
     );
   const pidFile = new PidFile(pidFilePath(config), log);
@@ -185,7 +185,6 @@ function readConfig(
   });
   const commands = commandsOf(request);
   if (request.isSentinel) applySentinelDefaults(config);
-  if (request.wantsTls) config.force('tls-auth-clients', 'no');
   return orConfigFailure(() => {
     const extras = loadConfig(
       config,

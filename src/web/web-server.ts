@@ -49,7 +49,6 @@ const MAX_CONNECTIONS = 100;
 
 /** The page's files are beside this one (and, in the package, beside the bundle). */
 const PAGE = new URL('./page/', import.meta.url);
-const FILES = readdirSync(PAGE);
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
@@ -196,7 +195,7 @@ export class WebServer {
       return this.callApi(pathname.slice('/api/'.length), searchParams, request, response);
     }
     const file = pathname.slice(1) || 'index.html';
-    if (!FILES.includes(file)) throw new HttpError(404, 'There is no such page.');
+    if (!readdirSync(PAGE).includes(file)) throw new HttpError(404, 'There is no such page.');
     this.sendFile(request, response, file);
   }
 

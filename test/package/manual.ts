@@ -1,6 +1,6 @@
 /**
  * Runs the examples of the README and of docs, a page in a folder. What stands behind `=>` must be the result. A
- * comment before an example makes it a file, or says that it is run elsewhere (test/docs, CI).
+ * comment before an example makes it a file, or says that test/docs runs it, or why nothing can.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +37,7 @@ test.each(PAGES)('the examples of %s do what they say', async (page) => {
   const script = [SHELL, `PATH='${folder}/node_modules/.bin':$PATH; cd ${home}`];
   for (const { 1: mark, 2: language, 3: code, index } of text.matchAll(EXAMPLE)) {
     if (mark?.startsWith('file: ')) write(`${home}/${mark.slice('file: '.length)}`, code);
-    else if (mark !== undefined) expect(mark).toMatch(/^(recipe: |commands: |run by CI)/);
+    else if (mark !== undefined) expect(mark).toMatch(/^(recipe: |commands: |not run: )/);
     else if (language === 'sh')
       script.push(
         code.replace(/^(.*) &( .*)?$/gm, 'serve $1').replace(/# => (.*)/g, "| grep -Fx '$1'"),
