@@ -37,3 +37,25 @@ test('a server has the data of the one that it follows, and goes on alone when t
   // Servers without files leave none behind.
   expect(readdirSync('.')).toEqual(before);
 });
+
+test('a range of members among different scores is the same on a replica of another encoding', async () => {
+  const master = await opened.server();
+  const replica = await opened.server({
+    replicaof: `127.0.0.1 ${master.port}`,
+    'zset-max-listpack-entries': 0,
+  });
+  await untilConnected(opened.redis(replica));
+  const writer = opened.redis(master);
+  for (let i = 1; i < 20; i++) {
+    const members = Array.from({ length: 40 }, (_, score) => [score, (score * i * 7) % 41]);
+    await writer.zadd(`z${i}`, ...members.flat());
+    await writer.zrangestore(`up${i}`, `z${i}`, '[1', '[35', 'BYLEX');
+    await writer.zrangestore(`down${i}`, `z${i}`, '[35', '[1', 'BYLEX', 'REV', 'LIMIT', 1, 9);
+    await writer.zremrangebylex(`z${i}`, '-', '[3');
+  }
+  await writer.wait(1, 0);
+  const [copy, original] = [replica, master].map((server) =>
+    server.keys().map((key) => [key, server.call('ZRANGE', key, 0, -1)]),
+  );
+  expect(copy).toEqual(original);
+});

@@ -10,7 +10,12 @@
  * reply.
  */
 import { KindSet } from '../../keyspace/kinds.js';
-import type { MemberRange, ScoreRange, Zset } from '../../keyspace/zset/zset.js';
+import {
+  hasSeveralScores,
+  type MemberRange,
+  type ScoreRange,
+  type Zset,
+} from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -134,6 +139,8 @@ export const zrangestore: CommandSpec = {
       const zset = reader.open(call.db, e);
       const found = select(zset, request);
       count = found.count;
+      if (request.kind === 'lex' && hasSeveralScores(zset))
+        propagateByRank(call, zset, found, request.reversed);
       // By rank Redis knows the size beforehand; otherwise it begins with a listpack.
       writer.begin(call.db, request.kind === 'rank' ? count : 0, 0);
       copyMembers(zset, found, request.reversed);
@@ -246,6 +253,24 @@ function replyRange(call: Call, command: RangeCommand): void {
   const zset = reader.open(db, e);
   const { from, count } = select(zset, request);
   replyMembers(reply, zset, from, count, request.reversed, request.withScores);
+}
+
+function propagateByRank(
+  call: Call,
+  zset: Zset,
+  { from, count }: FoundRange,
+  reversed: boolean,
+): void {
+  // From 1 to 0 there is nothing.
+  const first = count === 0 ? 1 : zset.rank(from) - (reversed ? count - 1 : 0);
+  const { args } = call;
+  call.propagateAs(
+    'ZRANGESTORE',
+    args.view(1),
+    args.view(2),
+    String(first),
+    String(first + count - 1),
+  );
 }
 
 /** Adds the members found to the set in `writer`. */

@@ -1,7 +1,7 @@
 /** ZREM, and the removal of ranges. A set that becomes empty is removed with its key. */
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
-import type { Zset } from '../../keyspace/zset/zset.js';
+import { hasSeveralScores, type Zset } from '../../keyspace/zset/zset.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec, KeySpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
@@ -120,6 +120,15 @@ export const zremrangebylex: CommandSpec = {
     }
     const zset = writer.open(call.db, e);
     zset.selectMembers(range, false);
+    if (call.propagating && zset.count > 0 && hasSeveralScores(zset)) {
+      const first = zset.rank(zset.from);
+      call.propagateAs(
+        'ZREMRANGEBYRANK',
+        call.args.view(1),
+        String(first),
+        String(first + zset.count - 1),
+      );
+    }
     removeSelected(call, e, zset, 'zremrangebylex');
   },
 };

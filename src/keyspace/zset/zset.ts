@@ -58,6 +58,14 @@ export interface Zset {
   removeRange(rank: number, count: number): void;
 }
 
+/**
+ * Whether members may be out of their own order. What `selectMembers` finds then depends on the encoding, and on
+ * the chance that has built a skip list: replicas and the log have to be told by ranks.
+ */
+export function hasSeveralScores(zset: Zset): boolean {
+  return zset.score(zset.first()) !== zset.score(zset.last());
+}
+
 /** Scores from `min` to `max`, each of them in or out. */
 export class ScoreRange {
   constructor(
