@@ -4,14 +4,14 @@
  * observe.mjs), from the command until its memory has been given back. A PING in place of the
  * command says what of it is not the deletion's: the cron, and the observer.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { GOALS } from './goals.mjs';
 import { insideSummary, startObserved } from './observed.mjs';
 import { residentBytes } from './process-stats.mjs';
 import { machine, machineLine, table, thousands } from './report.mjs';
 import { drive, Line, Template } from './wire.mjs';
 
-/** The longest turn of the event loop that is promised. */
-const LIMIT_MS = 1;
 const CONNECTIONS = 4;
 const DEPTH = 256;
 /** After this time the memory is to be back. */
@@ -82,12 +82,13 @@ export async function benchCalm({ members }) {
     for (const end of await endAll(members, filling.args, endings)) {
       const worst = end.worstMs.toFixed(2);
       rows.push([filling.name, end.name, worst, mib(end.full), mib(end.left)]);
-      if (end.worstMs > LIMIT_MS) broken.push(`${end.name} of a ${filling.name}: ${worst} ms`);
+      if (end.worstMs > GOALS.freeingTurnMs)
+        broken.push(`${end.name} of a ${filling.name}: ${worst} ms`);
     }
   }
   const columns = ['collection', 'ended by', 'longest turn ms', 'resident MiB before', 'after'];
   console.log(table(columns, rows));
-  console.log(`\npromised is at most ${LIMIT_MS} ms`);
+  console.log(`\npromised is at most ${GOALS.freeingTurnMs} ms`);
   return { name: 'calm', machine: about, members, rows, broken };
 }
 
@@ -103,7 +104,7 @@ function mib(bytes) {
  * @param {Ending[]} endings
  */
 async function endAll(members, filling, endings) {
-  const server = await startObserved(LIMIT_MS);
+  const server = await startObserved(GOALS.freeingTurnMs);
   const line = await Line.open(server.port);
   try {
     // The commands are compiled, and their way known, before it matters.

@@ -2,8 +2,10 @@
  * What being a node of a cluster costs: CPU per request and bytes per key beside a single respd, the bus among a
  * hundred nodes, and turns of the event loop while a big key and whole slots move.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formCluster, nodeOptions, startNode, until } from './cluster-nodes.mjs';
+import { GOALS } from './goals.mjs';
 import { insideSummary, startObserved } from './observed.mjs';
 import { cpuTimeNs } from './process-stats.mjs';
 import { machine, machineLine, median, table } from './report.mjs';
@@ -19,7 +21,6 @@ const RUNS_PER_ROUND = 20;
 const DEPTH = 16;
 const NODES = 100;
 const BUS_SECONDS = 20;
-const TURN_LIMIT_MS = 5;
 
 /** @typedef {[what: string, figure: number, limit?: number]} Row */
 
@@ -58,7 +59,9 @@ async function requests(rounds) {
     grown.push((await usedBytes(port)) - before);
   }
   /** @type {Row[]} */
-  const rows = [['bytes more for each key', Math.round((grown[1] - grown[0]) / KEYS), 8]];
+  const rows = [
+    ['bytes more for each key', Math.round((grown[1] - grown[0]) / KEYS), GOALS.node.extraKeyBytes],
+  ];
   for (const test of chooseTests(['set', 'get'])) {
     const ratios = [];
     for (let round = 0; round <= rounds * RUNS_PER_ROUND; round++) {
@@ -68,7 +71,7 @@ async function requests(rounds) {
     rows.push([
       `CPU per ${test.name} at P=${DEPTH}, of a single respd's`,
       median(ratios.slice(1)),
-      1.05,
+      GOALS.node.cpuOfSingle,
     ]);
   }
   await Promise.all([single.stop(), node.stop()]);
@@ -77,8 +80,8 @@ async function requests(rounds) {
 
 /** @returns {Promise<Row[]>} */
 async function moves() {
-  const source = await startObserved(TURN_LIMIT_MS, await nodeOptions());
-  const target = await startObserved(TURN_LIMIT_MS, await nodeOptions());
+  const source = await startObserved(GOALS.turnMs, await nodeOptions());
+  const target = await startObserved(GOALS.turnMs, await nodeOptions());
   const [sourceId, targetId] = await formCluster([source, target], 1);
   await fill(source.port, ['SET', 'key:############', 'xxx']);
   await fill(source.port, ['SADD', 'bar', 'member:############']);
@@ -91,12 +94,8 @@ async function moves() {
     const [from, to] = await Promise.all([source, target].map(insideSummary));
     return [
       [`${what}: seconds`, seconds],
-      [
-        `${what}: longest turn of the source, ms`,
-        from?.worstOwnTurnMs ?? Number.NaN,
-        TURN_LIMIT_MS,
-      ],
-      [`${what}: longest turn of the target, ms`, to?.worstOwnTurnMs ?? Number.NaN, TURN_LIMIT_MS],
+      [`${what}: longest turn of the source, ms`, from?.worstOwnTurnMs ?? Number.NaN, GOALS.turnMs],
+      [`${what}: longest turn of the target, ms`, to?.worstOwnTurnMs ?? Number.NaN, GOALS.turnMs],
     ];
   };
   await until(target, `CLUSTER SETSLOT 5061 IMPORTING ${sourceId}`, '+OK');
@@ -125,7 +124,11 @@ async function bus() {
   );
   await Promise.all(nodes.map((node) => node.stop()));
   return [
-    [`% of a core for an idle node among ${NODES}, the whole process`, own, 2],
+    [
+      `% of a core for an idle node among ${NODES}, the whole process`,
+      own,
+      GOALS.node.idleCorePercent,
+    ],
     ['the same for redis-server', median(others)],
   ];
 }

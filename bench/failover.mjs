@@ -2,15 +2,16 @@
  * From kill -9 of a master to the first write that its replica takes: six nodes of respd beside six of
  * redis-server. Both clusters run at the same time; a new node takes the place of each that is killed.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formCluster, startNode, until } from './cluster-nodes.mjs';
+import { GOALS } from './goals.mjs';
 import { machine, machineLine, median, table } from './report.mjs';
 import { redisCommand, respdCommand } from './servers.mjs';
 import { ask } from './wire.mjs';
 
 const KILLS = 20;
 const TIMEOUT_MS = 2000;
-const RATIO_LIMIT = 1.05;
 const OPTIONS = ['--cluster-node-timeout', String(TIMEOUT_MS), '--repl-diskless-sync-delay', '0'];
 
 /** @typedef {import('./servers.mjs').BenchServer} BenchServer */
@@ -33,7 +34,7 @@ export async function benchFailover() {
     name: 'failover',
     respd,
     redis,
-    broken: ratio > RATIO_LIMIT ? ['time of a failover'] : [],
+    broken: ratio > GOALS.failoverRatio ? ['time of a failover'] : [],
   };
 }
 

@@ -1,7 +1,9 @@
 /** What a test pays: the start of a cluster, small commands one after the other, a snapshot. */
+
 import { execFileSync } from 'node:child_process';
 import { Redis } from 'ioredis';
 import { startNode, until } from './cluster-nodes.mjs';
+import { GOALS } from './goals.mjs';
 import { machine, machineLine, median, table } from './report.mjs';
 import { redisCommand, startServer } from './servers.mjs';
 
@@ -16,12 +18,16 @@ export async function benchLibrary() {
   const small = await createServer({ data: { ...Array(20).fill('value') } });
   /** @type {[string, number[], number?][]} */
   const rows = [
-    [`${SETS} SETs without a socket`, await sets({ Connector: server.Connector }), 175],
+    [
+      `${SETS} SETs without a socket`,
+      await sets({ Connector: server.Connector }),
+      GOALS.library.setsMs,
+    ],
     ['the same by TCP', await sets({ port: server.port })],
     ['the same to redis-server', await sets({ port: real.port })],
     ['snapshot and restore, 20 keys', await times(() => small.restore(small.snapshot()))],
     ['createServer', await times(createServer)],
-    ['createCluster, 3 + 3', await times(createCluster), 300],
+    ['createCluster, 3 + 3', await times(createCluster), GOALS.library.clusterStartMs],
     ['createSentinels, 3 + 3', await times(createSentinels)],
     ['six of Redis and --cluster create', await times(realCluster, 1)],
   ];

@@ -3,17 +3,17 @@
  * commands, here and there, each from the beginning of the process to its first PONG. The time that a
  * start without data takes is left out.
  */
+
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { GOALS } from './goals.mjs';
 import { machine, machineLine, table, thousands } from './report.mjs';
 import { redisCommand, startServer } from './servers.mjs';
 import { compareStarts } from './starts.mjs';
 import { ask, drive, Template } from './wire.mjs';
 
-/** Promised: respd's time by Redis's. */
-const RATIO_LIMIT = 1;
 const ROUNDS = 3;
 const CONNECTIONS = 8;
 const DEPTH = 64;
@@ -39,7 +39,8 @@ export async function benchLoad({ keys }) {
       const [ours, theirs] = await compareStarts(dir, part, args, ROUNDS);
       const ratio = ours.seconds / theirs.seconds;
       rows.push({ what, ours, theirs, ratio });
-      if (ratio > RATIO_LIMIT) broken.push(`${what}: ${ratio.toFixed(2)} of Redis's time to load`);
+      if (ratio > GOALS.loadRatio)
+        broken.push(`${what}: ${ratio.toFixed(2)} of Redis's time to load`);
     }
     console.log(
       table(

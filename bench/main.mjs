@@ -2,7 +2,7 @@
  * `npm run bench`: respd beside a real redis-server, on this machine, in this hour.
  *
  * Numbers of different machines, or of a quiet and a busy hour, do not compare; ratios taken side
- * by side do. The modes are speed (by groups of commands), memory, pauses and startup.
+ * by side do.
  */
 
 import { writeFileSync } from 'node:fs';
@@ -18,68 +18,81 @@ import { benchMembers, benchMemory } from './memory.mjs';
 import { benchPauses } from './pauses.mjs';
 import { benchPersist } from './persist.mjs';
 import { benchReplay } from './replay.mjs';
-import { cleanUpAtEnd } from './servers.mjs';
+import { machine } from './report.mjs';
+import { cleanUpAtEnd, compareWith, rivalPrograms } from './servers.mjs';
 import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
 import { benchSync } from './sync.mjs';
 import { chooseTests, GROUPS } from './tests.mjs';
 import { benchUpkeep } from './upkeep.mjs';
 
+/**
+ * @typedef {object} Options what the command line says
+ * @property {number[]} depths
+ * @property {number} rounds
+ * @property {number} seconds how long one run should take
+ * @property {number | undefined} requests instead of `seconds`
+ * @property {number | undefined} keys
+ * @property {boolean} quick
+ * @property {string[]} rivals the programs to compare with
+ */
+/** @typedef {{ name: string, broken: string[] }} Result with the goals that were missed */
+
+/**
+ * What is measured besides CPU per request. Each runs once for each server that is compared.
+ * @type {Record<string, (options: Options) => Promise<Result>>}
+ */
+const MODES = {
+  memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
+  members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),
+  pauses: ({ keys = 10_000_000 }) => benchPauses({ keys }),
+  calm: ({ keys = 10_000_000 }) => benchCalm({ members: keys }),
+  'hit-rates': ({ keys = 1_000_000 }) => benchHitRates({ accesses: keys }),
+  upkeep: ({ keys = 5_000_000 }) => benchUpkeep({ keys }),
+  startup: benchStartup,
+  persist: ({ keys = 2_000_000 }) => benchPersist({ keys }),
+  load: ({ keys = 2_000_000 }) => benchLoad({ keys }),
+  replay: ({ keys = 325_000, rounds }) => benchReplay({ commands: keys, rounds }),
+  append: ({ keys = 1_000_000 }) => benchAppend({ writes: keys }),
+  sync: ({ keys = 2_000_000 }) => benchSync({ keys }),
+  cluster: benchCluster,
+  failover: benchFailover,
+  library: benchLibrary,
+};
+
 const USAGE = `npm run bench -- [what ...] [options]
 
-what: ${Object.keys(GROUPS).join(', ')}, a single test such as get, all;
-      memory, members, pauses, calm, hit-rates, upkeep, startup, persist, load,
-      replay, append, sync, cluster, failover, library.                               [strings]
+what: CPU per request of ${Object.keys(GROUPS).join(', ')},
+      of a single test such as get, or of all;
+      ${Object.keys(MODES).join(', ')}.
 
+  --against PATH       a redis-server or valkey-server to compare with; may be repeated.
+                       The goals are checked against the first [those in PATH]
+  --quick              short runs
   --pipeline 1,16,64   depths of pipelining
-  --rounds 3           counted rounds; the median is reported
-  --seconds 2          how long one run should take
+  --rounds 5           counted rounds; the median is reported [3 with --quick]
+  --seconds 0.5        how long one run should take [0.15 with --quick]
   --requests N         so many requests per run instead
   --keys N             keys for memory, persist, load and sync [2000000] and pauses [10000000],
                        SETs for append [1000000], commands for replay [325000],
                        members for members [1000000] and calm [10000000],
                        accesses for hit-rates [1000000]
   --json FILE          write all numbers there as well
-  --max-ratio          exit 1 when a promise (speed, memory, pauses) is broken
+  --max-ratio          exit 1 when a goal of bench/goals.mjs is missed
 
 REDIS_SERVER, REDIS_BENCHMARK: other programs than those in PATH.
 RESPD: another command line than node dist/main.js.
 `;
 
-const MEMORY_KEYS = 2_000_000;
-const PAUSES_KEYS = 10_000_000;
-const MEMBERS = 1_000_000;
-const CALM_MEMBERS = 10_000_000;
-const HIT_RATE_ACCESSES = 1_000_000;
-const UPKEEP_KEYS = 5_000_000;
-const PERSIST_KEYS = 2_000_000;
-const APPEND_WRITES = 1_000_000;
-const REPLAY_COMMANDS = 325_000;
-const MODES = [
-  'memory',
-  'members',
-  'pauses',
-  'calm',
-  'hit-rates',
-  'upkeep',
-  'startup',
-  'persist',
-  'load',
-  'replay',
-  'append',
-  'sync',
-  'cluster',
-  'failover',
-  'library',
-];
-
 function parseCommandLine() {
   return parseArgs({
     allowPositionals: true,
     options: {
+      against: { type: 'string', multiple: true, default: [] },
+      quick: { type: 'boolean', default: false },
       pipeline: { type: 'string', default: '1,16,64' },
-      rounds: { type: 'string', default: '3' },
-      seconds: { type: 'string', default: '2' },
+      rounds: { type: 'string' },
+      seconds: { type: 'string' },
       requests: { type: 'string' },
       keys: { type: 'string' },
       json: { type: 'string' },
@@ -100,6 +113,23 @@ function positive(option, text) {
   return value;
 }
 
+/** @param {string[]} what @param {Options} options @returns {Promise<Result[]>} */
+async function measure(what, options) {
+  const modes = what.filter((name) => Object.hasOwn(MODES, name));
+  const tests = chooseTests(what.filter((name) => !modes.includes(name)));
+  const results = [];
+  compareWith(options.rivals[0]);
+  if (tests.length > 0) results.push(await benchSpeed({ tests, ...options }));
+  for (const mode of modes) {
+    for (const [place, rival] of options.rivals.entries()) {
+      compareWith(rival);
+      const result = await MODES[mode](options);
+      results.push({ machine: machine(), ...result, broken: place === 0 ? result.broken : [] });
+    }
+  }
+  return results;
+}
+
 async function main() {
   const { values, positionals } = parseCommandLine();
   if (values.help) {
@@ -107,41 +137,18 @@ async function main() {
     return;
   }
   cleanUpAtEnd();
-  const speedOptions = {
+  const { quick } = values;
+  /** @type {Options} */
+  const options = {
     depths: values.pipeline.split(',').map((depth) => positive('pipeline', depth)),
-    rounds: positive('rounds', values.rounds),
-    seconds: positive('seconds', values.seconds),
+    rounds: positive('rounds', values.rounds ?? (quick ? '3' : '5')),
+    seconds: positive('seconds', values.seconds ?? (quick ? '0.15' : '0.5')),
     requests: values.requests === undefined ? undefined : positive('requests', values.requests),
+    keys: values.keys === undefined ? undefined : positive('keys', values.keys),
+    quick,
+    rivals: rivalPrograms(values.against),
   };
-  const keys = values.keys === undefined ? undefined : positive('keys', values.keys);
-
-  const what = positionals.length > 0 ? positionals : ['strings'];
-  const tests = chooseTests(what.filter((name) => !MODES.includes(name)));
-  /** @type {{ name: string, broken: string[] }[]} */
-  const results = [];
-  if (tests.length > 0) results.push(await benchSpeed({ tests, ...speedOptions }));
-  if (what.includes('memory')) results.push(await benchMemory({ keys: keys ?? MEMORY_KEYS }));
-  if (what.includes('pauses')) results.push(await benchPauses({ keys: keys ?? PAUSES_KEYS }));
-  if (what.includes('members')) results.push(await benchMembers({ members: keys ?? MEMBERS }));
-  if (what.includes('calm')) results.push(await benchCalm({ members: keys ?? CALM_MEMBERS }));
-  if (what.includes('hit-rates')) {
-    results.push(await benchHitRates({ accesses: keys ?? HIT_RATE_ACCESSES }));
-  }
-  if (what.includes('upkeep')) results.push(await benchUpkeep({ keys: keys ?? UPKEEP_KEYS }));
-  if (what.includes('startup')) results.push(await benchStartup());
-  if (what.includes('persist')) results.push(await benchPersist({ keys: keys ?? PERSIST_KEYS }));
-  if (what.includes('load')) results.push(await benchLoad({ keys: keys ?? PERSIST_KEYS }));
-  if (what.includes('replay')) {
-    results.push(
-      await benchReplay({ commands: keys ?? REPLAY_COMMANDS, rounds: speedOptions.rounds }),
-    );
-  }
-  if (what.includes('append')) results.push(await benchAppend({ writes: keys ?? APPEND_WRITES }));
-  if (what.includes('sync')) results.push(await benchSync({ keys: keys ?? PERSIST_KEYS }));
-  if (what.includes('cluster')) results.push(await benchCluster(speedOptions));
-  if (what.includes('failover')) results.push(await benchFailover());
-  if (what.includes('library')) results.push(await benchLibrary());
-
+  const results = await measure(positionals.length > 0 ? positionals : ['strings'], options);
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);
   const broken = results.flatMap((result) => result.broken);

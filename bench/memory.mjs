@@ -5,15 +5,14 @@
  * has grown by, divided by the keys, is what a key costs, everything included: the index, the
  * allocator's waste, and, for respd, what V8 took to run the code that loaded them.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { GOALS } from './goals.mjs';
 import { residentBytes } from './process-stats.mjs';
 import { machine, machineLine, table, thousands } from './report.mjs';
 import { redisCommand, respdCommand, startServer } from './servers.mjs';
 import { drive, Template } from './wire.mjs';
 
-const RATIO_LIMIT = 0.75;
-const MEMBERS_RATIO_LIMIT = 1;
-const SMALL_HASHES_RATIO_LIMIT = 0.8;
 const KEY = 'key:#############';
 const VALUE = 'xxxxxxx#############';
 const SETTLE_SAMPLE_MS = 200;
@@ -39,12 +38,12 @@ const FILLINGS = [
   { name: 'list', args: ['RPUSH', 'l', VALUE] },
   { name: 'stream', args: ['XADD', 'x', '#############-1', 'field', VALUE] },
 ]
-  .map((filling) => ({ ...filling, share: 1, limit: MEMBERS_RATIO_LIMIT }))
+  .map((filling) => ({ ...filling, share: 1, limit: GOALS.memory.membersRatio }))
   .concat({
     name: 'small hashes (5 fields)',
     args: ['HSET', 'user:########', ...smallHash()],
     share: 0.4,
-    limit: SMALL_HASHES_RATIO_LIMIT,
+    limit: GOALS.memory.smallHashesRatio,
   });
 
 function smallHash() {
@@ -79,15 +78,15 @@ export async function benchMemory({ keys }) {
     row.bytesPerKey.toFixed(1),
   ]);
   console.log(table(['server', 'MiB before', 'MiB after', 'bytes per key'], rows));
-  console.log(`\nratio ${ratio.toFixed(2)}, promised is at most ${RATIO_LIMIT}`);
-  const broken = `a key costs ${ratio.toFixed(2)} of Redis, promised is ${RATIO_LIMIT}`;
+  console.log(`\nratio ${ratio.toFixed(2)}, promised is at most ${GOALS.memory.keysRatio}`);
+  const broken = `a key costs ${ratio.toFixed(2)} of Redis, promised is ${GOALS.memory.keysRatio}`;
   return {
     name: 'memory',
     machine: about,
     keys,
     rows: [respd, redis],
     ratio,
-    broken: ratio > RATIO_LIMIT ? [broken] : [],
+    broken: ratio > GOALS.memory.keysRatio ? [broken] : [],
   };
 }
 

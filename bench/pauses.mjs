@@ -6,16 +6,16 @@
  * PING also waits for a core with the server, where others want it. SET and GET must be there; without FLUSHALL or
  * DBSIZE the phases that need them still run, and measure less.
  */
+
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { GOALS } from './goals.mjs';
 import { insideSummary, startObserved } from './observed.mjs';
 import { startProbe } from './probe.mjs';
 import { residentBytes } from './process-stats.mjs';
 import { machine, machineLine, table, thousands } from './report.mjs';
 import { ask, drive, Template } from './wire.mjs';
 
-/** The longest turn of the event loop that is promised. */
-export const PAUSE_LIMIT_MS = 5;
 const CONNECTIONS = 8;
 const DEPTH = 64;
 const KEY = 'key:#############';
@@ -49,7 +49,7 @@ export async function benchPauses({ keys }) {
   const about = machine();
   console.log(`## Pauses\n\n${machineLine(about)}`);
   console.log(`${thousands(keys)} keys, ${CONNECTIONS} connections of ${DEPTH} requests\n`);
-  const server = await startObserved(PAUSE_LIMIT_MS);
+  const server = await startObserved(GOALS.turnMs);
   const probe = startProbe(server);
   try {
     // The load must not keep the server from its core.
@@ -145,7 +145,7 @@ function phasesAsTable(phases) {
     'keys/s',
     'worst turn ms',
     'less core wait',
-    `turns > ${PAUSE_LIMIT_MS}`,
+    `turns > ${GOALS.turnMs}`,
   ];
   const rows = phases.map(({ name, seconds, keysPerSecond, inside, ping, residentBytes }) => [
     name,
@@ -173,7 +173,7 @@ function gcText(worstByKind) {
 
 /** @param {Phase} phase */
 function brokenPromise({ name, inside }) {
-  if (inside === undefined || inside.worstOwnTurnMs <= PAUSE_LIMIT_MS) return [];
+  if (inside === undefined || inside.worstOwnTurnMs <= GOALS.turnMs) return [];
   const worst = inside.worstOwnTurnMs.toFixed(2);
-  return [`a turn of ${worst} ms in phase ${name}, promised are ${PAUSE_LIMIT_MS} ms`];
+  return [`a turn of ${worst} ms in phase ${name}, promised are ${GOALS.turnMs} ms`];
 }

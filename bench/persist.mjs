@@ -11,8 +11,10 @@
  * the server's waits for a core, and the longest turn of the event loop less those. The load has a lower
  * priority than the servers, and the probe a higher one.
  */
+
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { GOALS } from './goals.mjs';
 import { insideSummary, startObserved } from './observed.mjs';
 import { startProbe } from './probe.mjs';
 import { childrenOf, proportionalBytes } from './process-stats.mjs';
@@ -20,9 +22,6 @@ import { machine, machineLine, table, thousands } from './report.mjs';
 import { redisCommand, respdCommand, startServer } from './servers.mjs';
 import { ask, drive, Template } from './wire.mjs';
 
-/** Promised of respd: the longest stall, and memory beyond what was there. */
-const STALL_LIMIT_MS = 5;
-const EXTRA_LIMIT = 0.1;
 const CONNECTIONS = 8;
 const DEPTH = 16;
 const KEY = 'key:#############';
@@ -60,7 +59,7 @@ export async function benchPersist({ keys }) {
   );
   // What observes turns takes memory, in the helper as well.
   const subjects = [
-    { server: await startObserved(STALL_LIMIT_MS), looksAt: ['time'] },
+    { server: await startObserved(GOALS.turnMs), looksAt: ['time'] },
     { server: await startServer('respd', respdCommand()), looksAt: ['memory'] },
     { server: await startServer('redis-server', redisCommand()), looksAt: ['time', 'memory'] },
   ].map((subject) => ({ ...subject, probe: startProbe(subject.server) }));
@@ -196,10 +195,10 @@ function broken({ what, ping, turnMs = 0, extra, server }) {
   if (server !== 'respd') return [];
   const told = [];
   // Where memory is looked at, that makes the server wait.
-  if (extra === undefined && ping.worstOwn > STALL_LIMIT_MS)
+  if (extra === undefined && ping.worstOwn > GOALS.turnMs)
     told.push(`a PING of ${ping.worstOwn.toFixed(2)} ms during ${what}`);
-  if (turnMs > STALL_LIMIT_MS) told.push(`a turn of ${turnMs.toFixed(2)} ms during ${what}`);
-  if (extra !== undefined && extra > EXTRA_LIMIT)
+  if (turnMs > GOALS.turnMs) told.push(`a turn of ${turnMs.toFixed(2)} ms during ${what}`);
+  if (extra !== undefined && extra > GOALS.snapshotExtraMemory)
     told.push(`${(extra * 100).toFixed(0)} % more memory during ${what}`);
   return told;
 }

@@ -2,15 +2,14 @@
  * What a start takes with an append-only log as applications leave it (mixed-log.mjs), here and there.
  * Compared is the processor's time: what else the machine does hardly changes it.
  */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { GOALS } from './goals.mjs';
 import { FOLDER, LOGS, writeLog } from './mixed-log.mjs';
 import { machine, machineLine, table, thousands } from './report.mjs';
 import { compareStarts } from './starts.mjs';
-
-/** Promised: respd's CPU time for the loading by Redis's. */
-const RATIO_LIMIT = 1.2;
 
 /** @param {{ commands: number, rounds: number }} options */
 export async function benchReplay({ commands, rounds }) {
@@ -26,7 +25,8 @@ export async function benchReplay({ commands, rounds }) {
       const [ours, theirs] = await compareStarts(dir, FOLDER, ['--appendonly', 'yes'], rounds);
       const ratio = ours.cpu / theirs.cpu;
       rows.push({ what: log.what, ours, theirs, ratio });
-      if (ratio > RATIO_LIMIT) broken.push(`${log.what}: ${ratio.toFixed(2)} of Redis's CPU time`);
+      if (ratio > GOALS.replayRatio)
+        broken.push(`${log.what}: ${ratio.toFixed(2)} of Redis's CPU time`);
     } finally {
       rmSync(dir, { recursive: true, force: true });
     }

@@ -1,4 +1,5 @@
 /** Markdown for people, and the machine the numbers come from. */
+import { readFileSync } from 'node:fs';
 import { cpus, platform, release } from 'node:os';
 import { redisVersion } from './servers.mjs';
 
@@ -10,6 +11,7 @@ export function machine() {
     cpu: cores[0]?.model.trim() ?? 'unknown',
     cores: cores.length,
     system: `${platform()} ${release()}`,
+    respd: JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')).version,
     node: process.version,
     redis: redisVersion(),
   };
@@ -17,7 +19,7 @@ export function machine() {
 
 /** @param {ReturnType<typeof machine>} m */
 export function machineLine(m) {
-  return `${m.date} UTC; ${m.cpu}, ${m.cores} cores, ${m.system}; Node ${m.node}; ${m.redis}`;
+  return `${m.date} UTC; ${m.cpu}, ${m.cores} cores, ${m.system}; respd ${m.respd} on Node ${m.node}; ${m.redis}`;
 }
 
 /**
@@ -50,4 +52,19 @@ export function median(values) {
 /** @param {number} value */
 export function thousands(value) {
   return Math.round(value).toLocaleString('en-US');
+}
+
+/** How far rounds lie apart, as a part of their median. @param {number[]} values */
+export function spread(values) {
+  return (Math.max(...values) - Math.min(...values)) / median(values);
+}
+
+/** A figure for a table, with a mark if it misses its goal. @param {number} figure @param {number} goal */
+export function marked(figure, goal) {
+  return `${figure.toFixed(2)}${misses(figure, goal) ? ' !' : ''}`;
+}
+
+/** Whether a figure, as it is printed, is above its goal. @param {number} figure @param {number} goal */
+export function misses(figure, goal) {
+  return Number(figure.toFixed(2)) > goal;
 }

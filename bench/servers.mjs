@@ -1,15 +1,15 @@
 /**
- * The two servers that are compared: started freshly, each in a temporary folder of its own, and
+ * The servers that are compared: started freshly, each in a temporary folder of its own, and
  * ended whatever happens to the benchmark (its end, an error, Ctrl-C).
  *
- * Both run with snapshots off and everything else as it comes. REDIS_SERVER names another
+ * All run with snapshots off and everything else as it comes. REDIS_SERVER names another
  * redis-server than the one in PATH; RESPD another respd, as a command line split at spaces.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { ask } from './wire.mjs';
@@ -39,10 +39,30 @@ export function redisCommand() {
   return [process.env.REDIS_SERVER || 'redis-server'];
 }
 
-/** What `redis-server --version` says, shortened to name and version. */
-export function redisVersion() {
-  const text = execFileSync(redisCommand()[0], ['--version'], { encoding: 'utf8' });
-  return `redis-server ${/v=(\S+)/.exec(text)?.[1] ?? text.trim()}`;
+/** Makes `program` the redis-server of all that is measured from now on. @param {string} program */
+export function compareWith(program) {
+  process.env.REDIS_SERVER = program;
+}
+
+/**
+ * The programs that respd is compared with. The goals are checked against the first.
+ * @param {string[]} named by --against; without any, those that are installed
+ */
+export function rivalPrograms(named) {
+  if (named.length > 0) return named.map((path) => (path.includes('/') ? resolve(path) : path));
+  const hasValkey = spawnSync('valkey-server', ['--version']).status === 0;
+  return hasValkey ? [...redisCommand(), 'valkey-server'] : redisCommand();
+}
+
+/** What a server says to `--version`, shortened to name and version. */
+export function redisVersion(program = redisCommand()[0]) {
+  const text = execFileSync(program, ['--version'], { encoding: 'utf8' });
+  return `${basename(program)} ${/v=(\S+)/.exec(text)?.[1] ?? text.trim()}`;
+}
+
+/** The command line of a server on Node.js that does nothing but answer. */
+export function bareCommand() {
+  return [process.execPath, fileURLToPath(new URL('bare-server.mjs', import.meta.url))];
 }
 
 /** @returns {Promise<number>} a TCP port of the loopback that was free a moment ago */

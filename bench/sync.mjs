@@ -8,9 +8,11 @@
  * data and the stream that it keeps for the replicas. Time and memory are looked at in runs of their own
  * (to look at a process's pages makes it wait). As for PINGs: see persist.mjs.
  */
+
 import { createHash } from 'node:crypto';
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { GOALS } from './goals.mjs';
 import { insideSummary, startObserved } from './observed.mjs';
 import { startProbe } from './probe.mjs';
 import { childrenOf, proportionalBytes } from './process-stats.mjs';
@@ -20,11 +22,6 @@ import { SlowWire } from './slow-wire.mjs';
 import { runOnce } from './speed.mjs';
 import { chooseTests } from './tests.mjs';
 import { ask, drive, Template } from './wire.mjs';
-
-/** Promised of respd: the longest turn, memory beyond data and stream, and CPU time per SET. */
-const TURN_LIMIT_MS = 5;
-const EXTRA_LIMIT = 0.1;
-const SET_LIMIT = 0.8;
 
 const WRITES_PER_SECOND = 50_000;
 const CONNECTIONS = 8;
@@ -81,7 +78,7 @@ export async function benchSync({ keys }) {
   };
   const respd = [...respdCommand(), ...TOGETHER];
   const redis = [...redisCommand(), ...TOGETHER];
-  await run(() => startObserved(TURN_LIMIT_MS, TOGETHER), false);
+  await run(() => startObserved(GOALS.turnMs, TOGETHER), false);
   await run(() => startServer('redis-server', redis), false);
   await run(() => startServer('respd', respd), true);
   await run(() => startServer('redis-server', redis), true);
@@ -105,7 +102,8 @@ export async function benchSync({ keys }) {
   );
   const broken = [...runs.flatMap((each) => whyBroken(each, runs))];
   if (slow[0].attempts > 1) broken.push('a slow replica is not in sync at its first attempt');
-  if (perSet.ours / perSet.theirs > SET_LIMIT) broken.push('a SET with a replica costs too much');
+  if (perSet.ours / perSet.theirs > GOALS.setWithReplicaRatio)
+    broken.push('a SET with a replica costs too much');
   return { name: 'sync', machine: about, keys, runs, slow, perSet, broken };
 }
 
@@ -313,8 +311,8 @@ function asTable(runs) {
 function whyBroken({ extra, master, seconds, turnMs = 0 }, runs) {
   if (master !== 'respd') return [];
   const told = [];
-  if (turnMs > TURN_LIMIT_MS) told.push(`a turn of ${turnMs.toFixed(2)} ms while replicas sync`);
-  if (extra !== undefined && extra > EXTRA_LIMIT)
+  if (turnMs > GOALS.turnMs) told.push(`a turn of ${turnMs.toFixed(2)} ms while replicas sync`);
+  if (extra !== undefined && extra > GOALS.snapshotExtraMemory)
     told.push(`${(extra * 100).toFixed(0)} % more memory while replicas sync`);
   const theirs = runs.find(
     (run) => run.master !== master && (run.extra === undefined) === (extra === undefined),

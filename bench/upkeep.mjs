@@ -3,16 +3,14 @@
  * giving memory back after nine of ten keys were deleted all over. The longest turn of the event loop
  * (see observe.mjs) says how long clients had to wait meanwhile.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { GOALS } from './goals.mjs';
 import { insideSummary, startObserved } from './observed.mjs';
 import { residentBytes } from './process-stats.mjs';
 import { machine, machineLine, table, thousands } from './report.mjs';
 import { ask, drive, Template } from './wire.mjs';
 
-const EXPIRE_LIMIT_MS = 5;
-const EXPIRE_LIMIT_SECONDS = 2;
-const DEFRAG_LIMIT_MS = 2;
-const RATIO_LIMIT = 1.2;
 const EXPIRING_SHARE = 0.2;
 const CONNECTIONS = 8;
 const DEPTH = 32;
@@ -55,11 +53,12 @@ export async function benchUpkeep({ keys }) {
     ),
   );
   const broken = [];
-  if (expiry.worstMs > EXPIRE_LIMIT_MS) broken.push(`a turn of ${ms(expiry)} ms while keys expire`);
-  if (expiry.seconds > EXPIRE_LIMIT_SECONDS) broken.push(`expiry took ${expiry.seconds} s`);
-  if (defrag.worstMs > DEFRAG_LIMIT_MS)
+  if (expiry.worstMs > GOALS.turnMs) broken.push(`a turn of ${ms(expiry)} ms while keys expire`);
+  if (expiry.seconds > GOALS.upkeep.expirySeconds) broken.push(`expiry took ${expiry.seconds} s`);
+  if (defrag.worstMs > GOALS.upkeep.defragTurnMs)
     broken.push(`a turn of ${ms(defrag)} ms of defragmentation`);
-  if (defrag.ratio > RATIO_LIMIT) broken.push(`a ratio of ${defrag.ratio} after defragmentation`);
+  if (defrag.ratio > GOALS.upkeep.fragmentation)
+    broken.push(`a ratio of ${defrag.ratio} after defragmentation`);
   return { name: 'upkeep', machine: about, expiry, defrag, broken };
 }
 
@@ -81,7 +80,7 @@ function serve(port, until) {
 
 /** @param {number} keys */
 async function expireTogether(keys) {
-  const server = await startObserved(EXPIRE_LIMIT_MS);
+  const server = await startObserved(GOALS.turnMs);
   const { port } = server;
   try {
     const warm = new Template(['SET', KEY, VALUE]);
@@ -111,7 +110,7 @@ async function expireTogether(keys) {
 
 /** @param {number} keys */
 async function defragment(keys) {
-  const server = await startObserved(DEFRAG_LIMIT_MS);
+  const server = await startObserved(GOALS.upkeep.defragTurnMs);
   const { port } = server;
   try {
     const load = { port, connections: CONNECTIONS, depth: DEPTH };
