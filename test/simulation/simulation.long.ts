@@ -12,6 +12,10 @@ it.each([persistence, replication])(
   },
 );
 
+it.each([1458, 2241])('A replica starts that died as its log was switched on: %i', async (seed) => {
+  expect((await runSeeds(replication, seed, seed)).failure).toBeUndefined();
+});
+
 it.each(Object.entries(replication.bugs))('A planted bug is found: %s', async (_, bug) => {
   expect((await runSeeds(replication, 1, 30, bug)).failure).toBeDefined();
 });

@@ -220,10 +220,13 @@ export abstract class MemoryDisk implements Disk {
 
   /** Has the first `count` changes last, as far as they are in this folder. */
   private saveFolder(folder: string, count: number): void {
-    const waiting: typeof this.changes = [];
+    let waiting: typeof this.changes = [];
     for (const change of this.changes) {
-      if (change.order < count && dirname(change.path) === folder) apply(this.savedNames, change);
-      else waiting.push(change);
+      if (change.order < count && dirname(change.path) === folder) {
+        apply(this.savedNames, change);
+        // A name that it has lost, in another folder, does not come back.
+        waiting = waiting.filter(({ path }) => path !== change.from);
+      } else waiting.push(change);
     }
     this.changes = waiting;
   }

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
 import { AofError } from './aof-error.js';
-import { Manifest, manifestName, needsUpgrade, partOfLog } from './manifest.js';
+import { Manifest, manifestName, needsUpgrade, partOfLog, tempManifestName } from './manifest.js';
 import { MANIFEST_MAX_BYTES, ManifestFault, parseManifest } from './parse-manifest.js';
 import { Storing, type StoringEnd } from './storing.js';
 
@@ -74,6 +74,39 @@ export class ManifestStore {
           `in ${dirname}. Bring the manifest back, or move the file away if it is not wanted.`,
       );
     }
+  }
+
+  /**
+   * A log is being switched on: its base and incr file are about to get their names, before any manifest
+   * has them. Until one does, the temporary manifest tells such files from orphans.
+   * @throws AofError
+   */
+  announceSwitch(): void {
+    const name = tempManifestName(this.filename);
+    this.attempt(
+      (why) => `Can't open the AOF manifest file ${name}: ${why}`,
+      (files) => files.close(files.open(this.path(name), 'fresh')),
+    );
+  }
+
+  /**
+   * Goes on with such a switch that was cut short.
+   * @returns the manifest that counts
+   * @throws AofError
+   */
+  finishSwitch(manifest: Manifest): Manifest {
+    const { filename, files } = this;
+    if (!files.isFile(this.path(tempManifestName(filename)))) return manifest;
+    const withIncr = manifest.withNextIncr(filename).withIncrRewritten(1);
+    const incr = this.path(withIncr.lastIncr!.name);
+    // An empty one may be that of a usual rewrite, and the base that of an earlier one.
+    if (!files.isFile(incr) || files.sizeOf(incr) === 0) return manifest;
+    const found = (['rdb', 'aof'] as const)
+      .map((format) => withIncr.withNextBase(filename, format))
+      .filter(({ base }) => files.isFile(this.path(base!.name)));
+    if (found.length !== 1) return manifest;
+    this.store(found[0]!);
+    return found[0]!;
   }
 
   /** When what it is made of was last changed, Unix ms; 0: there is no log. */

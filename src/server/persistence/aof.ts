@@ -276,7 +276,7 @@ export class AppendOnlyFile implements PropagationSink {
     if (!hasIncr) manifest = manifest.withNextIncr(store.filename);
     this.syncOlder(manifest);
     const { name } = manifest.lastIncr!;
-    const fd = this.openFile(name, 'append');
+    const fd = this.openFile(name, hasIncr ? 'append' : 'fresh');
     const size = files.size(fd);
     if (manifest !== this.manifest) store.store(manifest);
     this.manifest = manifest;
@@ -504,8 +504,9 @@ export class AppendOnlyFile implements PropagationSink {
         const tempIncr = tempIncrName(store.filename);
         manifest = manifest.withNextIncr(store.filename);
         const incr = manifest.lastIncr!.name;
+        store.announceSwitch();
         this.rename(store.path(tempIncr), store.path(incr), 'incr');
-        made.push(store.path(incr));
+        made.unshift(store.path(incr));
         log.notice(`Successfully renamed the temporary AOF incr file ${tempIncr} into ${incr}`);
       }
     } catch (error) {

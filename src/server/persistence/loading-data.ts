@@ -173,7 +173,7 @@ export class DataLoader implements LoadingApi {
     const { appenddirname, appendfilename, dir } = config.values;
     const store = new ManifestStore(files, dir, appenddirname, appendfilename);
     try {
-      const manifest = store.load();
+      const manifest = upgrades ? store.finishSwitch(store.load()) : store.load();
       const changedMs = store.changedMs(manifest);
       if (!upgrades || !store.needsUpgrade(manifest)) {
         if (upgrades) store.refuseOrphans(manifest);

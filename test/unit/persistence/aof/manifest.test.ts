@@ -265,6 +265,23 @@ describe('the manifest on disk', () => {
     expect(() => store.refuseOrphans(store.load())).not.toThrow();
   });
 
+  test('gets the files of a log that was being switched on when the server died', () => {
+    const disk = new FakeDisk();
+    const store = new ManifestStore(disk, '/', 'dir', 'a');
+    const parts = () => store.finishSwitch(store.load()).parts.map(({ name }) => name);
+    disk.makeFolder('/dir');
+    disk.put('/dir/a.manifest', 'file a.2.base.rdb seq 2 type b\nfile a.4.incr.aof seq 4 type i\n');
+    disk.put('/dir/a.3.base.rdb', 'base');
+    disk.put('/dir/a.5.incr.aof', 'data');
+    expect(parts()).toEqual(['a.2.base.rdb', 'a.4.incr.aof']);
+    store.announceSwitch();
+    disk.put('/dir/a.5.incr.aof', '');
+    expect(parts()).toEqual(['a.2.base.rdb', 'a.4.incr.aof']);
+    disk.put('/dir/a.5.incr.aof', 'data');
+    expect(parts()).toEqual(['a.3.base.rdb', 'a.5.incr.aof']);
+    expect(() => store.refuseOrphans(store.load())).not.toThrow();
+  });
+
   test('that is damaged is refused', () => {
     const disk = new FakeDisk();
     disk.makeFolder('/appendonlydir');
