@@ -4,9 +4,11 @@
  * put beside the bundle as they are.
  */
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { defineConfig } from 'rolldown';
+import { chunkFrom, constantImports, fromCommonJs, onDemand } from './scripts/bundle-plugins.mjs';
 
+const isPackage = (id) => !id.startsWith('.') && !isAbsolute(id);
 const PAGE = new URL('./src/web/page/', import.meta.url);
 
 const pageFiles = {
@@ -45,51 +47,45 @@ const executable = {
   },
 };
 
-/** Server and library share their chunks; a tool is a file of its own, so that a start reads no more. */
+/**
+ * The server is CommonJS, for only that can be read on demand without a promise, on every Node.js 20. What
+ * each server needs is one file, server.cjs.
+ */
 const server = {
   input: {
-    main: 'build/main.js',
     index: 'build/index.js',
-    vitest: 'build/runners/vitest.js',
-    'vitest-worker': 'build/runners/vitest-worker.js',
-  },
-  external: /^[^./]/,
-  platform: 'node',
-  plugins: [pageFiles, asciiOnly, executable],
-  output: {
-    dir: 'dist',
-    format: 'esm',
-    cleanDir: false,
-    comments: false,
-    chunkFileNames: '[name].js',
-    // What two of them need is one file: server.js. The web face alone is loaded when it is asked for.
-    codeSplitting: { groups: [{ name: 'server', minShareCount: 2 }] },
-  },
-};
-
-/** The library for programs that `require` it, Jest's tests among them. */
-const commonJs = {
-  input: {
-    index: 'build/index.js',
+    cli: 'build/cli/run.js',
     jest: 'build/runners/jest.js',
     'jest-worker': 'build/runners/jest-worker.js',
   },
-  external: /^[^./]/,
+  external: isPackage,
   platform: 'node',
-  plugins: [asciiOnly],
+  plugins: [onDemand, constantImports, pageFiles, asciiOnly],
   output: {
     dir: 'dist',
     format: 'cjs',
+    strict: true,
     cleanDir: false,
     comments: false,
     entryFileNames: '[name].cjs',
     chunkFileNames: '[name].cjs',
+    codeSplitting: { groups: [chunkFrom(resolve('build/app/server.js'), 'server')] },
   },
 };
 
+/** An ES module of a few lines in front of it. */
+const entry = (name, source, fileOf = () => 'index.cjs') => ({
+  input: { [name]: `build/${source}` },
+  external: isPackage,
+  platform: 'node',
+  plugins: [fromCommonJs(fileOf), executable],
+  output: { dir: 'dist', format: 'esm', cleanDir: false, comments: false },
+});
+
+/** A tool is a file of its own, so that its start reads no more. */
 const tool = (name, source = `tools/${name}.js`) => ({
   input: { [name]: `build/${source}` },
-  external: /^[^./]/,
+  external: isPackage,
   platform: 'node',
   plugins: [executable],
   output: { dir: 'dist', format: 'esm', cleanDir: false, chunkFileNames: `${name}-[name].js` },
@@ -100,7 +96,10 @@ const worker = tool('snapshot-worker', 'persistence/snapshot/worker-main.js');
 
 export default defineConfig([
   server,
-  commonJs,
+  entry('main', 'main.js', (path) => (path === './cli/run.js' ? 'cli.cjs' : undefined)),
+  entry('index', 'index.js'),
+  entry('vitest', 'runners/vitest.js'),
+  entry('vitest-worker', 'runners/vitest-worker.js'),
   tool('check-aof'),
   tool('check-rdb'),
   tool('respd-sentinel', 'tools/sentinel.js'),

@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 const FILES = [
   'package-lock.json',
   'rolldown.config.js',
+  'scripts/bundle-plugins.mjs',
   'scripts/declarations.mjs',
   'tsconfig.json',
   'tsconfig.build.json',

@@ -12,8 +12,10 @@ import { Routes } from '../cluster/routes.js';
 import { Keyspace } from '../keyspace/keyspace.js';
 import { nodeDisk } from '../persistence/disk.js';
 import { ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
+import { onDemand } from '../platform/on-demand.js';
 import { Replication } from '../replication/replication.js';
 import { ReplyWriter } from '../resp/reply-writer.js';
+import { LateEngine } from '../scripting/late-engine.js';
 import { LuaEngine } from '../scripting/lua/engine.js';
 import { Sentinel } from '../sentinel/sentinel.js';
 import { Acl } from '../server/acl/acl.js';
@@ -693,7 +695,9 @@ export class Server implements ServerApi {
       commands: this.commands,
       config,
       forks: options.isFork ? undefined : this.makeForks(options),
-      engines: options.engines ?? [new LuaEngine({ version: scriptVersion() })],
+      engines: options.engines ?? [
+        new LateEngine('LUA', () => new (onDemand(LuaEngine))({ version: scriptVersion() })),
+      ],
       gate: this.gate,
       nested: this.execution.nested,
       resumed: this.execution.resumed,

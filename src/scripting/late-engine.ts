@@ -1,0 +1,41 @@
+/** An engine whose code is read when the first script or library comes. */
+import type { Probe } from './debugging.js';
+import type { Execution, LibraryHost, Script, ScriptEngine } from './engine.js';
+
+export class LateEngine implements ScriptEngine {
+  private made: ScriptEngine | undefined = undefined;
+
+  constructor(
+    readonly name: string,
+    private readonly make: () => ScriptEngine,
+  ) {}
+
+  get evalBytes(): number {
+    return this.made?.evalBytes ?? 0;
+  }
+
+  get functionBytes(): number {
+    return this.made?.functionBytes ?? 0;
+  }
+
+  compile(source: string): Script {
+    return this.engine.compile(source);
+  }
+
+  compileForDebugging(source: string, probe: Probe): Script {
+    return this.engine.compileForDebugging(source, probe);
+  }
+
+  reset(): void {
+    this.made?.reset();
+  }
+
+  loadLibrary(source: string, host: LibraryHost): Execution {
+    return this.engine.loadLibrary(source, host);
+  }
+
+  private get engine(): ScriptEngine {
+    this.made ??= this.make();
+    return this.made;
+  }
+}
