@@ -118,6 +118,10 @@ describeWithProgram('redis-server', 'faults on demand', () => {
     await slot.finish();
     expect(await both).toEqual(['x', 'y']);
 
+    // With an old map of slots the client would ask a node that is stopped, and wait for ever.
+    await all.settled();
+    await new Promise((resolve) => redis.refreshSlotsCache(resolve));
+    await redis.get('{b}1');
     await all.isolate(1);
     await until(1, 'GET {b}1', 'CLUSTERDOWN');
     redis.options.maxRedirections = 0;

@@ -47,6 +47,8 @@ export class ClusterNode {
   /** Any data from it. */
   dataReceivedMs = 0;
   failedMs = 0;
+  /** Whether it had slots then. If it got them later, it was alive later. */
+  failedWithSlots = true;
   /** This node's last vote for one of its replicas, and its epoch at that time. */
   vote:
     | { readonly candidate: ClusterNode; readonly atMs: number; readonly epoch: number }

@@ -202,7 +202,7 @@ export class Election {
     view.log('warning', `Starting a failover election for epoch ${attempt.epoch}.`);
     // Who has not heard yet that the master has failed would refuse its vote.
     const isNews = view.nowMs - head.failedMs < view.settings.nodeTimeoutMs;
-    if (head.is(NodeFlag.Failed) && isNews) this.messages.fail(head);
+    if (head.is(NodeFlag.Failed) && head.failedWithSlots && isNews) this.messages.fail(head);
     this.messages.requestVotes(this.manual.isPending);
   }
 

@@ -78,6 +78,7 @@ export class Failures {
   fail(node: ClusterNode): void {
     node.flags = (node.flags & ~NodeFlag.MaybeFailed) | NodeFlag.Failed;
     node.failedMs = this.view.nowMs;
+    node.failedWithSlots = node.isVoter;
     this.view.changed();
   }
 
@@ -88,11 +89,13 @@ export class Failures {
     if (!node.is(NodeFlag.Failed)) return;
     // Its replicas may be about to take over: only if nobody does for long is it the slots' master again.
     const ageMs = view.nowMs - node.failedMs;
-    if (node.isVoter && ageMs <= FAILURE_LIFE * view.settings.nodeTimeoutMs) return;
+    const mayBeReplaced = node.isVoter && node.failedWithSlots;
+    if (mayBeReplaced && ageMs <= FAILURE_LIFE * view.settings.nodeTimeoutMs) return;
     let what = 'replica is reachable again.';
-    if (node.isVoter) {
+    if (mayBeReplaced) {
       what = 'is reachable again and nobody is serving its slots after some time.';
-    } else if (node.isMaster) what = 'master without slots is reachable again.';
+    } else if (node.isVoter) what = 'new master is reachable.';
+    else if (node.isMaster) what = 'master without slots is reachable again.';
     node.flags &= ~NodeFlag.Failed;
     view.log('notice', `Clear FAIL state for node ${node}: ${what}`);
     view.changed();

@@ -35,10 +35,15 @@ function cluster(seed = 1) {
   };
 }
 
-function cut({ network }: Group, { host }: Machine, others: readonly Machine[]): void {
+function cut(
+  { network }: Group,
+  { host }: Machine,
+  others: readonly Machine[],
+  isCut = true,
+): void {
   for (const other of others) {
-    network.path(host, other.host).isCut = true;
-    network.path(other.host, host).isCut = true;
+    network.path(host, other.host).isCut = isCut;
+    network.path(other.host, host).isCut = isCut;
   }
 }
 
@@ -67,6 +72,18 @@ describe('nodes', () => {
     // Having had no slots is no reason to wait.
     expect(a.view.isUp).toBe(true);
     agree();
+  });
+
+  it('do not depose a new master for having failed as a replica', () => {
+    const { a, agree, group, ra } = cluster();
+    cut(group, a, group.machines);
+    group.runUntil(() => ra.view.myself.isMaster, 5 * TIMEOUT_MS);
+    // Old reports of others can make the one that is cut off think so.
+    a.state['failures'].fail(a.view.nodes.get(ra.id)!);
+    cut(group, a, group.machines, false);
+    agree();
+    group.runUntil(() => false, 3 * TIMEOUT_MS);
+    expect([a.view.myself.isMaster, ra.view.myself.isMaster]).toEqual([false, true]);
   });
 
   it('give up a handshake that nobody answers', () => {
