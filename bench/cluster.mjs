@@ -9,8 +9,8 @@ import { GOALS } from './goals.mjs';
 import { insideSummary, startObserved } from './observed.mjs';
 import { cpuTimeNs } from './process-stats.mjs';
 import { machine, machineLine, median, table } from './report.mjs';
+import { runOnce } from './run.mjs';
 import { redisCommand, respdCommand, startServer } from './servers.mjs';
-import { runOnce } from './speed.mjs';
 import { chooseTests } from './tests.mjs';
 import { ask, drive, Template } from './wire.mjs';
 

@@ -12,18 +12,20 @@ import { benchCalm } from './calm.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchFailover } from './failover.mjs';
 import { benchHitRates } from './hit-rates.mjs';
+import { benchJobs } from './jobs.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
 import { benchPauses } from './pauses.mjs';
 import { benchPersist } from './persist.mjs';
+import { profile } from './profile.mjs';
 import { benchReplay } from './replay.mjs';
 import { machine } from './report.mjs';
 import { cleanUpAtEnd, compareWith, rivalPrograms } from './servers.mjs';
 import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
 import { benchSync } from './sync.mjs';
-import { chooseTests, GROUPS } from './tests.mjs';
+import { chooseTests, GROUPS, USUAL_TESTS } from './tests.mjs';
 import { benchUpkeep } from './upkeep.mjs';
 
 /**
@@ -43,6 +45,7 @@ import { benchUpkeep } from './upkeep.mjs';
  * @type {Record<string, (options: Options) => Promise<Result>>}
  */
 const MODES = {
+  jobs: benchJobs,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),
   pauses: ({ keys = 10_000_000 }) => benchPauses({ keys }),
@@ -65,10 +68,12 @@ const USAGE = `npm run bench -- [what ...] [options]
 what: CPU per request of ${Object.keys(GROUPS).join(', ')},
       of a single test such as get, or of all;
       ${Object.keys(MODES).join(', ')}.
+      Without any: the usual tests of each group, and jobs.
 
   --against PATH       a redis-server or valkey-server to compare with; may be repeated.
                        The goals are checked against the first [those in PATH]
-  --quick              short runs
+  --quick              short runs: the usual table in about 3 minutes
+  --profile TEST       a flame graph of one test, or of jobs, for each depth: build/profiles
   --pipeline 1,16,64   depths of pipelining
   --rounds 5           counted rounds; the median is reported [3 with --quick]
   --seconds 0.5        how long one run should take [0.15 with --quick]
@@ -95,6 +100,7 @@ function parseCommandLine() {
       seconds: { type: 'string' },
       requests: { type: 'string' },
       keys: { type: 'string' },
+      profile: { type: 'string' },
       json: { type: 'string' },
       'max-ratio': { type: 'boolean', default: false },
       help: { type: 'boolean', short: 'h', default: false },
@@ -148,7 +154,11 @@ async function main() {
     quick,
     rivals: rivalPrograms(values.against),
   };
-  const results = await measure(positionals.length > 0 ? positionals : ['strings'], options);
+  if (values.profile !== undefined) return profile(values.profile, options);
+  const results = await measure(
+    positionals.length > 0 ? positionals : [...USUAL_TESTS, 'jobs'],
+    options,
+  );
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);
   const broken = results.flatMap((result) => result.broken);

@@ -17,9 +17,9 @@ import { insideSummary, startObserved } from './observed.mjs';
 import { startProbe } from './probe.mjs';
 import { childrenOf, proportionalBytes } from './process-stats.mjs';
 import { machine, machineLine, median, table, thousands } from './report.mjs';
+import { runOnce } from './run.mjs';
 import { redisCommand, respdCommand, startServer } from './servers.mjs';
 import { SlowWire } from './slow-wire.mjs';
-import { runOnce } from './speed.mjs';
 import { chooseTests } from './tests.mjs';
 import { ask, drive, Template } from './wire.mjs';
 

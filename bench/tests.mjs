@@ -5,7 +5,10 @@
  * loading run, or that only its newer versions know, are given as the same command written out, so
  * that nothing but the command itself is counted. A test that consumes data (a pop) is given as
  * many items before each run as the run will take, or most of it would measure an empty key.
+ * One that writes to random keys or members finds them all there, however short the runs are.
  */
+import { createHash } from 'node:crypto';
+import { GOALS } from './goals.mjs';
 
 /** Random keys go from 0 to this, less one: redis-benchmark's -r. */
 export const KEY_SPACE = 1_000_000;
@@ -15,6 +18,10 @@ export const KEY_SPACE = 1_000_000;
  * @property {string} name as it is written on the command line
  * @property {string[]} drive arguments of redis-benchmark that choose it
  * @property {string[]} probe one such command, sent first to see whether the server knows it
+ * @property {number[]} goal one of `GOALS.speed`
+ * @property {Fill[]} [setUp] commands to run once, before the first run
+ * @property {string[][]} [transaction] is sent between MULTI and EXEC, as one request, in place of `drive`
+ * @property {number} [subscribers] so many listen to CHANNEL
  * @property {number} weight how much work one request is, in SETs; divides the number of requests
  * @property {(requests: number) => Fill[]} prepare commands to run, uncounted, before each run
  */
@@ -28,6 +35,17 @@ export const KEY_SPACE = 1_000_000;
 const ITEMS_PER_FILL = 50;
 const LIST_LENGTH_FOR_LRANGE = 10_000;
 
+export const CHANNEL = 'news';
+
+/** A rate limiter. */
+const SCRIPT = `local count = redis.call('INCR', KEYS[1])
+if redis.call('TTL', KEYS[1]) < 0 then redis.call('EXPIRE', KEYS[1], ARGV[1]) end
+return count`;
+const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
+
+/** @param {string} command for each number of the key space @returns {Fill} */
+const forAll = (command) => ({ args: command.split(' '), count: KEY_SPACE });
+
 const nothing = () => [];
 
 /**
@@ -38,13 +56,19 @@ const emptied = (key) => () => [{ args: ['DEL', key], count: 1 }];
 
 /**
  * @param {string} name
- * @param {string[]} probe
+ * @param {number[]} goal
+ * @param {string} command
  * @param {Partial<BenchTest>} [rest]
  * @returns {BenchTest}
  */
-function builtIn(name, probe, rest = {}) {
-  return { name, drive: ['-t', name], probe, weight: 1, prepare: nothing, ...rest };
+function written(name, goal, command, rest = {}) {
+  const probe = command.split(' ');
+  return { name, goal, drive: probe, probe, weight: 1, prepare: nothing, ...rest };
 }
+
+/** @type {typeof written} */
+const builtIn = (name, goal, command, rest) =>
+  written(name, goal, command, { drive: ['-t', name], ...rest });
 
 /** @param {number} requests @returns {Fill[]} */
 function filledList(requests) {
@@ -73,73 +97,78 @@ function filledSortedSet(requests) {
 
 /** @param {number} length @returns {BenchTest} */
 function lrange(length) {
-  const command = ['LRANGE', 'mylist', '0', String(length - 1)];
-  return {
-    name: `lrange_${length}`,
-    drive: command,
-    probe: command,
+  return written(`lrange_${length}`, GOALS.speed.ranges, `LRANGE mylist 0 ${length - 1}`, {
     weight: length / 10,
     prepare: () => filledList(LIST_LENGTH_FOR_LRANGE),
-  };
+  });
 }
+
+const { members, others, ping, pushAndPop, sorted, strings } = GOALS.speed;
 
 /** @type {Record<string, BenchTest[]>} */
 export const GROUPS = {
   strings: [
-    builtIn('ping_inline', ['PING']),
-    builtIn('ping_mbulk', ['PING']),
-    builtIn('set', ['SET', 'key:000000000000', 'xxx']),
-    builtIn('get', ['GET', 'key:000000000000']),
-    builtIn('incr', ['INCR', 'counter:000000000000']),
-    builtIn('mset', ['MSET', 'key:000000000000', 'xxx'], { weight: 8 }),
+    builtIn('ping_inline', ping, 'PING'),
+    builtIn('ping_mbulk', ping, 'PING'),
+    builtIn('set', strings, 'SET key:000000000000 xxx'),
+    builtIn('get', strings, 'GET key:000000000000'),
+    builtIn('mset', strings, 'MSET key:000000000000 xxx', { weight: 8 }),
+    builtIn('incr', strings, 'INCR counter:000000000000', {
+      setUp: [forAll('INCR counter:############')],
+    }),
+    written('incrbyfloat', others, 'INCRBYFLOAT price 0.1', { prepare: emptied('price') }),
   ],
   lists: [
-    builtIn('lpush', ['LPUSH', 'mylist', 'xxx'], { prepare: emptied('mylist') }),
-    builtIn('rpush', ['RPUSH', 'mylist', 'xxx'], { prepare: emptied('mylist') }),
-    builtIn('lpop', ['LPOP', 'mylist'], { prepare: filledList }),
-    builtIn('rpop', ['RPOP', 'mylist'], { prepare: filledList }),
+    builtIn('lpush', pushAndPop, 'LPUSH mylist xxx', { prepare: emptied('mylist') }),
+    builtIn('rpush', pushAndPop, 'RPUSH mylist xxx', { prepare: emptied('mylist') }),
+    builtIn('lpop', pushAndPop, 'LPOP mylist', { prepare: filledList }),
+    builtIn('rpop', pushAndPop, 'RPOP mylist', { prepare: filledList }),
     lrange(100),
     lrange(300),
     lrange(500),
     lrange(600),
   ],
-  hashes: [builtIn('hset', ['HSET', 'myhash', 'element:000000000000', 'xxx'])],
+  hashes: [
+    builtIn('hset', members, 'HSET myhash element:000000000000 xxx', {
+      setUp: [forAll('HSET myhash element:############ xxx')],
+    }),
+  ],
   sets: [
-    builtIn('sadd', ['SADD', 'myset', 'element:000000000000']),
-    builtIn('spop', ['SPOP', 'myset'], { prepare: filledSet }),
+    builtIn('sadd', members, 'SADD myset element:000000000000', { setUp: filledSet(KEY_SPACE) }),
+    builtIn('spop', pushAndPop, 'SPOP myset', { prepare: filledSet }),
   ],
   zsets: [
-    builtIn('zadd', ['ZADD', 'myzset', '0', 'element:000000000000']),
-    builtIn('zpopmin', ['ZPOPMIN', 'myzset'], { prepare: filledSortedSet }),
+    builtIn('zadd', sorted, 'ZADD myzset 0 element:000000000000', {
+      setUp: filledSortedSet(KEY_SPACE),
+      weight: 4,
+    }),
+    builtIn('zpopmin', sorted, 'ZPOPMIN myzset', { prepare: filledSortedSet }),
   ],
   streams: [
-    {
-      name: 'xadd',
-      drive: ['XADD', 'mystream', '*', 'myfield', 'xxx'],
-      probe: ['XADD', 'mystream', '*', 'myfield', 'xxx'],
-      weight: 1,
-      prepare: emptied('mystream'),
-    },
+    written('xadd', others, 'XADD mystream * myfield xxx', { prepare: emptied('mystream') }),
+  ],
+  compound: [
+    written('evalsha', others, `EVALSHA ${SCRIPT_SHA} 1 limit 3600`, {
+      setUp: [{ args: ['SCRIPT', 'LOAD', SCRIPT], count: 1 }],
+      weight: 3,
+    }),
+    written('multi', others, 'MULTI', {
+      transaction: Array.from({ length: 10 }, (_, i) =>
+        i % 2 === 0 ? ['SET', 'key:############', 'xxx'] : ['GET', 'key:############'],
+      ),
+      weight: 10,
+    }),
+    written('publish', others, `PUBLISH ${CHANNEL} xxx`, { subscribers: 50, weight: 5 }),
   ],
 };
 
-/** The most CPU per request, as a part of Redis's, that is promised from a pipeline depth on. */
-const PROMISED_FOR_STRINGS = [
-  { fromDepth: 64, limit: 0.6 },
-  { fromDepth: 16, limit: 0.8 },
-  { fromDepth: 1, limit: 1.1 },
-];
-const PROMISED_FOR_COLLECTIONS = [
-  { fromDepth: 64, limit: 0.75 },
-  { fromDepth: 16, limit: 0.85 },
-  { fromDepth: 1, limit: 1.1 },
-];
+/** Tests that say little beside their neighbours: they run only if they or their group are named. */
+const VARIANTS = ['ping_inline', 'rpush', 'lpop', 'lrange_300', 'lrange_500'];
 
-/** @param {BenchTest} test @param {number} depth */
-export function ratioLimit(test, depth) {
-  const promised = GROUPS.strings.includes(test) ? PROMISED_FOR_STRINGS : PROMISED_FOR_COLLECTIONS;
-  return promised.find(({ fromDepth }) => depth >= fromDepth)?.limit ?? Infinity;
-}
+export const USUAL_TESTS = Object.values(GROUPS)
+  .flat()
+  .map(({ name }) => name)
+  .filter((name) => !VARIANTS.includes(name));
 
 /**
  * The tests named by groups or by their own names, each once, in the table's order.

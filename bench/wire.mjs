@@ -85,14 +85,17 @@ export class Line {
  */
 export class Template {
   /**
-   * @param {string[]} args
+   * @param {string[] | string} args a command, or several that are encoded
    * @param {((index: number) => number)[]} [numbers]
    */
   constructor(args, numbers = [(index) => index]) {
-    this.bytes = Buffer.from(encode(args));
+    const text = typeof args === 'string' ? args : encode(args);
+    this.bytes = Buffer.from(text);
+    /** What it is answered with, as ReplyCounter counts. */
+    this.replies = 1;
     /** @type {{ end: number, digits: number, number: (index: number) => number }[]} */
     this.places = [];
-    for (const match of encode(args).matchAll(/#+/g)) {
+    for (const match of text.matchAll(/#+/g)) {
       const digits = match[0].length;
       const number = numbers[Math.min(this.places.length, numbers.length - 1)];
       this.places.push({ end: match.index + digits, digits, number });
@@ -133,7 +136,7 @@ function writeDigits(out, end, digits, number) {
   }
 }
 
-/** Counts replies that are not aggregates, however the stream is cut. */
+/** Counts replies, however the stream is cut. Of an array, the head and each element count. */
 export class ReplyCounter {
   type = 0;
   length = 0;
@@ -244,7 +247,7 @@ function driveOne(port, template, nextBatch, wait) {
         resolve();
         return;
       }
-      expected += batch.length / template.bytes.length;
+      expected += (batch.length / template.bytes.length) * template.replies;
       socket.write(batch);
     };
     socket.once('connect', send);
