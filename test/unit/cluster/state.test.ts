@@ -76,10 +76,13 @@ describe('nodes', () => {
 
   it('do not depose a new master for having failed as a replica', () => {
     const { a, agree, group, ra } = cluster();
+    const inbound = a.view.nodes.get(ra.id)!.inbound as Wire;
     cut(group, a, group.machines);
     group.runUntil(() => ra.view.myself.isMaster, 5 * TIMEOUT_MS);
     // Old reports of others can make the one that is cut off think so.
     a.state['failures'].fail(a.view.nodes.get(ra.id)!);
+    a.receive(pongOf(ra), inbound);
+    expect(a.view.myself.isMaster).toBe(false);
     cut(group, a, group.machines, false);
     agree();
     group.runUntil(() => false, 3 * TIMEOUT_MS);
