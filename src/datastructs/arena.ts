@@ -37,10 +37,8 @@ const PAGE_UNITS = 1 << PAGE_SHIFT;
 const PAGE_BYTES = PAGE_UNITS * 8;
 const PAGES_PER_SEGMENT = SEGMENT_BYTES / PAGE_BYTES;
 const SEGMENT_PAGES_SHIFT = SEGMENT_SHIFT - PAGE_SHIFT;
-/** The first segment grows in steps, so that an idle server stays small … */
-const FIRST_SEGMENT_BYTES = 256 * 1024;
-/** … up to here: growing copies it. The segments after it are of full size. */
-const FIRST_SEGMENT_MAX = 4 * 1024 * 1024;
+/** The first segments are short, so that an idle server stays small. They are never given back. */
+const FIRST_SEGMENTS_BYTES: readonly number[] = [256 * 1024, 768 * 1024, 3 * 1024 * 1024];
 /** The largest block that shares its page, in bytes. What is bigger takes whole pages. */
 const MAX_SMALL = 32768;
 /** A segment with so many bytes in use is not worth emptying. */
@@ -142,6 +140,8 @@ export class Arena {
   private readonly leaving = new Uint8Array(MAX_SEGMENTS);
   /** The segment that `trim` has looked at last. */
   private trimAt = 0;
+  /** How often it has run out of pages. */
+  private growths = 0;
   private readonly live: Map<number, number> | undefined;
 
   constructor(options: ArenaOptions = {}) {
@@ -270,7 +270,8 @@ export class Arena {
     for (let i = 0; i < others; i++) {
       // Where the last call stopped: it may be called many times in a row.
       this.trimAt = this.trimAt < others ? this.trimAt + 1 : 1;
-      if (this.bytes[this.trimAt]!.length === 0 || !this.isEmptySegment(this.trimAt)) continue;
+      if (this.bytes[this.trimAt]!.length < SEGMENT_BYTES || !this.isEmptySegment(this.trimAt))
+        continue;
       this.dropSegment(this.trimAt, give);
       return true;
     }
@@ -505,15 +506,7 @@ export class Arena {
   }
 
   private addPages(): void {
-    const first = this.bytes[0];
-    if (first !== undefined && first.length < FIRST_SEGMENT_MAX) {
-      const bytes = new Uint8Array(Math.min(first.length * 4, FIRST_SEGMENT_MAX));
-      bytes.set(first);
-      this.setSegment(0, bytes, first.length / PAGE_BYTES);
-      this.capacityBytes += bytes.length - first.length;
-      return;
-    }
-    this.addSegment(first === undefined ? FIRST_SEGMENT_BYTES : SEGMENT_BYTES);
+    this.addSegment(FIRST_SEGMENTS_BYTES[this.growths++] ?? SEGMENT_BYTES);
   }
 
   /** @param size in bytes; more than SEGMENT_BYTES for one block that long @returns its number */
@@ -522,13 +515,13 @@ export class Arena {
     if (segment >= MAX_SEGMENTS) throw new ArenaFullError();
     const bytes = new Uint8Array(size);
     this.emptySegments.pop();
-    this.setSegment(segment, bytes, 0);
+    this.setSegment(segment, bytes);
     this.capacityBytes += size;
     return segment;
   }
 
-  /** Puts a segment in place and its pages from the `from`th on into the pool. */
-  private setSegment(segment: number, bytes: Uint8Array, from: number): void {
+  /** Puts a segment in place and its pages into the pool. */
+  private setSegment(segment: number, bytes: Uint8Array): void {
     this.bytes[segment] = bytes;
     this.words[segment] = new Int32Array(bytes.buffer);
     const firstPage = segment * PAGES_PER_SEGMENT;
@@ -544,7 +537,7 @@ export class Arena {
     }
     // Linked from the last to the first, so that pages are used in rising order.
     const pages = Math.min(bytes.length / PAGE_BYTES, PAGES_PER_SEGMENT);
-    for (let page = pages - 1; page >= from; page--) {
+    for (let page = pages - 1; page >= 0; page--) {
       this.link(firstPage + page, 0);
     }
   }

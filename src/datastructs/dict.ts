@@ -16,8 +16,9 @@
  * Entry numbers are stable for an entry's life: growing the table moves no entry, only relinks it.
  *
  * Growth is incremental: a second table of buckets is made, and every operation moves one bucket
- * over (`rehashStep`), so no single request pays for all. Lookups know from `rehashAt` which of the
- * two tables holds a hash.
+ * over (`rehashStep`), so no single request pays for all. `rehashAt` says which of the two tables
+ * holds a hash, also a new one. So the second table is written in order, and the system gives it
+ * memory a page at a time.
  *
  * SCAN's cursor counts in reverse binary: it increments from the highest bit of the bucket number
  * downwards. A bucket of a table of size 2^n holds what lies in the buckets of a table of size
@@ -26,7 +27,8 @@
  * there throughout is returned at least once. (The idea is Pieter Noordhuis's, for Redis's dict.)
  *
  * `meta` belongs to the owner (type, flags, access clock). Values are bytes inside the block, at
- * `valOff` after `locate`; what they mean is the owner's business.
+ * `valOff` after `locate`; what they mean is the owner's business. A set needs no `meta`: its
+ * entries are 12 bytes.
  */
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from './arena.js';
 import { blockSize, lengthBytes, readLength, writeLength } from './block-lengths.js';
@@ -36,24 +38,21 @@ import type { MemoryMeter } from './memory-meter.js';
 import { copyBytes } from './move-bytes.js';
 import { type BigArray, release } from './release.js';
 import { nextCursor } from './scan-cursor.js';
-import { beginsSlab, segmentAfter } from './slab.js';
-import { SpareTable } from './spare-table.js';
+import { beginsSlab, lengthened, segmentAfter } from './slab.js';
 
 /** Entries of a segment, as a shift: 2^18 entries of 16 bytes are 4 MiB. */
 const ENTRY_SHIFT = 18;
 const ENTRY_MASK = (1 << ENTRY_SHIFT) - 1;
-const SEGMENT_WORDS = 4 << ENTRY_SHIFT;
 /** Few, for there may be many small collections. */
 const FIRST_ENTRIES = 8;
-const ENTRY_BYTES = 16;
 const MIN_BUCKETS = 4;
 const MAX_BUCKETS = 1 << 29;
 /** Empty buckets that one rehash step may pass. */
 const EMPTY_VISITS = 10;
 /** By how much a table shrinks at most in one go. */
 const MAX_SHRINK = 1024;
-/** Load under which the table prepared for growth is given up again. */
-const SPARE_LOAD = 7 / 8;
+/** Buckets whose entries are fetched together, ahead of their move. */
+const REHASH_AHEAD = 64;
 /** From this load on it grows though resizing is paused (Redis: dict_force_resize_ratio). */
 const PAUSED_LOAD = 5;
 /** Draws for a random entry before another way is tried. */
@@ -66,6 +65,8 @@ const HASH = 0;
 const NEXT = 1;
 const BLOCK = 2;
 const META = 3;
+/** How many of them it has. */
+export const EntryWords = { WithMeta: 4, WithoutMeta: 3 } as const;
 
 const BUCKET_BYTES = 4;
 /** Entries per bucket from which on a table grows, whatever that costs (Redis: the same). */
@@ -123,11 +124,10 @@ export class Dict {
   private table1 = NO_TABLE;
   private mask: number;
   private mask1 = 0;
-  private readonly spare = new SpareTable();
-  /** Entries from which on an insert looks after the next table. */
-  private prepareFrom: number;
-  private readonly entries: Int32Array[] = [new Int32Array(FIRST_ENTRIES * 4)];
-  private entryBytes = FIRST_ENTRIES * ENTRY_BYTES;
+  /** Up to this bucket of `table` the entries were fetched for their move. */
+  private fetchedTo = 0;
+  private readonly entries: Int32Array[];
+  private entryBytes: number;
   /** First never used entry number (0 is "none"). */
   private top = 1;
   /** Chain of freed entries. */
@@ -142,10 +142,13 @@ export class Dict {
     private readonly minBuckets = MIN_BUCKETS,
     /** Told of every entry that comes, goes, or gets another number. */
     readonly index: EntryIndex | undefined = undefined,
+    /** Of EntryWords. */
+    private readonly stride: number = EntryWords.WithMeta,
   ) {
     this.table = new Int32Array(minBuckets);
     this.mask = minBuckets - 1;
-    this.prepareFrom = SpareTable.from(minBuckets);
+    this.entries = [new Int32Array(FIRST_ENTRIES * stride)];
+    this.entryBytes = this.entries[0]!.byteLength;
     this.meteredBytes = 0;
   }
 
@@ -160,7 +163,7 @@ export class Dict {
     }
     while (e !== 0) {
       const words = this.entries[e >>> ENTRY_SHIFT]!;
-      const at = (e & ENTRY_MASK) << 2;
+      const at = (e & ENTRY_MASK) * this.stride;
       if (words[at] === hash && this.keyIs(words[at + BLOCK]!, key, off, len)) return e;
       e = words[at + NEXT]!;
     }
@@ -191,7 +194,7 @@ export class Dict {
         const e = scratch[i]!;
         if (e === 0) continue;
         const words = entries[e >>> ENTRY_SHIFT]!;
-        const at = (e & ENTRY_MASK) << 2;
+        const at = (e & ENTRY_MASK) * this.stride;
         const hash = round === 0 ? hashes[i]! : scratch[AGAIN + i]!;
         if (words[at] === hash) {
           scratch[BLOCKS + blocks++] = words[at + BLOCK]!;
@@ -225,7 +228,7 @@ export class Dict {
     let sum = 0;
     for (let i = 0; i < count; i++) {
       const e = numbers[i]!;
-      scratch[i] = entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) << 2]!;
+      scratch[i] = entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride]!;
     }
     // While rehashing, only some of the buckets are in this table.
     for (let i = 0; i < count; i++) scratch[i] = table[scratch[i]! & mask]!;
@@ -233,8 +236,8 @@ export class Dict {
       // The chain's first entry, from which the removal walks on; the block of our own.
       const head = scratch[i]!;
       const e = numbers[i]!;
-      sum += entries[head >>> ENTRY_SHIFT]![(head & ENTRY_MASK) << 2]!;
-      const block = entries[e >>> ENTRY_SHIFT]![((e & ENTRY_MASK) << 2) + BLOCK]!;
+      sum += entries[head >>> ENTRY_SHIFT]![(head & ENTRY_MASK) * this.stride]!;
+      const block = entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK]!;
       sum += bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
     }
     scratch[WARM_MAX] = sum;
@@ -242,7 +245,7 @@ export class Dict {
 
   /** Sets `buf`, `keyOff`, `keyLen`, `valOff`, `valLen` to the entry's. */
   locate(e: number): void {
-    const block = this.entries[e >>> ENTRY_SHIFT]![((e & ENTRY_MASK) << 2) + BLOCK]!;
+    const block = this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK]!;
     const bytes = this.arena.bytes[block >>> SEGMENT_SHIFT]!;
     let at = (block & SEGMENT_MASK) << 3;
     this.buf = bytes;
@@ -279,7 +282,7 @@ export class Dict {
     meta: number,
   ): number {
     if (this.rehashAt >= 0) this.rehashStep();
-    else if (this.size >= this.prepareFrom) this.growSoon();
+    else if (this.size > this.mask) this.grow();
     const block = this.makeBlock(len, valLen);
     const bytes = this.buf;
     const to = this.keyOff;
@@ -287,19 +290,11 @@ export class Dict {
 
     const e = this.takeEntry();
     const words = this.entries[e >>> ENTRY_SHIFT]!;
-    const at = (e & ENTRY_MASK) << 2;
+    const at = (e & ENTRY_MASK) * this.stride;
     words[at] = hash;
     words[at + BLOCK] = block;
-    words[at + META] = meta;
-    if (this.rehashAt >= 0) {
-      const b = hash & this.mask1;
-      words[at + NEXT] = this.table1[b]!;
-      this.table1[b] = e;
-    } else {
-      const b = hash & this.mask;
-      words[at + NEXT] = this.table[b]!;
-      this.table[b] = e;
-    }
+    if (this.stride > META) words[at + META] = meta;
+    words[at + NEXT] = this.putFirst(e, hash);
     this.size++;
     if (this.index !== undefined) {
       if (this.index.fit(this.top)) this.tally();
@@ -320,7 +315,7 @@ export class Dict {
     const oldSize = blockSize(keyLen, oldVal);
     const newSize = blockSize(keyLen, valLen);
     const words = this.entries[e >>> ENTRY_SHIFT]!;
-    const at = ((e & ENTRY_MASK) << 2) + BLOCK;
+    const at = (e & ENTRY_MASK) * this.stride + BLOCK;
     const keep = Math.min(oldVal, valLen);
     if (sameClass(oldSize, newSize)) {
       const block = words[at]!;
@@ -341,14 +336,14 @@ export class Dict {
   /** Removes the entry. */
   remove(e: number): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
-    const at = (e & ENTRY_MASK) << 2;
+    const at = (e & ENTRY_MASK) * this.stride;
     // In this order, the cache misses of block and bucket overlap.
     this.locate(e);
     this.unlink(e, words[at + HASH]!);
     if (this.index !== undefined) this.index.remove(e, this.buf, this.keyOff, this.keyLen);
     this.arena.free(words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
     words[at + BLOCK] = 0;
-    words[at + META] = 0;
+    if (this.stride > META) words[at + META] = 0;
     if (e < this.reusedBelow) {
       words[at + NEXT] = this.freed;
       this.freed = e;
@@ -365,13 +360,13 @@ export class Dict {
    */
   removeDense(e: number): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
-    const at = (e & ENTRY_MASK) << 2;
+    const at = (e & ENTRY_MASK) * this.stride;
     this.locate(e);
     this.unlink(e, words[at + HASH]!);
     this.arena.free(words[at + BLOCK]!, blockSize(this.keyLen, this.valLen));
     const last = --this.top;
     if (last !== e) this.renumber(last, e);
-    this.entries[last >>> ENTRY_SHIFT]![((last & ENTRY_MASK) << 2) + BLOCK] = 0;
+    this.entries[last >>> ENTRY_SHIFT]![(last & ENTRY_MASK) * this.stride + BLOCK] = 0;
     this.size--;
     if (this.rehashAt >= 0) this.rehashStep();
     // A segment in reserve, so that a size which sways asks for none again and again.
@@ -381,20 +376,20 @@ export class Dict {
   }
 
   hashOf(e: number): number {
-    return this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) << 2]!;
+    return this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride]!;
   }
 
   meta(e: number): number {
-    return this.entries[e >>> ENTRY_SHIFT]![((e & ENTRY_MASK) << 2) + META]!;
+    return this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + META]!;
   }
 
   setMeta(e: number, meta: number): void {
-    this.entries[e >>> ENTRY_SHIFT]![((e & ENTRY_MASK) << 2) + META] = meta;
+    this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + META] = meta;
   }
 
   /** Address of the entry's block: changes only when the value moves. */
   blockOf(e: number): number {
-    return this.entries[e >>> ENTRY_SHIFT]![((e & ENTRY_MASK) << 2) + BLOCK]!;
+    return this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK]!;
   }
 
   /** Bytes of the entry's block, its class's rounding included. Locates the entry. */
@@ -405,7 +400,7 @@ export class Dict {
 
   /** Bytes of the buckets and entries (the blocks are the arena's). */
   get tableBytes(): number {
-    const buckets = (this.table.length + this.table1.length) * BUCKET_BYTES + this.spare.bytes;
+    const buckets = (this.table.length + this.table1.length) * BUCKET_BYTES;
     return this.entryBytes + buckets + (this.index === undefined ? 0 : this.index.bytes);
   }
 
@@ -513,6 +508,7 @@ export class Dict {
     const { table } = this;
     let empty = EMPTY_VISITS;
     let b = this.rehashAt;
+    if (b >= this.fetchedTo) this.fetchAhead(b);
     while (table[b] === 0) {
       b++;
       if (b === table.length) {
@@ -537,10 +533,6 @@ export class Dict {
   /** Begins to shrink when the table is mostly empty (under one in eight). */
   shrinkIfSparse(): void {
     if (this.rehashAt >= 0 || this.resizePaused) return;
-    if (this.spare.bytes > 0 && this.size < this.table.length * SPARE_LOAD) {
-      this.arena.discard(this.spare.drop());
-      this.tally();
-    }
     if (this.table.length > this.minBuckets && this.size < this.table.length / 8) {
       // In steps: while rehashing, SCAN visits all buckets that become one in the smaller table.
       this.resize(this.size === 0 ? 0 : Math.max(this.size, this.table.length / MAX_SHRINK));
@@ -549,8 +541,7 @@ export class Dict {
 
   /** Its tables, for whoever throws the dict away as a whole; it can't be used after that. */
   takeMemory(): Int32Array[] {
-    const spare = this.spare.take(this.spare.bytes / 4);
-    return [this.table, this.table1, spare, ...this.entries.splice(0).filter(beginsSlab)];
+    return [this.table, this.table1, ...this.entries.splice(0).filter(beginsSlab)];
   }
 
   /** Has all blocks moved to another arena, and freed in the one they were in. */
@@ -569,13 +560,12 @@ export class Dict {
   copy(arena: Arena): Dict {
     // One table is simpler to copy than two.
     while (this.rehashAt >= 0) this.rehashStep();
-    const copy = new Dict(arena, this.minBuckets);
+    const copy = new Dict(arena, this.minBuckets, undefined, this.stride);
     copy.table = this.table.slice();
     copy.mask = this.mask;
-    copy.prepareFrom = this.prepareFrom;
     copy.entries[0] = this.entries[0]!.slice();
     for (let i = 1; i < this.entries.length; i++) {
-      const segment = segmentAfter(copy.entries[i - 1]!, SEGMENT_WORDS);
+      const segment = segmentAfter(copy.entries[i - 1]!, this.stride << ENTRY_SHIFT);
       segment.set(this.entries[i]!);
       copy.entries.push(segment);
     }
@@ -613,8 +603,8 @@ export class Dict {
     const last = this.entries.length - 1;
     if (last < 1 || this.top > last << ENTRY_SHIFT) return false;
     const segment = this.entries.pop()!;
+    this.entryBytes -= segment.byteLength;
     if (beginsSlab(segment)) give(segment);
-    this.entryBytes -= ENTRY_BYTES << ENTRY_SHIFT;
     this.index?.fit(this.top);
     this.tally();
     return true;
@@ -643,7 +633,7 @@ export class Dict {
 
   /** Bytes of entries that are in use no more. */
   get unusedEntryBytes(): number {
-    return (this.top - 1 - this.size) * ENTRY_BYTES;
+    return (this.top - 1 - this.size) * this.stride * Int32Array.BYTES_PER_ELEMENT;
   }
 
   /**
@@ -665,7 +655,7 @@ export class Dict {
       else if (this.blockOf(last) === 0) this.top = last;
       else {
         this.renumber(last, gap);
-        this.entries[last >>> ENTRY_SHIFT]![((last & ENTRY_MASK) << 2) + BLOCK] = 0;
+        this.entries[last >>> ENTRY_SHIFT]![(last & ENTRY_MASK) * this.stride + BLOCK] = 0;
         this.top = last;
         moved(last, gap);
       }
@@ -677,7 +667,7 @@ export class Dict {
   /** Gives an entry a copy of its block, which lies in the arena `from`, in this dict's arena. */
   private adoptBlock(e: number, from: Arena): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
-    const at = ((e & ENTRY_MASK) << 2) + BLOCK;
+    const at = (e & ENTRY_MASK) * this.stride + BLOCK;
     const block = words[at]!;
     const bytes = from.bytes[block >>> SEGMENT_SHIFT]!;
     const start = (block & SEGMENT_MASK) << 3;
@@ -721,26 +711,36 @@ export class Dict {
   }
 
   private nextOf(e: number): number {
-    return this.entries[e >>> ENTRY_SHIFT]![((e & ENTRY_MASK) << 2) + NEXT]!;
+    return this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + NEXT]!;
   }
 
   /** First entry of the chain that this hash belongs to. */
   private chain(hash: number): number {
-    const b = hash & this.mask;
-    // The step before may have been the last.
-    if (this.rehashAt < 0) return this.table[b]!;
-    if (b < this.rehashAt) return this.table1[hash & this.mask1]!;
-    // Inserts go to the new table while rehashing: a bucket not yet moved may continue there.
-    return this.joined(b, hash);
+    const table = this.tableOf(hash);
+    return table[hash & (table.length - 1)]!;
   }
 
-  /**
-   * While rehashing, new entries go into the new table, so the chain of an unmoved bucket is in
-   * two parts. Moving that bucket now makes it one.
-   */
-  private joined(b: number, hash: number): number {
-    this.moveBucket(b);
-    return this.table1[hash & this.mask1]!;
+  private tableOf(hash: number): Int32Array {
+    return (hash & this.mask) < this.rehashAt ? this.table1 : this.table;
+  }
+
+  /** Makes an entry the first of its bucket. @returns the one that was */
+  private putFirst(e: number, hash: number): number {
+    const table = this.tableOf(hash);
+    const b = hash & (table.length - 1);
+    const next = table[b]!;
+    table[b] = e;
+    return next;
+  }
+
+  /** Touches the first three entries of the buckets that move next, so that their misses overlap. */
+  private fetchAhead(from: number): void {
+    const { table } = this;
+    const count = Math.min(REHASH_AHEAD, table.length - from);
+    // Entry 0 is followed by itself.
+    for (let i = 0; i < count; i++) AHEAD[i] = this.nextOf(table[from + i]!);
+    for (let i = 0; i < count; i++) AHEAD[i] = this.nextOf(this.nextOf(AHEAD[i]!));
+    this.fetchedTo = from + count;
   }
 
   private moveBucket(b: number): void {
@@ -748,7 +748,7 @@ export class Dict {
     let e = table[b]!;
     while (e !== 0) {
       const words = this.entries[e >>> ENTRY_SHIFT]!;
-      const at = (e & ENTRY_MASK) << 2;
+      const at = (e & ENTRY_MASK) * this.stride;
       const next = words[at + NEXT]!;
       const to = words[at]! & mask1;
       words[at + NEXT] = table1[to]!;
@@ -778,24 +778,23 @@ export class Dict {
     if (grown !== 0) this.meter.add(grown);
   }
 
-  /** Grows when the table is full, and makes the next one ready before it is. */
-  private growSoon(): void {
+  /** The table is full: it grows, unless that has to wait. */
+  private grow(): void {
     const { length } = this.table;
     if (this.resizePaused && this.size < length * PAUSED_LOAD) return;
     if (this.meter !== undefined && this.size <= length * CROWDED_LOAD) {
       if (!this.meter.hasRoomFor(length * 2 * BUCKET_BYTES)) return;
     }
-    if (this.size > this.mask) this.resize(this.size + 1);
-    else if (this.spare.advance(length * 2)) this.tally();
+    this.resize(this.size + 1);
   }
 
   private resize(count: number): void {
     let buckets = this.minBuckets;
     while (buckets < count && buckets < MAX_BUCKETS) buckets *= 2;
     if (buckets === this.table.length) return;
-    this.table1 = this.spare.take(buckets);
+    this.table1 = new Int32Array(buckets);
     this.mask1 = buckets - 1;
-    this.prepareFrom = SpareTable.from(buckets);
+    this.fetchedTo = 0;
     this.rehashAt = 0;
     this.tally();
     if (this.size === 0) this.finishRehash();
@@ -820,14 +819,12 @@ export class Dict {
     const segment = top >>> ENTRY_SHIFT;
     const words = this.entries[segment];
     if (words === undefined) {
-      this.entries.push(segmentAfter(this.entries[segment - 1]!, SEGMENT_WORDS));
-      this.entryBytes += ENTRY_BYTES << ENTRY_SHIFT;
+      this.entries.push(segmentAfter(this.entries[segment - 1]!, this.stride << ENTRY_SHIFT));
+      this.entryBytes += this.entries[segment]!.byteLength;
       this.tally();
-    } else if ((top & ENTRY_MASK) << 2 >= words.length) {
+    } else if ((top & ENTRY_MASK) * this.stride >= words.length) {
       // Only the first segment is shorter than the others.
-      const bigger = new Int32Array(words.length * 2);
-      bigger.set(words);
-      this.entries[segment] = bigger;
+      this.entries[segment] = lengthened(words, words.length * 2, this.stride << ENTRY_SHIFT);
       this.entryBytes += words.byteLength;
       this.tally();
     }
@@ -836,13 +833,8 @@ export class Dict {
   }
 
   private unlink(e: number, hash: number): void {
-    let table = this.table;
-    let b = hash & this.mask;
-    if (this.rehashAt >= 0) {
-      this.chain(hash);
-      table = this.table1;
-      b = hash & this.mask1;
-    }
+    const table = this.tableOf(hash);
+    const b = hash & (table.length - 1);
     let at = table[b]!;
     if (at === e) {
       table[b] = this.nextOf(e);
@@ -851,7 +843,7 @@ export class Dict {
     while (at !== 0) {
       const following = this.nextOf(at);
       if (following === e) {
-        this.entries[at >>> ENTRY_SHIFT]![((at & ENTRY_MASK) << 2) + NEXT] = this.nextOf(e);
+        this.entries[at >>> ENTRY_SHIFT]![(at & ENTRY_MASK) * this.stride + NEXT] = this.nextOf(e);
         return;
       }
       at = following;
@@ -862,19 +854,15 @@ export class Dict {
   /** Moves an entry, which must be in its bucket, to a number that is not. */
   private renumber(e: number, to: number): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
-    const at = (e & ENTRY_MASK) << 2;
+    const at = (e & ENTRY_MASK) * this.stride;
     const hash = words[at + HASH]!;
     const target = this.entries[to >>> ENTRY_SHIFT]!;
-    const toAt = (to & ENTRY_MASK) << 2;
+    const toAt = (to & ENTRY_MASK) * this.stride;
     this.unlink(e, hash);
     target[toAt + HASH] = hash;
     target[toAt + BLOCK] = words[at + BLOCK]!;
-    target[toAt + META] = words[at + META]!;
-    const rehashing = this.rehashAt >= 0;
-    const table = rehashing ? this.table1 : this.table;
-    const b = hash & (rehashing ? this.mask1 : this.mask);
-    target[toAt + NEXT] = table[b]!;
-    table[b] = to;
+    if (this.stride > META) target[toAt + META] = words[at + META]!;
+    target[toAt + NEXT] = this.putFirst(to, hash);
     if (this.index === undefined) return;
     this.locate(to);
     this.index.remove(e, this.buf, this.keyOff, this.keyLen);
@@ -924,6 +912,8 @@ export class Dict {
   }
 }
 
+/** What `fetchAhead` fills, so that its loads are kept. */
+const AHEAD = new Int32Array(REHASH_AHEAD);
 /** What `warm` fills; its content means nothing between calls. */
 const WARM_SCRATCH = new Int32Array(3 * WARM_MAX + 1);
 const AGAIN = WARM_MAX;

@@ -27,8 +27,8 @@
  * back. Node 0 is the head; as a link's target 0 says "none". Half of the nodes take 24 bytes, the
  * mean is 37.
  *
- * Segments are of one size, but the first one begins small and grows: so no growth copies more than
- * 2 MiB. Freed nodes are chained by height and used again.
+ * Segments are of one size, but the first one begins small and grows (see slab.ts).
+ * Freed nodes are chained by height and used again.
  *
  * Invariants: the nodes of level 0 are exactly the entries of the dict; the spans of a level, from
  * the head to the end, add up to `size`; a link's key is that of its target's score. A node keeps
@@ -39,8 +39,7 @@
 import { type Dict, WARM_MAX } from './dict.js';
 import { DOUBLE_FIELD } from './double-field.js';
 import { compareBytes } from './move-bytes.js';
-import { release } from './release.js';
-import { beginsSlab, segmentAfter } from './slab.js';
+import { beginsSlab, lengthened, segmentAfter } from './slab.js';
 
 /** Units of a segment, as a shift: 2^18 units are 2 MiB. */
 const SEGMENT_SHIFT = 18;
@@ -559,11 +558,8 @@ export class SkipList {
   private growFirst(units: number): void {
     const before = this.scores[0]!;
     const wanted = Math.max(units, before.length + (before.length >>> 1));
-    const bigger = new Int32Array(2 * Math.min(wanted, SEGMENT_UNITS));
-    const old = this.words[0]!;
-    bigger.set(old);
-    this.setSegment(0, bigger);
-    release(old);
+    const words = 2 * Math.min(wanted, SEGMENT_UNITS);
+    this.setSegment(0, lengthened(this.words[0]!, words, SEGMENT_WORDS));
   }
 
   private addSegment(i: number): void {

@@ -15,6 +15,27 @@
  */
 import { SEGMENT_BYTES } from './arena.js';
 
+/** A first segment of more bytes than this is not copied again. */
+const COPIED_MAX_BYTES = 512 * 1024;
+
+/**
+ * A table's first segment with more words; the one given can't be used any more. While it is small it
+ * is copied. Then it gets a buffer of its full size, and grows within that: so no copy takes long, and
+ * no big old half is left behind.
+ */
+export function lengthened(
+  first: Int32Array,
+  words: number,
+  fullWords: number,
+): Int32Array<ArrayBuffer> {
+  const buffer = first.buffer as ArrayBuffer;
+  if (words * 4 <= buffer.byteLength) return new Int32Array(buffer, 0, words);
+  const room = words * 4 > COPIED_MAX_BYTES ? fullWords : words;
+  const longer = new Int32Array(new ArrayBuffer(room * 4), 0, words);
+  longer.set(first);
+  return longer;
+}
+
 /** The segment after this one, of so many words: next to it where there is room. */
 export function segmentAfter(previous: Int32Array, words: number): Int32Array<ArrayBuffer> {
   const buffer = previous.buffer as ArrayBuffer;

@@ -76,8 +76,6 @@ export class Database {
 
   /** What counts `objectBytes` now, and the rest of the content. */
   private counting: MemoryMeter | undefined = undefined;
-  /** Memory that nothing needs any more, not yet given back. */
-  private readonly discarded: BigArray[] = [];
   /** Objects of flushed keys, which may have such memory. */
   private readonly flushed: ObjectTable[] = [];
 
@@ -97,6 +95,8 @@ export class Database {
     private readonly meter = new MemoryMeter(),
     /** Whether it knows the keys of each hash slot: on a node of a cluster. */
     private readonly indexesSlots = false,
+    /** Memory that nothing needs any more, not yet given back. */
+    private readonly discarded: BigArray[] = [],
   ) {
     this.objectBytes = 0;
     this.avgTtlMs = 0;
@@ -591,9 +591,13 @@ export class Database {
     cut.detached(twin);
   }
 
-  /** An empty database for what only a snapshot needs. Its meter is its own: that is no one's data. */
+  /**
+   * An empty database for what only a snapshot needs, or for a value that is being built. Its meter is
+   * its own: that is no one's data. What it discards is given back by this one.
+   */
   twin(): Database {
-    const twin = new Database(this.index, this.hasher, this.limits, this.debugArena);
+    const { debugArena, discarded, hasher, index, limits } = this;
+    const twin = new Database(index, hasher, limits, debugArena, undefined, false, discarded);
     twin.clock = this.clock;
     return twin;
   }

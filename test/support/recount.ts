@@ -60,7 +60,6 @@ interface DictInside {
   entries: Int32Array[];
   table: Int32Array;
   table1: Int32Array;
-  spare: { table: Int32Array };
 }
 
 export interface Recounted {
@@ -261,8 +260,8 @@ export class Recount {
   }
 
   private tablesOf(dict: Dict): number {
-    const { entries, table, table1, spare } = dict as unknown as DictInside;
-    return sum([...entries, table, table1, spare.table]);
+    const { entries, table, table1 } = dict as unknown as DictInside;
+    return sum([...entries, table, table1]);
   }
 
   /** Notes a block. @param size that its owner thinks it was asked for with */

@@ -5,7 +5,7 @@
  * random member is a random number, and each is exactly as likely as the others.
  */
 import type { Arena } from '../../datastructs/arena.js';
-import { Dict, type TableOwner } from '../../datastructs/dict.js';
+import { Dict, EntryWords, type TableOwner } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/siphash.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
@@ -28,9 +28,10 @@ export class DictSet implements OwnedObject, TableOwner {
 
   /** An empty set. @param arena of the database @param count members to be expected */
   static create(arena: Arena, hasher: SipHasher, count: number): DictSet {
-    const set = new DictSet(new Dict(arena), hasher);
+    const dict = new Dict(arena, undefined, undefined, EntryWords.WithoutMeta);
+    const set = new DictSet(dict, hasher);
     if (count > OWN_ARENA_MEMBERS) set.takeArena();
-    set.dict.expand(count);
+    dict.expand(count);
     return set;
   }
 

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Arena, SEGMENT_BYTES } from '../../../src/datastructs/arena.js';
 import { blockSize } from '../../../src/datastructs/block-lengths.js';
-import { Dict, WARM_MAX } from '../../../src/datastructs/dict.js';
+import { Dict, EntryWords, WARM_MAX } from '../../../src/datastructs/dict.js';
 import type { BigArray } from '../../../src/datastructs/release.js';
 import { SipHasher } from '../../../src/datastructs/siphash.js';
 
@@ -521,6 +521,20 @@ describe('a dict', () => {
     expect(slabs()).toEqual([]);
     dict.trim((array) => discarded.push(array));
     expect(slabs()).toHaveLength(1);
+  });
+
+  it('keeps entries without meta in 12 bytes, through growth, copying and removal', () => {
+    const dict = new Dict(new Arena(), undefined, undefined, EntryWords.WithoutMeta);
+    const count = 300_000;
+    const key = Buffer.alloc(4);
+    const hashOf = (i: number) => hasher.hash(key, 0, key.writeInt32LE(i));
+    for (let i = 0; i < count; i++) dict.insert(key, 0, 4, hashOf(i), 0, -1);
+    const copy = dict.copy(new Arena());
+    expect(copy.tableBytes).toBe((12 + 4) << 19);
+    for (let i = 0; i < count; i++) copy.removeDense(copy.find(key, 0, 4, hashOf(i)));
+    copy.trim();
+    expect(copy.arena.usedBytes).toBe(0);
+    expect(copy.tableBytes).toBe((12 << 18) + (4 << 19));
   });
 
   it('tells how long its chains are', () => {
