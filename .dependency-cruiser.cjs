@@ -21,7 +21,7 @@
  *     scripting
  *     persistence  memory
  *     blocking  tracking  migration  observability
- *     execution
+ *     execution  io
  *     network  pubsub  transactions
  *     clients
  *     acl
@@ -85,6 +85,7 @@ const ROOM_MAY_IMPORT = {
   pubsub: ['clients', ...GROUND],
   transactions: ['clients', ...GROUND],
   execution: ['clients', 'acl', ...GROUND],
+  io: ['network', 'clients', ...GROUND],
   blocking: ['execution', 'clients', ...GROUND],
   tracking: ['execution', 'clients', ...GROUND],
   migration: ['execution', 'clients', 'network', ...GROUND],

@@ -104,4 +104,5 @@ export default defineConfig([
   tool('check-rdb'),
   tool('respd-sentinel', 'tools/sentinel.js'),
   worker,
+  tool('io-worker', 'server/io/worker-main.js'),
 ]);

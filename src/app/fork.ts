@@ -5,7 +5,7 @@ import { ClientFlag, ClientGate } from '../server/api/client.js';
 import type { ClientImpl } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import { IN_PROCESS } from '../server/clients/peers.js';
-import { Transport } from '../server/clients/transport.js';
+import { StreamTransport } from '../server/clients/transport.js';
 import type { ForkedServer } from '../server/scripting/debug-forks.js';
 
 /** What is needed of the server. */
@@ -23,7 +23,7 @@ export class Fork implements ForkedServer {
   }
 
   join(stream: Duplex, { db, flags, gate, resp, user }: ClientImpl): void {
-    const client = this.server.clients.add(Transport.over(stream), IN_PROCESS)!;
+    const client = this.server.clients.add(StreamTransport.over(stream), IN_PROCESS)!;
     client.flags |= flags & ClientFlag.ScriptDebug;
     client.gate = gate & ClientGate.Restricted;
     client.authenticated = true;

@@ -30,7 +30,7 @@ import { MessageBuffer } from '../server/clients/message-buffer.js';
 import { OutputBudget } from '../server/clients/output-budget.js';
 import { IN_PROCESS, type Peer } from '../server/clients/peers.js';
 import { TimeSlices } from '../server/clients/time-slices.js';
-import { Transport } from '../server/clients/transport.js';
+import { StreamTransport } from '../server/clients/transport.js';
 import { Turn } from '../server/clients/turn.js';
 import type { ServerClock } from '../server/clock.js';
 import { CommandTableImpl } from '../server/command-table/command-table.js';
@@ -41,6 +41,7 @@ import type { CommandListeners } from '../server/execution/command-processor.js'
 import { CrossProtocolGuard } from '../server/execution/cross-protocol.js';
 import { Execution } from '../server/execution/execution.js';
 import { Gate, type GateParts, ServerGate } from '../server/execution/gate.js';
+import { IoThreads } from '../server/io/io-threads.js';
 import { ServerLifecycle } from '../server/lifecycle.js';
 import type { ServerLog } from '../server/log.js';
 import { followAccessClock } from '../server/memory/access-clock.js';
@@ -291,6 +292,8 @@ export class Server implements ServerApi {
       freePorts: options.freePorts ?? new Set(),
       keepsProcess: options.keepsProcess ?? true,
       onConnection: (transport, peer) => clients.add(transport, peer),
+      files: this.spareFiles,
+      makeThreads: (parts) => new IoThreads(parts),
     });
     this.lifecycle = new ServerLifecycle({
       clock,
@@ -451,7 +454,7 @@ export class Server implements ServerApi {
 
   /** Takes a connection that is no socket of its own: for tests, embedding, the web face. */
   attach(stream: Duplex, peer: Peer = IN_PROCESS): void {
-    this.clients.add(Transport.over(stream), peer);
+    this.clients.add(StreamTransport.over(stream), peer);
   }
 
   /** Stops listening, ends all connections and frees what is held. */

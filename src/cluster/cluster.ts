@@ -16,7 +16,7 @@ import { ReplyError } from '../resp/reply-error.js';
 import type { TimerHandle } from '../server/api/clock.js';
 import type { ClusterAdmin, ClusterApi, LinkDirection } from '../server/api/cluster.js';
 import type { Peer } from '../server/clients/peers.js';
-import { Transport } from '../server/clients/transport.js';
+import { StreamTransport, type Transport } from '../server/clients/transport.js';
 import type { ServerPart } from '../server/part.js';
 import { FirstSync } from './birth.js';
 import { Bus } from './bus/bus.js';
@@ -129,7 +129,7 @@ export class Cluster implements ClusterApi, ServerPart {
 
   /** Takes a connection of the bus that is no socket of its own. */
   attach(stream: Duplex, peer: Peer): void {
-    this.accept(Transport.over(stream), peer);
+    this.accept(StreamTransport.over(stream), peer);
   }
 
   // ---- what comes in

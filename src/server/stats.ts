@@ -22,6 +22,10 @@ export class Stats implements ServerStats {
   /** Read and write calls on sockets. */
   readsProcessed = DOUBLE_FIELD;
   writesProcessed = DOUBLE_FIELD;
+  /** Those that I/O threads have made, and whether there are such threads now. */
+  threadedReads = DOUBLE_FIELD;
+  threadedWrites = DOUBLE_FIELD;
+  hasIoThreads = false;
   errorReplies = DOUBLE_FIELD;
   /** Error replies by code, for INFO errorstats. */
   readonly errorsByCode = new Map<string, number>();
@@ -110,6 +114,8 @@ export class Stats implements ServerStats {
     this.netOutputBytes = 0;
     this.readsProcessed = 0;
     this.writesProcessed = 0;
+    this.threadedReads = 0;
+    this.threadedWrites = 0;
     this.errorReplies = 0;
     this.unexpectedErrorReplies = 0;
     this.errorsByCode.clear();

@@ -19,6 +19,7 @@ import {
   startRealRedis,
 } from '../support/real-redis.js';
 import { type Arg, type Reply, RespClient, showReply } from '../support/resp-client.js';
+import { THREADS } from '../support/threads.js';
 import { type Form, formsOf, isSince } from './forms.js';
 import { Random } from './random.js';
 import { RequestGenerator } from './requests.js';
@@ -64,7 +65,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
   let commandWords: string[];
 
   beforeAll(async () => {
-    respd = await createServer();
+    respd = await createServer(THREADS);
     redis = await startRealRedis();
     ours = await RespClient.connect(respd.port);
     theirs = await redis.connect();

@@ -15,6 +15,7 @@ import {
   startRealRedis,
 } from '../support/real-redis.js';
 import { type Reply, RespClient } from '../support/resp-client.js';
+import { THREADS } from '../support/threads.js';
 import { formsOf, isSince } from './forms.js';
 
 /** A reply as plain values: maps as objects, and sets in order. */
@@ -47,7 +48,7 @@ describeWithRedis('The command table', () => {
   let clients: RespClient[];
 
   beforeAll(async () => {
-    respd = await createServer({ port: 0 });
+    respd = await createServer({ ...THREADS, port: 0 });
     redis = await startRealRedis();
     clients = [await RespClient.connect(respd.port), await redis.connect()];
     for (const client of clients) await client.send('HELLO', '3');

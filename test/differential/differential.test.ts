@@ -41,6 +41,7 @@ import {
   redisVersion,
   startRealRedis,
 } from '../support/real-redis.js';
+import { THREADS } from '../support/threads.js';
 import { LOW_THRESHOLDS } from './collection-rules.js';
 import { formsOf } from './forms.js';
 import { RULES, ruleOf, weightOf } from './rules.js';
@@ -77,7 +78,14 @@ describeWithRedis('respd beside a real redis-server', () => {
       warnings = [];
       const warning = (message: string) => void warnings.push(message);
       const log = { debug() {}, verbose() {}, notice() {}, warning };
-      respd = await createServer({ port: 0, ...LIMITS, ...AS_A_PROCESS, debugArena: true, log });
+      respd = await createServer({
+        ...THREADS,
+        port: 0,
+        ...LIMITS,
+        ...AS_A_PROCESS,
+        debugArena: true,
+        log,
+      });
       redis = await startRealRedis(Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]));
     });
 

@@ -23,6 +23,7 @@ import {
   startRealRedis,
 } from '../support/real-redis.js';
 import { RespClient, run, showReply } from '../support/resp-client.js';
+import { THREADS } from '../support/threads.js';
 import { type Form, formsOf } from './forms.js';
 import { Random } from './random.js';
 import { runStream } from './stream.js';
@@ -132,7 +133,7 @@ function removals(folder: string): string[] {
 describeWithRedis('eviction beside a real redis-server', () => {
   beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'respd-eviction-'));
-    respd = await createServer({ port: 0, dir, ...LOG });
+    respd = await createServer({ ...THREADS, port: 0, dir, ...LOG });
     redis = await startRealRedis(Object.entries(LOG).flatMap(([k, v]) => [`--${k}`, String(v)]));
     sides = [await connect(respd.port), await connect(redis.port)];
     await both('CONFIG', 'SET', 'notify-keyspace-events', 'Ee', 'maxmemory-samples', '64');

@@ -13,6 +13,7 @@ import {
   redisVersion,
   startRealRedis,
 } from '../support/real-redis.js';
+import { THREADS } from '../support/threads.js';
 import { type Form, formsOf, isSince } from './forms.js';
 import { runStream } from './stream.js';
 
@@ -31,7 +32,7 @@ describeWithRedis('how often keys are used, beside a real redis-server', () => {
   let redis: RealRedis;
 
   beforeEach(async () => {
-    respd = await createServer({ port: 0, ...LIMITS });
+    respd = await createServer({ ...THREADS, port: 0, ...LIMITS });
     redis = await startRealRedis(Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]));
   });
 

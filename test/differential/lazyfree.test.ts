@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
 import { RespClient, run } from '../support/resp-client.js';
+import { THREADS } from '../support/threads.js';
 
 const SET = `local t = {} for i = 1, 300 do t[i] = 'm' .. i end redis.call('sadd', KEYS[1], unpack(t))`;
 const HASH = `local t = {} for i = 1, 800 do t[i] = string.rep('f', 70) .. i end redis.call('hset', KEYS[1], unpack(t))`;
@@ -47,7 +48,7 @@ describeWithRedis('lazy freeing beside a real redis-server', () => {
   let clients: RespClient[];
 
   beforeEach(async () => {
-    respd = await createServer({ port: 0 });
+    respd = await createServer({ ...THREADS, port: 0 });
     redis = await startRealRedis();
     clients = [await RespClient.connect(respd.port), await RespClient.connect(redis.port)];
   });

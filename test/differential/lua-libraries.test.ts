@@ -20,6 +20,7 @@ import { LuaError, type LuaTable } from '../../src/scripting/lua/value.js';
 import { FakeLua } from '../support/fake-lua.js';
 import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
 import { RespClient } from '../support/resp-client.js';
+import { THREADS } from '../support/threads.js';
 import { callSource, type LibraryCall, LibraryCalls } from './lua-library-cases.js';
 import { DUMP_SOURCE, type Dump, dump, dumpOf, toValue } from './lua-values.js';
 import { Random } from './random.js';
@@ -109,7 +110,7 @@ describeWithRedis("the libraries of scripts beside a real redis-server's", () =>
   it(
     'give the same when scripts of respd call them',
     async () => {
-      const respd = await createServer({ port: 0 });
+      const respd = await createServer({ ...THREADS, port: 0 });
       const ours = await RespClient.connect(respd.port);
       try {
         const maker = new LibraryCalls(new Random(SEEDS[0]!));

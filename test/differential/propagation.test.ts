@@ -31,6 +31,7 @@ import {
   startRealRedis,
 } from '../support/real-redis.js';
 import { RespClient, showReply } from '../support/resp-client.js';
+import { THREADS } from '../support/threads.js';
 import { type Form, formsOf, isSince } from './forms.js';
 import { runStream } from './stream.js';
 
@@ -65,7 +66,7 @@ describeWithRedis('the append-only file beside that of a real redis-server', () 
 
   beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'respd-propagation-'));
-    respd = await createServer({ port: 0, dir, ...LIMITS, ...LOG });
+    respd = await createServer({ ...THREADS, port: 0, dir, ...LIMITS, ...LOG });
     const options = Object.entries({ ...LIMITS, ...LOG });
     redis = await startRealRedis(options.flatMap(([k, v]) => [`--${k}`, String(v)]));
     for (const { port } of [respd, redis]) await keepDueKeys(port);

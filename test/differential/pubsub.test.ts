@@ -23,6 +23,7 @@ import {
   startRealRedis,
 } from '../support/real-redis.js';
 import { type Reply, ReplyDecoder, showReply } from '../support/resp-client.js';
+import { THREADS } from '../support/threads.js';
 import { isSince } from './forms.js';
 import { Random } from './random.js';
 import { connectSide, endSide, type Side, type SideStep, takeStep } from './sides.js';
@@ -210,7 +211,7 @@ describeWithRedis('pub/sub, as a real server has it', () => {
 
   beforeAll(async () => {
     real = await startRealRedis(['--enable-debug-command', 'yes']);
-    server = await createServer({ port: 0, 'enable-debug-command': 'yes' });
+    server = await createServer({ ...THREADS, port: 0, 'enable-debug-command': 'yes' });
   });
 
   afterAll(async () => {

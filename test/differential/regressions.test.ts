@@ -19,6 +19,7 @@ import {
   startRealRedis,
 } from '../support/real-redis.js';
 import { encodeCommand, type Received, RespClient } from '../support/resp-client.js';
+import { THREADS } from '../support/threads.js';
 import { FormTable, formsOf } from './forms.js';
 import { latin1 } from './pools.js';
 import { versionDifference } from './versions.js';
@@ -32,7 +33,7 @@ describeWithRedis('respd answers as Redis does', () => {
   let theirs: RespClient;
 
   beforeAll(async () => {
-    respd = await createServer({ port: 0, debugArena: true });
+    respd = await createServer({ ...THREADS, port: 0, debugArena: true });
     redis = await startRealRedis();
   });
 

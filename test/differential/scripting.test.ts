@@ -12,6 +12,7 @@ import {
   redisVersion,
   startRealRedis,
 } from '../support/real-redis.js';
+import { THREADS } from '../support/threads.js';
 import { isSince } from './forms.js';
 import { Random } from './random.js';
 import { ScriptRequests } from './script-requests.js';
@@ -30,7 +31,7 @@ describeWithRedis('scripts, as a real server runs them', () => {
 
   beforeAll(async () => {
     real = await startRealRedis(['--enable-debug-command', 'yes']);
-    server = await createServer({ port: 0, 'enable-debug-command': 'yes' });
+    server = await createServer({ ...THREADS, port: 0, 'enable-debug-command': 'yes' });
   });
 
   afterAll(async () => {

@@ -13,6 +13,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
+import { THREADS } from '../support/threads.js';
 import { Random } from './random.js';
 import { connectSide, endSide, type Side, type SideStep, takeStep } from './sides.js';
 
@@ -90,7 +91,7 @@ describeWithRedis('client-side caching, as a real server has it', () => {
 
   beforeAll(async () => {
     real = await startRealRedis(['--enable-debug-command', 'yes']);
-    server = await createServer({ port: 0, 'enable-debug-command': 'yes' });
+    server = await createServer({ ...THREADS, port: 0, 'enable-debug-command': 'yes' });
   });
 
   afterAll(async () => {

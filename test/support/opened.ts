@@ -16,6 +16,7 @@ import { afterEach } from 'vitest';
 import { type CreateServerOptions, createServer, type RespdServer } from '../../src/index.js';
 import { RespClient } from './resp-client.js';
 import type { ServerProcess } from './server-process.js';
+import { THREADS } from './threads.js';
 
 export class Opened {
   private readonly open: { close(): unknown }[] = [];
@@ -40,7 +41,7 @@ export class Opened {
 
   /** A server in this process. */
   async server(options: CreateServerOptions = {}): Promise<RespdServer> {
-    return this.keep(await createServer({ debugArena: true, ...options }));
+    return this.keep(await createServer({ debugArena: true, ...THREADS, ...options }));
   }
 
   /** A client that shows each byte. */

@@ -10,11 +10,16 @@ import { join } from 'node:path';
 import { distFile } from './dist.js';
 import { findRedisServer } from './real-redis.js';
 import { RespClient } from './resp-client.js';
+import { IO_THREADS } from './threads.js';
 
 /** What both servers log once they serve. */
 const READY = /ready to accept connections/i;
 const KEPT_OUTPUT_CHARS = 256 * 1024;
 const PATIENCE_MS = 30_000;
+
+/** Threads serve TCP only. Each process of tests has its own ports for that, below those of the system. */
+let portsTaken = 0;
+const nextPort = () => 20_000 + (process.pid % 100) * 100 + (portsTaken++ % 100);
 
 /** Connects to a server's Unix socket. */
 export function connectTo(path: string): Promise<RespClient> {
@@ -40,6 +45,7 @@ export class ServerProcess {
   readonly ended: Promise<ProcessEnd>;
   private end: ProcessEnd | undefined = undefined;
   private readonly child: ChildProcess;
+  private readonly threadsPort: number | undefined;
   private readonly waiting = new Set<() => void>();
 
   private constructor(
@@ -50,6 +56,11 @@ export class ServerProcess {
   ) {
     const [program, ...before] = command;
     const own = ['--port', '0', '--unixsocket', this.socket, '--dir', dir];
+    if (IO_THREADS > 1 && command.includes(distFile('main.js'))) {
+      own.push('--io-threads', `${IO_THREADS}`);
+      this.threadsPort = args.includes('--port') ? undefined : nextPort();
+      if (this.threadsPort) own.push('--port', `${this.threadsPort}`, '--bind', '127.0.0.1');
+    }
     this.child = spawn(program!, [...before, ...own, ...args], {
       cwd: dir,
       env: { ...process.env, ...env },
@@ -135,7 +146,7 @@ export class ServerProcess {
   }
 
   connect(): Promise<RespClient> {
-    return connectTo(this.socket);
+    return this.threadsPort ? RespClient.connect(this.threadsPort) : connectTo(this.socket);
   }
 
   /** Kills it, at once unless told otherwise. */

@@ -49,7 +49,7 @@ export const serverSection: InfoSection = {
     yield ['lru_clock', keyspace.databases[0]!.clock];
     yield ['executable', identity.executable];
     yield ['config_file', identity.configFile];
-    yield ['io_threads_active', 0];
+    yield ['io_threads_active', context.stats.hasIoThreads ? 1 : 0];
     const endMs = context.shutdownAtMs();
     if (endMs !== undefined) yield ['shutdown_in_milliseconds', Math.max(0, endMs - now)];
     for (const listener of context.listeners()) {

@@ -65,8 +65,8 @@ export const statsSection: InfoSection = {
     yield ['dump_payload_sanitizations', 0];
     yield ['total_reads_processed', stats.readsProcessed];
     yield ['total_writes_processed', stats.writesProcessed];
-    yield ['io_threaded_reads_processed', 0];
-    yield ['io_threaded_writes_processed', 0];
+    yield ['io_threaded_reads_processed', stats.threadedReads];
+    yield ['io_threaded_writes_processed', stats.threadedWrites];
     yield ['reply_buffer_shrinks', 0];
     yield ['reply_buffer_expands', 0];
     yield ['eventloop_cycles', stats.turns];

@@ -2,12 +2,13 @@
 import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
 import type { Log } from '../../server/api/log.js';
 import { networkPeer, type Peer } from '../../server/clients/peers.js';
-import { Transport } from '../../server/clients/transport.js';
+import { StreamTransport, type Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { ListenError, PortListener, reachableAt } from '../../server/network/listeners.js';
 import type { Network } from '../../server/network/network.js';
-import { TlsAcceptor } from '../../server/network/tls/acceptor.js';
+import { handshakeFailure, TlsAcceptor } from '../../server/network/tls/acceptor.js';
+import { acceptorSettings, serverOptions } from '../../server/network/tls/settings.js';
 
 const MAX_PORT = 65535;
 
@@ -27,7 +28,11 @@ export class BusListener {
 
   constructor(private readonly parts: BusListenerParts) {
     const { clock, config, keepsProcess, log, onConnection } = parts;
-    this.acceptor = new TlsAcceptor({ clock, log, onConnection, onFailed: () => {} });
+    this.acceptor = new TlsAcceptor({
+      clock,
+      onConnection,
+      onFailed: (peer, words) => log.warning(handshakeFailure(peer, words)),
+    });
     parts.network.onCertificates = () => this.configureTls();
     this.listener = new PortListener({
       kind: 'cluster',
@@ -36,7 +41,7 @@ export class BusListener {
       onSocket: (socket) => {
         const peer = networkPeer(socket);
         if (config.values['tls-cluster']) this.acceptor.accept(socket, peer);
-        else onConnection(Transport.over(socket), peer);
+        else onConnection(StreamTransport.over(socket), peer);
       },
     });
   }
@@ -67,8 +72,8 @@ export class BusListener {
 
   /** A certificate is all that the bus knows a node by: it is asked for whatever holds for clients. */
   private configureTls(): void {
-    const { values } = this.parts.config;
-    if (values['tls-cluster']) this.acceptor.configure({ ...values, 'tls-auth-clients': 'yes' });
+    const values = { ...this.parts.config.values, 'tls-auth-clients': 'yes' as const };
+    if (values['tls-cluster']) this.acceptor.use(acceptorSettings(serverOptions(values), values));
   }
 
   async close(): Promise<void> {

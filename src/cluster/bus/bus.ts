@@ -9,7 +9,7 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Log } from '../../server/api/log.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
-import { Transport } from '../../server/clients/transport.js';
+import { StreamTransport, type Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
 import type { Dial } from '../../server/network/dial.js';
@@ -74,7 +74,7 @@ export class Bus implements ConnectionEvents {
     try {
       const stream = dial(target, () => {
         if (!this.connections.has(connection)) return;
-        connection.open(Transport.over(stream), peerOf(stream, host));
+        connection.open(StreamTransport.over(stream), peerOf(stream, host));
         onOpen(connection);
       });
       connection.dialled = stream;

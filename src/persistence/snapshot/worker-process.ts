@@ -9,7 +9,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { parse } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
+import { builtFile } from '../../platform/built-file.js';
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import { READY, type SaveAnswer } from './frames.js';
@@ -58,11 +58,7 @@ export const WORKER_FOLDER = parse(process.execPath).root;
 
 /** What is run: Node.js, its options, and the program. */
 export function workerCommand(): readonly [string, ...string[]] {
-  // Beside the bundle; where the sources run as they are (tests), in dist.
-  const isSource = import.meta.url.endsWith('.ts');
-  const program = isSource ? '../../../dist/snapshot-worker.js' : './snapshot-worker.js';
-  const path = fileURLToPath(new URL(program, import.meta.url));
-  return [process.execPath, ...NODE_OPTIONS, path];
+  return [process.execPath, ...NODE_OPTIONS, builtFile('snapshot-worker.js')];
 }
 
 export function workerEnvironment(): NodeJS.ProcessEnv {

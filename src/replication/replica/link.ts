@@ -18,7 +18,7 @@ import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Config } from '../../server/api/config.js';
 import type { LinkState, MasterAddress, StreamPosition } from '../../server/api/replication.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
-import { descriptorOf, Transport } from '../../server/clients/transport.js';
+import { descriptorOf, StreamTransport, type Transport } from '../../server/clients/transport.js';
 import { type ConnectionEnd, type ConnectionParts, MasterConnection } from './link-connection.js';
 
 /** Who carries out the master's commands, once the data are there. */
@@ -201,7 +201,7 @@ export class MasterLink {
     this.refusals = 0;
     this.isConnected = true;
     const descriptor = stream instanceof Socket ? descriptorOf(stream) : -1;
-    begin(Transport.over(stream, descriptor), this.peerOf(stream));
+    begin(StreamTransport.over(stream, descriptor), this.peerOf(stream));
     // It may have ended while its data were loaded: nobody would be told.
     if (stream.destroyed) {
       this.parts.commands.leave();

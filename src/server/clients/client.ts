@@ -108,7 +108,6 @@ export class ClientImpl implements Client {
   readonly id: number;
   readonly addr: string;
   readonly laddr: string;
-  readonly fd: number;
   readonly createdMs: number;
   readonly isLocal: boolean;
   readonly isTls: boolean;
@@ -180,7 +179,6 @@ export class ClientImpl implements Client {
     this.id = options.id;
     this.addr = options.addr;
     this.laddr = options.laddr;
-    this.fd = transport.descriptor;
     this.isLocal = options.isLocal;
     this.isTls = options.isTls;
     this.createdMs = options.createdMs;
@@ -326,6 +324,10 @@ export class ClientImpl implements Client {
 
   get outputChunks(): number {
     return this.output.count + (this.transport.buffered > 0 ? 1 : 0);
+  }
+
+  get fd(): number {
+    return this.transport.descriptor;
   }
 
   get isReading(): boolean {

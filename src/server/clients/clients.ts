@@ -22,7 +22,7 @@ import type { OutputLimitValues } from './output-limits.js';
 import { NOBODY, type Peer } from './peers.js';
 import { describeQueryBufferLimit } from './protocol-error.js';
 import type { TimeSlices } from './time-slices.js';
-import { Transport, type TransportEvents } from './transport.js';
+import { StreamTransport, type Transport, type TransportEvents } from './transport.js';
 import type { Turn } from './turn.js';
 
 export interface ClientsParts {
@@ -197,7 +197,7 @@ export class Clients implements ClientRegistry, ClientHost {
   makeInternal(): ClientImpl {
     const { clock, executor, firstDatabase } = this.parts;
     const nowhere = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-    return new ClientImpl(Transport.over(nowhere), this, {
+    return new ClientImpl(StreamTransport.over(nowhere), this, {
       ...NOBODY,
       id: 0,
       createdMs: clock.monotonicNow(),

@@ -17,7 +17,6 @@
 import { writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { TLSSocket } from 'node:tls';
 import { IS_NODE } from '../../platform/runtime.js';
 import { nextTick } from '../../platform/timers.js';
 
@@ -41,11 +40,44 @@ export interface TransportEvents {
   onClose(): void;
 }
 
+/** A connection: a stream of this thread, or a socket that another one has (../io). */
+export interface Transport {
+  /** The number of its socket, for reports; -1: unknown. */
+  readonly descriptor: number;
+  /**
+   * From now on, `events` are told; bytes that came before wait in the socket. Called again, others are
+   * told instead.
+   */
+  listen(events: TransportEvents): void;
+  /** Bytes that it holds and the kernel has not taken. */
+  readonly buffered: number;
+  /** Whether the peer's bytes are read. */
+  readonly isReading: boolean;
+  /** Has the peer's bytes wait in the kernel, and then in the peer, until `resumeReading`. */
+  pauseReading(): void;
+  resumeReading(): void;
+  /** Whether `write` may take anything. */
+  readonly hasRoom: boolean;
+  /**
+   * Writes of `buf[start..end)` as much as there is room for; those bytes may be overwritten
+   * afterwards. `onDrain` tells when to offer the rest.
+   * @returns where the bytes begin that it has not taken
+   */
+  write(buf: Buffer, start: number, end: number): number;
+  /** Writes a last word: all of it is kept until it can be sent. */
+  writeOwned(chunk: Buffer): void;
+  /** Lets TCP wait for more before it sends a packet that isn't full. */
+  delayPackets(): void;
+  /** Ends the connection once all is written. */
+  end(): void;
+  destroy(): void;
+}
+
 interface Handle {
   fd?: number;
 }
 
-export class Transport {
+export class StreamTransport implements Transport {
   private readonly stream: Duplex;
   private readonly fd: number;
   private events: TransportEvents | undefined;
@@ -86,9 +118,9 @@ export class Transport {
     const handle = holder._handle;
     const fd = handle?.fd;
     if (!IS_NODE || handle === null || typeof fd !== 'number' || fd < 0)
-      return Transport.over(socket);
+      return StreamTransport.over(socket);
     holder._handle = null;
-    let transport: Transport | undefined;
+    let transport: StreamTransport | undefined;
     const options = {
       handle,
       allowHalfOpen: true,
@@ -101,19 +133,15 @@ export class Transport {
       },
     };
     const own = new Socket(options as unknown as ConstructorParameters<typeof Socket>[0]);
-    transport = new Transport(own, fd, fd);
+    transport = new StreamTransport(own, fd, fd);
     return transport;
   }
 
   /** Any stream, by its public events. @param descriptor of the socket below it, -1: unknown */
   static over(stream: Duplex, descriptor = -1): Transport {
-    return new Transport(stream, -1, descriptor);
+    return new StreamTransport(stream, -1, descriptor);
   }
 
-  /**
-   * From now on, `events` are told; bytes that came before wait in the socket. Called again, others are
-   * told instead.
-   */
   listen(events: TransportEvents): void {
     const isFirst = this.events === undefined;
     this.events = events;
@@ -123,17 +151,14 @@ export class Transport {
     this.stream.resume();
   }
 
-  /** Bytes that the stream holds and the kernel has not taken. */
   get buffered(): number {
     return this.stream.writableLength;
   }
 
-  /** Whether the peer's bytes are read. */
   get isReading(): boolean {
     return !this.stream.isPaused();
   }
 
-  /** Has the peer's bytes wait in the kernel, and then in the peer, until `resumeReading`. */
   pauseReading(): void {
     this.stream.pause();
   }
@@ -142,17 +167,11 @@ export class Transport {
     this.stream.resume();
   }
 
-  /** Whether `write` may take anything. */
   get hasRoom(): boolean {
     return this.stream.writableLength <= this.streamRoom;
   }
 
-  /**
-   * Writes of `buf[start..end)` as much as there is room for; those bytes may be overwritten
-   * afterwards. `onDrain` tells when to offer the rest.
-   * Allocates nothing while the kernel takes all; guarded by `npm run bench`.
-   * @returns where the bytes begin that it has not taken
-   */
+  /** Allocates nothing while the kernel takes all; guarded by `npm run bench`. */
   write(buf: Buffer, start: number, end: number): number {
     // The descriptor of a socket that is gone may be another's by now.
     if (this.stream.destroyed) return end;
@@ -165,7 +184,6 @@ export class Transport {
     return to;
   }
 
-  /** Writes a last word: all of it is kept until it can be sent. */
   writeOwned(chunk: Buffer): void {
     const from = this.write(chunk, 0, chunk.length);
     if (from < chunk.length) this.stream.write(chunk.subarray(from));
@@ -182,7 +200,6 @@ export class Transport {
     });
   }
 
-  /** Lets TCP wait for more before it sends a packet that isn't full. */
   delayPackets(): void {
     if (this.stream instanceof Socket) this.stream.setNoDelay(false);
   }
@@ -198,14 +215,13 @@ export class Transport {
     }
   }
 
-  /** Ends the connection once all is written. */
   end(): void {
     this.stream.end(() => this.stream.destroy());
   }
 
   destroy(): void {
     // Over TLS, an end that isn't announced looks like an attack to the peer.
-    if (this.stream instanceof TLSSocket && !this.stream.destroyed) this.stream.end();
+    if ('encrypted' in this.stream && !this.stream.destroyed) this.stream.end();
     this.stream.destroy();
   }
 }

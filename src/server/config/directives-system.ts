@@ -2,20 +2,19 @@
 import { oomScores } from './kinds-list.js';
 import { integer, oneOf, optionalText, yesNo } from './kinds-scalar.js';
 
-const ONE_THREAD = 'respd serves all clients in one thread: kept and shown, without effect.';
 const NO_AFFINITY = 'Node.js cannot choose processors (use taskset): without effect.';
 
 export const systemDirectives = {
   'io-threads': integer({ min: 1, max: 128 }, 1, {
-    inert: true,
-    about: 'Threads that read and write sockets.',
-    note: ONE_THREAD,
+    about:
+      'Threads that serve clients: the main one runs commands, the others read and write sockets.',
+    note: 'More than 1 needs Node.js 26.6 or later, or 24.20 or a later 24.',
     immutable: true,
   }),
   'io-threads-do-reads': yesNo('no', {
     inert: true,
     about: 'Let these threads read and parse too.',
-    note: ONE_THREAD,
+    note: 'In respd they always read, and never parse: without effect.',
     immutable: true,
   }),
   'oom-score-adj': oneOf(

@@ -138,7 +138,7 @@ export class PortListener {
 }
 
 /** A Unix socket's path has room for so many bytes, the zero at its end included. */
-const UNIX_PATH_ROOM = process.platform === 'linux' ? 108 : 104;
+export const UNIX_PATH_ROOM = process.platform === 'linux' ? 108 : 104;
 
 export class UnixListener {
   /** The socket's path, undefined while it doesn't listen. */

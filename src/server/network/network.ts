@@ -11,9 +11,15 @@
  */
 
 import type { Socket } from 'node:net';
+import type { TlsOptions } from 'node:tls';
 import type { Log } from '../api/log.js';
 import { networkPeer, type Peer, unixPeer } from '../clients/peers.js';
-import { descriptorOf, newReadBuffer, Transport } from '../clients/transport.js';
+import {
+  descriptorOf,
+  newReadBuffer,
+  StreamTransport,
+  type Transport,
+} from '../clients/transport.js';
 import type { ServerClock } from '../clock.js';
 import type { ChangeHook, Config } from '../config/config.js';
 import type { DirectiveName } from '../config/directives.js';
@@ -27,10 +33,12 @@ import {
   PortListener,
   UnixListener,
 } from './listeners.js';
-import { maxClientsRefusal } from './open-files.js';
-import { TlsAcceptor } from './tls/acceptor.js';
+import { maxClientsRefusal, type SpareFiles } from './open-files.js';
+import type { SocketThreads, SocketThreadsParts } from './socket-threads.js';
+import { handshakeFailure, TlsAcceptor } from './tls/acceptor.js';
 import { CertificateFiles } from './tls/certificate-files.js';
 import { TlsConfigError } from './tls/pem-files.js';
+import { acceptorSettings, serverOptions } from './tls/settings.js';
 
 /** Names of ports that, where they are 0, are any free one. */
 export type FreePorts = ReadonlySet<string>;
@@ -39,12 +47,15 @@ export interface NetworkParts {
   readonly config: Config;
   readonly clock: ServerClock;
   readonly acceptPolicy: AcceptPolicy;
+  readonly files: SpareFiles;
   readonly log: Log;
   readonly stats: Stats;
   readonly freePorts: FreePorts;
   /** Whether the process goes on while it listens. */
   readonly keepsProcess: boolean;
   onConnection(transport: Transport, peer: Peer): void;
+  /** Asked only where `io-threads` wants some. */
+  makeThreads(parts: SocketThreadsParts): SocketThreads;
 }
 
 /** Directives that a reload of certificates reads. */
@@ -78,12 +89,15 @@ export class Network {
   private readonly tls: PortListener;
   private readonly unix: UnixListener;
   private readonly acceptor: TlsAcceptor;
+  /** What the certificates' files have said; undefined: they are read before the next use. */
+  private tlsOptions: TlsOptions | undefined;
+  private threads: SocketThreads | undefined;
   private readonly certificates = new CertificateFiles();
   /** Shared by all connections whose bytes come by their descriptor. */
   private readonly readBuffer = newReadBuffer();
 
   constructor(private readonly parts: NetworkParts) {
-    const { clock, config, keepsProcess, log, stats } = parts;
+    const { clock, config, keepsProcess, log } = parts;
     const accept = (kind: ListenerKind, onSocket: (socket: Socket) => void): AcceptOptions => ({
       kind,
       keepsProcess,
@@ -99,11 +113,8 @@ export class Network {
     );
     this.acceptor = new TlsAcceptor({
       clock,
-      log,
       onConnection: parts.onConnection,
-      onFailed: () => {
-        stats.tlsHandshakesFailed++;
-      },
+      onFailed: (peer, words) => this.handshakeFailed(peer, words),
     });
     this.followConfig(config);
   }
@@ -120,7 +131,7 @@ export class Network {
 
   /** Connections that are clients once their handshake is done. */
   get handshakes(): number {
-    return this.acceptor.pending;
+    return this.acceptor.pending + (this.threads?.handshakes ?? 0);
   }
 
   /** Where it listens now, in INFO's order. */
@@ -140,6 +151,7 @@ export class Network {
   async open(): Promise<void> {
     const { values } = this.parts.config;
     try {
+      if (values['io-threads'] > 1) await this.startThreads(values['io-threads']);
       if (this.usesTls()) this.configure();
       await this.listenTcp();
       if (values.unixsocket) {
@@ -156,6 +168,15 @@ export class Network {
     }
   }
 
+  private startThreads(count: number): Promise<void> {
+    this.threads = this.parts.makeThreads({
+      ...this.parts,
+      readBuffer: this.readBuffer,
+      onHandshakeFailed: (peer, words) => this.handshakeFailed(peer, words),
+    });
+    return this.threads.start(count);
+  }
+
   schedule(cron: Cron): void {
     cron.every(10_000, () => this.renewCertificates());
   }
@@ -163,21 +184,27 @@ export class Network {
   /** Serves certificates that were replaced on disk. */
   private renewCertificates(): void {
     const { config, log } = this.parts;
-    if (!this.acceptor.isConfigured || !this.certificates.haveChanged(config.values)) return;
+    if (this.tlsOptions === undefined || !this.certificates.haveChanged(config.values)) return;
     if (this.configured()) log.notice('TLS certificates were replaced: new connections get them.');
   }
 
-  /** Stops listening; connections stay. */
+  /** Stops listening. Connections stay, but those of threads: these end when this turn's replies are out. */
   async close(): Promise<void> {
     this.acceptor.close();
-    await Promise.all([this.tcp.close(), this.tls.close(), this.unix.close()]);
+    await Promise.all([
+      this.tcp.close(),
+      this.tls.close(),
+      this.unix.close(),
+      this.threads?.stop(),
+    ]);
   }
 
   // ---- connections
 
   private accepted(socket: Socket, peer: Peer): void {
     this.keepAlive(socket);
-    this.parts.onConnection(Transport.accept(socket, this.readBuffer), peer);
+    if (!peer.isUnixSocket && this.threads?.adopt(socket, peer)) return;
+    this.parts.onConnection(StreamTransport.accept(socket, this.readBuffer), peer);
   }
 
   /** A place is taken before the handshake: without one, there is nobody to talk to yet. */
@@ -190,7 +217,14 @@ export class Network {
       return;
     }
     this.keepAlive(socket);
+    if (this.tlsOptions !== undefined && this.threads?.adopt(socket, peer)) return;
     this.acceptor.accept(socket, peer);
+  }
+
+  private handshakeFailed(peer: Peer, words: string): void {
+    const { log, stats } = this.parts;
+    stats.tlsHandshakesFailed++;
+    log.warning(handshakeFailure(peer, words));
   }
 
   private keepAlive(socket: Socket): void {
@@ -207,7 +241,7 @@ export class Network {
     onListening('port', () => this.attempt(PORT_FAILURE, () => this.listenTcp()));
     onListening('tls-port', () => {
       // As in Redis: certificates that nobody needed so far are read now.
-      if (!this.acceptor.isConfigured && !this.configured()) return TLS_FAILURE;
+      if (this.tlsOptions === undefined && !this.configured()) return TLS_FAILURE;
       return this.attempt(PORT_FAILURE, () => this.listenTls());
     });
     onListening('bind', () =>
@@ -218,11 +252,11 @@ export class Network {
     );
     config.onChange(TLS_DIRECTIVES, () => {
       if (this.usesTls()) return this.configured() ? undefined : TLS_FAILURE;
-      this.acceptor.forget();
+      this.useTls(undefined);
       return undefined;
     });
     config.onChange(['tls-auth-clients'], () => {
-      this.acceptor.followClientAuth(values);
+      this.useTls(this.tlsOptions);
       return undefined;
     });
     config.onChange(['maxclients'], () => maxClientsRefusal(values.maxclients));
@@ -243,8 +277,16 @@ export class Network {
   private configure(): void {
     const { values } = this.parts.config;
     this.certificates.see(values);
-    this.acceptor.configure(values);
+    this.useTls(serverOptions(values));
     this.onCertificates();
+  }
+
+  /** For the handshakes to come, in whichever thread. @throws TlsConfigError */
+  private useTls(options: TlsOptions | undefined): void {
+    const settings = options && acceptorSettings(options, this.parts.config.values);
+    this.acceptor.use(settings);
+    this.threads?.useTls(settings);
+    this.tlsOptions = options;
   }
 
   /** Reads all certificates anew. @returns whether they can be used; if not, the log says why */

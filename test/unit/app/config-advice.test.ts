@@ -86,9 +86,9 @@ describe('An administrator', () => {
   });
 
   it('hears in one line what is set and has no effect', () => {
-    const { atStart, set } = advice(['io-threads 4', 'disable-thp no', 'timeout 5']);
+    const { atStart, set } = advice(['io-threads-do-reads yes', 'disable-thp no', 'timeout 5']);
     expect(atStart).toEqual([
-      'WARNING: without effect in this version of respd: io-threads, disable-thp',
+      'WARNING: without effect in this version of respd: io-threads-do-reads, disable-thp',
     ]);
     expect(set('jemalloc-bg-thread', 'no')).toEqual([
       'WARNING: without effect in this version of respd: jemalloc-bg-thread',

@@ -1,7 +1,7 @@
 /** A master for tests: what it sends is the stream. */
 import type { Duplex } from 'node:stream';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
-import { Transport } from '../../../src/server/clients/transport.js';
+import { StreamTransport } from '../../../src/server/clients/transport.js';
 import { pair } from '../../fuzz/connection.js';
 import type { WaitingRig } from '../../support/waiting-rig.js';
 
@@ -23,7 +23,7 @@ export class FakeMaster {
   static begin({ server }: WaitingRig, start = START, rest = NONE): FakeMaster {
     const [mine, its] = pair();
     const fake = new FakeMaster(mine);
-    server.replication.applier.begin(Transport.over(its), rest, {
+    server.replication.applier.begin(StreamTransport.over(its), rest, {
       id: ID,
       offset: start,
       db: 0,
@@ -35,7 +35,7 @@ export class FakeMaster {
   static resume({ server }: WaitingRig, id?: string, rest = NONE): FakeMaster {
     const [mine, its] = pair();
     const fake = new FakeMaster(mine);
-    server.replication.applier.resume(Transport.over(its), rest, id);
+    server.replication.applier.resume(StreamTransport.over(its), rest, id);
     return fake;
   }
 

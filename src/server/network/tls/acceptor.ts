@@ -16,24 +16,32 @@ import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
 import { setImmediate } from '../../../platform/timers.js';
 import type { Clock, TimerHandle } from '../../api/clock.js';
-import type { Log } from '../../api/log.js';
 import type { Peer } from '../../clients/peers.js';
-import { descriptorOf, Transport } from '../../clients/transport.js';
-import type { DirectiveValues } from '../../config/directives.js';
+import { descriptorOf, StreamTransport, type Transport } from '../../clients/transport.js';
 import { errorWords, TlsConfigError } from './pem-files.js';
 import { SessionCache } from './session-cache.js';
-import { clientAuth, serverOptions } from './settings.js';
 
 /** Longer than the slowest honest client takes; how long a silent one may hold its place. */
 const HANDSHAKE_LIMIT_MS = 30_000;
 const UNEXPECTED_EOF = 'error:0A000126:SSL routines::unexpected eof while reading';
 
+/** All that handshakes go by, as plain data that other threads can be sent. */
+export interface TlsSettings {
+  readonly options: TlsOptions;
+  /** Undefined: sessions are not kept. */
+  readonly sessions: SessionLimits | undefined;
+}
+
+interface SessionLimits {
+  readonly count: number;
+  readonly timeoutMs: number;
+}
+
 export interface AcceptorParts {
   readonly clock: Clock;
-  readonly log: Log;
   onConnection(transport: Transport, peer: Peer): void;
-  /** A handshake has failed. */
-  onFailed(): void;
+  /** A handshake has failed. @param words OpenSSL's, for the log */
+  onFailed(peer: Peer, words: string): void;
 }
 
 /** A connection whose handshake is under way. */
@@ -44,15 +52,10 @@ interface Handshake {
 }
 
 export class TlsAcceptor {
-  private options: TlsOptions | undefined;
   private server: Server | undefined;
   private readonly handshakes = new Map<Socket, Handshake>();
 
   constructor(private readonly parts: AcceptorParts) {}
-
-  get isConfigured(): boolean {
-    return this.options !== undefined;
-  }
 
   /** How many handshakes are under way. */
   get pending(): number {
@@ -61,43 +64,27 @@ export class TlsAcceptor {
 
   /**
    * Takes over new certificates and rules for the connections to come.
+   * @param settings undefined: nobody needs certificates any more
    * @throws TlsConfigError and keeps the old ones
    */
-  configure(values: DirectiveValues): void {
-    const options = serverOptions(values);
+  use(settings: TlsSettings | undefined): void {
     try {
-      this.renew(options, values);
+      this.server = settings && this.newServer(settings);
     } catch (error) {
       throw new TlsConfigError(`Failed to configure TLS: ${errorWords(error)}`);
     }
-    this.options = options;
   }
 
-  /** Asks the clients to come for certificates as `tls-auth-clients` says now; reads no file. */
-  followClientAuth(values: DirectiveValues): void {
-    if (this.options !== undefined) this.renew(this.options, values);
-  }
-
-  private renew(options: TlsOptions, values: DirectiveValues): void {
-    const server = createServer({ ...options, ...clientAuth(values) });
+  private newServer({ options, sessions }: TlsSettings): Server {
+    const server = createServer(options);
     server.on('secureConnection', (socket) => this.established(socket));
     server.on('tlsClientError', (error, socket) => this.failed(socket, error));
-    if (values['tls-session-caching']) this.keepSessions(server, values);
-    this.server = server;
+    if (sessions !== undefined) this.keepSessions(server, sessions);
+    return server;
   }
 
-  /** Nobody needs certificates any more: they are read anew before the next use. */
-  forget(): void {
-    this.options = undefined;
-    this.server = undefined;
-  }
-
-  private keepSessions(server: Server, values: DirectiveValues): void {
-    const cache = new SessionCache(
-      this.parts.clock,
-      values['tls-session-cache-size'],
-      values['tls-session-cache-timeout'] * 1000,
-    );
+  private keepSessions(server: Server, { count, timeoutMs }: SessionLimits): void {
+    const cache = new SessionCache(this.parts.clock, count, timeoutMs);
     server.on('newSession', (id, bytes, done) => {
       cache.add(id, bytes);
       done();
@@ -145,22 +132,17 @@ export class TlsAcceptor {
     }
     // Whoever ends its side during the handshake is gone; later, it may still read.
     socket.allowHalfOpen = true;
-    this.parts.onConnection(Transport.over(socket, handshake.fd), handshake.peer);
+    this.parts.onConnection(StreamTransport.over(socket, handshake.fd), handshake.peer);
   }
 
   private failed(socket: TLSSocket, error: Error | undefined): void {
     this.report(rawSocket(socket), failureWords(socket, error));
   }
 
-  /** Writes one line for a handshake that has failed. */
+  /** Tells once of a handshake that has failed. */
   private report(raw: Socket, words: string): void {
     const handshake = this.take(raw);
-    if (handshake === undefined) return;
-    const { addr, laddr } = handshake.peer;
-    this.parts.onFailed();
-    this.parts.log.warning(
-      `Error accepting a client connection: ${words} (addr=${addr} laddr=${laddr})`,
-    );
+    if (handshake !== undefined) this.parts.onFailed(handshake.peer, words);
   }
 
   /** The connection's handshake, which is over one way or the other. */
@@ -171,6 +153,11 @@ export class TlsAcceptor {
     this.parts.clock.clearTimer(handshake.limit);
     return handshake;
   }
+}
+
+/** The log's line for a handshake that has failed. */
+export function handshakeFailure({ addr, laddr }: Peer, words: string): string {
+  return `Error accepting a client connection: ${words} (addr=${addr} laddr=${laddr})`;
 }
 
 /** The connection below; Node has no public name for it. */

@@ -14,7 +14,7 @@
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/security/encryption/ and
  * tlsConfigure in Redis's tls.c.
  */
-import { constants } from 'node:crypto';
+import { constants, randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import {
@@ -25,6 +25,7 @@ import {
 } from 'node:tls';
 import { IS_NODE } from '../../../platform/runtime.js';
 import type { DirectiveValues } from '../../config/directives.js';
+import type { TlsSettings } from './acceptor.js';
 import {
   errorWords,
   readAuthorities,
@@ -44,6 +45,7 @@ const DEFAULT_PROTOCOLS = 'TLSv1.2 TLSv1.3';
 /** OpenSSL's own choices. */
 const DEFAULT_CIPHERS = 'DEFAULT';
 const DEFAULT_SUITES = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256';
+const TICKET_KEYS_BYTES = 48;
 
 /** A certificate and its key, by the paths in the configuration. */
 interface Identity {
@@ -52,7 +54,7 @@ interface Identity {
   readonly passphrase: string | null;
 }
 
-/** Options of a `tls.Server`, but for `clientAuth`. @throws TlsConfigError */
+/** Options of a `tls.Server`, but for those of `acceptorSettings`. @throws TlsConfigError */
 export function serverOptions(values: DirectiveValues): TlsOptions {
   const identity = serverIdentity(values);
   const needsAuthorities =
@@ -82,12 +84,23 @@ export function serverOptions(values: DirectiveValues): TlsOptions {
   return options;
 }
 
-/** What clients must show. With `optional`, what is shown has to be good: see the acceptor. */
-export function clientAuth(
-  values: DirectiveValues,
-): Pick<TlsOptions, 'requestCert' | 'rejectUnauthorized'> {
+/**
+ * Adds what clients must show (with `optional`, what is shown has to be good: see the acceptor), and new
+ * keys for tickets, so that each thread knows the tickets of the others. Reads no file.
+ */
+export function acceptorSettings(options: TlsOptions, values: DirectiveValues): TlsSettings {
   const mode = values['tls-auth-clients'];
-  return { requestCert: mode !== 'no', rejectUnauthorized: mode === 'yes' };
+  const count = values['tls-session-cache-size'];
+  const timeoutMs = values['tls-session-cache-timeout'] * 1000;
+  return {
+    options: {
+      ...options,
+      requestCert: mode !== 'no',
+      rejectUnauthorized: mode === 'yes',
+      ticketKeys: IS_NODE ? randomBytes(TICKET_KEYS_BYTES) : undefined,
+    },
+    sessions: values['tls-session-caching'] ? { count, timeoutMs } : undefined,
+  };
 }
 
 /**

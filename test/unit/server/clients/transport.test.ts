@@ -1,11 +1,15 @@
 /** Both ways of a connection's bytes: straight to the descriptor, and by the public events. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { newReadBuffer, Transport } from '../../../../src/server/clients/transport.js';
+import {
+  newReadBuffer,
+  StreamTransport,
+  type Transport,
+} from '../../../../src/server/clients/transport.js';
 
 const WAYS: [name: string, make: (socket: Socket) => Transport][] = [
-  ['the descriptor', (socket) => Transport.accept(socket, newReadBuffer())],
-  ['public events', (socket) => Transport.over(socket)],
+  ['the descriptor', (socket) => StreamTransport.accept(socket, newReadBuffer())],
+  ['public events', (socket) => StreamTransport.over(socket)],
 ];
 const open: { destroy(): void }[] = [];
 let server: Server | undefined;

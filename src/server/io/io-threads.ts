@@ -1,0 +1,102 @@
+/**
+ * `io-threads`: other threads have the sockets, and the main thread parses and executes.
+ *
+ *     main thread   accept ──socket──────────────────────> thread: TLS, read, write
+ *                   client <── RingTransport <══ rings ══> ThreadConnection <──> peer
+ *
+ * A connection goes to the thread with the fewest, and stays there: so its order holds. A client knows
+ * nothing of all this. Unix sockets, and links that the server opens, stay on the main thread.
+ *
+ * A thread that dies takes its connections with it, and another one is started.
+ */
+import type { Socket } from 'node:net';
+import { IS_NODE } from '../../platform/runtime.js';
+import type { Peer } from '../clients/peers.js';
+import type { SocketThreads, SocketThreadsParts } from '../network/socket-threads.js';
+import type { TlsSettings } from '../network/tls/acceptor.js';
+import { IoThread } from './io-thread.js';
+
+/** When so many threads have died within that time, the last one is not replaced. */
+const DEATHS_MAX = 3;
+const DEATHS_PERIOD_MS = 60_000;
+
+/** Whether this version of Node.js can hand a socket to another thread. */
+export function handsOverSockets(version: string): boolean {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  return major > 26 || (major === 26 && minor >= 6) || (major === 24 && minor >= 20);
+}
+
+export class IoThreads implements SocketThreads {
+  private readonly threads = new Set<IoThread>();
+  private starting: Promise<unknown> = Promise.resolve();
+  private tls: TlsSettings | undefined;
+  private deathsMs: number[] = [];
+  private isStopped = false;
+
+  constructor(private readonly parts: SocketThreadsParts) {}
+
+  get handshakes(): number {
+    let count = 0;
+    for (const thread of this.threads) count += thread.handshakes.size;
+    return count;
+  }
+
+  async start(count: number): Promise<void> {
+    if (!IS_NODE || process.platform === 'win32' || !handsOverSockets(process.versions.node)) {
+      this.parts.log.warning(
+        `io-threads ${count} needs Node.js 26.6 or later, or 24.20 or a later 24, and not Windows. ` +
+          'One thread serves all clients.',
+      );
+      return;
+    }
+    for (let i = 1; i < count; i++) this.add();
+    await this.starting;
+  }
+
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    for (const thread of this.threads) thread.handshakes.clear();
+    await this.starting;
+    await Promise.all([...this.threads].map((thread) => thread.stop()));
+  }
+
+  useTls(settings: TlsSettings | undefined): void {
+    this.tls = settings;
+    for (const thread of this.threads) thread.useTls(settings);
+  }
+
+  adopt(socket: Socket, peer: Peer): boolean {
+    let chosen: IoThread | undefined;
+    for (const thread of this.threads) {
+      if (chosen === undefined || thread.connections < chosen.connections) chosen = thread;
+    }
+    chosen?.adopt(socket, peer);
+    return chosen !== undefined;
+  }
+
+  private add(): void {
+    const thread: IoThread = new IoThread(this.parts, (why) => this.ended(thread, why));
+    const started = thread.start().then((runs) => {
+      if (!runs) return;
+      thread.useTls(this.tls);
+      this.threads.add(thread);
+      this.parts.stats.hasIoThreads = true;
+    });
+    this.starting = this.starting.then(() => started);
+  }
+
+  private ended(thread: IoThread, why: string): void {
+    const { clock, log, stats } = this.parts;
+    this.threads.delete(thread);
+    stats.hasIoThreads = this.threads.size > 0;
+    if (this.isStopped) return;
+    const now = clock.monotonicNow();
+    this.deathsMs = [...this.deathsMs.filter((ms) => now - ms < DEATHS_PERIOD_MS), now];
+    const isReplaced = this.deathsMs.length < DEATHS_MAX;
+    const next = isReplaced
+      ? 'Another one is started.'
+      : `That was ${this.deathsMs.length} in a minute: the server goes on without it.`;
+    log.warning(`An I/O thread has ended (${why}), and its connections are closed. ${next}`);
+    if (isReplaced) this.add();
+  }
+}

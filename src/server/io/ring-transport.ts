@@ -1,0 +1,154 @@
+/**
+ * A connection whose socket another thread has, as the main thread sees it. The other half is
+ * thread-connection.ts.
+ *
+ * Out: as with TCP, there is a window. At most WINDOW_BYTES are on their way, and the thread says now and
+ * then how many the kernel has taken. All else waits with the client, where its limits count it.
+ *
+ * In: bytes may be in the ring already when reading is paused. They wait here, and the thread reads on
+ * only when they are all taken.
+ */
+import { setImmediate } from '../../platform/timers.js';
+import type { Transport, TransportEvents } from '../clients/transport.js';
+import type { Stats } from '../stats.js';
+import type { Channel } from './channel.js';
+import { RECORD_BYTES, ToThread, WINDOW_BYTES } from './records.js';
+
+export interface RingTransportHost {
+  readonly channel: Channel;
+  readonly stats: Stats;
+  /** Those who have found the ring full, and are told `drained` when it has room. */
+  readonly refused: Set<RingTransport>;
+}
+
+export class RingTransport implements Transport {
+  isReading = true;
+  private events: TransportEvents | undefined = undefined;
+  /** Bytes of which it is not known that the kernel has them. */
+  private unconfirmed = 0;
+  private isStalled = false;
+  private hasPeerEnded = false;
+  private isDestroyed = false;
+  /** What has come while reading was paused; undefined: nothing, and the thread reads. */
+  private unread: (Buffer | 'end')[] | undefined = undefined;
+
+  constructor(
+    private readonly host: RingTransportHost,
+    private readonly id: number,
+    public descriptor: number,
+  ) {}
+
+  listen(events: TransportEvents): void {
+    this.events = events;
+  }
+
+  /** Bytes that flow count as sent, unless the connection would be closed for having sent all. */
+  get buffered(): number {
+    return this.isStalled || this.hasPeerEnded ? this.unconfirmed : 0;
+  }
+
+  get hasRoom(): boolean {
+    return this.unconfirmed < WINDOW_BYTES;
+  }
+
+  pauseReading(): void {
+    this.isReading = false;
+  }
+
+  resumeReading(): void {
+    this.isReading = true;
+    if (this.unread !== undefined) setImmediate(() => this.takeUnread());
+  }
+
+  /** Allocates nothing; guarded by the bench's group `threads`. */
+  write(buf: Buffer, start: number, end: number): number {
+    if (this.isDestroyed) return end;
+    const { channel, refused, stats } = this.host;
+    let at = start;
+    while (at < end && this.hasRoom) {
+      const size = Math.min(end - at, RECORD_BYTES, WINDOW_BYTES - this.unconfirmed);
+      if (!channel.offer(this.id, ToThread.Data, buf, at, at + size)) {
+        refused.add(this);
+        break;
+      }
+      stats.threadedWrites++;
+      this.unconfirmed += size;
+      at += size;
+    }
+    return at;
+  }
+
+  writeOwned(chunk: Buffer): void {
+    this.unconfirmed += chunk.length;
+    for (let at = 0; at < chunk.length; at += RECORD_BYTES) {
+      this.tell(ToThread.Data, chunk.subarray(at, at + RECORD_BYTES));
+    }
+  }
+
+  delayPackets(): void {
+    this.tell(ToThread.DelayPackets);
+  }
+
+  end(): void {
+    this.tell(ToThread.End);
+  }
+
+  destroy(): void {
+    this.tell(ToThread.Destroy);
+    this.isDestroyed = true;
+    this.unread = undefined;
+  }
+
+  private tell(kind: ToThread, bytes?: Buffer): void {
+    if (!this.isDestroyed) this.host.channel.send(this.id, kind, bytes);
+  }
+
+  // ---- what the thread says
+
+  received(buf: Buffer, length: number): void {
+    if (this.isDestroyed) return;
+    if (this.isReading && this.unread === undefined) this.events?.onData(buf, length);
+    else this.keep(Buffer.from(buf.subarray(0, length)));
+  }
+
+  peerEnded(): void {
+    if (this.isDestroyed) return;
+    this.hasPeerEnded = true;
+    if (this.unread === undefined) this.events?.onEnd();
+    else this.keep('end');
+  }
+
+  sent(bytes: number, isStalled: boolean): void {
+    this.unconfirmed -= bytes;
+    this.isStalled = isStalled;
+    this.drained();
+  }
+
+  drained(): void {
+    if (!this.isDestroyed) this.events?.onDrain();
+  }
+
+  closed(): void {
+    this.isDestroyed = true;
+    this.unread = undefined;
+    this.events?.onClose();
+  }
+
+  private keep(read: Buffer | 'end'): void {
+    if (this.unread === undefined) this.tell(ToThread.Pause);
+    this.unread ??= [];
+    this.unread.push(read);
+  }
+
+  private takeUnread(): void {
+    while (this.isReading && this.unread !== undefined) {
+      const read = this.unread.shift()!;
+      if (this.unread.length === 0) {
+        this.unread = undefined;
+        this.tell(ToThread.Resume);
+      }
+      if (read === 'end') this.events?.onEnd();
+      else this.events?.onData(read, read.length);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+/** A connection in an I/O thread: between its socket and the rings. The other half is ring-transport.ts. */
+import type { OutputBudget } from '../clients/output-budget.js';
+import { OutputQueue } from '../clients/output-queue.js';
+import type { Transport, TransportEvents } from '../clients/transport.js';
+import { type Channel, NO_BYTES } from './channel.js';
+import { RECORD_BYTES, ToMain, ToThread, WINDOW_BYTES } from './records.js';
+
+/** While bytes flow, the main thread is told after so many. */
+const CONFIRM_BYTES = WINDOW_BYTES / 4;
+/** Holds a record's number, during the call only. */
+const NUMBER = Buffer.alloc(4);
+
+export interface ConnectionHost {
+  readonly channel: Channel;
+  readonly budget: OutputBudget<unknown>;
+  readonly connections: Map<number, ThreadConnection>;
+}
+
+export class ThreadConnection implements TransportEvents {
+  /** What the socket has not taken: a window at most. */
+  private readonly output: OutputQueue;
+  /** Bytes that the main thread takes to be on their way. */
+  private unconfirmed = 0;
+  private isStalled = false;
+  private isEnding = false;
+
+  constructor(
+    private readonly host: ConnectionHost,
+    private readonly id: number,
+    private readonly transport: Transport,
+  ) {
+    this.output = new OutputQueue(host.budget);
+    this.tellNumber(ToMain.Open, transport.descriptor);
+    transport.listen(this);
+  }
+
+  /** Does what a record of the main thread says. */
+  take(kind: ToThread, bytes: Buffer, start: number, end: number): void {
+    const { transport } = this;
+    if (kind === ToThread.Data) this.write(bytes, start, end);
+    else if (kind === ToThread.End) this.end();
+    else if (kind === ToThread.Destroy) transport.destroy();
+    else if (kind === ToThread.Pause) transport.pauseReading();
+    else if (kind === ToThread.Resume) transport.resumeReading();
+    else transport.delayPackets();
+  }
+
+  onData(buf: Buffer, length: number): void {
+    for (let at = 0; at < length; at += RECORD_BYTES) {
+      const end = Math.min(length, at + RECORD_BYTES);
+      this.host.channel.sendBlocking(this.id, ToMain.Data, buf, at, end);
+    }
+  }
+
+  onEnd(): void {
+    this.confirm();
+    this.host.channel.sendBlocking(this.id, ToMain.End, NO_BYTES, 0, 0);
+  }
+
+  onDrain(): void {
+    if (this.output.bytes > 0) {
+      this.output.sendTo(this.transport);
+      if (this.isEnding) this.end();
+    }
+    this.confirmIfDue();
+  }
+
+  onClose(): void {
+    this.output.clear();
+    this.host.connections.delete(this.id);
+    this.host.channel.sendBlocking(this.id, ToMain.Close, NO_BYTES, 0, 0);
+  }
+
+  private write(bytes: Buffer, start: number, end: number): void {
+    const at = this.output.bytes === 0 ? this.transport.write(bytes, start, end) : start;
+    if (at < end) this.output.append(bytes, at, end);
+    this.unconfirmed += end - start;
+    this.confirmIfDue();
+  }
+
+  private end(): void {
+    this.isEnding = true;
+    if (this.output.bytes === 0) this.transport.end();
+  }
+
+  private confirmIfDue(): void {
+    const waiting = this.output.bytes;
+    if (this.isStalled !== waiting > 0) this.confirm();
+    else if (this.unconfirmed >= CONFIRM_BYTES && this.sentBytes >= CONFIRM_BYTES) this.confirm();
+  }
+
+  /** What the kernel has taken since the main thread was told last. */
+  private get sentBytes(): number {
+    return this.unconfirmed - this.output.bytes - this.transport.buffered;
+  }
+
+  private confirm(): void {
+    const { sentBytes } = this;
+    this.unconfirmed -= sentBytes;
+    this.isStalled = this.output.bytes > 0;
+    this.tellNumber(this.isStalled ? ToMain.Stalled : ToMain.Sent, sentBytes);
+  }
+
+  private tellNumber(kind: ToMain, value: number): void {
+    NUMBER.writeInt32LE(value);
+    this.host.channel.sendBlocking(this.id, kind, NUMBER, 0, NUMBER.length);
+  }
+}
