@@ -1,4 +1,7 @@
-/** RESTORE: makes a key of what DUMP has given. */
+/**
+ * RESTORE: makes a key of what DUMP has given. A long payload is read beforehand, in slices, while other
+ * clients are served. The command itself runs after that, at once, and sees the keys as they are then.
+ */
 import { isLfuPolicy, restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -16,6 +19,8 @@ const INVALID_FREQ = new ReplyError('ERR Invalid FREQ value, must be >= 0 and <=
 const INVALID_TTL = new ReplyError('ERR Invalid TTL value, must be >= 0');
 const WRONG_FOOTER = new ReplyError('ERR DUMP payload version or checksum are wrong');
 const BAD_DATA = new ReplyError('ERR Bad data format');
+/** A shorter payload is read in one go. */
+const SLICED_FROM_BYTES = 32 * 1024;
 const FREQ_MAX = 255;
 /** Of IDLETIME and FREQ: not given. */
 const NONE = -1;
@@ -58,6 +63,7 @@ export const restore: CommandSpec = {
   summary: 'Creates a key from what DUMP has returned.',
   since: '2.6.0',
   flags: ['write', 'denyoom'],
+  prepare: readAhead,
   run: restoreKey,
 };
 
@@ -70,11 +76,19 @@ export const restoreAsking: CommandSpec = {
   categories: ['keyspace', 'dangerous'],
   docFlags: ['syscmd'],
   flags: ['write', 'denyoom', 'asking'],
+  prepare: readAhead,
   run: restoreKey,
 };
 
 // What it holds means nothing between calls.
 const VALUE = new LooseValue();
+
+function readAhead({ args, client, server }: Call): boolean {
+  if (args.len(3) < SLICED_FROM_BYTES) return true;
+  const { db, user } = client;
+  client.prepared ??= server.persistence.beginReading(db, user.skipsSanitizing, server.clock);
+  return client.prepared.readSome(args.view(3));
+}
 
 function restoreKey(call: Call): void {
   const { args, db, reply } = call;
@@ -107,14 +121,9 @@ function restoreKey(call: Call): void {
 /** Puts the payload's value into VALUE. @throws ReplyError */
 function readPayload({ args, client, db, server }: Call): void {
   const isTrusted = client.user.skipsSanitizing;
-  const outcome = server.persistence.deserialize(
-    db,
-    args.buf,
-    args.off(3),
-    args.len(3),
-    VALUE,
-    isTrusted,
-  );
+  const outcome =
+    client.prepared?.finish(db, VALUE) ??
+    server.persistence.deserialize(db, args.buf, args.off(3), args.len(3), VALUE, isTrusted);
   if (outcome === 'wrong footer') throw WRONG_FOOTER;
   if (outcome === 'wrong data' || VALUE.kind === Kind.None) throw BAD_DATA;
 }

@@ -74,7 +74,7 @@ export class Interception {
       : undefined;
     const outcome = this.faultFor(client, command) ?? pass();
     // A request that has to wait comes again.
-    if (words !== undefined && outcome !== 'postponed')
+    if (words !== undefined && outcome !== 'postponed' && outcome !== 'preparing')
       this.recorded!.push(words.with(0, words[0]!.toUpperCase()));
     return outcome;
   };

@@ -170,6 +170,16 @@ export class RdbInput {
     }
   }
 
+  /**
+   * Instead of `feed`, where all bytes are there: goes back to the mark, and lets only `n` be read.
+   * @param source from its first byte on, as it was given to `of`
+   */
+  reveal(source: Uint8Array, n: number): void {
+    this.buf = source;
+    this.rewind();
+    this.end = this.at + Math.min(n, this.remaining);
+  }
+
   /** An item begins here. */
   mark(): void {
     this.start = this.at;

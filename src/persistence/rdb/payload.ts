@@ -17,7 +17,7 @@ import type { LoadContext } from './load-context.js';
 import { readValue } from './load-value.js';
 
 const VERSION_BYTES = 2;
-const FOOTER_BYTES = VERSION_BYTES + CRC64_BYTES;
+export const FOOTER_BYTES = VERSION_BYTES + CRC64_BYTES;
 const PIECE_BYTES = 32 * 1024;
 /** A string is compressed all at once: one that takes more than this goes in pieces as it is. */
 const COMPRESSED_MAX_BYTES = 128 * 1024;

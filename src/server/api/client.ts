@@ -2,8 +2,10 @@
  * A client as commands see it: who it is and what it has set. How its bytes come and go is the
  * connection's business (server/connection.ts).
  */
+
 import type { Database } from '../../keyspace/database.js';
 import type { ClientTracking } from './client-tracking.js';
+import type { PayloadReading } from './persistence.js';
 import type { Subscriptions } from './subscriptions.js';
 
 /** States of a client, one bit each. */
@@ -146,6 +148,8 @@ export interface Client {
   /** Goes on; `write` may write the delayed reply first. */
   unblock(write?: (reply: import('../../resp/reply-writer.js').ReplyWriter) => void): void;
   readonly blockedBy: BlockReason | undefined;
+  /** What is made for its next request (`CommandSpec.prepare`), until that is answered. */
+  prepared: PayloadReading | undefined;
   /** Commands queued since MULTI, -1 outside of a transaction; and their bytes. */
   readonly queuedCommands: number;
   readonly queuedBytes: number;

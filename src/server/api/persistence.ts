@@ -1,6 +1,7 @@
 /** How data leaves the server and comes back: what commands may ask of src/persistence. */
 import type { Database } from '../../keyspace/database.js';
 import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { Clock } from './clock.js';
 
 /** What becomes of a DUMP payload. */
 export type PayloadOutcome =
@@ -9,6 +10,14 @@ export type PayloadOutcome =
   | 'wrong footer'
   /** What is within is wrong. */
   | 'wrong data';
+
+/** A long payload that is read in slices of time. */
+export interface PayloadReading {
+  /** @param payload the same bytes each time @returns whether all is read */
+  readSome(payload: Uint8Array): boolean;
+  /** Right after that: as `deserialize`. */
+  finish(db: Database, value: LooseValue): PayloadOutcome;
+}
 
 /** What becomes of BGSAVE. */
 export type BackgroundSave =
@@ -60,4 +69,7 @@ export interface PersistenceApi {
     value: LooseValue,
     isTrusted: boolean,
   ): PayloadOutcome;
+
+  /** Begins to do the same in slices. What is never finished needs no cleaning up. */
+  beginReading(db: Database, isTrusted: boolean, clock: Clock): PayloadReading;
 }

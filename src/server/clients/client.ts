@@ -85,6 +85,8 @@ const INPUT_KEEP_MAX = 1024 * 1024;
 /** … until the cron finds it idle so long, or (if larger than that) twice what it needs. */
 const INPUT_IDLE_MS = 2000;
 const INPUT_RESIZE_FROM = 32 * 1024;
+/** Room behind a long request for the rest of its last read: else all of it would be copied. */
+const INPUT_SLACK = 64 * 1024;
 /** Less to gain isn't worth a copy. */
 const INPUT_WASTE_MIN = 4096;
 /** What a client that has read of late is shown to hold of the read buffer that all share. */
@@ -126,6 +128,7 @@ export class ClientImpl implements Client {
   lastWriteOffset = DOUBLE_FIELD;
   lastCommand = 'NULL';
   blockedBy: BlockReason | undefined;
+  prepared: Client['prepared'] = undefined;
   subscriptions: ClientSubscriptions | undefined = undefined;
   /** Set by CLIENT TRACKING. */
   tracking: TrackedClient<ClientImpl> | undefined = undefined;
@@ -250,7 +253,8 @@ export class ClientImpl implements Client {
       const want = Math.max(have + length, this.inRoom);
       if (want > this.inBuf.length) {
         // Of the announced size when that is known, else half as much again as is there.
-        const size = this.inRoom > have + length ? this.inRoom : Math.ceil(want * 1.5);
+        const announced = this.inRoom + (this.inRoom > INPUT_KEEP_MAX ? INPUT_SLACK : 0);
+        const size = this.inRoom > have + length ? announced : Math.ceil(want * 1.5);
         const bigger = Buffer.allocUnsafeSlow(size);
         bigger.set(this.inBuf.subarray(this.inStart, this.inEnd));
         this.inBuf = bigger;
@@ -536,6 +540,7 @@ export class ClientImpl implements Client {
   /** The connection is gone: forgets what can't be sent any more. */
   disconnected(): void {
     this.closed = true;
+    this.prepared = undefined;
     this.dropOutput();
     this.stopWaiting();
   }

@@ -96,7 +96,8 @@ export class CommandTableImpl implements CommandTable {
   /** Has these commands pass the gate, and others only when it has a reason of its own. */
   guard(isGuarded: (command: Command) => boolean): void {
     for (const command of this.everything) {
-      command.openFrom = isGuarded(command) ? ARGS_MAX : command.minArgs;
+      const isClosed = command.prepare !== undefined || isGuarded(command);
+      command.openFrom = isClosed ? ARGS_MAX : command.minArgs;
     }
   }
 }
@@ -113,6 +114,7 @@ export class RegisteredCommand implements Command {
   readonly maxArgs: number;
   /** With so many arguments it may run without passing the gate: `minArgs`, or ARGS_MAX. */
   openFrom: number;
+  readonly prepare: CommandSpec['prepare'];
   readonly bits: number;
   readonly keyFirst: number;
   readonly keyLast: number;
@@ -145,8 +147,9 @@ export class RegisteredCommand implements Command {
     this.subcommands = subs && new Map(subs);
     this.subcommandNames = subs && new NameTable(subs);
     this.run = spec.run ?? refuseSubcommand;
+    this.prepare = spec.prepare;
     this.minArgs = Math.abs(spec.arity);
-    this.openFrom = this.minArgs;
+    this.openFrom = spec.prepare === undefined ? this.minArgs : ARGS_MAX;
     this.maxArgs = spec.arity < 0 ? ARGS_MAX : spec.arity;
     this.bits = commandBits(spec.flags);
     const range = legacyKeyRange(spec.keys);

@@ -6,6 +6,7 @@
  *                        │    └──> runs, and whoever wants to know is told: the snapshot that is being
  *                        │         taken, hot keys, monitors, clients that track
  *                        ├──rejected──> an error; a transaction is spoilt
+ *                        ├──not prepared──> a slice of its work is done; it comes again next turn
  *                        └──postponed──> waits, and comes again from the beginning
  *     … then CLIENT REPLY takes its reply back, messages follow it, and clients that wait for keys
  *     which it has brought are served, before the next command.
@@ -135,11 +136,13 @@ export class CommandProcessor {
       this.refused(client, command);
     } else {
       const verdict = this.admit(client, command);
-      if (verdict === 'postponed') {
+      if (verdict === 'postponed' || verdict === 'preparing') {
         pushes.end();
-        this.parts.listeners.onPaused(client);
+        if (verdict === 'preparing') client.endSlice();
+        else this.parts.listeners.onPaused(client);
         return false;
       }
+      client.prepared = undefined;
       if (verdict === 'rejected') this.refused(client, command);
     }
     this.end(client, command, mark);
@@ -213,6 +216,7 @@ export class CommandProcessor {
     const { call, commandStats, gate, gateParts, listeners, pushes, reply } = this.parts;
     const verdict = passGate(gateParts, gate.bits, client, command, call.args, reply);
     if (verdict === 'run') {
+      if (origin === 'request' && !this.prepare(client, command)) return 'preparing';
       if (gate.has(ServerGate.TrackingFull)) listeners.onTrackingFull();
       pushes.beginReply();
       if (client.transaction !== undefined && isQueued(command)) this.enqueue(client, command);
@@ -220,6 +224,25 @@ export class CommandProcessor {
       else this.invoke(client, command, call.args, origin);
     } else if (verdict === 'rejected') commandStats.rejected(command);
     return verdict;
+  }
+
+  /** Does a slice of what the command does ahead of its run. @returns whether it can run now */
+  private prepare(client: ClientImpl, command: RegisteredCommand): boolean {
+    const { call, clock } = this.parts;
+    const { prepare } = command;
+    if (prepare === undefined || !call.canBlock || client.transaction !== undefined) return true;
+    // An interceptor is to see each request once.
+    if (this.interceptor !== undefined && client.prepared === undefined) return true;
+    const begin = clock.micros();
+    try {
+      if (prepare(call)) return true;
+    } catch {
+      // No memory, for example: the handler tries by itself, and its failure is answered.
+      client.prepared = undefined;
+      return true;
+    }
+    command.usec += clock.micros() - begin;
+    return false;
   }
 
   /** Runs what another node has run: as there, no key is due unless that node says so. */

@@ -62,7 +62,7 @@ export class Gate {
   }
 }
 
-export type Verdict = 'run' | 'rejected' | 'postponed';
+export type Verdict = 'run' | 'rejected' | 'postponed' | 'preparing';
 
 /** Whom the checks ask. */
 export interface GateParts {

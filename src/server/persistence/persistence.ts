@@ -6,11 +6,22 @@ import type { Database } from '../../keyspace/database.js';
 import type { LooseValue } from '../../keyspace/loose-value.js';
 import { LoadContext } from '../../persistence/rdb/load-context.js';
 import { isPayload, PayloadWriter, readPayload } from '../../persistence/rdb/payload.js';
+import { type PayloadFlaw, PayloadSteps } from '../../persistence/rdb/payload-steps.js';
+import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
-import type { BackgroundSave, PayloadOutcome, PersistenceApi } from '../api/persistence.js';
+import type {
+  BackgroundSave,
+  PayloadOutcome,
+  PayloadReading,
+  PersistenceApi,
+} from '../api/persistence.js';
 import type { ModuleKeep } from './module-keep.js';
 import type { RdbSaves } from './rdb-saves.js';
+
+/** A slice of reading ends after so long, or so many steps: a clock may stand still. */
+const SLICE_US = 1000;
+const SLICE_STEPS = 64;
 
 export interface PersistenceParts {
   readonly config: Config;
@@ -41,14 +52,41 @@ export class Persistence implements PersistenceApi {
     isTrusted: boolean,
   ): PayloadOutcome {
     if (!isPayload(payload, off, len, !this.skipsChecksums)) return 'wrong footer';
-    const { context, parts } = this;
-    const sanitizes = parts.config.values['sanitize-dump-payload'];
+    const { context } = this;
     context.db = db;
-    context.isDeep = sanitizes === 'yes' || (sanitizes === 'clients' && !isTrusted);
-    const fault = readPayload(payload, off, len, context, value);
-    if (fault === undefined) return 'read';
-    parts.log.verbose(
-      `Internal error in RESTORE payload offset ${fault.offset} -> ${fault.reason}`,
+    context.isDeep = this.sanitizes(isTrusted);
+    return this.outcomeOf(readPayload(payload, off, len, context, value));
+  }
+
+  beginReading(db: Database, isTrusted: boolean, clock: Clock): PayloadReading {
+    const checks = { isDeep: this.sanitizes(isTrusted), checksSum: !this.skipsChecksums };
+    const steps = new PayloadSteps(db, checks);
+    return {
+      readSome(payload) {
+        const endUs = clock.micros() + SLICE_US;
+        for (let i = 0; i < SLICE_STEPS; i++) {
+          if (steps.step(payload)) return true;
+          if (clock.micros() > endUs) break;
+        }
+        return false;
+      },
+      finish: (target, value) => {
+        Object.assign(value, steps.take(target));
+        return this.outcomeOf(steps.flaw);
+      },
+    };
+  }
+
+  private sanitizes(isTrusted: boolean): boolean {
+    const whose = this.parts.config.values['sanitize-dump-payload'];
+    return whose === 'yes' || (whose === 'clients' && !isTrusted);
+  }
+
+  private outcomeOf(flaw: PayloadFlaw): PayloadOutcome {
+    if (flaw === undefined) return 'read';
+    if (flaw === 'wrong footer') return flaw;
+    this.parts.log.verbose(
+      `Internal error in RESTORE payload offset ${flaw.offset} -> ${flaw.reason}`,
     );
     return 'wrong data';
   }

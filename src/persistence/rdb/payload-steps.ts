@@ -1,0 +1,119 @@
+/**
+ * Reads a long DUMP payload in short steps, between which the server does other things.
+ *
+ *     checksum ──> value, item by item ──> take
+ *
+ * The value is built in a database of its own. So nothing that happens to the keys meanwhile touches
+ * it, and it may be left to the garbage collector at any step. An item (a member, a node, a compressed
+ * string) is read in one step, however long it is.
+ */
+import { type Database, INLINE_MAX } from '../../keyspace/database.js';
+import { Kind } from '../../keyspace/kinds.js';
+import { LooseValue } from '../../keyspace/loose-value.js';
+import { LargeString } from '../../keyspace/object-table.js';
+import { CRC64_BYTES, Crc64 } from '../crc64.js';
+import { RdbFault, SHORT } from './fault.js';
+import { LENGTH_32BIT, RdbType } from './format.js';
+import { RdbInput } from './input.js';
+import { isBlob } from './load-blob.js';
+import { LoadContext } from './load-context.js';
+import { isValueType, loaderOf, readBlob } from './load-value.js';
+import { FOOTER_BYTES, isPayload } from './payload.js';
+
+/** Bytes of a step: of items that are read, and of bytes that are only summed or copied. */
+const ITEM_STEP_BYTES = 1024;
+const PLAIN_STEP_BYTES = 32 * 1024;
+
+/** What is wrong with a payload; undefined: nothing. */
+export type PayloadFlaw = RdbFault | 'wrong footer' | undefined;
+
+export class PayloadSteps {
+  /** Known after the last step. */
+  flaw: PayloadFlaw = undefined;
+  private payload: Uint8Array = new Uint8Array(0);
+  private readonly context = new LoadContext();
+  private readonly value = new LooseValue();
+  private readonly steps: Iterator<void>;
+
+  constructor(db: Database, checks: { readonly isDeep: boolean; readonly checksSum: boolean }) {
+    this.context.db = db.twin();
+    this.context.isDeep = checks.isDeep;
+    this.steps = this.read(checks.checksSum);
+  }
+
+  /** @param payload the same bytes each time, wherever they lie now @returns whether it was the last */
+  step(payload: Uint8Array): boolean {
+    this.payload = payload;
+    return this.steps.next().done === true;
+  }
+
+  /** The value, for this database. Right after the last step: it may lie in the payload. */
+  take(db: Database): LooseValue {
+    this.value.object?.moveTo(db.arena);
+    return this.value;
+  }
+
+  private *read(checksSum: boolean): Generator<void> {
+    const hasFooter = isPayload(this.payload, 0, this.payload.length, false);
+    if (!hasFooter || (checksSum && !(yield* this.hasRightSum()))) {
+      this.flaw = 'wrong footer';
+      return;
+    }
+    const { context, payload, value } = this;
+    const input = RdbInput.of(payload, 0, payload.length - FOOTER_BYTES);
+    try {
+      const type = input.byte();
+      if (!isValueType(type) || !isBlob(type)) yield* this.readItems(type, input);
+      else if (type === RdbType.String && payload[1] === LENGTH_32BIT)
+        yield* this.copyString(input);
+      else readBlob(type, input, context, value);
+    } catch (error) {
+      if (!(error instanceof RdbFault)) throw error;
+      this.flaw = error;
+    }
+  }
+
+  private *hasRightSum(): Generator<void, boolean> {
+    const crc = new Crc64();
+    const end = this.payload.length - CRC64_BYTES;
+    for (let at = 0; at < end; at += PLAIN_STEP_BYTES) {
+      crc.update(this.payload, at, Math.min(PLAIN_STEP_BYTES, end - at));
+      yield;
+    }
+    return crc.equals(this.payload, end);
+  }
+
+  private *readItems(type: number, input: RdbInput): Generator<void> {
+    const loader = loaderOf(type, input, this.context);
+    input.mark();
+    for (;;) {
+      input.reveal(this.payload, input.wanted + ITEM_STEP_BYTES);
+      try {
+        loader.read(input);
+        break;
+      } catch (error) {
+        if (error !== SHORT) {
+          loader.drop();
+          throw error;
+        }
+      }
+      yield;
+    }
+    loader.finish(this.value);
+  }
+
+  private *copyString(input: RdbInput): Generator<void> {
+    const len = input.count();
+    const off = input.take(len);
+    if (len <= INLINE_MAX) {
+      this.value.setBytes(Kind.StringRaw, this.payload, off, len);
+      return;
+    }
+    const buf = Buffer.allocUnsafeSlow(len);
+    for (let at = 0; at < len; at += PLAIN_STEP_BYTES) {
+      buf.set(this.payload.subarray(off + at, off + Math.min(at + PLAIN_STEP_BYTES, len)), at);
+      yield;
+    }
+    this.value.setObject(Kind.StringLarge, new LargeString(buf, len));
+  }
+}
