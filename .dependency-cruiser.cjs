@@ -50,7 +50,7 @@ const MAY_IMPORT = {
   platform: [],
   text: [],
   datastructs: ['text', 'platform'],
-  resp: ['text'],
+  resp: ['datastructs', 'text'],
   keyspace: ['datastructs', 'text'],
   commands: ['keyspace', 'datastructs', 'resp', 'text', 'server/api'],
   persistence: ['keyspace', 'datastructs', 'resp', 'text', 'platform'],

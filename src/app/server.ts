@@ -669,7 +669,7 @@ export class Server implements ServerApi {
   private makeClients({ outputBudgetBytes }: ServerOptions): Clients {
     const { config } = this;
     return new Clients({
-      budget: new OutputBudget(outputBudgetBytes),
+      budget: new OutputBudget(outputBudgetBytes, this.replyWriter.blocks),
       acl: this.acl,
       clock: this.clock,
       executor: this.execution.executor,

@@ -1,8 +1,10 @@
 /**
- * Copies of a few bytes: a loop is faster than a native call, whose fixed cost is that of some 60
- * bytes.
+ * Copies of a few bytes: a loop is faster than a native call, whose fixed cost is that of some 40
+ * bytes. V8 checks both arrays anew in each round of a loop, so a round takes four bytes.
  */
-const NATIVE_COPY = 64;
+const NATIVE_COPY = 40;
+/** … and within one array, where no view has to be made. */
+const NATIVE_MOVE = 16;
 
 /** Copies `len` bytes to another place; the two may not overlap. */
 export function copyBytes(
@@ -12,13 +14,25 @@ export function copyBytes(
   to: Uint8Array,
   at: number,
 ): void {
-  if (len < NATIVE_COPY) for (let i = 0; i < len; i++) to[at + i] = from[off + i]!;
-  else to.set(from.subarray(off, off + len), at);
+  if (len >= NATIVE_COPY) {
+    to.set(from.subarray(off, off + len), at);
+    return;
+  }
+  const end = off + len;
+  let i = off;
+  let k = at;
+  for (; i < end - 3; i += 4, k += 4) {
+    to[k] = from[i]!;
+    to[k + 1] = from[i + 1]!;
+    to[k + 2] = from[i + 2]!;
+    to[k + 3] = from[i + 3]!;
+  }
+  while (i < end) to[k++] = from[i++]!;
 }
 
 /** Moves buf[from .. end) so that it begins at `to`; the two may overlap. */
 export function moveBytes(buf: Uint8Array, to: number, from: number, end: number): void {
-  if (end - from >= NATIVE_COPY) {
+  if (end - from >= NATIVE_MOVE) {
     buf.copyWithin(to, from, end);
   } else if (to < from) {
     for (let i = from; i < end; i++) buf[to + i - from] = buf[i]!;
@@ -27,7 +41,7 @@ export function moveBytes(buf: Uint8Array, to: number, from: number, end: number
   }
 }
 
-/** Whether a[aOff .. aOff + len) and b[bOff .. bOff + len) are the same. */
+/** Whether a[aOff .. aOff + len) and b[bOff .. bOff + len) are the same. From the end: names often begin alike. */
 export function sameBytes(
   a: Uint8Array,
   aOff: number,
@@ -35,7 +49,7 @@ export function sameBytes(
   bOff: number,
   len: number,
 ): boolean {
-  for (let i = 0; i < len; i++) if (a[aOff + i] !== b[bOff + i]) return false;
+  for (let i = len - 1; i >= 0; i--) if (a[aOff + i] !== b[bOff + i]) return false;
   return true;
 }
 

@@ -3,9 +3,9 @@
  *
  * All connections of a server share one output buffer: a client's replies of a turn of the event
  * loop lie in it one after the other and are written to the socket with one call at the turn's
- * end, after which the same bytes serve the next turn, still warm in the processor's cache. What
- * does not fit is moved out into chunks of its own (`overflow`), so a reply of any size needs no
- * second copy of the whole.
+ * end, after which the same bytes serve the next turn, still warm in the processor's cache. A buffer
+ * that is full becomes a chunk of the client's (`overflow`), and the writer goes on in another
+ * (reply-blocks.ts). So the bytes of a long reply are copied once.
  *
  * `open` starts a client's stretch, `close` ends it. Between them, a handler calls one method per
  * reply element. The RESP3 types fall back to their RESP2 forms by themselves.
@@ -13,18 +13,18 @@
  * Writing scalars allocates nothing; guarded by `npm run bench`.
  * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
+import { copyBytes } from '../datastructs/move-bytes.js';
 import { formatDouble } from '../text/double.js';
 import { integerLength, writeInteger } from '../text/int64.js';
 import { WRONG_TYPE } from './errors.js';
+import { REPLY_BLOCK_BYTES, ReplyBlocks } from './reply-blocks.js';
 import { errorCode, type ReplyError } from './reply-error.js';
 
-/** Size of the shared buffer, in bytes: many turns' replies fit, and it stays in the L2 cache. */
-const SHARED_SIZE = 256 * 1024;
-/** A string from this length on is not copied through the shared buffer. */
-const OWN_CHUNK = 64 * 1024;
-/** From here on, a native copy is faster than a loop. */
-const NATIVE_COPY = 96;
-/** … and a native write of a text. */
+/** A string above this length may be cut at a buffer's end. */
+const LONG_BYTES = 16 * 1024;
+/** Fewer bytes than these do not keep a whole block while they wait. */
+const LENT_MIN_BYTES = REPLY_BLOCK_BYTES / 2;
+/** From here on, a native write of a text is faster than a loop. */
 const NATIVE_WRITE = 32;
 
 const LINE_BREAK = /[\r\n]/;
@@ -33,7 +33,8 @@ const LINE_BREAK = /[\r\n]/;
 export type ErrorListener = (code: string) => void;
 
 export class ReplyWriter {
-  buf: Buffer = Buffer.allocUnsafeSlow(SHARED_SIZE);
+  readonly blocks = new ReplyBlocks();
+  buf: Buffer = this.blocks.take();
   /** Next free byte. */
   pos = 0;
   /** Where the open client's stretch begins. */
@@ -52,6 +53,8 @@ export class ReplyWriter {
    */
   onGrown: (bytes: number) => boolean = () => true;
   private deferred = 0;
+  /** A block that was left in this turn, with stretches of other clients in it. */
+  private left: Buffer | undefined = undefined;
   /** Whether the open stretch is dropped. */
   private isDropped = false;
 
@@ -76,12 +79,11 @@ export class ReplyWriter {
   /** Takes the stretch out of the shared buffer: chunks that the caller owns. */
   take(): Buffer[] {
     const chunks = this.overflow;
-    if (this.pos > this.start) chunks.push(Buffer.from(this.buf.subarray(this.start, this.pos)));
+    if (this.pos > this.start) chunks.push(this.cut());
     this.overflow = [];
     this.overflowBytes = 0;
     this.isDropped = false;
-    this.pos = this.start;
-    if (this.buf.length > SHARED_SIZE && this.start === 0) this.renew();
+    if (this.buf.length > REPLY_BLOCK_BYTES && this.start === 0) this.renew();
     return chunks;
   }
 
@@ -89,12 +91,15 @@ export class ReplyWriter {
   rewind(): void {
     this.pos = 0;
     this.start = 0;
-    if (this.buf.length > SHARED_SIZE) this.renew();
+    if (this.buf.length > REPLY_BLOCK_BYTES) this.renew();
+    if (this.left === undefined) return;
+    this.blocks.giveBack(this.left);
+    this.left = undefined;
   }
 
   /** Leaves the present buffer to those who still refer to it. */
   renew(): void {
-    this.buf = Buffer.allocUnsafeSlow(SHARED_SIZE);
+    this.buf = this.blocks.take();
     this.pos = 0;
     this.start = 0;
   }
@@ -192,7 +197,7 @@ export class ReplyWriter {
 
   /** A bulk string of bytes. */
   bulk(src: Uint8Array, off: number, len: number): void {
-    if (len > OWN_CHUNK) {
+    if (len > LONG_BYTES) {
       this.bulkLarge(src, off, len);
       return;
     }
@@ -210,8 +215,7 @@ export class ReplyWriter {
     buf[pos] = 13;
     buf[pos + 1] = 10;
     pos += 2;
-    if (len < NATIVE_COPY) for (let i = 0; i < len; i++) buf[pos + i] = src[off + i]!;
-    else buf.set(src.subarray(off, off + len), pos);
+    copyBytes(src, off, len, buf, pos);
     pos += len;
     buf[pos] = 13;
     buf[pos + 1] = 10;
@@ -221,7 +225,7 @@ export class ReplyWriter {
   /** A bulk string. @param text latin1: one byte per character */
   bulkText(text: string): void {
     const length = text.length;
-    if (length > 1024) {
+    if (length > LONG_BYTES) {
       const bytes = Buffer.from(text, 'latin1');
       this.bulk(bytes, 0, bytes.length);
       return;
@@ -325,28 +329,38 @@ export class ReplyWriter {
 
   /** @param kind of the aggregate @param n its elements (pairs for a map) */
   endDeferred(begun: number, kind: 'array' | 'map' | 'set', n: number): void {
-    const [type, count] = aggregate(kind, n, this.resp3);
-    const header = `${type}${count}\r\n`;
-    this.ensure(header.length);
-    this.deferred--;
+    this.ensure(24);
+    const { buf, pos } = this;
     const at = this.start + begun;
-    this.buf.copyWithin(at + header.length, at, this.pos);
-    this.buf.write(header, at, 'latin1');
-    this.pos += header.length;
+    const count = kind === 'map' && !this.resp3 ? 2 * n : n;
+    const headerBytes = integerLength(count) + 3;
+    buf.copyWithin(at + headerBytes, at, pos);
+    this.pos = at;
+    this[kind](n);
+    this.pos = pos + headerBytes;
+    this.deferred--;
   }
 
   /** Bytes that are a reply already. */
   raw(src: Uint8Array, off: number, len: number): void {
-    if (len > OWN_CHUNK && this.deferred === 0) {
-      this.moveOut();
-      this.addChunk(Buffer.from(src.subarray(off, off + len)));
+    if (len > LONG_BYTES && this.deferred === 0) {
+      this.rawLong(src, off, off + len);
       return;
     }
     this.ensure(len);
     const { buf, pos } = this;
-    if (len < NATIVE_COPY) for (let i = 0; i < len; i++) buf[pos + i] = src[off + i]!;
-    else buf.set(src.subarray(off, off + len), pos);
+    copyBytes(src, off, len, buf, pos);
     this.pos = pos + len;
+  }
+
+  private rawLong(src: Uint8Array, from: number, end: number): void {
+    for (let at = from; at < end && !this.isDropped; ) {
+      this.ensure(1);
+      const n = Math.min(end - at, this.buf.length - this.pos);
+      this.buf.set(new Uint8Array(src.buffer, src.byteOffset + at, n), this.pos);
+      this.pos += n;
+      at += n;
+    }
   }
 
   private bulkLarge(src: Uint8Array, off: number, len: number): void {
@@ -401,22 +415,31 @@ export class ReplyWriter {
    * of other clients in this turn keep the old buffer through their own reference.
    */
   private spill(n: number): void {
-    if (this.deferred === 0 && this.start <= SHARED_SIZE / 2) this.moveOut();
-    if (this.pos + n <= this.buf.length) return;
+    if (this.deferred === 0 && this.pos - this.start >= LENT_MIN_BYTES) this.addChunk(this.cut());
+    if (this.start === 0 && this.pos + n <= this.buf.length) return;
     const used = this.pos - this.start;
-    const next = Buffer.allocUnsafeSlow(
-      used + n <= SHARED_SIZE ? SHARED_SIZE : Math.max(2 * used, used + n),
-    );
+    const next =
+      used + n <= REPLY_BLOCK_BYTES
+        ? this.blocks.take()
+        : Buffer.allocUnsafeSlow(Math.max(2 * used, used + n));
     next.set(this.buf.subarray(this.start, this.pos), 0);
+    if (this.buf.length === REPLY_BLOCK_BYTES) this.left = this.buf;
     this.buf = next;
     this.pos = used;
     this.start = 0;
   }
 
-  private moveOut(): void {
-    if (this.pos === this.start) return;
-    this.addChunk(Buffer.from(this.buf.subarray(this.start, this.pos)));
-    this.pos = this.start;
+  /** Takes [start, pos) out as a chunk: without a copy, if it is long and alone in its block. */
+  private cut(): Buffer {
+    const { blocks, buf, pos, start } = this;
+    this.pos = start;
+    if (pos - start < LENT_MIN_BYTES || buf.length > REPLY_BLOCK_BYTES) {
+      return Buffer.from(buf.subarray(start, pos));
+    }
+    const other = blocks.take();
+    if (start > 0) return blocks.lend(other, buf.copy(other, 0, start, pos));
+    this.buf = other;
+    return blocks.lend(buf, pos);
   }
 
   private addChunk(chunk: Buffer): void {
@@ -439,9 +462,4 @@ const NO_BYTES = Buffer.alloc(0);
 /** As Redis makes an error text fit a line: breaks cut off its ends, blanks within. */
 function onOneLine(text: string): string {
   return text.replace(/^[\r\n]+|[\r\n]+$/g, '').replace(/[\r\n]/g, ' ');
-}
-
-function aggregate(kind: 'array' | 'map' | 'set', n: number, resp3: boolean): [string, number] {
-  if (kind === 'map') return resp3 ? ['%', n] : ['*', 2 * n];
-  return [kind === 'set' && resp3 ? '~' : '*', n];
 }

@@ -25,6 +25,7 @@
  * Invariant: waiting replies <= holdBytes + clients x (FAIR_BYTES + the shared reply buffer's size + what
  * one command answers).
  */
+import type { ReplyBlocks } from '../../resp/reply-blocks.js';
 import { machineMemory } from '../config/machine-memory.js';
 
 /** What may wait for each client, whatever waits for the others, in bytes. */
@@ -50,7 +51,11 @@ export class OutputBudget<C> {
   private readonly behind = new Map<C, number>();
   private requestBytes = 0;
 
-  constructor(private readonly ownBytes = defaultBudget()) {
+  /** @param blocks to which the memory of replies goes back when they are sent */
+  constructor(
+    private readonly ownBytes = defaultBudget(),
+    readonly blocks?: ReplyBlocks,
+  ) {
     this.holdBytes = ownBytes;
   }
 

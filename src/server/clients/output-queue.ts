@@ -150,6 +150,7 @@ export class OutputQueue {
         return;
       }
       left -= rest;
+      this.budget.blocks?.sent(this.chunks[this.head]!);
       this.chunks[this.head++] = NO_BYTES;
       this.headAt = 0;
     }
