@@ -67,6 +67,7 @@ export function formatMemory(bytes: number): string {
  * @param bytes an integer, at least 0
  */
 export function humanBytes(bytes: number): string {
+  if (bytes < 1024) return `${bytes}B`;
   let value = bytes;
   let unit = 'B';
   for (const larger of 'KMGTP') {
@@ -74,7 +75,7 @@ export function humanBytes(bytes: number): string {
     value /= 1024;
     unit = larger;
   }
-  if (unit === 'B' || value >= 1024) return `${BigInt(bytes)}B`;
+  if (value >= 1024) return `${BigInt(bytes)}B`;
   return `${twoDecimals(value)}${unit}`;
 }
 

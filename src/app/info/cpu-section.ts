@@ -1,5 +1,7 @@
 /** INFO cpu: seconds of processor time, of the process, its children and its main thread. */
+
 import { readFileSync } from 'node:fs';
+import { recent } from '../../server/recent.js';
 import type { InfoLine, InfoSection } from './context.js';
 
 /** Ticks per second in /proc. */
@@ -10,31 +12,40 @@ const SYSTEM = 12;
 const CHILDREN_USER = 13;
 const CHILDREN_SYSTEM = 14;
 
+/** Of the process, whichever of its servers asks. */
+const recentTimes = recent(() => ({
+  main: procTimes('/proc/thread-self/stat', SYSTEM, USER),
+  children: procTimes('/proc/self/stat', CHILDREN_SYSTEM, CHILDREN_USER),
+}));
+
 export const cpuSection: InfoSection = {
   name: 'cpu',
   title: 'CPU',
   shown: 'default',
   *lines(): Generator<InfoLine> {
-    const { userCPUTime, systemCPUTime } = process.resourceUsage();
-    const own = [systemCPUTime / 1e6, userCPUTime / 1e6];
-    const main = procTimes('/proc/thread-self/stat', SYSTEM, USER) ?? own;
-    const children = procTimes('/proc/self/stat', CHILDREN_SYSTEM, CHILDREN_USER) ?? [0, 0];
-    yield ['used_cpu_sys', own[0]!.toFixed(6)];
-    yield ['used_cpu_user', own[1]!.toFixed(6)];
-    yield ['used_cpu_sys_children', children[0]!.toFixed(6)];
-    yield ['used_cpu_user_children', children[1]!.toFixed(6)];
-    yield ['used_cpu_sys_main_thread', main[0]!.toFixed(6)];
-    yield ['used_cpu_user_main_thread', main[1]!.toFixed(6)];
+    const { user, system } = process.cpuUsage();
+    const own = [seconds(system), seconds(user)];
+    const { main = own, children = [seconds(0), seconds(0)] } = recentTimes();
+    yield ['used_cpu_sys', own[0]!];
+    yield ['used_cpu_user', own[1]!];
+    yield ['used_cpu_sys_children', children[0]!];
+    yield ['used_cpu_user_children', children[1]!];
+    yield ['used_cpu_sys_main_thread', main[0]!];
+    yield ['used_cpu_user_main_thread', main[1]!];
   },
 };
 
 /** Two times in seconds from a stat file; undefined where the system has none (only Linux does). */
-function procTimes(path: string, first: number, second: number): number[] | undefined {
+function procTimes(path: string, first: number, second: number): string[] | undefined {
   try {
     const text = readFileSync(path, 'latin1');
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-    return [Number(fields[first]) / PROC_TICKS, Number(fields[second]) / PROC_TICKS];
+    return [first, second].map((i) => seconds((Number(fields[i]) * 1e6) / PROC_TICKS));
   } catch {
     return undefined;
   }
+}
+
+function seconds(micros: number): string {
+  return (micros / 1e6).toFixed(6);
 }

@@ -20,6 +20,7 @@ import { keyspaceSection, modulesSection } from './keyspace-section.js';
 import { memorySection } from './memory-section.js';
 import { persistenceSection } from './persistence-section.js';
 import { clusterSection, replicationSection } from './replication-section.js';
+import { SectionText } from './section-text.js';
 import { sentinelSection } from './sentinel-section.js';
 import { serverSection } from './server-section.js';
 import { debugSection, statsSection } from './stats-section.js';
@@ -45,6 +46,8 @@ const SECTIONS: readonly InfoSection[] = [
 const OF_SENTINEL = [serverSection, clientsSection, statsSection, cpuSection, sentinelSection];
 
 export class Info implements InfoApi {
+  private readonly texts = new Map<InfoSection, SectionText>();
+
   constructor(private readonly context: InfoContext) {}
 
   render(sections: readonly string[]): string {
@@ -54,11 +57,12 @@ export class Info implements InfoApi {
   }
 
   private text(section: InfoSection): string {
-    const { name } = section;
-    const title = section.title ?? name[0]!.toUpperCase() + name.slice(1);
-    let text = `# ${title}\r\n`;
-    for (const [field, value] of section.lines(this.context)) text += `${field}:${value}\r\n`;
-    return text;
+    let text = this.texts.get(section);
+    if (text === undefined) {
+      text = new SectionText(section);
+      this.texts.set(section, text);
+    }
+    return text.render(this.context);
   }
 }
 

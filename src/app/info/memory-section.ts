@@ -1,8 +1,12 @@
 /** INFO memory: what is used, for what, and what the process takes beyond that. */
+
 import os from 'node:os';
 import { ALLOCATOR } from '../../server/api/server.js';
+import { recent } from '../../server/recent.js';
 import { humanBytes } from '../../text/memory-units.js';
 import type { InfoLine, InfoSection } from './context.js';
+
+const totalMemory = recent(os.totalmem);
 
 export const memorySection: InfoSection = {
   name: 'memory',
@@ -22,7 +26,7 @@ export const memorySection: InfoSection = {
     yield ['allocator_allocated', allocatedBytes];
     yield ['allocator_active', activeBytes];
     yield ['allocator_resident', activeBytes];
-    yield* withHuman('total_system_memory', os.totalmem());
+    yield* withHuman('total_system_memory', totalMemory());
     const scripts = scripting();
     const { scriptVmBytes, functionVmBytes } = scripts;
     yield ['used_memory_lua', scriptVmBytes];

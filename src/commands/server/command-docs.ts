@@ -3,10 +3,12 @@
  *
  * Source: https://redis.io/docs/latest/commands/command-docs/
  */
+
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import type { Command } from '../../server/api/command-table.js';
+import { keptReplies } from './kept-replies.js';
 
 /** A map's pair: its name, and what writes its value. */
 type Pair = readonly [name: string, write: () => void];
@@ -36,10 +38,12 @@ export const commandDocs: CommandSpec = {
     reply.map(commands.length);
     for (const command of commands) {
       reply.bulkText(command.fullName);
-      replyDocs(reply, command);
+      replyKeptDocs(reply, command);
     }
   },
 };
+
+const replyKeptDocs = keptReplies(replyDocs);
 
 function replyDocs(reply: ReplyWriter, { spec, subcommands }: Command): void {
   const { deprecated, history, args } = spec;

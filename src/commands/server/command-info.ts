@@ -7,10 +7,12 @@
  *
  * Source: https://redis.io/docs/latest/commands/command/
  */
+
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandFlag, CommandSpec, KeyFlag, KeySpec } from '../../server/api/command.js';
 import type { Command } from '../../server/api/command-table.js';
+import { keptReplies } from './kept-replies.js';
 
 /** Flags that are told, in this order; the others are the server's own business. */
 const TOLD_FLAGS: readonly (CommandFlag | 'movablekeys')[] = [
@@ -79,7 +81,9 @@ export const commandInfo: CommandSpec = {
 };
 
 /** One command's description, its subcommands' inside. */
-export function replyCommandInfo(reply: ReplyWriter, command: Command): void {
+export const replyCommandInfo = keptReplies(describe);
+
+function describe(reply: ReplyWriter, command: Command): void {
   const { spec } = command;
   reply.array(10);
   reply.bulkText(command.fullName);
@@ -126,7 +130,7 @@ function replySubcommands(reply: ReplyWriter, { subcommands }: Command): void {
     return;
   }
   reply.array(subcommands.size);
-  for (const sub of subcommands.values()) replyCommandInfo(reply, sub);
+  for (const sub of subcommands.values()) describe(reply, sub);
 }
 
 function replyKeySpec(reply: ReplyWriter, key: KeySpec): void {

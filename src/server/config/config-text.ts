@@ -47,6 +47,7 @@ export function fromLatin1(bytes: string): string {
 
 /** A text's bytes, one per character, as a reply takes them. */
 export function toLatin1(text: string): string {
+  if (!/[\u0080-\uffff]/.test(text)) return text;
   return Buffer.from(bytesFromText(text)).toString('latin1');
 }
 

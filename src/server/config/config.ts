@@ -212,7 +212,10 @@ export class Config {
       return;
     }
     for (const registered of registeredNames()) {
-      if (registered.isListed && globMatchText(pattern, registered.name, true)) {
+      if (
+        registered.isListed &&
+        (pattern === '*' || globMatchText(pattern, registered.name, true))
+      ) {
         yield [registered.name, registered];
       }
     }

@@ -5,8 +5,10 @@
  * because the arena knows its blocks to the byte. What Node.js itself takes is apart: it is not the
  * data's, and `maxmemory` shall limit data as it does in Redis. It shows in the resident size.
  */
+
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DatabaseMemory, MemoryApi, MemoryReport } from '../api/server.js';
+import { recent } from '../recent.js';
 
 /** Of so many clients the buffers may be summed up once in a millisecond. */
 const CLIENTS_PER_MS = 100;
@@ -32,6 +34,7 @@ export class MemoryTracker implements MemoryApi {
   private sampledBytes = 0;
   private sampledAtMs = 0;
   private residentBytes = 0;
+  private readonly recentResident = recent(() => this.resident());
   private readonly startupBytes: number;
 
   constructor(
@@ -133,7 +136,7 @@ export class MemoryTracker implements MemoryApi {
       peakBytes,
       peakPercent: (usedBytes * 100) / Math.max(peakBytes, 1),
       startupBytes,
-      residentBytes: this.resident(),
+      residentBytes: this.recentResident(),
       clientBytes,
       logBytes: waiting,
       backlogBytes,
