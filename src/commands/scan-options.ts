@@ -1,4 +1,5 @@
 /** What SCAN and its relatives (SSCAN, HSCAN, ZSCAN) take: a cursor, and options behind it. */
+
 import type { Dict } from '../datastructs/dict.js';
 import type { Args } from '../resp/args.js';
 import { SYNTAX_ERROR } from '../resp/errors.js';
@@ -7,6 +8,7 @@ import type { ReplyWriter } from '../resp/reply-writer.js';
 import type { ArgSpec } from '../server/api/command.js';
 import { untilNul } from '../text/c-string.js';
 import { globMatch } from '../text/glob.js';
+import { parseInteger } from '../text/int64.js';
 
 const INVALID_CURSOR = new ReplyError('ERR invalid cursor');
 const DEFAULT_COUNT = 10;
@@ -37,6 +39,8 @@ export interface ScanOptions {
  * @throws ReplyError
  */
 export function parseCursor(args: Args, i: number): number {
+  const plain = parseInteger(args.buf, args.off(i), args.len(i));
+  if (Number.isSafeInteger(plain)) return plain >>> 0;
   const text = untilNul(args.text(i));
   if (text === '') return 0;
   const parts = /^([+-]?)([0-9]+)$/.exec(text);

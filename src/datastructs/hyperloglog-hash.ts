@@ -65,8 +65,9 @@ function place(h: number, l: number): void {
 function multiply(h: number, l: number): void {
   const l0 = l & 0xffff;
   const l1 = l >>> 16;
-  const middle = l0 * M_LOW_HIGH + l1 * M_LOW_LOW + ((l0 * M_LOW_LOW) >>> 16);
-  const carry = l1 * M_LOW_HIGH + Math.floor(middle / 0x10000);
+  const first = (Math.imul(l1, M_LOW_LOW) + (Math.imul(l0, M_LOW_LOW) >>> 16)) | 0;
+  const second = (Math.imul(l0, M_LOW_HIGH) + (first & 0xffff)) | 0;
+  const carry = Math.imul(l1, M_LOW_HIGH) + (first >>> 16) + (second >>> 16);
   high = (carry + Math.imul(h, M_LOW) + Math.imul(l, M_HIGH)) | 0;
   low = Math.imul(l, M_LOW);
 }

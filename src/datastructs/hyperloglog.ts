@@ -133,10 +133,7 @@ export function setDenseRegister(buf: Uint8Array, at: number, index: number, val
 /** Raises registers (one byte each) to those of a HyperLogLog. @returns whether that is valid */
 export function mergeInto(max: Uint8Array, buf: Uint8Array, off: number, len: number): boolean {
   if (isDense(buf, off)) {
-    for (let i = 0; i < REGISTERS; i++) {
-      const value = denseRegister(buf, off, i);
-      if (value > max[i]!) max[i] = value;
-    }
+    mergeDense(wordsOf(max), buf, off);
     return true;
   }
   const end = off + len;
@@ -153,20 +150,63 @@ export function mergeInto(max: Uint8Array, buf: Uint8Array, off: number, len: nu
   return index === REGISTERS;
 }
 
+/** Registers of one byte each, four to a word. */
+function wordsOf(registers: Uint8Array): DataView {
+  return new DataView(registers.buffer, registers.byteOffset, REGISTERS);
+}
+
+/** Four registers at a time: their three bytes are spread over a word, and compared side by side. */
+function mergeDense(max: DataView, buf: Uint8Array, off: number): void {
+  const dense = new DataView(buf.buffer, buf.byteOffset + off, DENSE_BYTES);
+  for (let i = 0, p = HEADER_BYTES - 1; i < REGISTERS; i += 4, p += 3) {
+    const n = dense.getInt32(p, true) >>> 8;
+    const four = (n & 0x3f) | ((n << 2) & 0x3f00) | ((n << 4) & 0x3f0000) | ((n << 6) & 0x3f000000);
+    const old = max.getInt32(i, true);
+    // Bit 6 of a byte outlives the subtraction where the old register is not the smaller one.
+    const stays = ((old | 0x40404040) - four) & 0x40404040;
+    const mask = stays - (stays >> 6);
+    max.setInt32(i, (old & mask) | (four & ~mask), true);
+  }
+}
+
 /** How many elements registers of one byte each stand for. */
 export function countRegisters(registers: Uint8Array): number {
-  const histogram = new Int32Array(64);
-  for (let i = 0; i < REGISTERS; i++) histogram[registers[i]! & 63]!++;
+  const histogram = HISTOGRAM.fill(0);
+  const words = new Int32Array(registers.buffer, registers.byteOffset, REGISTERS / 4);
+  let zeros = REGISTERS;
+  for (let i = 0; i < REGISTERS / 4; i += 4) {
+    if ((words[i]! | words[i + 1]! | words[i + 2]! | words[i + 3]!) === 0) continue;
+    for (let k = i; k < i + 4; k++) {
+      const four = words[k]!;
+      if (four === 0) continue;
+      zeros -= 4;
+      histogram[four & 63]!++;
+      histogram[(four >> 8) & 63]!++;
+      histogram[(four >> 16) & 63]!++;
+      histogram[(four >> 24) & 63]!++;
+    }
+  }
+  histogram[0]! += zeros;
   return estimate(histogram);
 }
 
+/** Registers of one byte each, all 0: valid until the next call, and until `count`. */
+export function emptyRegisters(): Uint8Array {
+  return UNPACKED.fill(0);
+}
+
+// Scratch: what they hold means nothing between calls.
+const HISTOGRAM = new Int32Array(64);
+const UNPACKED = new Uint8Array(REGISTERS);
+
 /** How many elements a HyperLogLog has seen, whatever its cache says; NaN if it is corrupted. */
 export function count(buf: Uint8Array, off: number, len: number): number {
-  const histogram = new Int32Array(64);
   if (isDense(buf, off)) {
-    for (let i = 0; i < REGISTERS; i++) histogram[denseRegister(buf, off, i)]!++;
-    return estimate(histogram);
+    const registers = emptyRegisters();
+    mergeInto(registers, buf, off, len);
+    return countRegisters(registers);
   }
+  const histogram = HISTOGRAM.fill(0);
   const end = off + len;
   let index = 0;
   for (let p = off + HEADER_BYTES; p < end; p += codeBytes(buf[p]!)) {
@@ -201,10 +241,15 @@ export class HyperLogLog {
   /** Kept from one string to the next. */
   private scratch = new Uint8Array(DENSE_BYTES);
   private readonly sequence = new Uint8Array(5);
+  /** A run that the last change has not moved, and its first register: a search may go on from there. */
+  private knownAt = HEADER_BYTES;
+  private knownFirst = 0;
 
   /** Opens a string, which isHyperLogLog must have passed. */
   open(buf: Uint8Array, off: number, len: number): void {
     this.moved = false;
+    this.knownAt = HEADER_BYTES;
+    this.knownFirst = 0;
     this.len = len;
     if (isDense(buf, off)) {
       this.buf = buf;
@@ -233,6 +278,25 @@ export class HyperLogLog {
     return isDense(this.buf, this.off)
       ? this.setDense(index, value)
       : this.setSparse(index, value, sparseMax);
+  }
+
+  /** Sets all registers. @param registers one byte each, none below the present one */
+  raiseTo(registers: Uint8Array, sparseMax: number): void {
+    const words = wordsOf(registers);
+    const { buf, off } = this;
+    if (isDense(buf, off)) {
+      for (let i = 0, p = off + HEADER_BYTES; i < REGISTERS; i += 4, p += 3) {
+        const n = words.getInt32(i, true);
+        buf[p] = (n & 0x3f) | ((n >> 2) & 0xc0);
+        buf[p + 1] = ((n >> 10) & 0x0f) | ((n >> 12) & 0xf0);
+        buf[p + 2] = ((n >> 20) & 0x03) | ((n >> 22) & 0xfc);
+      }
+      return;
+    }
+    for (let i = 0; i < REGISTERS; i += 8) {
+      if ((words.getInt32(i, true) | words.getInt32(i + 4, true)) === 0) continue;
+      for (let k = i; k < i + 8; k++) if (registers[k] !== 0) this.set(k, registers[k]!, sparseMax);
+    }
   }
 
   /** Makes the string dense. @returns whether it is valid */
@@ -268,18 +332,23 @@ export class HyperLogLog {
   private setSparse(index: number, value: number, sparseMax: number): number {
     if (value > VAL_MAX_VALUE) return this.promote(index, value);
     const { buf, len } = this;
-    let p = HEADER_BYTES;
+    const isBehind = index >= this.knownFirst + runAt(buf, this.knownAt, len);
+    let p = isBehind ? this.knownAt : HEADER_BYTES;
+    let first = isBehind ? this.knownFirst : 0;
     let before = p;
-    let first = 0;
+    let beforeFirst = first;
     let run = 0;
     while (p < len) {
       run = runAt(buf, p, len);
       if (index < first + run) break;
       before = p;
+      beforeFirst = first;
       first += run;
       p += codeBytes(buf[p]!);
     }
     if (p >= len) return Outcome.Corrupted;
+    this.knownAt = before;
+    this.knownFirst = beforeFirst;
     const old = runValue(buf[p]!);
     if (old >= value) return Outcome.Same;
     if (!this.splitRun(p, index - first, run, value, sparseMax)) return this.promote(index, value);

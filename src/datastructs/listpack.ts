@@ -231,6 +231,10 @@ export class Listpack {
     const wanted = len <= INT64_MAX_LENGTH && len > 0 ? parseInteger(bytes, off, len) : Number.NaN;
     const wantsNumber = !Number.isNaN(wanted);
     let at = range.off + p;
+    if (!wantsNumber && len > 0 && len < 64 && skip < 2) {
+      at = findShort(buf, at, bytes, off, len, skip);
+      return at < 0 ? 0 : at - range.off;
+    }
     let skipping = 0;
     for (;;) {
       const b = buf[at]!;
@@ -567,6 +571,46 @@ export class Listpack {
 }
 
 const EMPTY = new Uint8Array(0);
+
+/** `find` for a string of 1 to 63 bytes. @param skip 0 or 1 @returns where in `buf` it is, or -1 */
+function findShort(
+  buf: Uint8Array,
+  from: number,
+  bytes: Uint8Array,
+  off: number,
+  len: number,
+  skip: number,
+): number {
+  const code = 0x80 | len;
+  const last = bytes[off + len - 1]!;
+  for (let at = from; ; ) {
+    const b = buf[at]!;
+    if (b === code) {
+      if (buf[at + len] === last && sameBytes(buf, at + 1, bytes, off, len - 1)) return at;
+      at += len + 2;
+    } else if (b >> 6 === 2) at += b - 0x7e;
+    else if (b === END) return -1;
+    else if (isPaddedString(buf, at, bytes, off, len)) return at;
+    else at += elementBytes(buf, at);
+    if (skip === 0) continue;
+    if (buf[at] === END) return -1;
+    at += elementBytes(buf, at);
+  }
+}
+
+/** Whether the element is these few bytes under a longer header than they need, as a file may have them. */
+function isPaddedString(
+  buf: Uint8Array,
+  at: number,
+  bytes: Uint8Array,
+  off: number,
+  len: number,
+): boolean {
+  if (buf[at] === STRING12) return buf[at + 1] === len && sameBytes(buf, at + 2, bytes, off, len);
+  return (
+    buf[at] === STRING32 && readWord(buf, at + 1) === len && sameBytes(buf, at + 5, bytes, off, len)
+  );
+}
 
 /** Bytes of the element at `at`, its back length included. */
 export function elementBytes(buf: Uint8Array, at: number): number {

@@ -209,7 +209,11 @@ export class Database {
   ): void {
     const { dict } = this;
     if (len > INLINE_MAX) {
-      this.setObject(e, Kind.StringLarge, largeCopy(value, off, len), keepTtl);
+      // Fresh memory costs several times the copy; but a snapshot may want the old value.
+      const isOwn = this.kind(e) === Kind.StringLarge && this.cut === undefined;
+      if (isOwn && (this.objectOf(e) as LargeString).overwrite(value, off, len)) {
+        if (!keepTtl) this.persist(e);
+      } else this.setObject(e, Kind.StringLarge, largeCopy(value, off, len), keepTtl);
       return;
     }
     const meta = this.vacate(e, keepTtl);

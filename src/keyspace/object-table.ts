@@ -107,6 +107,16 @@ export class LargeString implements OwnedObject {
     return this.buf.length;
   }
 
+  /** Takes other bytes, if they fit and leave no more than an eighth unused. @returns whether they do */
+  overwrite(value: Uint8Array, off: number, len: number): boolean {
+    const { buf } = this;
+    if (len > buf.length || buf.length - len > buf.length / 8) return false;
+    buf.set(value.subarray(off, off + len));
+    if (len < this.length) buf.fill(0, len, this.length);
+    this.length = len;
+    return true;
+  }
+
   copy(): LargeString {
     const buf = Buffer.allocUnsafeSlow(this.length);
     buf.set(this.buf.subarray(0, this.length));

@@ -69,6 +69,7 @@ function operationOf(args: Args): Operation {
   return operation;
 }
 
+/** @returns the result, valid until the next call */
 function combine(
   call: Call,
   operation: Operation,
@@ -76,45 +77,44 @@ function combine(
   length: number,
 ): Uint8Array {
   const { db } = call;
-  // Whole words, of which the last may go beyond the result.
-  const result = new Int32Array((length + 3) >>> 2);
-  const bytes = new Uint8Array(result.buffer, 0, length);
-  entries.forEach((e, i) => {
-    let source: Uint8Array = EMPTY;
-    if (e !== 0) {
-      db.open(e);
-      source = db.buf.subarray(db.off, db.off + db.len);
-    }
-    if (i === 0) bytes.set(source);
-    else merge(operation, result, source);
+  const sources = entries.map((e) => {
+    if (e === 0) return EMPTY;
+    db.open(e);
+    return db.buf.subarray(db.off, db.off + db.len);
   });
-  if (operation === 'NOT') for (let i = 0; i < result.length; i++) result[i] = ~result[i]!;
-  return bytes;
+  const result = roomFor(length);
+  for (let at = 0; at < length; at += PIECE_BYTES) {
+    const size = Math.min(PIECE_BYTES, length - at);
+    const words = (size + 7) >>> 3;
+    load(LEFT_BYTES, sources[0]!, at, size);
+    if (operation === 'NOT') {
+      RIGHT_BYTES.fill(0xff, 0, size);
+      MERGE.XOR(words);
+    } else {
+      for (let i = 1; i < sources.length; i++) {
+        load(RIGHT_BYTES, sources[i]!, at, size);
+        MERGE[operation](words);
+      }
+    }
+    result.set(LEFT_BYTES.subarray(0, size), at);
+  }
+  return result;
 }
 
-/** Combines `result` with a source that may be shorter. */
-function merge(operation: Operation, result: Int32Array, source: Uint8Array): void {
-  const words = wordsOf(source);
-  const n = words.length;
-  if (operation === 'AND') {
-    for (let i = 0; i < n; i++) result[i] = result[i]! & words[i]!;
-    result.fill(0, n);
-  } else if (operation === 'OR') {
-    for (let i = 0; i < n; i++) result[i] = result[i]! | words[i]!;
-  } else {
-    for (let i = 0; i < n; i++) result[i] = result[i]! ^ words[i]!;
-  }
+/** Copies a piece of a source, with zeros behind its end. */
+function load(piece: Uint8Array, source: Uint8Array, at: number, size: number): void {
+  const bytes = source.subarray(at, at + size);
+  piece.set(bytes);
+  if (bytes.length < size) piece.fill(0, bytes.length, size);
 }
 
-/** The bytes as words, zeros behind them; in place if they are aligned and full. */
-function wordsOf(source: Uint8Array): Int32Array {
-  const { length } = source;
-  if (((source.byteOffset | length) & 3) === 0) {
-    return new Int32Array(source.buffer, source.byteOffset, length >>> 2);
-  }
-  const words = new Int32Array((length + 3) >>> 2);
-  new Uint8Array(words.buffer).set(source);
-  return words;
+/** Fresh memory costs more than the work on it: the last result's is used again, unless it was collected. */
+function roomFor(length: number): Uint8Array {
+  const last = lastRoom?.deref();
+  if (last !== undefined && last.length >= length) return last.subarray(0, length);
+  const room = new Uint8Array(length);
+  if (length <= KEPT_ROOM_BYTES) lastRoom = new WeakRef(room);
+  return room;
 }
 
 function store(call: Call, bytes: Uint8Array): void {
@@ -125,3 +125,40 @@ function store(call: Call, bytes: Uint8Array): void {
 }
 
 const EMPTY = new Uint8Array(0);
+const KEPT_ROOM_BYTES = 4 * 1024 * 1024;
+const PIECE_BYTES = 8192;
+
+// Scratch: what they hold means nothing between calls.
+let lastRoom: WeakRef<Uint8Array> | undefined;
+const LEFT = new BigInt64Array(PIECE_BYTES / 8);
+const RIGHT = new BigInt64Array(PIECE_BYTES / 8);
+const LEFT_BYTES = new Uint8Array(LEFT.buffer);
+const RIGHT_BYTES = new Uint8Array(RIGHT.buffer);
+
+/** Combine RIGHT into LEFT, four words a round. V8 compiles this to 64-bit instructions, without bigints. */
+const MERGE = {
+  AND(words: number) {
+    for (let i = 0; i < words; i += 4) {
+      LEFT[i]! &= RIGHT[i]!;
+      LEFT[i + 1]! &= RIGHT[i + 1]!;
+      LEFT[i + 2]! &= RIGHT[i + 2]!;
+      LEFT[i + 3]! &= RIGHT[i + 3]!;
+    }
+  },
+  OR(words: number) {
+    for (let i = 0; i < words; i += 4) {
+      LEFT[i]! |= RIGHT[i]!;
+      LEFT[i + 1]! |= RIGHT[i + 1]!;
+      LEFT[i + 2]! |= RIGHT[i + 2]!;
+      LEFT[i + 3]! |= RIGHT[i + 3]!;
+    }
+  },
+  XOR(words: number) {
+    for (let i = 0; i < words; i += 4) {
+      LEFT[i]! ^= RIGHT[i]!;
+      LEFT[i + 1]! ^= RIGHT[i + 1]!;
+      LEFT[i + 2]! ^= RIGHT[i + 2]!;
+      LEFT[i + 3]! ^= RIGHT[i + 3]!;
+    }
+  },
+};

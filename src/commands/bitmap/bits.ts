@@ -1,10 +1,12 @@
 /**
- * Counting and finding bits in bytes. Long stretches are taken a 32-bit word at a time, where
+ * Counting and finding bits in bytes. Long stretches are counted a 32-bit word at a time, where
  * words are aligned; the bytes before and behind them one by one.
  */
 
 /** From this length on, in bytes, a view of words is worth making. */
 const WORDS_FROM = 64;
+/** Bytes that are passed over at once. */
+const STRETCH_BYTES = [16_384, 1024, 128];
 /** Number of set bits of each byte. */
 const ONES = Uint8Array.from({ length: 256 }, (_, byte) => popcount(byte));
 
@@ -44,23 +46,59 @@ function countBytes(buf: Uint8Array, start: number, end: number): number {
   if (end - start >= WORDS_FROM) {
     while (((buf.byteOffset + at) & 3) !== 0) count += ONES[buf[at++]!]!;
     const words = new Int32Array(buf.buffer, buf.byteOffset + at, (end - at) >>> 2);
-    for (let i = 0; i < words.length; i++) count += popcount(words[i]!);
+    count += countWords(words);
     at += words.length * 4;
   }
   while (at < end) count += ONES[buf[at++]!]!;
   return count;
 }
 
+/**
+ * Eight words are first added column by column, as a carry-save adder does (Harley and Seal): bit k of
+ * `ones`, `twos` and `fours` is the sum of column k. Only what is carried out of them is counted.
+ */
+function countWords(words: Int32Array): number {
+  let ones = 0;
+  let twos = 0;
+  let fours = 0;
+  let eights = 0;
+  let i = 0;
+  for (const last = words.length - 8; i <= last; i += 8) {
+    const a = carry(ones, words[i]!, words[i + 1]!);
+    ones ^= words[i]! ^ words[i + 1]!;
+    const b = carry(ones, words[i + 2]!, words[i + 3]!);
+    ones ^= words[i + 2]! ^ words[i + 3]!;
+    const c = carry(ones, words[i + 4]!, words[i + 5]!);
+    ones ^= words[i + 4]! ^ words[i + 5]!;
+    const d = carry(ones, words[i + 6]!, words[i + 7]!);
+    ones ^= words[i + 6]! ^ words[i + 7]!;
+    const first = carry(twos, a, b);
+    twos ^= a ^ b;
+    const second = carry(twos, c, d);
+    twos ^= c ^ d;
+    eights += popcount(carry(fours, first, second));
+    fours ^= first ^ second;
+  }
+  let count = 8 * eights + 4 * popcount(fours) + 2 * popcount(twos) + popcount(ones);
+  for (; i < words.length; i++) count += popcount(words[i]!);
+  return count;
+}
+
+/** The bits that are set in at least two of three words. */
+function carry(a: number, b: number, c: number): number {
+  return (b & c) | (a & (b ^ c));
+}
+
 /** Where the first byte other than `skipped` (0 or 255) is; `end` if there is none. */
 function skipBytes(buf: Uint8Array, start: number, end: number, skipped: number): number {
   let at = start;
-  if (end - start >= WORDS_FROM) {
-    for (; ((buf.byteOffset + at) & 3) !== 0; at++) if (buf[at] !== skipped) return at;
-    const words = new Int32Array(buf.buffer, buf.byteOffset + at, (end - at) >>> 2);
-    const skippedWord = skipped === 0 ? 0 : -1;
-    let i = 0;
-    while (i < words.length && words[i] === skippedWord) i++;
-    at += i * 4;
+  // A stretch is all one byte if it equals itself moved by one, and Node compares fast.
+  for (const stretch of STRETCH_BYTES) {
+    while (at + stretch < end && buf[at] === skipped) {
+      const moved = buf.subarray(at + 1, at + stretch + 1);
+      if (Buffer.compare(buf.subarray(at, at + stretch), moved) !== 0) break;
+      at += stretch;
+    }
   }
   while (at < end && buf[at] === skipped) at++;
   return at;
@@ -68,7 +106,7 @@ function skipBytes(buf: Uint8Array, start: number, end: number, skipped: number)
 
 /** Set bits of a 32-bit word: sums of 2, 4, then 8 bits side by side, added by a product. */
 function popcount(word: number): number {
-  let n = word - ((word >>> 1) & 0x55555555);
+  let n = (word - ((word >>> 1) & 0x55555555)) | 0;
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);
   return Math.imul((n + (n >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }

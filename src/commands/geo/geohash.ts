@@ -58,7 +58,7 @@ export function isOnMap(lon: number, lat: number): boolean {
 
 /** The cell that a place of the map lies in. */
 export function cellOf(lon: number, lat: number, step: number): Cell {
-  const cells = 2 ** step;
+  const cells = 1 << step;
   return {
     longitude: Math.floor(((lon - LONGITUDE_MIN) / LONGITUDE_SCALE) * cells),
     latitude: Math.floor(((lat - LATITUDE_MIN) / LATITUDE_SCALE) * cells),
@@ -68,7 +68,7 @@ export function cellOf(lon: number, lat: number, step: number): Cell {
 
 /** The cell so many columns east and rows north; the map goes round in both directions. */
 export function neighbour(cell: Cell, east: number, north: number): Cell {
-  const mask = 2 ** cell.step - 1;
+  const mask = (1 << cell.step) - 1;
   return {
     longitude: east === 0 ? cell.longitude : (cell.longitude + east) & mask,
     latitude: north === 0 ? cell.latitude : (cell.latitude + north) & mask,
@@ -77,7 +77,7 @@ export function neighbour(cell: Cell, east: number, north: number): Cell {
 }
 
 export function boundsOf(cell: Cell): CellBounds {
-  const cells = 2 ** cell.step;
+  const cells = 1 << cell.step;
   return {
     minLongitude: LONGITUDE_MIN + (cell.longitude / cells) * LONGITUDE_SCALE,
     maxLongitude: LONGITUDE_MIN + ((cell.longitude + 1) / cells) * LONGITUDE_SCALE,
@@ -93,7 +93,8 @@ export function firstScore(cell: Cell): number {
 
 /** How many scores a cell has. */
 export function cellScores(cell: Cell): number {
-  return 4 ** (MAX_STEP - cell.step);
+  const side = 1 << (MAX_STEP - cell.step);
+  return side * side;
 }
 
 /** The score of a place of the map: its hash, if that has more than 53 bits the nearest double. */
@@ -115,8 +116,8 @@ export function encodeText(lon: number, lat: number): string {
 export function decode(score: number): void {
   if (score >= 0 && score < 2 ** 52) {
     const hash = Math.floor(score);
-    const low = hash % HALF_UNIT;
-    const high = (hash - low) / HALF_UNIT;
+    const high = Math.floor(hash / HALF_UNIT);
+    const low = hash - high * HALF_UNIT;
     setMiddle(
       squash(low >>> 1) | (squash(high >>> 1) << HALF_STEP),
       squash(low) | (squash(high) << HALF_STEP),
@@ -128,15 +129,13 @@ export function decode(score: number): void {
 export function geohashText(lon: number, lat: number): string {
   const column = Math.floor(((lon - LONGITUDE_MIN) / LONGITUDE_SCALE) * CELLS);
   const row = Math.floor(((lat + 90) / 180) * CELLS);
+  // 25 bits, five letters, from each.
+  const upper = upperHalf(column, row);
+  const first = upper >>> 1;
+  const second = (upper << 24) | (lowerHalf(column, row) >>> 2);
   let text = '';
-  let letter = 0;
-  for (let bit = 2 * MAX_STEP - 1; bit >= 2; bit--) {
-    const source = (bit & 1) === 1 ? column : row;
-    letter = (letter << 1) | ((source >>> (bit >>> 1)) & 1);
-    if ((bit - 2) % 5 !== 0) continue;
-    text += ALPHABET[letter]!;
-    letter = 0;
-  }
+  for (let shift = 20; shift >= 0; shift -= 5) text += ALPHABET[(first >>> shift) & 31]!;
+  for (let shift = 20; shift >= 0; shift -= 5) text += ALPHABET[(second >>> shift) & 31]!;
   return `${text}0`;
 }
 

@@ -6,11 +6,13 @@
  * left out. What is found is kept as positions in the sorted set, which stay valid until something
  * changes; names are read when they are replied or stored.
  */
+
 import { type Compare, partialSort } from '../../datastructs/partial-sort.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ScoreRange, type Zset } from '../../keyspace/zset/zset.js';
 import type { Call } from '../../server/api/call.js';
 import { asSent } from '../as-sent.js';
+import { ByteTable } from '../sort/byte-table.js';
 import { reader, writer } from '../zset/scratch.js';
 import { storeZset } from '../zset/store.js';
 import { replyCoordinate } from './arguments.js';
@@ -144,17 +146,17 @@ function storeFound(
 ): void {
   const { destination, storesDistances } = query;
   // Names are copied out: the index lies in the memory that the result is about to be built in.
-  const names = found.map(({ position }) => {
+  const names = new ByteTable();
+  for (const { position } of found) {
     zset!.read(position);
-    return Buffer.from(zset!.buf.subarray(zset!.off, zset!.off + zset!.len));
-  });
-  const longest = names.reduce((length, name) => Math.max(length, name.length), 0);
-  writer.begin(call.db, names.length, longest);
-  names.forEach((name, i) => {
-    const { score, metres } = found[i]!;
+    names.add(zset!.buf, zset!.off, zset!.len);
+  }
+  const longest = names.lens.reduce((most, len) => Math.max(most, len), 0);
+  writer.begin(call.db, names.count, longest);
+  found.forEach(({ score, metres }, i) => {
     const stored = storesDistances ? metres / query.shape!.unitMetres : score;
-    writer.add(name, 0, name.length, stored);
+    writer.add(names.buf, names.offs[i]!, names.lens[i]!, stored);
   });
   storeZset(call, destination, writer, event);
-  if (names.length > 0) call.dirty += names.length - 1;
+  if (names.count > 0) call.dirty += names.count - 1;
 }

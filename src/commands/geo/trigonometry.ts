@@ -13,6 +13,7 @@
  *
  * Source of the method: S. Gal, "An accurate elementary mathematical library", 1991.
  */
+import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 
 /** Angles up to a little more than pi. */
 const PER_UNIT = 64;
@@ -21,20 +22,19 @@ const ENTRIES = 204;
 const FIELDS = 4;
 const TABLE = buildTable();
 
-/** The sine or cosine computed last: an exact part and a small one. */
-let upper = 0;
-let rest = 0;
+/** The sine or cosine computed last: an exact part and a small one. In a variable, each would be allocated. */
+const last = { upper: DOUBLE_FIELD, rest: DOUBLE_FIELD };
 
 /** @param x within ±3.18 */
 export function sin(x: number): number {
   split(Math.abs(x), false);
-  return x < 0 ? -(upper + rest) : upper + rest;
+  return x < 0 ? -(last.upper + last.rest) : last.upper + last.rest;
 }
 
 /** @param x within ±3.18 */
 export function cos(x: number): number {
   split(Math.abs(x), true);
-  return upper + rest;
+  return last.upper + last.rest;
 }
 
 /** @param y from 0 to 1; above that NaN */
@@ -43,10 +43,10 @@ export function asin(y: number): number {
   if (!(near > 0 && y < 1)) return near;
   split(near, false);
   // One step of Newton's method, from a value that is right but for its last bits.
-  return near + (y - upper - rest) / Math.cos(near);
+  return near + (y - last.upper - last.rest) / Math.cos(near);
 }
 
-/** Sets `upper` and `rest` to the sine or cosine of x, 0 <= x < 3.18. */
+/** Sets `last` to the sine or cosine of x, 0 <= x < 3.18. */
 function split(x: number, isCosine: boolean): void {
   const k = Math.round(x * PER_UNIT);
   const d = x - k / PER_UNIT;
@@ -64,11 +64,12 @@ function split(x: number, isCosine: boolean): void {
   const sinLessD = d * d2 * (-1 / 6 + d2 * (1 / 120 - d2 / 5040));
   const high = Math.fround(d);
   const product = turnHigh * high;
-  upper = baseHigh + product;
+  const upper = baseHigh + product;
   const added = upper - baseHigh;
   const lost = baseHigh - (upper - added) + (product - added);
   const bent = (turnHigh + turnLow) * sinLessD + (baseHigh + baseLow) * cosLess1;
-  rest = bent + (turnHigh * (d - high) + turnLow * d) + (baseLow + lost);
+  last.upper = upper;
+  last.rest = bent + (turnHigh * (d - high) + turnLow * d) + (baseLow + lost);
 }
 
 /** Sines and cosines in fixed point: by the series of 1/64, then one turn by 1/64 after another. */

@@ -3,9 +3,11 @@
  *
  * Fields that are due are left out, and stay for others to remove.
  */
+
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
+import { replyElements } from '../reply-listpack.js';
 import { FIELDS, KEY, openForRead, replyField, replyValue } from './access.js';
 
 /** What the three commands share. */
@@ -32,6 +34,11 @@ export const hgetall: CommandSpec = {
       return;
     }
     reply.map(FIELDS.count - FIELDS.countDue(now));
+    const { pairs } = FIELDS;
+    if (pairs !== undefined) {
+      replyElements(reply, pairs, pairs.first(), pairs.count, 1);
+      return;
+    }
     for (FIELDS.rewind(); FIELDS.next(); ) {
       if (FIELDS.isDue(now)) continue;
       replyField(call);
@@ -48,7 +55,9 @@ export const hkeys: CommandSpec = {
   run(call: Call) {
     const { now } = call;
     if (!beginArray(call)) return;
-    for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isDue(now)) replyField(call);
+    const { pairs } = FIELDS;
+    if (pairs !== undefined) replyElements(call.reply, pairs, pairs.first(), FIELDS.count, 2);
+    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isDue(now)) replyField(call);
   },
 };
 
@@ -60,7 +69,9 @@ export const hvals: CommandSpec = {
   run(call: Call) {
     const { now } = call;
     if (!beginArray(call)) return;
-    for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isDue(now)) replyValue(call);
+    const { pairs } = FIELDS;
+    if (pairs !== undefined) replyElements(call.reply, pairs, pairs.seek(1), FIELDS.count, 2);
+    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isDue(now)) replyValue(call);
   },
 };
 

@@ -4,11 +4,11 @@
  * Both forget the cached count. PFMERGE tells of a `pfadd`: it is an addition of many elements.
  */
 import {
+  emptyRegisters,
   forgetCount,
   isDense,
   mergeInto,
   Outcome,
-  REGISTERS,
 } from '../../datastructs/hyperloglog.js';
 import { EventClass } from '../../keyspace/events.js';
 import type { Call } from '../../server/api/call.js';
@@ -60,7 +60,7 @@ export const pfmerge: CommandSpec = {
   reply: 'OK',
   run(call: Call) {
     const { args, db } = call;
-    const registers = new Uint8Array(REGISTERS);
+    const registers = emptyRegisters();
     let dense = false;
     for (let i = 1; i < args.count; i++) {
       const e = call.read(i);
@@ -100,6 +100,6 @@ function raise(call: Call, e: number, registers: Uint8Array, dense: boolean): vo
   const sparseMax = call.server.config.values['hll-sparse-max-bytes'];
   const hll = edit(call, e);
   if (dense && !hll.toDense()) throw CORRUPTED;
-  for (let i = 0; i < REGISTERS; i++) if (registers[i] !== 0) hll.set(i, registers[i]!, sparseMax);
+  hll.raiseTo(registers, sparseMax);
   storeEdited(call, e);
 }

@@ -9,9 +9,9 @@ import {
   cachedCount,
   count,
   countRegisters,
+  emptyRegisters,
   hasCount,
   mergeInto,
-  REGISTERS,
 } from '../../datastructs/hyperloglog.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -43,7 +43,7 @@ export const pfcount: CommandSpec = {
 
 function countUnion(call: Call): void {
   const { args, db } = call;
-  const registers = new Uint8Array(REGISTERS);
+  const registers = emptyRegisters();
   for (let i = 1; i < args.count; i++) {
     const e = call.read(i);
     if (e === 0) continue;

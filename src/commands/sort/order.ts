@@ -45,7 +45,8 @@ export function sortedOrder(
     ? compareTexts(call, elements, order)
     : compareNumbers(elements, weights(call, elements, order.by));
   const compare: Compare<number> = order.descending ? (a, b) => -ascending(a, b) : ascending;
-  const numbers = Array.from({ length: elements.count }, (_, i) => i);
+  const numbers: number[] = [];
+  for (let i = 0; i < elements.count; i++) numbers.push(i);
   // Of texts that are equal, Redis keeps the order unless both BY and LIMIT are given.
   const mayMix = order.by !== 0 || !order.alpha;
   if (mayMix && (first !== 0 || last !== numbers.length - 1)) {

@@ -9,6 +9,7 @@
  * behind the star, and only if something follows it. As in C, star and arrow are looked for up to
  * the first NUL.
  */
+import { copyBytes } from '../../datastructs/move-bytes.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { isString, KindSet } from '../../keyspace/kinds.js';
 import { Args } from '../../resp/args.js';
@@ -93,9 +94,9 @@ export class Pattern {
     const { behind, key } = this;
     const length = before.length + len + behind.length;
     if (key.buf.length < length) key.buf = Buffer.allocUnsafe(length * 2);
-    key.buf.set(before);
-    key.buf.set(element.subarray(off, off + len), before.length);
-    key.buf.set(behind, before.length + len);
+    copyBytes(before, 0, before.length, key.buf, 0);
+    copyBytes(element, off, len, key.buf, before.length);
+    copyBytes(behind, 0, behind.length, key.buf, before.length + len);
     key.lens[0] = length;
     key.hashes[0] = 0;
     const { args } = call;

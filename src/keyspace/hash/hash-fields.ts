@@ -121,6 +121,11 @@ export class HashFields {
     return this.heap;
   }
 
+  /** The listpack, if the hash is one of only fields and values. */
+  get pairs(): Listpack | undefined {
+    return this.table === undefined && this.stride === PAIR ? this.pack : undefined;
+  }
+
   /** Fields, those that are due included. */
   get count(): number {
     return this.table === undefined ? this.pack.count / this.stride : this.table.size;

@@ -63,7 +63,7 @@ export class ZsetListpack implements Zset {
   }
 
   next(p: number): number {
-    return this.lp.next(this.lp.next(p));
+    return this.lp.skip(p, 2);
   }
 
   prev(p: number): number {
@@ -131,15 +131,16 @@ export class ZsetListpack implements Zset {
   add(buf: Uint8Array, off: number, len: number, score: number): void {
     const { lp } = this;
     const textLength = this.writeScore(score);
-    let p = lp.first();
+    const last = this.last();
+    // Members often come in order: by time, or from another set.
+    let p = last !== 0 && this.score(last) < score ? 0 : lp.first();
     while (p !== 0) {
       const other = this.score(p);
       if (other > score || (other === score && this.isAbove(p, buf, off, len))) break;
       p = this.next(p);
     }
     if (p === 0) {
-      lp.append(buf, off, len);
-      lp.append(this.text, 0, textLength);
+      lp.appendPair(buf, off, len, this.text, 0, textLength);
       return;
     }
     lp.insertBefore(p, this.text, 0, textLength);
@@ -149,8 +150,7 @@ export class ZsetListpack implements Zset {
   /** Adds a member that is greater than all others. */
   append(buf: Uint8Array, off: number, len: number, score: number): void {
     const textLength = this.writeScore(score);
-    this.lp.append(buf, off, len);
-    this.lp.append(this.text, 0, textLength);
+    this.lp.appendPair(buf, off, len, this.text, 0, textLength);
   }
 
   setScore(p: number, buf: Uint8Array, off: number, len: number, score: number): void {
