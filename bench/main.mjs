@@ -16,6 +16,7 @@ import { benchJobs } from './jobs.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
+import { benchMuch } from './much.mjs';
 import { benchPauses } from './pauses.mjs';
 import { benchPersist } from './persist.mjs';
 import { profile } from './profile.mjs';
@@ -46,6 +47,7 @@ import { benchUpkeep } from './upkeep.mjs';
  */
 const MODES = {
   jobs: benchJobs,
+  much: benchMuch,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),
   pauses: ({ keys = 10_000_000 }) => benchPauses({ keys }),
@@ -86,6 +88,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --max-ratio          exit 1 when a goal of bench/goals.mjs is missed
 
 REDIS_SERVER, REDIS_BENCHMARK: other programs than those in PATH.
+MUCH: a pattern that chooses rows of much, such as '^GET,' or usual.
 RESPD: another command line than node dist/main.js.
 `;
 

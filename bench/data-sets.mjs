@@ -1,0 +1,141 @@
+/**
+ * Values of any size, for each family of commands. data-cases.mjs makes the requests for them.
+ *
+ * A family is a group of COMMAND DOCS, or what stands before the dot in a name (`json` for JSON.GET).
+ * One more entry in DATA_SETS brings all commands of a new type into the bench and the test of growth.
+ */
+
+/**
+ * @typedef {{ count: number, bytes: number }} Size elements of a collection, bytes of a string
+ *
+ * @typedef {object} Place where in a value a request works
+ * @property {number} at number of the element that an argument names
+ * @property {number} first of a range of elements
+ * @property {number} last
+ * @property {number} bytes of a string
+ * @property {string} command
+ *
+ * @typedef {Record<string, (place: Place) => string | number>} Words by the name of an argument
+ *
+ * @typedef {object} DataSet
+ * @property {(key: string, numbers: number[], size: Size) => string[][]} fill requests that make a
+ *   value of the elements with these numbers
+ * @property {Words} [words] where the usual ones do not fit
+ * @property {string[]} [more] requests that no declaration leads to, with blanks between words.
+ *   The keys `a` and `b` hold values, which must stay. `NAME:` at the start names the row.
+ */
+
+/** @param {number} i */
+export const member = (i) => `member:${String(i).padStart(6, '0')}`;
+/** Numbers in no order. @param {number} i */
+const scattered = (i) => Math.imul(i + 1, 0x9e3779b1) >>> 12;
+/** @param {number} i */
+const longitude = (i) => String(13 + (scattered(i) % 1000) / 1000);
+/** @param {number} i */
+const latitude = (i) => String(52 + (scattered(i) % 997) / 1000);
+/** @param {number} i */
+const streamId = (i) => `${1_700_000_000_000 + i}-0`;
+/** @param {number} i */
+const record = (i) => ({ id: i, name: member(i), price: i + 0.25, tags: ['new', 'red'], on: true });
+
+/** Words that repeat as in a page of text. @param {number} bytes @param {number} seed */
+function page(bytes, seed) {
+  const word = (/** @type {number} */ i) => scattered(scattered(i * i + seed) % 500).toString(36);
+  const words = Array.from({ length: Math.min(bytes, 4000) }, (_, i) => word(i));
+  return ''.padEnd(bytes, words.join(' '));
+}
+
+/** @type {DataSet['fill']} */
+const fillString = (key, [first], { bytes }) => [['SET', key, page(bytes, first)]];
+
+/** @type {Record<string, DataSet>} */
+export const DATA_SETS = {
+  string: {
+    fill: fillString,
+    words: { value: (p) => page(p.bytes, 0), start: () => 0, end: (p) => p.bytes - 1 },
+  },
+  bitmap: {
+    fill: (key, numbers, size) => [
+      ...fillString(key, numbers, size),
+      ['SETBIT', 'zeros', String(8 * size.bytes - 1), '1'],
+    ],
+    words: { value: () => 1 },
+    more: ['BITPOS zeros 1', 'BITOP NOT to a', 'BITFIELD a GET u8 0 INCRBY i16 99 0 GET i64 200'],
+  },
+  lcs: {
+    // The product of the two lengths grows as the other values do.
+    fill: (key, [first], { count }) => [['SET', key, page(Math.round(20 * count ** 0.5), first)]],
+    more: ['LCS a b LEN', 'LCS a b IDX'],
+  },
+  hash: {
+    fill: (key, numbers) => [['HSET', key, ...numbers.flatMap((i) => [member(i), `${i}`])]],
+  },
+  list: {
+    fill: (key, numbers) => [['RPUSH', key, ...numbers.map(member)]],
+    more: ['SORT a ALPHA'],
+  },
+  set: { fill: (key, numbers) => [['SADD', key, ...numbers.map(member)]] },
+  'sorted-set': {
+    fill: (key, numbers) => [['ZADD', key, ...numbers.flatMap((i) => [`${i / 2}`, member(i)])]],
+    words: { min: (p) => bound(p.command, p.first), max: (p) => bound(p.command, p.last) },
+    more: ['ZRANGE a 0 -1 WITHSCORES'],
+  },
+  geo: {
+    fill: (key, numbers) => [
+      ['GEOADD', key, ...numbers.flatMap((i) => [longitude(i), latitude(i), member(i)])],
+    ],
+    words: {
+      longitude: (p) => longitude(p.at),
+      latitude: (p) => latitude(p.at),
+      radius: () => 200_000,
+    },
+    more: ['GEOSEARCH a FROMLONLAT 13.5 52.5 BYBOX 60 60 km ASC WITHDIST'],
+  },
+  hyperloglog: { fill: (key, numbers) => [['PFADD', key, ...numbers.map(member)]] },
+  stream: {
+    fill: (key, numbers) => [
+      ...numbers.map((i) => ['XADD', key, streamId(i), 'name', member(i), 'number', `${i}`]),
+      ['XGROUP', 'CREATE', key, 'group', '0'],
+      ['XREADGROUP', 'GROUP', 'group', 'consumer', 'STREAMS', key, '>'],
+    ],
+    words: {
+      id: (p) => streamId(p.at),
+      start: (p) => streamId(p.first),
+      end: (p) => streamId(p.last),
+      group: (p) => (p.command === 'xgroup|create' ? 'other' : 'group'),
+      consumer: () => 'consumer',
+      threshold: (p) => p.first,
+      'last-id': () => streamId(1e9),
+      'min-idle-time': () => 0,
+    },
+    more: ['XINFO STREAM a', 'XINFO STREAM a FULL', 'XINFO GROUPS a', 'XPENDING a group - + 100'],
+  },
+  keys: {
+    fill: (key, numbers) => [
+      ['RPUSH', key, ...numbers.map((i) => `${scattered(i)}`)],
+      ['MSET', ...numbers.flatMap((i) => [member(i), member(i), `w:${scattered(i)}`, `${i}`])],
+    ],
+    more: ['KEYS *', 'KEYS *:*7', 'SCAN 0 COUNT 100', 'SORT a BY w:* GET w:*'],
+  },
+  document: {
+    fill: (key, numbers) => [['SET', key, JSON.stringify(numbers.map(record))]],
+    more: ["cjson: EVAL return(cjson.encode(cjson.decode(redis.call('GET',KEYS[1])))) 1 a"],
+  },
+};
+
+/** Commands that need other data than their group has. @type {Record<string, string>} */
+export const OWN_FAMILY = {
+  lcs: 'lcs',
+  ...Object.fromEntries(
+    ['mget', 'mset', 'msetnx', 'exists', 'touch', 'sort', 'sort_ro'].map((name) => [name, 'keys']),
+  ),
+};
+
+/** Commands for keys of any type are tried on these. */
+export const TYPES = ['string', 'hash', 'list', 'set', 'sorted-set', 'stream'];
+
+/** An end of a range in a sorted set. @param {string} command @param {number} i */
+function bound(command, i) {
+  if (command.includes('lex')) return `[${member(i)}`;
+  return command === 'zrangestore' ? i : i / 2;
+}
