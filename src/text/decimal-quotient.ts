@@ -55,19 +55,28 @@ export function decimalQuotient(
   const digits = upper + lower;
   const lost = lower - (digits - upper);
 
-  const power = POWERS_OF_TEN[scale]!;
-  const quotient = digits / power;
-  // quotient × power, exactly: product + productLost.
-  const product = quotient * power;
-  const q1 = upperHalf(quotient);
-  const q2 = quotient - q1;
-  const p1 = UPPER_HALVES[scale]!;
-  const p2 = power - p1;
-  const productLost = q2 * p2 - (product - q1 * p1 - q2 * p1 - q1 * p2);
-  const rest = (digits - product - productLost + lost) / power;
+  const quotient = digits / POWERS_OF_TEN[scale]!;
+  const rest = quotientLost(digits, lost, scale);
   const doubt = rest * DOUBT;
   const nearest = quotient + (rest - doubt);
   return nearest === quotient + (rest + doubt) ? nearest : Number.NaN;
+}
+
+/** What (digits + lost) / 10^scale is more than the double `digits / 10^scale`, to 50 bits. */
+export function quotientLost(digits: number, lost: number, scale: number): number {
+  const power = POWERS_OF_TEN[scale]!;
+  const quotient = digits / power;
+  return (digits - quotient * power - productLost(quotient, scale) + lost) / power;
+}
+
+/** What the double `value × 10^scale` lacks of the exact product. */
+export function productLost(value: number, scale: number): number {
+  const power = POWERS_OF_TEN[scale]!;
+  const v1 = upperHalf(value);
+  const v2 = value - v1;
+  const p1 = UPPER_HALVES[scale]!;
+  const p2 = power - p1;
+  return v2 * p2 - (value * power - v1 * p1 - v2 * p1 - v1 * p2);
 }
 
 function upperHalf(value: number): number {

@@ -188,7 +188,7 @@ export function writeInteger(dst: Uint8Array, at: number, n: number): number {
 }
 
 /** Fills [from, to) with the int32 `n`, padded with zeros on the left; two digits at a time. */
-function writeDigits(dst: Uint8Array, from: number, to: number, n: number): void {
+export function writeDigits(dst: Uint8Array, from: number, to: number, n: number): void {
   let rest = n;
   let at = to - 2;
   for (; at >= from; at -= 2) {

@@ -13,6 +13,7 @@ import { NOT_A_FLOAT } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { DecimalSum } from '../../text/decimal-sum.js';
 import {
   addLongDouble,
   formatLongDouble,
@@ -24,6 +25,8 @@ import {
 import { oneKey } from '../key-specs.js';
 
 const NOT_FINITE = new ReplyError('ERR increment would produce NaN or Infinity');
+const ZERO = Buffer.from('0');
+const SUM = new DecimalSum();
 
 export const incrbyfloat: CommandSpec = {
   name: 'incrbyfloat',
@@ -40,22 +43,30 @@ export const incrbyfloat: CommandSpec = {
   ],
   reply: 'bulk',
   run(call: Call) {
-    const { args, db } = call;
+    const { db } = call;
     const e = call.writeString(1);
-    let value: LongDouble | undefined;
-    if (e !== 0) {
-      db.open(e);
-      value = read(db.buf, db.off, db.len);
+    if (e === 0) {
+      add(call, e, ZERO, 0, ZERO.length);
+      return;
     }
-    const increment = read(args.buf, args.off(2), args.len(2));
-    const sum = value === undefined ? increment : addLongDouble(value, increment);
-    if (!isFiniteLongDouble(sum)) throw NOT_FINITE;
-    const text = Buffer.from(formatLongDouble(sum), 'latin1');
-    store(call, e, text);
-    call.reply.bulk(text, 0, text.length);
-    call.propagateAs('SET', args.view(1), text, 'KEEPTTL');
+    db.open(e);
+    add(call, e, db.buf, db.off, db.len);
   },
 };
+
+/** Adds the increment to the number in `buf[off..off + len)`. */
+function add(call: Call, e: number, buf: Uint8Array, off: number, len: number): void {
+  const { args } = call;
+  const length = SUM.add(buf, off, len, args.buf, args.off(2), args.len(2));
+  if (length > 0) {
+    finish(call, e, SUM.text, length);
+    return;
+  }
+  const sum = addLongDouble(read(buf, off, len), read(args.buf, args.off(2), args.len(2)));
+  if (!isFiniteLongDouble(sum)) throw NOT_FINITE;
+  const text = Buffer.from(formatLongDouble(sum), 'latin1');
+  finish(call, e, text, text.length);
+}
 
 /** @throws ReplyError when the bytes are no number */
 function read(buf: Uint8Array, off: number, len: number): LongDouble {
@@ -66,10 +77,14 @@ function read(buf: Uint8Array, off: number, len: number): LongDouble {
   return value;
 }
 
-/** Stores the result, never as an integer. */
-function store(call: Call, e: number, text: Buffer): void {
-  const kind = text.length <= EMBSTR_MAX ? Kind.StringEmbstr : Kind.StringRaw;
-  if (e === 0) call.addString(1, text, 0, text.length, kind);
-  else call.db.setString(e, text, 0, text.length, true, kind);
+/** Stores the result, never as an integer, and tells it. */
+function finish(call: Call, e: number, text: Buffer, length: number): void {
+  const kind = length <= EMBSTR_MAX ? Kind.StringEmbstr : Kind.StringRaw;
+  if (e === 0) call.addString(1, text, 0, length, kind);
+  else call.db.setString(e, text, 0, length, true, kind);
   call.changed(1, EventClass.String, 'incrbyfloat');
+  call.reply.bulk(text, 0, length);
+  if (call.propagating) {
+    call.propagateAs('SET', call.args.view(1), text.toString('latin1', 0, length), 'KEEPTTL');
+  }
 }

@@ -1,0 +1,173 @@
+/**
+ * The sum of two plain decimals as longdouble.ts gives it, from doubles alone and many times faster.
+ *
+ * A long double's 64 bits are kept as a sum of two doubles, `high + low` (see decimal-quotient.ts).
+ * Reading and printing are known to some 100 bits before they are rounded; adding is exact. Where that
+ * does not tell the result, there is none, and longdouble.ts has to be asked: for other spellings than
+ * `-12.345`, for many digits, for sizes far apart, and near the middle between two results.
+ *
+ * Guarded by `npm run bench -- incrbyfloat`.
+ */
+import { DOUBLE_FIELD } from '../datastructs/double-field.js';
+import { POWERS_OF_TEN, productLost, quotientLost } from './decimal-quotient.js';
+import { writeDigits, writeInteger } from './int64.js';
+
+const WHOLE_DIGITS_MAX = 15;
+/** Decimals are handled in two groups, each an int32. */
+const UPPER_DIGITS = 8;
+const UPPER_LIMIT = 1e8;
+const LOWER_DIGITS = 9;
+const LOWER_LIMIT = 1e9;
+const DECIMALS = UPPER_DIGITS + LOWER_DIGITS;
+/** What is further than this from a whole number may be on either side of the middle. */
+const SURE = 0.49999;
+/** Added to a number below 2^51 and taken off again, it rounds that to a whole one, ties to even. */
+const ROUNDER = 1.5 * 2 ** 52;
+/** A long double's last bit, as a part of its first. */
+const LAST_BIT = 2 ** -63;
+const ZERO = 48;
+const MINUS = 45;
+const POINT = 46;
+
+/** Its fields mean nothing between two sums. */
+export class DecimalSum {
+  /** The last sum: a sign, one digit more than its parts, a point, decimals. */
+  readonly text = Buffer.alloc(WHOLE_DIGITS_MAX + DECIMALS + 3);
+  private high = DOUBLE_FIELD;
+  private low = DOUBLE_FIELD;
+  /** Behind what `digits` has read. */
+  private at = 0;
+
+  /** @returns the length of the sum in `text`; 0: it can't be told here */
+  add(
+    a: Uint8Array,
+    aOff: number,
+    aLen: number,
+    b: Uint8Array,
+    bOff: number,
+    bLen: number,
+  ): number {
+    if (!this.read(a, aOff, aOff + aLen)) return 0;
+    const { high, low } = this;
+    if (!this.read(b, bOff, bOff + bLen)) return 0;
+    const lost = sumLost(high, this.high);
+    const lows = low + this.low;
+    if (sumLost(low, this.low) !== 0 || sumLost(lows, lost) !== 0) return 0;
+    this.high += high;
+    this.low = lows + lost;
+    this.round();
+    return this.print();
+  }
+
+  /** Sets `high` and `low`. @returns whether they are surely the text's long double */
+  private read(buf: Uint8Array, off: number, end: number): boolean {
+    const first = buf[off] === MINUS ? off + 1 : off;
+    this.at = first;
+    const whole = this.digits(buf, Math.min(end, first + WHOLE_DIGITS_MAX));
+    if (this.at === first) return false;
+    this.high = whole;
+    this.low = 0;
+    if (this.at < end && !(buf[this.at++] === POINT && this.addDecimals(buf, end))) return false;
+    if (first > off) {
+      this.high = -this.high;
+      this.low = -this.low;
+    }
+    return true;
+  }
+
+  /** @returns as `read` */
+  private addDecimals(buf: Uint8Array, end: number): boolean {
+    const scale = end - this.at;
+    if (scale > DECIMALS) return false;
+    const upper = this.digits(buf, end - LOWER_DIGITS) * LOWER_LIMIT;
+    const lower = this.digits(buf, end);
+    if (this.at < end) return false;
+    const fraction = (upper + lower) / POWERS_OF_TEN[scale]!;
+    this.low =
+      sumLost(this.high, fraction) + quotientLost(upper + lower, sumLost(upper, lower), scale);
+    this.high += fraction;
+    return this.round();
+  }
+
+  /** The number from `at` on, up to `end` or to what is no digit. */
+  private digits(buf: Uint8Array, end: number): number {
+    let { at } = this;
+    let n = 0;
+    for (; at < end; at++) {
+      const digit = buf[at]! - ZERO;
+      if (digit < 0 || digit > 9) break;
+      n = n * 10 + digit;
+    }
+    this.at = at;
+    return n;
+  }
+
+  /** Rounds `high + low` to 64 bits. @returns whether it was clear of the middle */
+  private round(): boolean {
+    const low = sumLost(this.high, this.low);
+    const high = this.high + this.low;
+    this.high = high;
+    this.low = 0;
+    if (low === 0) return true;
+    const first = firstBit(high);
+    const isBelow = first === Math.abs(high) && low * high < 0;
+    const unit = (isBelow ? first / 2 : first) * LAST_BIT;
+    const units = low / unit;
+    const rounded = units + ROUNDER - ROUNDER;
+    this.low = rounded * unit;
+    return Math.abs(units - rounded) < SURE;
+  }
+
+  /** @returns as `add` */
+  private print(): number {
+    const size = Math.abs(this.high);
+    const low = this.high < 0 ? -this.low : this.low;
+    let whole = Math.floor(size);
+    if (whole === size && low < 0) whole--;
+    const fraction = size - whole + low;
+    const scaled = fraction * UPPER_LIMIT;
+    const lost = productLost(fraction, UPPER_DIGITS) + sumLost(size - whole, low) * UPPER_LIMIT;
+    let upper = Math.floor(scaled);
+    const rest = (scaled - upper + lost) * LOWER_LIMIT;
+    let lower = rest + ROUNDER - ROUNDER;
+    if (Math.abs(rest - lower) >= SURE) return 0;
+    const carry = Math.floor(lower / LOWER_LIMIT);
+    lower -= carry * LOWER_LIMIT;
+    upper += carry;
+    if (upper === UPPER_LIMIT) {
+      upper = 0;
+      whole++;
+    }
+    return this.write(whole, upper | 0, lower | 0);
+  }
+
+  private write(whole: number, upper: number, lower: number): number {
+    const { text } = this;
+    let at = 0;
+    if (this.high < 0 && whole + upper + lower > 0) text[at++] = MINUS;
+    at = writeInteger(text, at, whole);
+    if (upper === 0 && lower === 0) return at;
+    text[at++] = POINT;
+    writeDigits(text, at, at + UPPER_DIGITS, upper);
+    at += UPPER_DIGITS;
+    if (lower !== 0) {
+      writeDigits(text, at, at + LOWER_DIGITS, lower);
+      at += LOWER_DIGITS;
+    }
+    while (text[at - 1] === ZERO) at--;
+    return at;
+  }
+}
+
+/** What the double `a + b` lacks of the exact sum (Knuth's TwoSum). */
+function sumLost(a: number, b: number): number {
+  const sum = a + b;
+  const ofB = sum - a;
+  return a - (sum - ofB) + (b - ofB);
+}
+
+/** The greatest power of two that is not above the number's size (Rump's "unit in the first place"). */
+function firstBit(value: number): number {
+  const scaled = value * (2 ** 52 + 1);
+  return Math.abs(scaled - scaled * (1 - 2 ** -53));
+}
