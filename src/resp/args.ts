@@ -4,7 +4,7 @@
  * Nothing is decoded before a handler asks: `args.int(2)`, `args.is(3, 'EX')`, `args.text(1)`. An
  * Args object is a window on tables that the RequestReader fills: the next request moves the
  * window, and the next read overwrites the bytes. A handler that must keep arguments beyond its
- * call (MULTI's queue, a blocked client) takes `copy()`.
+ * call (a blocked client) takes `copy()`.
  *
  * Argument 0 is the command's name (1 is the subcommand's name of a container command).
  *
@@ -62,6 +62,12 @@ export class Args {
   /** Length of argument `i` in bytes. */
   len(i: number): number {
     return this.lens[this.base + i]!;
+  }
+
+  /** Bytes from the begin of the first argument to the end of the last. */
+  get span(): number {
+    const last = this.base + this.count - 1;
+    return this.offs[last]! + this.lens[last]! - this.offs[this.base]!;
   }
 
   /** Hash of argument `i`'s bytes as keys and members are hashed; 0 if it is not yet known. */

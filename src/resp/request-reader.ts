@@ -213,6 +213,11 @@ export class RequestReader {
     if (count > 0) this.error = undefined;
   }
 
+  /** Where request `i` begins; for `count`, where the last one ends. */
+  startOf(i: number): number {
+    return i < this.count ? this.begin[i]! : this.consumed;
+  }
+
   /** The number of arguments that the line at `at` announces; negative as `length`. */
   private multibulkLength(buf: Buffer, at: number, end: number): number {
     const multi = this.length(buf, at, end);

@@ -76,7 +76,7 @@ function clientBytes(client: ClientImpl, server: Server): number {
   const { segStart, segEnd } = client as unknown as ClientInside;
   let bytes = CLIENT_BYTES + client.inBuf.byteLength + segEnd - segStart;
   bytes += client.transport.buffered + (client.blockedBy?.requestBytes ?? 0);
-  for (const { args } of client.transaction?.queue ?? []) bytes += QUEUED_BYTES + args.buf.length;
+  for (const { args } of client.transaction?.queue ?? []) bytes += QUEUED_BYTES + args.span;
   if (client.subscriptions !== undefined) bytes += SUBSCRIPTIONS_BYTES;
   for (const { name } of client.subscriptions?.all() ?? []) bytes += TOPIC_BYTES + name.length;
   for (const prefix of client.tracking?.joined ?? []) bytes += PREFIX_BYTES + prefix.bytes.length;

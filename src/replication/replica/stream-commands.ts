@@ -121,7 +121,7 @@ export class StreamCommands {
       args.base = first[i]!;
       args.count = argc[i]!;
       if (command?.subcommands !== undefined) command = batch.subcommand(i, command);
-      if (command !== undefined && commandStats.isTimedAlone(command)) {
+      if (command !== undefined && commandStats.isTimedAlone(command, this.args)) {
         if (i > runFrom) timedFrom = commandStats.run(client, runFrom, i, timedFrom);
         runFrom = i + 1;
         this.execute(client, command);

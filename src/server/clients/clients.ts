@@ -16,6 +16,7 @@ import type { Stats } from '../stats.js';
 import { type ClientHost, ClientImpl, HELD, type RequestRunner } from './client.js';
 import { ClientEviction, clientMemoryLimit } from './client-eviction.js';
 import { type Deadline, Deadlines } from './deadlines.js';
+import { GATHERED_READ_MAX, GatheredReads, type GatheredReadsHost } from './gathered-reads.js';
 import type { OutputBudget } from './output-budget.js';
 import { OutputControl } from './output-control.js';
 import type { OutputLimitValues } from './output-limits.js';
@@ -30,7 +31,7 @@ export interface ClientsParts {
   readonly budget: OutputBudget<ClientImpl>;
   readonly clock: ServerClock;
   /** Runs what clients send. */
-  readonly executor: RequestRunner;
+  readonly executor: RequestRunner & { lookAhead(db: Database, buf: Buffer, end: number): void };
   /** For replies outside of a client's own requests. */
   readonly outOfBandReply: ReplyWriter;
   readonly slices: TimeSlices<ClientImpl>;
@@ -67,7 +68,7 @@ const SMALL_READ = 1024;
 /** The cron looks after so many clients at least. */
 const TEND_MIN = 5;
 
-export class Clients implements ClientRegistry, ClientHost {
+export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<ClientImpl> {
   /** Clients that wait, for whatever reason. */
   blockedCount = 0;
   private readonly clients = new Map<number, ClientImpl>();
@@ -80,6 +81,7 @@ export class Clients implements ClientRegistry, ClientHost {
   private isCounting = false;
   /** Small reads of this turn that are taken at its end. */
   private smallReads = new Map<ClientImpl, Buffer>();
+  private readonly gathered = new GatheredReads<ClientImpl>(this);
   private readonly deadlines: Deadlines;
   readonly eviction: ClientEviction;
   readonly output: OutputControl;
@@ -87,6 +89,7 @@ export class Clients implements ClientRegistry, ClientHost {
   constructor(private readonly parts: ClientsParts) {
     const { backlogBytes, budget, clock, log, outputLimits, queryBufferLimit, stats } = parts;
     const all = () => this.all();
+    parts.turn.afterReads = () => this.gathered.run();
     this.deadlines = new Deadlines(clock);
     this.eviction = new ClientEviction({
       log,
@@ -154,7 +157,7 @@ export class Clients implements ClientRegistry, ClientHost {
     });
     this.parts.acl.resetClient(client);
     log.verbose(`Accepted ${client.addr}`);
-    this.welcome(client, (buf, length) => this.received(client, buf, length));
+    this.welcome(client, (buf, length) => this.receiveOrGather(client, buf, length));
     return client;
   }
 
@@ -189,7 +192,10 @@ export class Clients implements ClientRegistry, ClientHost {
       onData,
       onEnd: () => this.ended(client),
       onDrain: () => client.drained(),
-      onClose: () => this.gone(client),
+      onClose: () => {
+        this.gathered.run();
+        this.gone(client);
+      },
     });
   }
 
@@ -211,6 +217,7 @@ export class Clients implements ClientRegistry, ClientHost {
   /** Ends all connections at once. */
   closeAll(): void {
     this.deadlines.stop();
+    this.gathered.clear();
     for (const client of this.clients.values()) client.transport.destroy();
   }
 
@@ -348,10 +355,32 @@ export class Clients implements ClientRegistry, ClientHost {
 
   // ---- input
 
+  /** The first read of a turn is run at once: it may well be the only one. */
+  private receiveOrGather(client: ClientImpl, buf: Buffer, length: number): void {
+    if (length <= GATHERED_READ_MAX && this.parts.turn.isScheduled && !this.isCounting) {
+      this.gathered.add(client, buf, length);
+    } else this.received(client, buf, length);
+  }
+
+  lookAhead(first: ClientImpl, buf: Buffer, end: number): void {
+    this.parts.executor.lookAhead(first.db, buf, end);
+  }
+
+  takeGathered(client: ClientImpl, buf: Buffer, start: number, end: number): void {
+    if (client.closed) return;
+    try {
+      this.take(client, buf, start, end);
+    } catch (error) {
+      this.failed(client, error);
+    }
+  }
+
   private received(client: ClientImpl, buf: Buffer, length: number): void {
+    this.gathered.run();
+    if (client.closed) return;
     try {
       if (this.isCounting) this.receiveCounted(client, buf, length);
-      else this.take(client, buf, length);
+      else this.take(client, buf, 0, length);
     } catch (error) {
       this.failed(client, error);
     }
@@ -400,11 +429,12 @@ export class Clients implements ClientRegistry, ClientHost {
   private takeCounted(client: ClientImpl, buf: Buffer, length: number): void {
     this.eviction.settle();
     if (client.closed) return;
-    this.take(client, buf, length);
+    this.take(client, buf, 0, length);
     this.touch(client);
   }
 
-  private take(client: ClientImpl, buf: Buffer, length: number): void {
+  private take(client: ClientImpl, buf: Buffer, start: number, end: number): void {
+    const length = end - start;
     const { clock, slices, stats, turn } = this.parts;
     if (client.runner.onRead === undefined) stats.netInputBytes += length;
     else client.runner.onRead(length);
@@ -415,13 +445,13 @@ export class Clients implements ClientRegistry, ClientHost {
     if (length > SMALL_READ && slices.isCrowded) client.endSlice();
     if (client.inEnd === client.inStart && (client.flags & WAITING) === 0) {
       client.beginReading(length);
-      const at = client.runner.run(client, buf, 0, length);
+      const at = client.runner.run(client, buf, start, end);
       client.endReading();
-      if (at < length) client.keepInput(buf, at, length);
+      if (at < end) client.keepInput(buf, at, end);
     } else if (client.blockedBy?.onInput !== undefined) {
-      client.blockedBy.onInput(buf.subarray(0, length));
+      client.blockedBy.onInput(buf.subarray(start, end));
     } else {
-      client.keepInput(buf, 0, length);
+      client.keepInput(buf, start, end);
       const isHeld = client.blockedBy !== undefined || (client.flags & NOT_RUN) !== 0;
       if (!isHeld && client.inputBytes >= client.inNeeded) this.runWaiting(client);
     }
@@ -501,6 +531,7 @@ export class Clients implements ClientRegistry, ClientHost {
   }
 
   private ended(client: ClientImpl): void {
+    this.gathered.run();
     this.takeSmallRead(client);
     client.hasEnded = true;
     this.closeEnded(client);

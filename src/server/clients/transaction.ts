@@ -1,11 +1,9 @@
 /** The commands that one client has queued since MULTI. */
 import type { Args } from '../../resp/args.js';
+import type { ArgsStore } from '../../resp/args-store.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 
-/** Commands that run at once inside of a transaction. */
-const NEVER_QUEUED = new Set(['exec', 'discard', 'multi', 'watch', 'quit', 'reset']);
-
-/** What a queued command takes beside its request's bytes: the objects, their views (measured: 870). */
+/** What a queued command takes beside its request's bytes, at most: with arrays of its own (measured: 870). */
 const QUEUED_BYTES = 896;
 
 interface Queued {
@@ -22,8 +20,13 @@ export class Transaction {
   bits = 0;
   /** Bits that all commands in the queue have. */
   commonBits = -1;
+
+  constructor(readonly store: ArgsStore) {}
+
   /** Of the requests' copies. */
-  bytes = 0;
+  get bytes(): number {
+    return this.store.bytes;
+  }
 
   /** All memory that the queue takes, in bytes. */
   get memoryBytes(): number {
@@ -32,15 +35,8 @@ export class Transaction {
 
   /** @param bits of the command, as its script makes them if it runs one */
   add(command: RegisteredCommand, args: Args, bits: number): void {
-    const copy = args.copy();
-    this.queue.push({ command, args: copy });
+    this.queue.push({ command, args: this.store.keep(args) });
     this.bits |= bits;
     this.commonBits &= bits;
-    this.bytes += copy.buf.length;
   }
-}
-
-/** Whether a client inside of a transaction has this command queued. */
-export function isQueued(command: RegisteredCommand): boolean {
-  return !NEVER_QUEUED.has(command.fullName);
 }

@@ -40,10 +40,13 @@ export class Turn {
   private listeners: ClientImpl[] = [];
   private scheduled = false;
   private readonly atEnd = () => {
+    this.afterReads();
     this.scheduled = false;
     this.end();
   };
 
+  /** Called when the turn's reads are done, before its end. */
+  afterReads: () => void = () => {};
   /** All that the end of a turn has to do, in its order, `send` among it: app/before-sleep.ts. */
   beforeSleep: () => void = () => this.send(NOBODY);
   /** Told of each client that was sent something, if anybody wants to know. */
@@ -70,6 +73,11 @@ export class Turn {
     client.due = Due.Messages;
     this.listeners.push(client);
     this.schedule();
+  }
+
+  /** Whether the turn's end is sure to come. */
+  get isScheduled(): boolean {
+    return this.scheduled;
   }
 
   /** Has the turn's end come, if nothing else is due. */

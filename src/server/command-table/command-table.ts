@@ -25,6 +25,10 @@ const NOT_TIMED = -0.5;
 const ARGS_MAX = 0x7fffffff;
 /** Longest part of an unknown subcommand's name that is quoted back. */
 const QUOTED_NAME_MAX = 128;
+/** Commands that run at once inside of a transaction. */
+const NEVER_QUEUED = new Set(['exec', 'discard', 'multi', 'watch', 'quit', 'reset']);
+/** In Redis these may have to free a big value; here that takes no time. */
+const FAST_IF_SHORT = new Set(['set', 'setex', 'psetex']);
 
 export class CommandTableImpl implements CommandTable {
   private commands: RegisteredCommand[];
@@ -116,6 +120,10 @@ export class RegisteredCommand implements Command {
   openFrom: number;
   readonly prepare: CommandSpec['prepare'];
   readonly bits: number;
+  /** Whether a short request takes constant time here, though Redis does not call it `fast`. */
+  readonly isFastIfShort: boolean;
+  /** Whether it waits for EXEC inside of a transaction. */
+  readonly isQueued: boolean;
   readonly keyFirst: number;
   readonly keyLast: number;
   readonly keyStep: number;
@@ -132,6 +140,8 @@ export class RegisteredCommand implements Command {
   latency: LatencyHistogramImpl | undefined = undefined;
   /** What the last call that was timed took, in microseconds; negative: none yet. */
   sampleUsec = NOT_TIMED;
+  /** Calls until the next is timed. */
+  untilSample = 0;
   /** Calls since it was last charged with time that were refused or queued. */
   notRun = 0;
 
@@ -152,6 +162,8 @@ export class RegisteredCommand implements Command {
     this.openFrom = spec.prepare === undefined ? this.minArgs : ARGS_MAX;
     this.maxArgs = spec.arity < 0 ? ARGS_MAX : spec.arity;
     this.bits = commandBits(spec.flags);
+    this.isFastIfShort = FAST_IF_SHORT.has(this.fullName);
+    this.isQueued = !NEVER_QUEUED.has(this.fullName);
     const range = legacyKeyRange(spec.keys);
     this.keyFirst = range.first;
     this.keyLast = range.last;

@@ -19,8 +19,8 @@ import type { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
+import { CommandBit } from '../api/command-table.js';
 import type { ClientImpl } from '../clients/client.js';
-import { isQueued } from '../clients/transaction.js';
 import type { ServerClock } from '../clock.js';
 import {
   type CommandTableImpl,
@@ -118,6 +118,10 @@ export class CommandProcessor {
   /** Runs a request on `call.args`. @returns false: it has to wait, and is to be run again */
   execute(client: ClientImpl, command: RegisteredCommand | undefined): boolean {
     const { call, commandStats, pushes, reply, stats } = this.parts;
+    if (command !== undefined && this.isOnlyQueued(client, command, call.args)) {
+      this.enqueue(client, command);
+      return true;
+    }
     if (command !== undefined && this.isOpen(client, command, call.args)) {
       this.invokeNoted(client, command, call.args);
       return true;
@@ -181,6 +185,17 @@ export class CommandProcessor {
   /** Whether nothing is set but the bit of HOTKEYS, which may stay set for long, and forbids nothing. */
   private isOpen(client: ClientImpl, command: RegisteredCommand, args: Args): boolean {
     if ((this.parts.gate.bits | client.gate) !== ServerGate.HotKeys) return false;
+    return this.isServed(client, command, args);
+  }
+
+  /** Whether a transaction takes the command, and there is no other reason to look at it. */
+  private isOnlyQueued(client: ClientImpl, command: RegisteredCommand, args: Args): boolean {
+    if (client.gate !== ClientGate.Multi || this.parts.gate.bits !== 0) return false;
+    if (!command.isQueued || (command.bits & CommandBit.NoMulti) !== 0) return false;
+    return (client.flags & ClientFlag.Replica) === 0 && this.isServed(client, command, args);
+  }
+
+  private isServed(client: ClientImpl, command: RegisteredCommand, args: Args): boolean {
     if (args.count < command.openFrom || args.count > command.maxArgs) return false;
     return this.parts.gateParts.router?.isServed(client, command, args) ?? true;
   }
@@ -219,7 +234,7 @@ export class CommandProcessor {
       if (origin === 'request' && !this.prepare(client, command)) return 'preparing';
       if (gate.has(ServerGate.TrackingFull)) listeners.onTrackingFull();
       pushes.beginReply();
-      if (client.transaction !== undefined && isQueued(command)) this.enqueue(client, command);
+      if (client.transaction !== undefined && command.isQueued) this.enqueue(client, command);
       else if ((client.gate & ClientGate.SlotSource) !== 0) this.obey(client, command);
       else this.invoke(client, command, call.args, origin);
     } else if (verdict === 'rejected') commandStats.rejected(command);
@@ -283,7 +298,11 @@ export class CommandProcessor {
     const { reply } = call;
     const isNoted = hotKeys.takes();
     const { size } = reply;
-    if (args === batch.args && batch.reader.count > 1 && !commandStats.isTimedAlone(command)) {
+    if (
+      args === batch.args &&
+      batch.reader.count > 1 &&
+      !commandStats.isTimedAlone(command, args)
+    ) {
       runner.run(client, command, call, reply);
       hotKeys.noteLater(command, args, reply.size - size, isNoted);
       return;

@@ -2,7 +2,7 @@
  * What commands are charged with: how often they ran, and for how long.
  *
  * Two readings of the clock cost as much as a GET. So a run of consecutive constant-time commands (flag
- * `fast`) of a batch is timed as one, each charged its equal share; of such commands that come one at a
+ * `fast`, and a SET of a short value) of a batch is timed as one, each charged its equal share; of such commands that come one at a
  * time and are small, one in SAMPLE_EVERY is timed and the next ones are charged the same. Every other
  * command is timed by itself:
  *
@@ -60,8 +60,6 @@ export class CommandStats {
   /** Told how long a run of the batch's commands has taken, if anybody wants to know. */
   onRun: ((args: Args, usec: number) => void) | undefined = undefined;
 
-  /** Single commands until the next is timed. */
-  private untilSample = 0;
   /** Microseconds since the batch was last timed that were not its own. */
   private othersUsec = DOUBLE_FIELD;
 
@@ -69,41 +67,39 @@ export class CommandStats {
     this.othersUsec = 0;
   }
 
-  isTimedAlone(command: RegisteredCommand): boolean {
-    return (command.bits & TIMING_BITS) !== CommandBit.Fast || this.timesEach;
+  isTimedAlone(command: RegisteredCommand, args: Args): boolean {
+    if (this.timesEach) return true;
+    if ((command.bits & TIMING_BITS) === CommandBit.Fast) return false;
+    return !command.isFastIfShort || args.span > SAMPLE_MAX_BYTES;
   }
 
   // ---- commands that are not timed
 
   /**
-   * Whether a request that came by itself is a small constant-time command that need not be timed this
+   * Whether a request that runs by itself is a small constant-time command that need not be timed this
    * time: it is charged by `estimate`.
    */
-  isSampled(command: RegisteredCommand, requestBytes: number): boolean {
-    if (this.isTimedAlone(command) || command.sampleUsec < 0) return false;
-    if (command.subcommands !== undefined) return false;
-    if (requestBytes > SAMPLE_MAX_BYTES) return false;
-    if (--this.untilSample > 0) return true;
-    this.untilSample = SAMPLE_EVERY;
+  isSampled(command: RegisteredCommand, args: Args): boolean {
+    if (command.sampleUsec < 0 || !this.isBrief(command, args)) return false;
+    if (--command.untilSample > 0) return true;
+    command.untilSample = SAMPLE_EVERY;
     return false;
   }
 
-  /** As `isSampled`, for what a script runs. If not, it is to be timed: `sample`. */
-  isSampledInScript(command: RegisteredCommand): boolean {
-    return !this.isTimedAlone(command) && command.sampleUsec >= 0 && --this.untilSample > 0;
+  private isBrief(command: RegisteredCommand, args: Args): boolean {
+    if (command.subcommands !== undefined || args.span > SAMPLE_MAX_BYTES) return false;
+    return !this.isTimedAlone(command, args);
   }
 
-  /** CommandStats a command what one like it has taken. */
+  /** Charges a command what one like it has taken. */
   estimate(command: RegisteredCommand): void {
     command.usec += command.sampleUsec;
     if (this.trackLatency) command.recordLatency(command.sampleUsec, 1);
   }
 
-  /** CommandStats a command that was timed, and those that are not, up to the next. */
-  sample(client: ClientImpl, command: RegisteredCommand, args: Args, usec: number): void {
-    this.untilSample = SAMPLE_EVERY;
-    command.sampleUsec = usec;
-    this.done(client, command, args, usec);
+  /** A command was timed: those like it that are not are charged the same. */
+  sample(command: RegisteredCommand, args: Args, usec: number): void {
+    if (this.isBrief(command, args)) command.sampleUsec = usec;
   }
 
   // ---- commands of a batch
@@ -118,7 +114,7 @@ export class CommandStats {
     this.othersUsec += usec;
   }
 
-  /** CommandStats the batch's commands [from, to) their share of the time since `since`. @returns now */
+  /** Charges the batch's commands [from, to) their share of the time since `since`. @returns now */
   run(client: ClientImpl, from: number, to: number, since: number): number {
     const { batch, clock } = this.parts;
     const now = clock.micros();
@@ -145,7 +141,7 @@ export class CommandStats {
     return now;
   }
 
-  /** CommandStats the batch's command that has run last with the time since `since`. @returns now */
+  /** Charges the batch's command that has run last with the time since `since`. @returns now */
   single(client: ClientImpl, command: RegisteredCommand, since: number): number {
     const { batch, clock } = this.parts;
     const now = clock.micros();
@@ -182,7 +178,7 @@ export class CommandStats {
 
   // ---- any command
 
-  /** CommandStats a command with the time that it took, unless it did not run, or waits. */
+  /** Charges a command with the time that it took, unless it did not run, or waits. */
   settle(client: ClientImpl, command: RegisteredCommand, args: Args, usec: number): void {
     const waiting = client.blockedBy;
     if (command.notRun !== 0) command.notRun = 0;
@@ -190,7 +186,7 @@ export class CommandStats {
     else this.done(client, command, args, usec);
   }
 
-  /** CommandStats a command that is done with the time that it took. */
+  /** Charges a command that is done with the time that it took. */
   done(client: ClientImpl, command: RegisteredCommand, args: Args, usec: number): void {
     command.usec += usec;
     if (this.trackLatency) command.recordLatency(usec, 1);

@@ -6,12 +6,16 @@
  *                │                   └─────> CommandProcessor.execute    a bit of the gate is set
  *                └──> runSingle ──> execute                              one small request by itself
  *
+ * Short reads of many clients are parsed and warmed as one batch (`lookAhead`); `run` then finds its
+ * client's requests in that.
+ *
  * What they are charged with, and how they are timed: command-stats.ts. Commands that come from elsewhere
  * than a client's bytes: nested-commands.ts, resumed-commands.ts.
  *
  * All of this is the common path of the server: it allocates nothing; guarded by `npm run bench`.
  */
 
+import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
@@ -58,6 +62,9 @@ export class Executor {
   private readonly runner: CommandRunner;
   private readonly router: SlotRouter | undefined;
   private readonly reply: ReplyWriter;
+  /** The bytes that the batch was made of by `lookAhead`, and its first request that has not run. */
+  private ahead: Buffer | undefined = undefined;
+  private aheadFrom = 0;
 
   constructor(private readonly parts: ExecutorParts) {
     this.args = parts.batch.args;
@@ -67,6 +74,35 @@ export class Executor {
     this.router = parts.router;
     this.reply = parts.reply;
     this.call.args = this.args;
+  }
+
+  /** Parses and warms what several clients have sent, `buf[0..end)`, before each one's part is `run`. */
+  lookAhead(db: Database, buf: Buffer, end: number): void {
+    const { batch } = this.parts;
+    batch.reader.parse(buf, 0, end, true);
+    this.prepare(db);
+    this.ahead = buf;
+    this.aheadFrom = 0;
+  }
+
+  private prepare(db: Database): void {
+    const { batch } = this.parts;
+    batch.open();
+    if (batch.reader.count > 1) batch.warm(db);
+  }
+
+  /**
+   * Looks for `buf[at..end)` among the requests of `lookAhead`. They count only if they begin and end
+   * just there: an unfinished request of one client must not take in another's bytes.
+   * @returns the number behind the last of them; 0: the bytes have to be parsed by themselves
+   */
+  private findAhead(client: ClientImpl, buf: Buffer, at: number, end: number): number {
+    const { reader } = this.parts.batch;
+    if (reader.buf !== buf || (client.gate & ClientGate.NeedsAuth) !== 0) return 0;
+    let to = this.aheadFrom;
+    if (reader.startOf(to) !== at) return 0;
+    while (to < reader.count && reader.begin[to]! < end) to++;
+    return reader.startOf(to) === end ? to : 0;
   }
 
   /**
@@ -82,19 +118,22 @@ export class Executor {
     client.inNeeded = 0;
     client.inRoom = 0;
     while (at < end) {
-      reader.parse(buf, at, end, (client.gate & ClientGate.NeedsAuth) === 0, client.progress);
-      if (reader.count === 0) {
-        at = reader.consumed;
-        if (reader.error !== undefined) {
-          this.protocolError(client, reader.error, buf, at, end);
-          return end;
-        }
-        client.inNeeded = reader.needed;
-        client.inRoom = reader.room;
-        break;
+      let from = this.aheadFrom;
+      let to = buf === this.ahead ? this.findAhead(client, buf, at, end) : 0;
+      if (to === 0) {
+        this.ahead = undefined;
+        reader.parse(buf, at, end, (client.gate & ClientGate.NeedsAuth) === 0, client.progress);
+        if (reader.count === 0) return this.stopAtRest(client, buf, end);
+        this.prepare(client.db);
+        from = 0;
+        to = reader.count;
       }
+      this.aheadFrom = to;
       reply.open(client.resp === 3);
-      at = this.runBatch(client);
+      this.call.client = client;
+      at = reader.startOf(
+        this.isSingle(from, to) ? this.runSingle(client, from) : this.runBatch(client, from, to),
+      );
       client.collect(reply);
       if ((client.flags & STOP) !== 0) break;
       beganUs = Math.min(beganUs, clock.us);
@@ -106,34 +145,46 @@ export class Executor {
     return (client.flags & CLOSING) !== 0 ? end : at;
   }
 
-  /** Runs the reader's requests. @returns the offset of the first byte that was not run */
-  private runBatch(client: ClientImpl): number {
+  /** What is left of a client's bytes is unfinished, or broken. @returns as `run` */
+  private stopAtRest(client: ClientImpl, buf: Buffer, end: number): number {
+    const { reader } = this.parts.batch;
+    if (reader.error !== undefined) {
+      this.protocolError(client, reader.error, buf, reader.consumed, end);
+      return end;
+    }
+    client.inNeeded = reader.needed;
+    client.inRoom = reader.room;
+    return reader.consumed;
+  }
+
+  /** Whether the requests [from, to) are one, which need not be timed. `args` are that one's then. */
+  private isSingle(from: number, to: number): boolean {
+    if (to - from !== 1) return false;
+    const { args } = this;
+    const { batch, commandStats } = this.parts;
+    const command = batch.commands[from];
+    // Hot keys learn the time of a batch's commands from their run.
+    if (command === undefined || (commandStats.onRun !== undefined && batch.reader.count > 1))
+      return false;
+    args.base = batch.reader.first[from]!;
+    args.count = batch.reader.argc[from]!;
+    return commandStats.isSampled(command, args);
+  }
+
+  /** Runs the reader's requests [from, to). @returns the first that was not run */
+  private runBatch(client: ClientImpl, from: number, to: number): number {
     const { args, call } = this;
     const { batch, commandStats, clock, slices, stats } = this.parts;
     const { commands, reader } = batch;
-    batch.open();
-    const { argc, count, first } = reader;
-    call.client = client;
-    if (count === 1) {
-      const command = commands[0];
-      if (
-        command !== undefined &&
-        commandStats.isSampled(command, reader.consumed - reader.begin[0]!)
-      ) {
-        return this.runSingle(client, command);
-      }
-    } else {
-      batch.warm(client.db);
-    }
-
+    const { argc, first } = reader;
     clock.tick();
     call.now = clock.ms;
     client.lastInteractionMs = clock.monotonicMs;
     commandStats.begin();
     let timedFrom = clock.us;
-    let runFrom = 0;
-    let i = 0;
-    for (; i < count; i++) {
+    let runFrom = from;
+    let i = from;
+    for (; i < to; i++) {
       args.base = first[i]!;
       args.count = argc[i]!;
       let command = commands[i];
@@ -141,12 +192,12 @@ export class Executor {
         command = batch.subcommand(i, command);
       }
       let hasRun: boolean;
-      if (command !== undefined && commandStats.isTimedAlone(command)) {
+      if (command !== undefined && commandStats.isTimedAlone(command, args)) {
         if (i > runFrom) timedFrom = commandStats.run(client, runFrom, i, timedFrom);
         runFrom = i + 1;
         hasRun = this.execute(client, command);
         if (hasRun) timedFrom = commandStats.single(client, command, timedFrom);
-        if (i + 1 < count && slices.isOver(clock.us, timedFrom)) client.endSlice();
+        if (i + 1 < to && slices.isOver(clock.us, timedFrom)) client.endSlice();
       } else {
         hasRun = this.execute(client, command);
       }
@@ -156,23 +207,21 @@ export class Executor {
       }
     }
     if (i > runFrom) commandStats.run(client, runFrom, i, timedFrom);
-    stats.commandsProcessed += i;
-    const last = i > 0 ? commands[i - 1] : undefined;
+    stats.commandsProcessed += i - from;
+    const last = i > from ? commands[i - 1] : undefined;
     if (last !== undefined) client.lastCommand = last.fullName;
-    return i < count ? reader.begin[i]! : reader.consumed;
+    return i;
   }
 
-  /** Runs a batch of one such command by the turn's time. @returns as `runBatch` */
-  private runSingle(client: ClientImpl, command: RegisteredCommand): number {
-    const { args, call } = this;
+  /** Runs one such request by the turn's time. @returns as `runBatch` */
+  private runSingle(client: ClientImpl, i: number): number {
+    const { call } = this;
     const { batch, commandStats, clock, stats } = this.parts;
-    const { reader } = batch;
+    const command = batch.commands[i]!;
     if (clock.stale) clock.tick();
     call.now = clock.ms;
     client.lastInteractionMs = clock.monotonicMs;
-    args.base = 0;
-    args.count = reader.argc[0]!;
-    if (!this.execute(client, command)) return reader.begin[0]!;
+    if (!this.execute(client, command)) return i;
     stats.commandsProcessed++;
     if (command.notRun !== 0) command.notRun = 0;
     else {
@@ -180,7 +229,7 @@ export class Executor {
       stats.commandMicros += command.sampleUsec;
     }
     client.lastCommand = command.fullName;
-    return reader.consumed;
+    return i + 1;
   }
 
   /** Runs one request, of a known command or not. @returns false: it has to wait, and comes again */

@@ -423,6 +423,6 @@ export function mayWrite(command: Command): boolean {
   return (command.bits & CommandBit.Write) !== 0 || runsScript(command);
 }
 
-function runsScript({ fullName, spec }: Command): boolean {
-  return spec.group === 'scripting' && RUNS_SCRIPT.has(fullName);
+function runsScript({ bits, fullName }: Command): boolean {
+  return (bits & CommandBit.Noscript) !== 0 && RUNS_SCRIPT.has(fullName);
 }

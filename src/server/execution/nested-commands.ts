@@ -36,7 +36,6 @@ export class NestedCommands {
   runQueued(client: ClientImpl, command: RegisteredCommand, args: Args): void {
     const { acl, call, commandStats, processor, clock, stats } = this.parts;
     const { reply } = call;
-    const begin = clock.micros();
     // Its user's rights may have changed since the command was queued.
     if ((client.gate & ClientGate.Restricted) !== 0) {
       const error = acl.refusalInExec(client, command, args);
@@ -46,11 +45,16 @@ export class NestedCommands {
       }
     }
     const { errors } = reply;
+    const isTimed = !commandStats.isSampled(command, args);
+    const begin = isTimed ? clock.micros() : 0;
     call.args = args;
     processor.invoke(client, command, args, 'request');
     reply.errors = errors; // EXEC has not failed because of it
     stats.commandsProcessed++;
-    commandStats.settle(client, command, args, clock.micros() - begin);
+    const usec = isTimed ? clock.micros() - begin : command.sampleUsec;
+    if (isTimed) commandStats.sample(command, args, usec);
+    if (isTimed || command.notRun !== 0) commandStats.settle(client, command, args, usec);
+    else commandStats.estimate(command);
   }
 
   /**
@@ -66,7 +70,7 @@ export class NestedCommands {
     reply: ReplyWriter,
   ): number {
     const { call, commandStats, processor, clock, gate, runner, stats } = this.parts;
-    const isTimed = !commandStats.isSampledInScript(command);
+    const isTimed = !commandStats.isSampled(command, args);
     const begin = isTimed ? clock.micros() : 0;
     call.args = args;
     if ((gate.bits | client.gate) !== 0) processor.invoke(client, command, args, 'script');
@@ -74,7 +78,8 @@ export class NestedCommands {
     stats.commandsProcessed++;
     if (isTimed) {
       const usec = clock.micros() - begin;
-      commandStats.sample(client, command, args, usec);
+      commandStats.sample(command, args, usec);
+      commandStats.done(client, command, args, usec);
       return usec;
     }
     commandStats.estimate(command);

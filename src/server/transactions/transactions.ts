@@ -11,6 +11,7 @@
  */
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
+import { ArgsStore } from '../../resp/args-store.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../api/call.js';
 import { type Client, ClientFlag, ClientGate } from '../api/client.js';
@@ -26,6 +27,9 @@ const WATCH_INSIDE = new ReplyError('ERR WATCH inside MULTI is not allowed');
 const EXEC_OUTSIDE = new ReplyError('ERR EXEC without MULTI');
 const DISCARD_OUTSIDE = new ReplyError('ERR DISCARD without MULTI');
 const ABORTED = new ReplyError('EXECABORT Transaction discarded because of previous errors.');
+/** So many stores of transactions that are done are kept for the next ones. */
+const SPARE_STORES = 64;
+
 export interface TransactionsParts {
   readonly call: Call;
   readonly watches: Watches;
@@ -46,13 +50,14 @@ interface Unfinished {
 
 export class Transactions implements TransactionsApi {
   private unfinished: Unfinished | undefined;
+  private readonly spare: ArgsStore[] = [];
 
   constructor(private readonly parts: TransactionsParts) {}
 
   begin(client: Client): void {
     const impl = client as ClientImpl;
     if (impl.transaction !== undefined) throw NESTED;
-    impl.transaction = new Transaction();
+    impl.transaction = new Transaction(this.spare.pop() ?? new ArgsStore());
     client.flags |= ClientFlag.Multi;
     client.gate |= ClientGate.Multi;
   }
@@ -68,6 +73,8 @@ export class Transactions implements TransactionsApi {
       if (!this.runAll(client, transaction)) return;
     }
     this.reset(client);
+    transaction.store.clear();
+    if (this.spare.length < SPARE_STORES) this.spare.push(transaction.store);
     if (transaction.isRefused) throw ABORTED;
     if (isBroken) this.parts.call.reply.nilArray();
   }
