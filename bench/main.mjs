@@ -25,8 +25,10 @@ import { machine } from './report.mjs';
 import { cleanUpAtEnd, compareWith, rivalPrograms } from './servers.mjs';
 import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
+import { benchStorm } from './storm.mjs';
 import { benchSync } from './sync.mjs';
 import { chooseTests, GROUPS, USUAL_TESTS } from './tests.mjs';
+import { benchThreads } from './threads.mjs';
 import { benchUpkeep } from './upkeep.mjs';
 
 /**
@@ -55,6 +57,8 @@ const MODES = {
   'hit-rates': ({ keys = 1_000_000 }) => benchHitRates({ accesses: keys }),
   upkeep: ({ keys = 5_000_000 }) => benchUpkeep({ keys }),
   startup: benchStartup,
+  storm: benchStorm,
+  threads: benchThreads,
   persist: ({ keys = 2_000_000 }) => benchPersist({ keys }),
   load: ({ keys = 2_000_000 }) => benchLoad({ keys }),
   replay: ({ keys = 325_000, rounds }) => benchReplay({ commands: keys, rounds }),

@@ -31,10 +31,15 @@ export function cpuTimeNs(pid) {
 function schedstatNs(pid) {
   let sumNs = 0;
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    sumNs += Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
+    sumNs += threadCpuNs(pid, Number(thread));
   }
   if (!(sumNs > 0)) throw new Error('schedstat does not count here');
   return sumNs;
+}
+
+/** CPU time of one thread; the main one has the number of its process. Linux only. @param {number} pid @param {number} thread */
+export function threadCpuNs(pid, thread) {
+  return Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
 }
 
 /** @param {number} pid */

@@ -113,7 +113,7 @@ async function sendTransactions(commands, port, depth, total) {
  * @param {string[]} args
  * @returns {Promise<number>} requests per second
  */
-function redisBenchmark(args) {
+export function redisBenchmark(args) {
   const program = process.env.REDIS_BENCHMARK || 'redis-benchmark';
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });

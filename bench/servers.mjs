@@ -16,6 +16,8 @@ import { ask } from './wire.mjs';
 
 const START_TIMEOUT_MS = 30_000;
 const STOP_TIMEOUT_MS = 20_000;
+/** So long after its start, a server has nothing more to do by itself. */
+export const SETTLE_MS = 1500;
 const POLL_MS = 5;
 const MAX_KEPT_OUTPUT_CHARS = 16 * 1024;
 const MAIN_FILE = fileURLToPath(new URL('../dist/main.js', import.meta.url));

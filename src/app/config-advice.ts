@@ -3,7 +3,6 @@
  * cannot do what they say: at the start, and when CONFIG SET brings one about. Redis's own words
  * where it has any.
  */
-import { readFileSync } from 'node:fs';
 import type { Log } from '../server/api/log.js';
 import { isLoopback } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
@@ -13,6 +12,7 @@ import {
   INERT_DIRECTIVES,
 } from '../server/config/directives.js';
 import { type MachineMemory, machineMemory } from '../server/config/machine-memory.js';
+import { SOMAXCONN, waitingConnections } from '../server/network/accept-queue.js';
 import { formatMemory, humanBytes } from '../text/memory-units.js';
 
 const MB = 1024 ** 2;
@@ -28,7 +28,6 @@ const OF_ACCESS: readonly DirectiveName[] = [
   'protected-mode',
   'requirepass',
 ];
-const SOMAXCONN = '/proc/sys/net/core/somaxconn';
 
 export interface AdviceParts {
   readonly config: Config;
@@ -190,12 +189,4 @@ function adviceOfAccess(values: DirectiveValues, isDefaultBind: boolean): string
 
 function isLocal(address: string): boolean {
   return address === 'localhost' || isLoopback(address);
-}
-
-function waitingConnections(): number {
-  try {
-    return Number(readFileSync(SOMAXCONN, 'latin1'));
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
 }

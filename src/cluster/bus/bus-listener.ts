@@ -67,7 +67,7 @@ export class BusListener {
       log.warning(`Port number too high: ${reason}.`);
       throw new ListenError(`port ${port}`, reason, 'cluster', { port });
     }
-    await this.listener.listen({ bind: values.bind, port, backlog: values['tcp-backlog'] });
+    await this.listener.listen({ bind: values.bind, port });
   }
 
   /** A certificate is all that the bus knows a node by: it is asked for whatever holds for clients. */

@@ -23,7 +23,8 @@ export const networkDirectives = {
     about: 'Refuse clients of other machines as long as the default user has no password.',
   }),
   'tcp-backlog': integer({ min: 0, max: INT_MAX }, 511, {
-    about: 'How many connections may wait to be accepted; the system may allow fewer.',
+    about: 'How many connections must be able to wait until they are accepted.',
+    note: 'respd lets as many wait as the system allows, and warns if that is fewer.',
     immutable: true,
   }),
   unixsocket: optionalText({

@@ -10,6 +10,7 @@ import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
 import { RareLine } from '../rare-line.js';
+import { LONGEST_BACKLOG } from './accept-queue.js';
 
 /** As INFO and the log call them. */
 export type ListenerKind = 'tcp' | 'tls' | 'unix' | 'cluster';
@@ -28,14 +29,12 @@ export interface ListenOptions {
   bind: readonly string[];
   /** 0: any free one. */
   port: number;
-  backlog: number;
 }
 
 export interface UnixOptions {
   path: string;
   /** File mode, 0 for the default. */
   mode: number;
-  backlog: number;
 }
 
 /** How accepted connections are handed over. */
@@ -89,7 +88,7 @@ export class PortListener {
     let { port } = options;
     for (const entry of options.bind) {
       try {
-        const server = await this.open(entry, port, options.backlog);
+        const server = await this.open(entry, port);
         if (server === undefined) continue;
         port = (server.address() as AddressInfo).port;
         servers.push(server);
@@ -114,14 +113,14 @@ export class PortListener {
   }
 
   /** Listens on one address; undefined: this machine lacks it, and may. @throws ListenError */
-  private async open(entry: string, port: number, backlog: number): Promise<Server | undefined> {
+  private async open(entry: string, port: number): Promise<Server | undefined> {
     const isOptional = entry.startsWith('-');
     const address = isOptional ? entry.slice(1) : entry;
     let host = address;
     const server = newServer(this.accept);
     try {
       host = await addressOf(address);
-      await listen(server, this.accept.log, { host, port, backlog, ipv6Only: isIPv6(host) });
+      await listen(server, this.accept.log, { host, port, ipv6Only: isIPv6(host) });
       return server;
     } catch (error) {
       const reason = bindFailure(error);
@@ -158,7 +157,7 @@ export class UnixListener {
     removeSocket(options.path);
     const server = newServer(this.accept);
     try {
-      await listen(server, this.accept.log, { path: options.path, backlog: options.backlog });
+      await listen(server, this.accept.log, { path: options.path });
     } catch (error) {
       throw new ListenError(options.path, bindFailure(error), 'unix', { cause: error });
     }
@@ -193,7 +192,7 @@ function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
 function listen(server: Server, log: Log, options: object): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen(options, () => {
+    server.listen({ ...options, backlog: LONGEST_BACKLOG }, () => {
       server.off('error', reject);
       tellAcceptErrors(server, log);
       resolve();

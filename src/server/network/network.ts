@@ -26,6 +26,7 @@ import type { DirectiveName } from '../config/directives.js';
 import type { Cron } from '../cron.js';
 import type { Stats } from '../stats.js';
 import type { AcceptPolicy } from './accept-policy.js';
+import { AcceptQueueWatch } from './accept-queue.js';
 import {
   type AcceptOptions,
   type ListenerFacts,
@@ -91,6 +92,7 @@ export class Network {
   private readonly acceptor: TlsAcceptor;
   /** What the certificates' files have said; undefined: they are read before the next use. */
   private tlsOptions: TlsOptions | undefined;
+  private queue: AcceptQueueWatch | undefined;
   private threads: SocketThreads | undefined;
   private readonly certificates = new CertificateFiles();
   /** Shared by all connections whose bytes come by their descriptor. */
@@ -102,7 +104,10 @@ export class Network {
       kind,
       keepsProcess,
       log,
-      onSocket,
+      onSocket: (socket) => {
+        if (kind !== 'unix') this.queue?.accepted();
+        onSocket(socket);
+      },
     });
     this.tcp = new PortListener(
       accept('tcp', (socket) => this.accepted(socket, networkPeer(socket))),
@@ -150,6 +155,7 @@ export class Network {
    */
   async open(): Promise<void> {
     const { values } = this.parts.config;
+    this.queue = new AcceptQueueWatch(this.parts.log);
     try {
       if (values['io-threads'] > 1) await this.startThreads(values['io-threads']);
       if (this.usesTls()) this.configure();
@@ -158,7 +164,6 @@ export class Network {
         await this.unix.listen({
           path: values.unixsocket,
           mode: values.unixsocketperm,
-          backlog: values['tcp-backlog'],
         });
       }
       await this.listenTls();
@@ -178,6 +183,7 @@ export class Network {
   }
 
   schedule(cron: Cron): void {
+    cron.every(0, () => this.queue?.cron());
     cron.every(10_000, () => this.renewCertificates());
   }
 
@@ -305,18 +311,14 @@ export class Network {
   private listenTcp(): Promise<void> {
     const { bind, port } = this.parts.config.values;
     if (port === 0 && !this.parts.freePorts.has('port')) return this.tcp.close();
-    return this.tcp.listen({ bind, port, backlog: this.backlog });
+    return this.tcp.listen({ bind, port });
   }
 
   /** Listens on what `bind` and `tls-port` say now. @throws ListenError */
   private listenTls(): Promise<void> {
     const { bind, 'tls-port': port } = this.parts.config.values;
     if (port === 0 && !this.parts.freePorts.has('tls-port')) return this.tls.close();
-    return this.tls.listen({ bind, port, backlog: this.backlog });
-  }
-
-  private get backlog(): number {
-    return this.parts.config.values['tcp-backlog'];
+    return this.tls.listen({ bind, port });
   }
 
   /** @returns `failure` if it can't be done */
