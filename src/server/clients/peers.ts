@@ -36,8 +36,12 @@ export function unixPeer(path = ''): Peer {
   return { addr, laddr: addr, isLocal: true, isUnixSocket: true, isTls: false };
 }
 
+type SocketEnds = {
+  readonly [Name in `${'local' | 'remote'}${'Address' | 'Port'}`]?: Socket[Name] | undefined;
+};
+
 /** For a connection of a network. It has no address any more when the peer has reset it. */
-export function networkPeer(socket: Socket, isTls = false): Peer {
+export function networkPeer(socket: SocketEnds, isTls = false): Peer {
   const { localAddress, localPort, remoteAddress, remotePort } = socket;
   return {
     addr: hostPort(remoteAddress, remotePort),

@@ -120,6 +120,11 @@ export class StreamTransport implements Transport {
     if (!IS_NODE || handle === null || typeof fd !== 'number' || fd < 0)
       return StreamTransport.over(socket);
     holder._handle = null;
+    return StreamTransport.ofHandle(handle, fd, readBuffer);
+  }
+
+  /** As `accept`, for a connection that no socket has. */
+  static ofHandle(handle: Handle, fd: number, readBuffer: Buffer): Transport {
     let transport: StreamTransport | undefined;
     const options = {
       handle,

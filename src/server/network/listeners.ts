@@ -11,6 +11,7 @@ import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
 import { RareLine } from '../rare-line.js';
 import { LONGEST_BACKLOG } from './accept-queue.js';
+import { type TcpHandle, takeHandles } from './tcp-handles.js';
 
 /** As INFO and the log call them. */
 export type ListenerKind = 'tcp' | 'tls' | 'unix' | 'cluster';
@@ -44,6 +45,8 @@ export interface AcceptOptions {
   /** Whether the process goes on for its sake. */
   readonly keepsProcess: boolean;
   onSocket(socket: Socket): void;
+  /** Gets TCP connections instead, where Node.js lets it. */
+  readonly onHandle?: ((handle: TcpHandle) => void) | undefined;
 }
 
 /** An address can't be listened on. */
@@ -121,6 +124,7 @@ export class PortListener {
     try {
       host = await addressOf(address);
       await listen(server, this.accept.log, { host, port, ipv6Only: isIPv6(host) });
+      if (this.accept.onHandle !== undefined) takeHandles(server, this.accept.onHandle);
       return server;
     } catch (error) {
       const reason = bindFailure(error);

@@ -36,6 +36,7 @@ import {
 } from './listeners.js';
 import { maxClientsRefusal, type SpareFiles } from './open-files.js';
 import type { SocketThreads, SocketThreadsParts } from './socket-threads.js';
+import { peerOfHandle, type TcpHandle } from './tcp-handles.js';
 import { handshakeFailure, TlsAcceptor } from './tls/acceptor.js';
 import { CertificateFiles } from './tls/certificate-files.js';
 import { TlsConfigError } from './tls/pem-files.js';
@@ -109,9 +110,11 @@ export class Network {
         onSocket(socket);
       },
     });
-    this.tcp = new PortListener(
-      accept('tcp', (socket) => this.accepted(socket, networkPeer(socket))),
-    );
+    const hasThreads = config.values['io-threads'] > 1;
+    this.tcp = new PortListener({
+      ...accept('tcp', (socket) => this.accepted(socket, networkPeer(socket))),
+      onHandle: hasThreads ? undefined : (handle) => this.acceptedHandle(handle),
+    });
     this.tls = new PortListener(accept('tls', (socket) => this.acceptedTls(socket)));
     this.unix = new UnixListener(
       accept('unix', (socket) => this.accepted(socket, unixPeer(this.unix.path))),
@@ -211,6 +214,19 @@ export class Network {
     this.keepAlive(socket);
     if (!peer.isUnixSocket && this.threads?.adopt(socket, peer)) return;
     this.parts.onConnection(StreamTransport.accept(socket, this.readBuffer), peer);
+  }
+
+  private acceptedHandle(handle: TcpHandle): void {
+    const { config, keepsProcess, onConnection } = this.parts;
+    const seconds = config.values['tcp-keepalive'];
+    this.queue?.accepted();
+    handle.setNoDelay(true);
+    if (seconds > 0) handle.setKeepAlive(true, seconds);
+    if (!keepsProcess) handle.unref();
+    onConnection(
+      StreamTransport.ofHandle(handle, handle.fd, this.readBuffer),
+      peerOfHandle(handle),
+    );
   }
 
   /** A place is taken before the handshake: without one, there is nobody to talk to yet. */
