@@ -3,6 +3,7 @@
  * takes a third off the time to the first PONG. Packages stay outside. The page's files (src/web) are
  * put beside the bundle as they are.
  */
+import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { defineConfig } from 'rolldown';
@@ -37,6 +38,15 @@ const asciiOnly = {
   },
 };
 
+/** In a process of its own: V8 takes cached code only with the flags that it was made with. */
+const cachedCode = {
+  name: 'cached-code',
+  writeBundle() {
+    const env = { ...process.env, NODE_OPTIONS: '' };
+    execFileSync(process.execPath, ['scripts/cache-code.mjs'], { env, stdio: 'inherit' });
+  },
+};
+
 /** What begins with `#!` can be started by its name, or by a link to it. */
 const executable = {
   name: 'executable',
@@ -60,7 +70,7 @@ const server = {
   },
   external: isPackage,
   platform: 'node',
-  plugins: [onDemand, constantImports, pageFiles, asciiOnly],
+  plugins: [onDemand, constantImports, pageFiles, asciiOnly, cachedCode],
   output: {
     dir: 'dist',
     format: 'cjs',

@@ -12,6 +12,7 @@ const FILES = [
   'package-lock.json',
   'rolldown.config.js',
   'scripts/bundle-plugins.mjs',
+  'scripts/cache-code.mjs',
   'scripts/declarations.mjs',
   'tsconfig.json',
   'tsconfig.build.json',

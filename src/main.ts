@@ -6,6 +6,7 @@
  * (by a link), it is that tool, whose file lies beside this one; and it has the version that they ask
  * Redis's tool for.
  */
+import './cli/preload.js';
 import { basename } from 'node:path';
 import { runCommandLine } from './cli/run.js';
 import { REDIS_VERSION } from './server/api/version.js';

@@ -1,5 +1,6 @@
 /** What a server is (alone, a node of a cluster, a Sentinel), and the commands that it has as such. */
 import { allCommands } from '../commands/index.js';
+import { onDemand } from '../platform/on-demand.js';
 import { sentinelCommands } from '../sentinel/commands/index.js';
 import type { CommandSpec } from '../server/api/command.js';
 import type { ServerMode } from '../server/api/server.js';
@@ -13,5 +14,5 @@ export function modeOf({ config, isFork, isSentinel }: ServerOptions): ServerMod
 export function commandsOf({
   isSentinel,
 }: Pick<ServerOptions, 'isSentinel'>): readonly CommandSpec[] {
-  return isSentinel ? sentinelCommands() : allCommands;
+  return isSentinel ? onDemand(sentinelCommands)() : allCommands;
 }

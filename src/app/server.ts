@@ -159,7 +159,7 @@ export class Server implements ServerApi {
       indexesSlots: isNode,
     });
     this.pauses = new Pauses({ clock, gate, keyspace: this.keyspace });
-    this.routes = isNode ? new Routes(clock, config, this.pauses) : undefined;
+    this.routes = isNode ? new (onDemand(Routes))(clock, config, this.pauses) : undefined;
     this.commands = new CommandTableImpl(options.commands ?? commandsOf(options));
     this.replyWriter = new ReplyWriter((code) => stats.countError(code));
     this.call = new Call(this, this.keyspace, this.replyWriter);
@@ -293,7 +293,7 @@ export class Server implements ServerApi {
       keepsProcess: options.keepsProcess ?? true,
       onConnection: (transport, peer) => clients.add(transport, peer),
       files: this.spareFiles,
-      makeThreads: (parts) => new IoThreads(parts),
+      makeThreads: (parts) => new (onDemand(IoThreads))(parts),
     });
     this.lifecycle = new ServerLifecycle({
       clock,
@@ -590,7 +590,7 @@ export class Server implements ServerApi {
   }
 
   private makeCluster(routes: Routes, options: ServerOptions): Cluster {
-    return new Cluster({
+    return new (onDemand(Cluster))({
       ...this,
       disk: options.hasFiles === false ? undefined : (options.disk ?? nodeDisk),
       keepsProcess: options.keepsProcess ?? true,
@@ -601,7 +601,12 @@ export class Server implements ServerApi {
   }
 
   private makeSentinel({ configFile, disk = nodeDisk }: ServerOptions): Sentinel {
-    return new Sentinel({ ...this, configFile, disk, exit: (code) => void this.stop(code) });
+    return new (onDemand(Sentinel))({
+      ...this,
+      configFile,
+      disk,
+      exit: (code) => void this.stop(code),
+    });
   }
 
   private makeUpkeep(): Upkeep {

@@ -22,6 +22,7 @@ import type { OutputBudget } from './output-budget.js';
 import { FAIR_BYTES } from './output-budget.js';
 import { OutputWatch, UNLIMITED_BYTES } from './output-limits.js';
 import { OutputQueue, SMALL_BYTES } from './output-queue.js';
+import type { Peer } from './peers.js';
 import type { ClientSubscriptions } from './subscriptions.js';
 import type { TrackedClient } from './tracked-client.js';
 import type { Transaction } from './transaction.js';
@@ -94,11 +95,7 @@ const READ_SHARE = 16 * 1024;
 
 export interface ClientOptions {
   id: number;
-  addr: string;
-  laddr: string;
-  isLocal: boolean;
-  isTls: boolean;
-  isUnixSocket: boolean;
+  peer: Peer;
   createdMs: number;
   db: Database;
   budget: OutputBudget<ClientImpl>;
@@ -180,10 +177,10 @@ export class ClientImpl implements Client {
     options: ClientOptions,
   ) {
     this.id = options.id;
-    this.addr = options.addr;
-    this.laddr = options.laddr;
-    this.isLocal = options.isLocal;
-    this.isTls = options.isTls;
+    this.addr = options.peer.addr;
+    this.laddr = options.peer.laddr;
+    this.isLocal = options.peer.isLocal;
+    this.isTls = options.peer.isTls;
     this.createdMs = options.createdMs;
     this.lastInteractionMs = options.createdMs;
     this.lastWrite = 0;
@@ -193,7 +190,7 @@ export class ClientImpl implements Client {
     this.runner = options.runner;
     this.output = new OutputQueue(options.budget);
     this.replyPeakMs = options.createdMs;
-    if (options.isUnixSocket) this.flags |= ClientFlag.UnixSocket;
+    if (options.peer.isUnixSocket) this.flags |= ClientFlag.UnixSocket;
   }
 
   // ---- input

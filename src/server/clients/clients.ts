@@ -147,7 +147,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     }
     stats.connectionsReceived++;
     const client = new ClientImpl(transport, this, {
-      ...peer,
+      peer,
       id: this.nextId++,
       createdMs: clock.monotonicNow(),
       db: this.parts.firstDatabase(),
@@ -167,7 +167,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
    */
   addMaster(transport: Transport, peer: Peer, runner: RequestRunner): ClientImpl {
     const client = new ClientImpl(transport, this, {
-      ...peer,
+      peer,
       id: this.nextId++,
       createdMs: this.parts.clock.monotonicNow(),
       db: this.parts.firstDatabase(),
@@ -204,7 +204,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     const { clock, executor, firstDatabase } = this.parts;
     const nowhere = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
     return new ClientImpl(StreamTransport.over(nowhere), this, {
-      ...NOBODY,
+      peer: NOBODY,
       id: 0,
       createdMs: clock.monotonicNow(),
       db: firstDatabase(),

@@ -206,7 +206,8 @@ export class StreamTransport implements Transport {
   }
 
   delayPackets(): void {
-    if (this.stream instanceof Socket) this.stream.setNoDelay(false);
+    // A socket passes on changes only, and does not know how its handle was set.
+    if (this.stream instanceof Socket) this.stream.setNoDelay(true).setNoDelay(false);
   }
 
   /** Offers bytes to the kernel. @returns where the bytes begin that it has not taken */

@@ -16,6 +16,7 @@
  * Source: https://redis.io/docs/latest/commands/migrate/ and cluster.c of Redis 7.2.
  */
 
+import { onDemand } from '../../platform/on-demand.js';
 import type { Args } from '../../resp/args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { WaitingCall } from '../api/blocking.js';
@@ -194,7 +195,7 @@ export class Migrations implements MigrationApi {
     const { clock, config, dial, log } = this.parts;
     const target = { host, port, tls: config.values['tls-cluster'] };
     try {
-      return new TargetLink((onReady) => dial(target, onReady), clock);
+      return new (onDemand(TargetLink))((onReady) => dial(target, onReady), clock);
     } catch (error) {
       // No such port, or no certificate.
       log.warning(`MIGRATE: can't connect to ${host}:${port}: ${(error as Error).message}`);

@@ -6,9 +6,9 @@
  */
 import { connect, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { connect as connectTls } from 'node:tls';
+import { onDemand } from '../../platform/on-demand.js';
 import type { Config } from '../api/config.js';
-import { clientOptions } from './tls/settings.js';
+import { connectTls } from './tls/settings.js';
 
 export interface DialTarget {
   readonly host: string;
@@ -35,9 +35,7 @@ export function socketDial(config: Config, keepsProcess = true): Dial {
   return ({ host, port, tls, from = '' }, onReady) => {
     const isBound = isIP(from) !== 0 && from !== unusable;
     const where = { host, port, ...(isBound ? { localAddress: from } : {}) };
-    const socket: Socket = tls
-      ? connectTls({ ...where, ...clientOptions(config.values, host) })
-      : connect(where);
+    const socket: Socket = tls ? onDemand(connectTls)(config.values, where) : connect(where);
     socket.setNoDelay(true);
     if (!keepsProcess) socket.unref();
     socket.once(tls ? 'secureConnect' : 'connect', onReady);

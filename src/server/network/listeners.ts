@@ -5,7 +5,7 @@
 import type { LookupAddress, LookupAllOptions } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { chmodSync, unlinkSync } from 'node:fs';
-import { type AddressInfo, createServer, isIP, isIPv6, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, isIPv4, type Server, type Socket } from 'node:net';
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
@@ -123,7 +123,7 @@ export class PortListener {
     const server = newServer(this.accept);
     try {
       host = await addressOf(address);
-      await listen(server, this.accept.log, { host, port, ipv6Only: isIPv6(host) });
+      await listen(server, this.accept.log, { host, port, ipv6Only: host.includes(':') });
       if (this.accept.onHandle !== undefined) takeHandles(server, this.accept.onHandle);
       return server;
     } catch (error) {
@@ -252,7 +252,8 @@ type FindAddresses = (name: string, options: LookupAllOptions) => Promise<Lookup
 export async function addressOf(name: string, find: FindAddresses = lookup): Promise<string> {
   if (name === '*') return '0.0.0.0';
   if (name === '::*') return '::';
-  if (isIP(name) !== 0) return name;
+  // No name has a colon; the pattern of IPv6 would take milliseconds to compile.
+  if (name.includes(':') || isIPv4(name)) return name;
   const addresses = await find(name, { all: true });
   return (addresses.find(({ family }) => family === 4) ?? addresses[0]!).address;
 }

@@ -12,6 +12,7 @@
 
 import type { Socket } from 'node:net';
 import type { TlsOptions } from 'node:tls';
+import { onDemand } from '../../platform/on-demand.js';
 import type { Log } from '../api/log.js';
 import { networkPeer, type Peer, unixPeer } from '../clients/peers.js';
 import {
@@ -90,7 +91,7 @@ export class Network {
   private readonly tcp: PortListener;
   private readonly tls: PortListener;
   private readonly unix: UnixListener;
-  private readonly acceptor: TlsAcceptor;
+  private acceptor: TlsAcceptor | undefined;
   /** What the certificates' files have said; undefined: they are read before the next use. */
   private tlsOptions: TlsOptions | undefined;
   private queue: AcceptQueueWatch | undefined;
@@ -100,7 +101,7 @@ export class Network {
   private readonly readBuffer = newReadBuffer();
 
   constructor(private readonly parts: NetworkParts) {
-    const { clock, config, keepsProcess, log } = parts;
+    const { config, keepsProcess, log } = parts;
     const accept = (kind: ListenerKind, onSocket: (socket: Socket) => void): AcceptOptions => ({
       kind,
       keepsProcess,
@@ -119,11 +120,6 @@ export class Network {
     this.unix = new UnixListener(
       accept('unix', (socket) => this.accepted(socket, unixPeer(this.unix.path))),
     );
-    this.acceptor = new TlsAcceptor({
-      clock,
-      onConnection: parts.onConnection,
-      onFailed: (peer, words) => this.handshakeFailed(peer, words),
-    });
     this.followConfig(config);
   }
 
@@ -139,7 +135,7 @@ export class Network {
 
   /** Connections that are clients once their handshake is done. */
   get handshakes(): number {
-    return this.acceptor.pending + (this.threads?.handshakes ?? 0);
+    return (this.acceptor?.pending ?? 0) + (this.threads?.handshakes ?? 0);
   }
 
   /** Where it listens now, in INFO's order. */
@@ -199,7 +195,7 @@ export class Network {
 
   /** Stops listening. Connections stay, but those of threads: these end when this turn's replies are out. */
   async close(): Promise<void> {
-    this.acceptor.close();
+    this.acceptor?.close();
     await Promise.all([
       this.tcp.close(),
       this.tls.close(),
@@ -239,14 +235,15 @@ export class Network {
       return;
     }
     this.keepAlive(socket);
-    if (this.tlsOptions !== undefined && this.threads?.adopt(socket, peer)) return;
-    this.acceptor.accept(socket, peer);
+    // Without certificates, the port is about to be closed.
+    if (this.tlsOptions === undefined) socket.destroy();
+    else if (!this.threads?.adopt(socket, peer)) this.acceptor!.accept(socket, peer);
   }
 
   private handshakeFailed(peer: Peer, words: string): void {
     const { log, stats } = this.parts;
     stats.tlsHandshakesFailed++;
-    log.warning(handshakeFailure(peer, words));
+    log.warning(onDemand(handshakeFailure)(peer, words));
   }
 
   private keepAlive(socket: Socket): void {
@@ -299,13 +296,18 @@ export class Network {
   private configure(): void {
     const { values } = this.parts.config;
     this.certificates.see(values);
-    this.useTls(serverOptions(values));
+    this.useTls(onDemand(serverOptions)(values));
     this.onCertificates();
   }
 
   /** For the handshakes to come, in whichever thread. @throws TlsConfigError */
   private useTls(options: TlsOptions | undefined): void {
-    const settings = options && acceptorSettings(options, this.parts.config.values);
+    const settings = options && onDemand(acceptorSettings)(options, this.parts.config.values);
+    this.acceptor ??= new (onDemand(TlsAcceptor))({
+      clock: this.parts.clock,
+      onConnection: this.parts.onConnection,
+      onFailed: (peer, words) => this.handshakeFailed(peer, words),
+    });
     this.acceptor.use(settings);
     this.threads?.useTls(settings);
     this.tlsOptions = options;

@@ -19,8 +19,10 @@ import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import {
   type ConnectionOptions,
+  connect,
   createSecureContext,
   type SecureContextOptions,
+  type TLSSocket,
   type TlsOptions,
 } from 'node:tls';
 import { IS_NODE } from '../../../platform/runtime.js';
@@ -117,6 +119,14 @@ export function clientOptions(values: DirectiveValues, host: string): Connection
     rejectUnauthorized: true,
     checkServerIdentity: () => undefined,
   };
+}
+
+/** Begins to connect to another server. @throws TlsConfigError */
+export function connectTls(
+  values: DirectiveValues,
+  where: { host: string; port: number },
+): TLSSocket {
+  return connect({ ...where, ...clientOptions(values, where.host) });
 }
 
 function hasAuthorities(values: DirectiveValues): boolean {

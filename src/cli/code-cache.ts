@@ -1,0 +1,61 @@
+/**
+ * V8's bytecode of a CommonJS file, kept beside it: to compile the server is a third of a start.
+ *
+ *     FILE.cache    SHA-1 of (this Node.js, the source, the bytecode) | bytecode
+ *
+ * V8 itself checks little more than the source's length, and may crash on bytes that are damaged.
+ */
+import { createHash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import Module, { createRequire } from 'node:module';
+import { dirname } from 'node:path';
+import { Script } from 'node:vm';
+
+const DIGEST_BYTES = 20;
+
+/**
+ * Loads a file from its cache; `require` then finds it loaded.
+ * @returns false: there is no cache for this source and this Node.js, and nothing was loaded
+ */
+export function loadCached(file: string): boolean {
+  let cache: Buffer;
+  try {
+    cache = readFileSync(`${file}.cache`);
+  } catch {
+    return false;
+  }
+  const source = readFileSync(file);
+  const bytecode = cache.subarray(DIGEST_BYTES);
+  if (!digestOf(source, bytecode).equals(cache.subarray(0, DIGEST_BYTES))) return false;
+  load(file, source, bytecode);
+  return true;
+}
+
+/** Loads a file, and writes its cache: with all functions that `exercise` has called. */
+export async function writeCache(file: string, exercise: () => unknown): Promise<void> {
+  const source = readFileSync(file);
+  if (/\bimport\(["'`]/.test(source.toString()))
+    throw new Error(`Cached code can't import(): ${file}`);
+  const script = load(file, source, undefined);
+  await exercise();
+  const bytecode = script.createCachedData();
+  writeFileSync(`${file}.cache`, Buffer.concat([digestOf(source, bytecode), bytecode]));
+}
+
+/** @param source in ASCII, as the build makes it */
+function load(filename: string, source: Buffer, cachedData: Buffer | undefined): Script {
+  const code = `(function (exports, require, module, __filename, __dirname) {${source.toString('latin1')}\n})`;
+  const script = new Script(code, { filename, cachedData });
+  const require = createRequire(filename);
+  const module = new Module(filename);
+  require.cache[filename] = module;
+  script.runInThisContext()(module.exports, require, module, filename, dirname(filename));
+  module.loaded = true;
+  return script;
+}
+
+function digestOf(source: Buffer, bytecode: Buffer): Buffer {
+  const { arch, platform, versions } = process;
+  const hash = createHash('sha1').update(`${versions.node} ${versions.v8} ${platform} ${arch}`);
+  return hash.update(source).update(bytecode).digest();
+}

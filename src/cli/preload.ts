@@ -1,0 +1,14 @@
+/**
+ * Imported first by the program. The build has cached the server's code for its own Node.js. Another one,
+ * from 22.8 on, keeps a cache by itself: in the package, if it may write there, for whoever can change the
+ * cache can run code in the server.
+ */
+import Module from 'node:module';
+import { builtFile } from '../platform/built-file.js';
+import { IS_NODE } from '../platform/runtime.js';
+import { loadCached } from './code-cache.js';
+
+if (IS_NODE && !loadCached(builtFile('server.cjs'))) {
+  const newer = Module as { enableCompileCache?(folder: string): void };
+  newer.enableCompileCache?.(builtFile('../node_modules/.cache/respd'));
+}
