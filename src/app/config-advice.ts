@@ -12,7 +12,7 @@ import {
   INERT_DIRECTIVES,
 } from '../server/config/directives.js';
 import { type MachineMemory, machineMemory } from '../server/config/machine-memory.js';
-import { SOMAXCONN, waitingConnections } from '../server/network/accept-queue.js';
+import { backlogAdvice, waitingConnections } from '../server/network/accept-queue.js';
 import { formatMemory, humanBytes } from '../text/memory-units.js';
 
 const MB = 1024 ** 2;
@@ -107,13 +107,8 @@ export class ConfigAdvice {
   }
 
   private ofBacklog(): string | undefined {
-    const backlog = this.parts.config.values['tcp-backlog'];
     const most = (this.parts.waitingConnections ?? waitingConnections)();
-    if (!(most < backlog)) return undefined;
-    return (
-      `The TCP backlog setting of ${backlog} cannot be enforced because ${SOMAXCONN} is set to the ` +
-      `lower value of ${most}.`
-    );
+    return backlogAdvice(this.parts.config.values, most);
   }
 
   private ofAclFile(): string | undefined {

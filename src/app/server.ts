@@ -11,23 +11,18 @@ import { Cluster } from '../cluster/cluster.js';
 import { Routes } from '../cluster/routes.js';
 import { Keyspace } from '../keyspace/keyspace.js';
 import { nodeDisk } from '../persistence/disk.js';
-import { ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { onDemand } from '../platform/on-demand.js';
 import { Replication } from '../replication/replication.js';
 import { ReplyWriter } from '../resp/reply-writer.js';
-import { LateEngine } from '../scripting/late-engine.js';
-import { LuaEngine } from '../scripting/lua/engine.js';
 import { Sentinel } from '../sentinel/sentinel.js';
 import { Acl } from '../server/acl/acl.js';
 import { Call } from '../server/api/call.js';
 import type { ServerApi, ServerMode } from '../server/api/server.js';
-import { REDIS_VERSION } from '../server/api/version.js';
 import { Blocking } from '../server/blocking/blocking.js';
 import { Pauses } from '../server/blocking/pauses.js';
 import type { ClientImpl } from '../server/clients/client.js';
-import { Clients } from '../server/clients/clients.js';
+import type { Clients } from '../server/clients/clients.js';
 import { MessageBuffer } from '../server/clients/message-buffer.js';
-import { OutputBudget } from '../server/clients/output-budget.js';
 import { IN_PROCESS, type Peer } from '../server/clients/peers.js';
 import { TimeSlices } from '../server/clients/time-slices.js';
 import { StreamTransport } from '../server/clients/transport.js';
@@ -37,10 +32,8 @@ import { CommandTableImpl } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { Cron } from '../server/cron.js';
-import type { CommandListeners } from '../server/execution/command-processor.js';
-import { CrossProtocolGuard } from '../server/execution/cross-protocol.js';
-import { Execution } from '../server/execution/execution.js';
-import { Gate, type GateParts, ServerGate } from '../server/execution/gate.js';
+import type { Execution } from '../server/execution/execution.js';
+import { Gate, ServerGate } from '../server/execution/gate.js';
 import { IoThreads } from '../server/io/io-threads.js';
 import { ServerLifecycle } from '../server/lifecycle.js';
 import type { ServerLog } from '../server/log.js';
@@ -56,15 +49,13 @@ import { Monitors } from '../server/observability/monitors.js';
 import { SlowCommands } from '../server/observability/slow-commands.js';
 import { SlowLog } from '../server/observability/slowlog.js';
 import type { ServerPart } from '../server/part.js';
-import { Storage } from '../server/persistence/storage.js';
-import { Propagation } from '../server/propagation/propagation.js';
+import type { Storage } from '../server/persistence/storage.js';
+import type { Propagation } from '../server/propagation/propagation.js';
 import { Notifications } from '../server/pubsub/notifications.js';
 import { Pubsub } from '../server/pubsub/pubsub.js';
 import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
 import { DebugForks } from '../server/scripting/debug-forks.js';
-import { ScriptSlots } from '../server/scripting/script-slots.js';
-import { Scripting } from '../server/scripting/scripting.js';
-import { WriteRefusals } from '../server/scripting/write-refusals.js';
+import type { Scripting } from '../server/scripting/scripting.js';
 import { Stats } from '../server/stats.js';
 import { Tracking } from '../server/tracking/tracking.js';
 import { Transactions } from '../server/transactions/transactions.js';
@@ -74,10 +65,19 @@ import { ConfigAdvice } from './config-advice.js';
 import { ServerDebug } from './debug.js';
 import { Fork } from './fork.js';
 import { ClientPeaks } from './info/client-peaks.js';
-import { Info } from './info/info.js';
+import type { Info } from './info/info.js';
 import { commandsOf, modeOf } from './mode.js';
 import type { ServerOptions } from './server-options.js';
-import { Upkeep } from './upkeep.js';
+import type { Upkeep } from './upkeep.js';
+import {
+  makeClients,
+  makeExecution,
+  makeInfo,
+  makePropagation,
+  makeScripting,
+  makeStorage,
+  makeUpkeep,
+} from './wiring.js';
 
 export class Server implements ServerApi {
   readonly mode: ServerMode;
@@ -125,12 +125,12 @@ export class Server implements ServerApi {
   readonly runId: string;
 
   private readonly randomBytes: (count: number) => Buffer;
-  private readonly routes: Routes | undefined;
-  private readonly slices: TimeSlices<ClientImpl>;
-  private readonly watches: Watches;
-  private readonly clientPeaks: ClientPeaks;
-  private readonly replyWriter: ReplyWriter;
-  private readonly acceptPolicy: AcceptPolicy;
+  readonly routes: Routes | undefined;
+  readonly slices: TimeSlices<ClientImpl>;
+  readonly watches: Watches;
+  readonly clientPeaks: ClientPeaks;
+  readonly replyWriter: ReplyWriter;
+  readonly acceptPolicy: AcceptPolicy;
   private readonly advice: ConfigAdvice;
   private readonly onStopped: (exitCode: number) => void;
   /** What the server is made of, in the order in which the cron looks after it. */
@@ -188,7 +188,7 @@ export class Server implements ServerApi {
       () => config.values['slowlog-max-len'],
     );
     this.latency = new LatencyMonitor(clock);
-    this.propagation = this.makePropagation();
+    this.propagation = makePropagation(this);
     this.hotKeys = new HotKeys({
       clock,
       hasher: keyspace.hasher,
@@ -203,8 +203,8 @@ export class Server implements ServerApi {
       },
     });
     const slowCommands = new SlowCommands(this.slowLog, this.latency);
-    this.execution = this.makeExecution(slowCommands);
-    this.clients = this.makeClients(options);
+    this.execution = makeExecution(this, slowCommands);
+    this.clients = makeClients(this, options);
     const { clients } = this;
     const { commandStats, nested, resumed, pushes } = this.execution;
     this.pubsub = new Pubsub({
@@ -236,7 +236,7 @@ export class Server implements ServerApi {
       propagation: this.propagation,
       run: (client, command, args) => nested.runQueued(client, command, args),
     });
-    this.storage = this.makeStorage(options);
+    this.storage = makeStorage(this, options);
     this.replication = new Replication({
       blocking: this.blocking,
       call,
@@ -263,7 +263,11 @@ export class Server implements ServerApi {
       panic: (message) => this.debug.crash({ kind: 'panic', message }),
       onRole: options.onRole ?? (() => {}),
     });
-    this.scripting = this.makeScripting(options);
+    this.scripting = makeScripting(
+      this,
+      options,
+      options.isFork ? undefined : this.makeForks(options),
+    );
     this.migration = new Migrations({
       clock,
       config,
@@ -273,7 +277,7 @@ export class Server implements ServerApi {
       pauses: this.pauses,
       isScriptSuspended: () => this.scripting.isSuspended,
     });
-    this.upkeep = this.makeUpkeep();
+    this.upkeep = makeUpkeep(this);
     config.isLoading = () => this.loading.isActive;
     this.spareFiles = new SpareFiles(log);
     this.acceptPolicy = new AcceptPolicy({
@@ -311,7 +315,7 @@ export class Server implements ServerApi {
     this.cluster = this.routes && this.makeCluster(this.routes, options);
     this.sentinel = options.isSentinel ? this.makeSentinel(options) : undefined;
     this.clientPeaks = new ClientPeaks(clients, clock);
-    this.info = this.makeInfo(options);
+    this.info = makeInfo(this, options);
     this.debug = new ServerDebug({
       call,
       clients,
@@ -475,120 +479,6 @@ export class Server implements ServerApi {
 
   // ---- its parts
 
-  private makePropagation(): Propagation {
-    const { values } = this.config;
-    return new Propagation({
-      call: this.call,
-      keyspace: this.keyspace,
-      frees: (why) => {
-        const lazy = values[why === 'evicted' ? 'lazyfree-lazy-eviction' : 'lazyfree-lazy-expire'];
-        return lazy ? 'lazily' : 'at once';
-      },
-      scheduleTurn: () => this.turn.schedule(),
-    });
-  }
-
-  private makeExecution(slowCommands: SlowCommands): Execution {
-    const { clock, log } = this;
-    return new Execution({
-      acl: this.acl,
-      call: this.call,
-      clock,
-      commands: this.commands,
-      gate: this.gate,
-      gateParts: this.makeGateParts(),
-      listeners: this.makeListeners(new CrossProtocolGuard(clock, log)),
-      log,
-      onSlow: (client, command, args, usec) => slowCommands.note(client, command, args, usec),
-      propagation: this.propagation,
-      reply: this.replyWriter,
-      slices: this.slices,
-      stats: this.stats,
-    });
-  }
-
-  /** Whom the gate asks. Most of them run commands themselves, so they are made later. */
-  private makeGateParts(): GateParts {
-    const server = this;
-    return {
-      acl: this.acl,
-      router: this.routes?.router,
-      pauses: this.pauses,
-      get memory() {
-        return server.upkeep.eviction;
-      },
-      get disk() {
-        return server.storage.diskErrors;
-      },
-      get replica() {
-        return server.replication.role;
-      },
-      get scripts() {
-        return server.scripting;
-      },
-    };
-  }
-
-  /** Who is asked and told of commands that pass the gate. */
-  private makeListeners(crossProtocol: CrossProtocolGuard): CommandListeners {
-    return {
-      hotKeys: this.hotKeys,
-      waiting: () => this.blocking,
-      onPaused: (client) => this.pauses.hold(client),
-      onHttp: (client) => crossProtocol.refuse(client),
-      onExecRefused: (client) => this.transactions.reset(client),
-      onMonitored: (client, command, args, isInScript) =>
-        this.monitors.tell(client, command, args, isInScript),
-      onTracked: (client, command, args) => this.tracking.remember(client, command, args),
-      onTrackedDone: (client, command) => this.tracking.done(client, command),
-      onTrackingFull: () => this.tracking.evict(),
-      onSaving: (client, command, args) =>
-        this.storage.snapshots.beforeCommand(client, command, args),
-    };
-  }
-
-  private makeStorage(options: ServerOptions): Storage {
-    const { clients } = this;
-    return new Storage({
-      call: this.call,
-      clock: this.clock,
-      commands: this.commands,
-      config: this.config,
-      disk: options.disk ?? nodeDisk,
-      gate: this.gate,
-      runner: this.execution.runner,
-      keyspace: this.keyspace,
-      latency: this.latency,
-      launcher: options.workers ?? new ProcessLauncher(),
-      log: this.log,
-      pauses: this.pauses,
-      propagation: this.propagation,
-      reply: this.replyWriter,
-      turn: this.turn,
-      scripts: () => this.scripting,
-      history: () => this.replication.restart,
-      position: () => this.replication.position,
-      usedBytes: () => this.memory.used(),
-      sampleMemory: () => this.memory.sample(),
-      makeClient: () => clients.makeInternal(),
-      dropTransaction: (client) => this.transactions.reset(client),
-      onUnexpectedError: (command) => this.panicOnError(command),
-      onWorker: options.onWorker ?? (() => {}),
-      sleep: (ms) => this.debug.sleep(ms),
-      onFatal: () => void this.stop(1),
-    });
-  }
-
-  /** A command of the append-only file has answered with an error. */
-  private panicOnError(command: string): void {
-    this.stats.unexpectedErrorReplies++;
-    if (this.config.values['propagation-error-behavior'] !== 'panic') return;
-    const message =
-      'This server panicked sending an error to its AOF-loading-client after processing the ' +
-      `command '${command}'`;
-    this.debug.crash({ kind: 'panic', message });
-  }
-
   private makeCluster(routes: Routes, options: ServerOptions): Cluster {
     return new (onDemand(Cluster))({
       ...this,
@@ -609,123 +499,6 @@ export class Server implements ServerApi {
     });
   }
 
-  private makeUpkeep(): Upkeep {
-    const { scripting } = this;
-    return new Upkeep({
-      clients: this.clients,
-      clock: this.clock,
-      config: this.config,
-      gate: this.gate,
-      keyspace: this.keyspace,
-      latency: this.latency,
-      overheads: {
-        scripts: () => scripting.cache.size,
-        scriptBytes: () => scripting.cache.bytes,
-        functionBytes: () => scripting.functions.bytes,
-        logBytes: () => this.appendOnly.bufferBytes,
-        backlog: this.replication.backlog,
-      },
-      pauses: this.pauses,
-      propagation: this.propagation,
-      turn: this.turn,
-      looksForDue: () => this.debug.activeExpire,
-      ignoresMemoryLimit: () => this.replication.role.ignoresMemoryLimit,
-    });
-  }
-
-  private makeInfo(options: ServerOptions): Info {
-    return new Info({
-      blocking: this.blocking,
-      clientPeaks: this.clientPeaks,
-      cluster: this.cluster?.reports,
-      clients: this.clients,
-      clock: this.clock,
-      commands: this.commands,
-      config: this.config,
-      keyspace: this.keyspace,
-      loading: this.storage.dataLoading,
-      snapshots: this.storage.snapshots,
-      rdbSaves: this.storage.rdbSaves,
-      appendOnly: this.appendOnly,
-      memory: this.memory,
-      pubsub: this.pubsub,
-      replication: this.replication,
-      tracking: this.tracking,
-      migration: this.migration,
-      mode: this.mode,
-      sentinel: this.sentinel,
-      scripting: () => this.scripting.counts,
-      stats: this.stats,
-      expireCycle: this.upkeep.expireCycle,
-      eviction: this.upkeep.eviction,
-      defragmenter: this.upkeep.defragmenter,
-      identity: {
-        startedMs: this.startedMs,
-        runId: this.runId,
-        executable: options.executable ?? '',
-        configFile: options.configFile ?? '',
-        supervised: options.supervisedBy ?? 'no',
-      },
-      listeners: () => this.network.listeners(),
-      shutdownAtMs: () => this.lifecycle.waitsUntilMs,
-    });
-  }
-
-  private makeClients({ outputBudgetBytes }: ServerOptions): Clients {
-    const { config } = this;
-    return new Clients({
-      budget: new OutputBudget(outputBudgetBytes, this.replyWriter.blocks),
-      acl: this.acl,
-      clock: this.clock,
-      executor: this.execution.executor,
-      outOfBandReply: new ReplyWriter((code) => this.stats.countError(code)),
-      slices: this.slices,
-      turn: this.turn,
-      stats: this.stats,
-      log: this.log,
-      onGone: (client) => this.forget(client),
-      firstDatabase: () => this.keyspace.databases[0]!,
-      refusal: (peer, descriptor) => this.acceptPolicy.refusal(peer, descriptor),
-      queryBufferLimit: () => config.values['client-query-buffer-limit'],
-      outputLimits: () => config.values['client-output-buffer-limit'],
-      backlogBytes: () => config.values['repl-backlog-size'],
-      onInputGrew: (bytes) => this.upkeep.eviction.noteInput(bytes),
-      stateBytes: (client) => this.watches.bytesOf(client),
-    });
-  }
-
-  private makeScripting(options: ServerOptions): Scripting {
-    const { clock, config } = this;
-    return new Scripting({
-      acl: this.acl,
-      call: this.call,
-      clock,
-      commands: this.commands,
-      config,
-      forks: options.isFork ? undefined : this.makeForks(options),
-      engines: options.engines ?? [
-        new LateEngine('LUA', () => new (onDemand(LuaEngine))({ version: scriptVersion() })),
-      ],
-      gate: this.gate,
-      nested: this.execution.nested,
-      resumed: this.execution.resumed,
-      log: this.log,
-      memory: () => this.upkeep.eviction,
-      pauses: this.pauses,
-      propagation: this.propagation,
-      slots: this.routes && new ScriptSlots(this.routes.router),
-      refusals: new WriteRefusals({
-        disk: () => this.storage.diskErrors,
-        replica: () => this.replication.role,
-        hasReplicas: () => !this.gate.has(ServerGate.FewReplicas),
-      }),
-      stats: this.stats,
-      defer: (go) => clock.defer(go),
-      onMonitored: (client, args) => this.monitors.tellOfScript(client, this.call.command, args),
-      onDone: (client) => this.transactions.resume(client),
-    });
-  }
-
   private makeForks({ commands }: ServerOptions): DebugForks {
     const { clock, config, log, random } = this;
     return new DebugForks({
@@ -740,15 +513,6 @@ export class Server implements ServerApi {
     });
   }
 
-  /** Ends what is kept for a client whose connection has ended. */
-  private forget(client: ClientImpl): void {
-    this.transactions.unwatch(client);
-    this.replication.forget(client);
-    this.tracking.disable(client);
-    this.pubsub.forget(client);
-    this.monitors.remove(client);
-  }
-
   private followStats(): void {
     const { call, latency, stats } = this;
     stats.onLongTurn = (micros) => latency.add('event-loop', micros / 1000);
@@ -757,10 +521,4 @@ export class Server implements ServerApi {
       for (const part of this.parts) part.resetStats?.();
     };
   }
-}
-
-/** The version that scripts are told: in words, and as 0x00MMmmpp. */
-function scriptVersion(): { text: string; number: number } {
-  const [major, minor, patch] = REDIS_VERSION.split('.').map(Number);
-  return { text: REDIS_VERSION, number: (major! << 16) | (minor! << 8) | patch! };
 }

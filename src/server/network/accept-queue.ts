@@ -7,6 +7,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { Log } from '../api/log.js';
+import type { DirectiveValues } from '../config/directives.js';
 import { RareLine } from '../rare-line.js';
 
 export const SOMAXCONN = '/proc/sys/net/core/somaxconn';
@@ -16,6 +17,16 @@ export const LONGEST_BACKLOG = 0x7fffffff;
 /** How many connections the system lets wait. */
 export function waitingConnections(read = readSystemFile): number {
   return Number(read(SOMAXCONN)) || Number.POSITIVE_INFINITY;
+}
+
+/** `tcp-backlog` is the least that is wanted. @returns Redis's warning, if the system allows less */
+export function backlogAdvice(values: DirectiveValues, most: number): string | undefined {
+  const backlog = values['tcp-backlog'];
+  if (most >= backlog) return undefined;
+  return (
+    `The TCP backlog setting of ${backlog} cannot be enforced because ${SOMAXCONN} is set to the ` +
+    `lower value of ${most}.`
+  );
 }
 
 export class AcceptQueueWatch {
