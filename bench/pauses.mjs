@@ -1,10 +1,10 @@
 /**
- * How long respd keeps clients waiting while millions of keys are loaded, read, flushed and expire.
+ * How long respd and redis-server keep clients waiting while millions of keys are loaded, read, saved,
+ * flushed and expire, and while big collections grow and go.
  *
- * Inside the process observe.mjs measures every turn of the event loop and every pause of the
- * garbage collector; outside a probe sends a PING every millisecond. The turn is the promise: the
- * PING also waits for a core with the server, where others want it. SET and GET must be there; without FLUSHALL or
- * DBSIZE the phases that need them still run, and measure less.
+ * Inside respd observe.mjs measures every turn of the event loop and every pause of the garbage
+ * collector: the turn is the goal. Outside, a probe sends each server a PING every millisecond: that
+ * compares the two.
  */
 
 import { setPriority } from 'node:os';
@@ -13,14 +13,17 @@ import { GOALS } from './goals.mjs';
 import { insideSummary, startObserved } from './observed.mjs';
 import { startProbe } from './probe.mjs';
 import { residentBytes } from './process-stats.mjs';
-import { machine, machineLine, table, thousands } from './report.mjs';
+import { machine, machineLine, marked, table, thousands } from './report.mjs';
+import { redisCommand, startServer } from './servers.mjs';
 import { ask, drive, Template } from './wire.mjs';
 
-const CONNECTIONS = 8;
-const DEPTH = 64;
+const CONNECTIONS = 50;
+const DEPTH = 16;
 const KEY = 'key:#############';
 const VALUE = 'xxxxxxx#############';
-const READ_SECONDS = 10;
+/** Reads, and members of each collection, as a part of the keys. */
+const SHARE = 0.2;
+const POLL_MS = 50;
 const WATCH_AFTER_FLUSH_SECONDS = 3;
 /** All keys with a time to live expire within this span, the first once all are loaded. */
 const EXPIRY_SPAN_MS = 5000;
@@ -50,17 +53,28 @@ export async function benchPauses({ keys }) {
   console.log(`## Pauses\n\n${machineLine(about)}`);
   console.log(`${thousands(keys)} keys, ${CONNECTIONS} connections of ${DEPTH} requests\n`);
   const server = await startObserved(GOALS.turnMs);
+  const redis = await startServer('redis', redisCommand());
+  try {
+    // The load must not keep a server from its core.
+    setPriority(0, DRIVER_NICENESS);
+    const { phases, explanation } = await probed(server, keys);
+    const { phases: redisPhases } = await probed(redis, keys);
+    console.log(phasesAsTable(phases, redisPhases));
+    console.log(`\n${explanation}`);
+    const broken = phases.flatMap(brokenPromise);
+    return { name: 'pauses', machine: about, keys, phases, redisPhases, broken };
+  } finally {
+    await Promise.all([server.stop(), redis.stop()]);
+  }
+}
+
+/** @param {import('./servers.mjs').BenchServer} server @param {number} keys */
+async function probed(server, keys) {
   const probe = startProbe(server);
   try {
-    // The load must not keep the server from its core.
-    setPriority(0, DRIVER_NICENESS);
-    const phases = await runPhases(server, probe, keys);
-    console.log(phasesAsTable(phases));
-    console.log(`\n${probe.explanation}`);
-    return { name: 'pauses', machine: about, keys, phases, broken: phases.flatMap(brokenPromise) };
+    return { phases: await runPhases(server, probe, keys), explanation: probe.explanation };
   } finally {
     probe.stop();
-    await server.stop();
   }
 }
 
@@ -94,11 +108,18 @@ async function runPhases(server, probe, keys) {
   await phase('idle', () => sleep(1000, 0));
   const set = new Template(['SET', KEY, VALUE]);
   const loadSeconds = await phase('load', () => drive({ ...load, template: set }).then(sentOf));
-  const get = new Template(['GET', KEY], [() => Math.floor(Math.random() * keys)]);
-  const readUntil = () => performance.now() + READ_SECONDS * 1000;
-  await phase('read', () =>
-    drive({ ...load, total: Infinity, template: get, until: readUntil() }).then(sentOf),
+  const anyKey = () => Math.floor(Math.random() * keys);
+  const total = Math.ceil(keys * SHARE);
+  /** @param {Template} template */
+  const send = (template) => drive({ ...load, total, template }).then(sentOf);
+  await phase('read', () => send(new Template(['GET', KEY], [anyKey])));
+  await phase('overwrite', () => send(new Template(['SET', KEY, VALUE], [anyKey])));
+  await phase('BGSAVE', () => save(port).then(() => keys));
+  await phase('sorted set grows', () =>
+    send(new Template(['ZADD', 'z', '##########', KEY], [anyKey, (i) => i])),
   );
+  await phase('hash grows', () => send(new Template(['HSET', 'h', KEY, VALUE])));
+  await phase('DEL of both', () => ask(port, ['DEL', 'z', 'h']).then(() => sleep(1000, 0)));
   await phase('flush', async () => {
     const reply = await ask(port, ['FLUSHALL']);
     if (!reply.startsWith('+OK')) console.log(`nothing flushed: ${reply}`);
@@ -117,6 +138,14 @@ async function runPhases(server, probe, keys) {
   return phases;
 }
 
+/** @param {number} port */
+async function save(port) {
+  const reply = await ask(port, ['BGSAVE']);
+  if (!reply.startsWith('+')) throw new Error(`BGSAVE was answered with ${reply}`);
+  do await sleep(POLL_MS);
+  while ((await ask(port, ['INFO', 'persistence'])).includes('rdb_bgsave_in_progress:1'));
+}
+
 /** @param {{ sent: number }} result */
 function sentOf({ sent }) {
   return sent;
@@ -133,12 +162,12 @@ async function untilExpired(port) {
     const left = Number(/^:(\d+)/.exec(await ask(port, ['DBSIZE']))?.[1] ?? Number.NaN);
     if (Number.isNaN(left)) await sleep(2 * EXPIRY_SPAN_MS);
     if (!(left > 0) || Date.now() > deadline) return left;
-    await sleep(50);
+    await sleep(POLL_MS);
   }
 }
 
-/** @param {Phase[]} phases */
-function phasesAsTable(phases) {
+/** @param {Phase[]} phases @param {Phase[]} redisPhases */
+function phasesAsTable(phases, redisPhases) {
   const head = [
     'phase',
     's',
@@ -147,12 +176,12 @@ function phasesAsTable(phases) {
     'less core wait',
     `turns > ${GOALS.turnMs}`,
   ];
-  const rows = phases.map(({ name, seconds, keysPerSecond, inside, ping, residentBytes }) => [
+  const rows = phases.map(({ name, seconds, keysPerSecond, inside, ping, residentBytes }, i) => [
     name,
     seconds.toFixed(1),
     keysPerSecond > 0 ? thousands(keysPerSecond) : '-',
     inside?.worstTurnMs.toFixed(2) ?? '-',
-    inside?.worstOwnTurnMs.toFixed(2) ?? '-',
+    inside ? marked(inside.worstOwnTurnMs, GOALS.turnMs) : '-',
     inside ? String(inside.longTurns) : '-',
     inside ? gcText(inside.worstGcMs) : '-',
     ping.worst.toFixed(2),
@@ -160,9 +189,11 @@ function phasesAsTable(phases) {
     ping.p999.toFixed(2),
     ping.p50.toFixed(2),
     thousands(residentBytes / 1024 / 1024),
+    redisPhases[i].ping.worstOwn.toFixed(2),
+    redisPhases[i].ping.p50.toFixed(2),
   ]);
   const rest = ['worst GC ms', 'worst PING', 'less core wait', 'p99.9', 'p50', 'MiB'];
-  return table([...head, ...rest], rows);
+  return table([...head, ...rest, 'Redis: worst PING less core wait', 'p50'], rows);
 }
 
 /** @param {Record<string, number>} worstByKind */
