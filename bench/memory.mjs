@@ -4,6 +4,9 @@
  * Each server, fresh, is sent the same bytes: keys of 17 bytes with values of 20. What its process
  * has grown by, divided by the keys, is what a key costs, everything included: the index, the
  * allocator's waste, and, for respd, what V8 took to run the code that loaded them.
+ *
+ * V8's young generation is kept at one size. Else it grows and shrinks by 7 MiB when it likes, which is
+ * a third of a list of a million.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,6 +18,8 @@ import { drive, Template } from './wire.mjs';
 
 const KEY = 'key:#############';
 const VALUE = 'xxxxxxx#############';
+/** respd warms its compiler up after the start. */
+const WARM_UP_MS = 1500;
 const SETTLE_SAMPLE_MS = 200;
 const SETTLE_SAMPLES = 5;
 const SETTLE_TOLERANCE = 0.002;
@@ -125,8 +130,10 @@ export async function benchMembers({ members }) {
  * @returns {Promise<Row>}
  */
 async function measure(name, command, keys, args = ['SET', KEY, VALUE]) {
-  const server = await startServer(name, command);
+  const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --max-semi-space-size=1`;
+  const server = await startServer(name, command, { env: { ...process.env, NODE_OPTIONS } });
   try {
+    if (name === 'respd') await sleep(WARM_UP_MS);
     const before = await settledBytes(server.pid);
     const template = new Template(args, [(index) => index + 1]);
     await drive({ port: server.port, connections: 1, depth: 500, total: keys, template });

@@ -18,7 +18,7 @@ import { ClientEviction, clientMemoryLimit } from './client-eviction.js';
 import { type Deadline, Deadlines } from './deadlines.js';
 import { GATHERED_READ_MAX, GatheredReads, type GatheredReadsHost } from './gathered-reads.js';
 import type { OutputBudget } from './output-budget.js';
-import { OutputControl } from './output-control.js';
+import { OutputControl, READ_BYTES } from './output-control.js';
 import type { OutputLimitValues } from './output-limits.js';
 import { NOBODY, type Peer } from './peers.js';
 import { describeQueryBufferLimit } from './protocol-error.js';
@@ -380,10 +380,20 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     if (client.closed) return;
     try {
       if (this.isCounting) this.receiveCounted(client, buf, length);
-      else this.take(client, buf, 0, length);
+      else if (length < READ_BYTES) this.take(client, buf, 0, length);
+      else this.takeFull(client, buf, length);
     } catch (error) {
       this.failed(client, error);
     }
+  }
+
+  /** Another read follows at once, unless others go first. A master is not held up: it would run ahead. */
+  private takeFull(client: ClientImpl, buf: Buffer, length: number): void {
+    const { clock, slices } = this.parts;
+    const begin = clock.micros();
+    this.take(client, buf, 0, length);
+    if (client.closed || (client.flags & (ClientFlag.Master | CLOSING | WAITING)) !== 0) return;
+    if (slices.isFlooding(client.id, clock.micros() - begin)) client.endSlice();
   }
 
   /** Whatever goes wrong with one client's bytes is the end of that client, not of the server. */

@@ -29,7 +29,7 @@ const HAS_OWN_LIMIT = ClientFlag.Master | ClientFlag.Replica | ClientFlag.Pubsub
 /** Who takes nothing for so long does not read. */
 const STALLED_MS = 10_000;
 /** The most that one read brings, in bytes. */
-const READ_BYTES = 64 * 1024;
+export const READ_BYTES = 64 * 1024;
 
 export interface OutputControlParts {
   readonly clock: ServerClock;

@@ -22,6 +22,8 @@ const NOTED_US = 5000;
 const WORK_US = 5000;
 /** Each client has at least so much of a turn, since changing costs some microseconds, too. */
 const SLICE_MIN_US = 1000;
+/** A client that sends without a break is read for so long in one turn. Node.js would read 2 MiB. */
+const FLOOD_US = 1000;
 
 export interface TimeSlicesParts<C> {
   readonly clock: ServerClock;
@@ -40,6 +42,10 @@ export class TimeSlices<C> {
   /** The turn in which the processor's time was first looked at, and what it was. */
   private notedTurnUs = DOUBLE_FIELD;
   private notedCpuUs = DOUBLE_FIELD;
+  /** The client and the turn of the last full read, and what such reads in a row have taken. */
+  private floodId = 0;
+  private floodTurnUs = DOUBLE_FIELD;
+  private floodUs = DOUBLE_FIELD;
   private readonly goOn = () => {
     this.isScheduled = false;
     this.runSome();
@@ -57,6 +63,18 @@ export class TimeSlices<C> {
   isOver(since: number, now: number): boolean {
     if (now - since < SLICE_MIN_US || now - this.parts.clock.turnUs < NOTED_US) return false;
     return this.hasWorked();
+  }
+
+  /** A read that filled the buffer has taken so long to run. @returns whether the next should wait */
+  isFlooding(clientId: number, usec: number): boolean {
+    const { turnUs } = this.parts.clock;
+    if (clientId !== this.floodId || turnUs !== this.floodTurnUs) this.floodUs = 0;
+    this.floodId = clientId;
+    this.floodTurnUs = turnUs;
+    this.floodUs += usec;
+    if (this.floodUs < FLOOD_US) return false;
+    this.floodUs = 0;
+    return true;
   }
 
   private hasWorked(): boolean {
