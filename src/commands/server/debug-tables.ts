@@ -37,9 +37,10 @@ function tableText(
 ): string {
   const title = which === 0 ? 'main hash table' : 'rehashing target';
   let text = `Hash table ${which} stats (${title}):\n`;
-  if (entries === 0) return `${text}No stats available for empty dictionaries\n`;
+  // A target is empty until its first bucket has moved: its size is worth telling.
+  if (entries === 0 && which === 0) return `${text}No stats available for empty dictionaries\n`;
   text += ` table size: ${buckets}\n number of elements: ${entries}\n`;
-  return chains === undefined ? text : text + chainText(chains, buckets, entries);
+  return chains === undefined || entries === 0 ? text : text + chainText(chains, buckets, entries);
 }
 
 function chainText(chains: readonly number[], buckets: number, entries: number): string {
