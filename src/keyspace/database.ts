@@ -32,6 +32,7 @@ import type { KeyWaiters } from './key-waiters.js';
 import { CLOCK_SHIFT, isObject, KIND_MASK, Kind, VOLATILE } from './kinds.js';
 import { type FieldOwner, LargeString, ObjectTable, type OwnedObject } from './object-table.js';
 import { SlotIndex } from './slot-index.js';
+import { SpareStrings } from './spare-strings.js';
 
 /** Longest string that shares a block with its key, in bytes. */
 export const INLINE_MAX = 4096;
@@ -83,6 +84,7 @@ export class Database {
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
+  private readonly spareStrings = new SpareStrings();
 
   constructor(
     /** Number in SELECT; SWAPDB changes it. */
@@ -187,7 +189,7 @@ export class Database {
     const { dict } = this;
     const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
     if (len > INLINE_MAX) {
-      const large = largeCopy(value, off, len);
+      const large = this.spareStrings.copyOf(value, off, len);
       return this.addObjectKey(key, keyOff, keyLen, h, Kind.StringLarge, large);
     }
     const e = dict.insert(key, keyOff, keyLen, h, len, this.freshMeta(kind));
@@ -213,7 +215,8 @@ export class Database {
       const isOwn = this.kind(e) === Kind.StringLarge && this.cut === undefined;
       if (isOwn && (this.objectOf(e) as LargeString).overwrite(value, off, len)) {
         if (!keepTtl) this.persist(e);
-      } else this.setObject(e, Kind.StringLarge, largeCopy(value, off, len), keepTtl);
+      } else
+        this.setObject(e, Kind.StringLarge, this.spareStrings.copyOf(value, off, len), keepTtl);
       return;
     }
     const meta = this.vacate(e, keepTtl);
@@ -483,7 +486,11 @@ export class Database {
     const kind = this.kind(e);
     let added: number;
     if (isObject(kind)) {
-      const object = (this.objectOf(e) as OwnedObject).copy(target.arena);
+      const source = this.objectOf(e) as OwnedObject;
+      const object =
+        source instanceof LargeString
+          ? target.spareStrings.copyOf(source.buf, 0, source.length)
+          : source.copy(target.arena);
       added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
     } else {
       const value = this.rawValue(e);
@@ -770,6 +777,7 @@ export class Database {
     const object = this.objects.get(id) as OwnedObject;
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
+    if (object instanceof LargeString && this.cut === undefined) this.spareStrings.add(object);
     this.discard(object.dispose());
   }
 
@@ -836,10 +844,4 @@ export function stringKind(value: Uint8Array, off: number, len: number): number 
 /** What to allocate for a string that grows, so that appending to it costs a constant per byte. */
 function withRoom(length: number): number {
   return length + Math.min(length, Math.max(MAX_DOUBLING, length >>> 3));
-}
-
-function largeCopy(value: Uint8Array, off: number, len: number): LargeString {
-  const buf = Buffer.allocUnsafeSlow(len);
-  buf.set(value.subarray(off, off + len));
-  return new LargeString(buf, len);
 }

@@ -22,6 +22,16 @@ test('SET over a slightly longer string leaves nothing of it, nor of its time to
   expect(rig.run('GETRANGE k -4 -1')).toBe('$4\r\nc\0\0d\r\n');
 });
 
+test('the memory of a removed string serves one other, and shows nothing of the first', () => {
+  const rig = newRig();
+  rig.run(['SET', 'gone', 'a'.repeat(100_000)]);
+  rig.run('GETDEL gone');
+  rig.run(['MSET', 'b', 'b'.repeat(99_998), 'c', 'c'.repeat(99_998)]);
+  rig.run('SETRANGE b 99999 d');
+  expect(rig.run('GETRANGE b -3 -1')).toBe('$3\r\nb\0d\r\n');
+  expect(rig.run('GET c')).toBe(bulk(Buffer.alloc(99_998, 'c')));
+});
+
 test.each<[string, (a: number, b: number) => number]>([
   ['AND to b a', (a, b) => a & b],
   ['OR to a b', (a, b) => a | b],
