@@ -6,12 +6,15 @@ export function replyFields(
   reply: ReplyWriter,
   fields: Readonly<Record<string, string | number | readonly string[] | undefined>>,
 ): void {
-  const present = Object.entries(fields).filter(([, value]) => value !== undefined);
-  reply.map(present.length);
-  for (const [name, value] of present) {
+  let present = 0;
+  for (const name in fields) if (fields[name] !== undefined) present++;
+  reply.map(present);
+  for (const name in fields) {
+    const value = fields[name];
+    if (value === undefined) continue;
     reply.bulkText(name);
     if (typeof value === 'number') reply.int(value);
     else if (typeof value === 'string') reply.bulkText(value);
-    else reply.bulkTexts(value!);
+    else reply.bulkTexts(value);
   }
 }

@@ -47,38 +47,28 @@ export function lzfCompress(
   let out = at;
   let i = off;
   const lastTriple = end - 3;
+  const words = new DataView(src.buffer, src.byteOffset, src.length);
   while (i <= lastTriple) {
-    const triple = (src[i]! << 16) | (src[i + 1]! << 8) | src[i + 2]!;
-    const h = Math.imul(triple, 0x9e3779b1) >>> (32 - HASH_BITS);
+    const triple = tripleAt(words, i);
+    const h = slotOf(triple);
     const seen = lastSeen[h]! - base;
     lastSeen[h] = i + base;
     const distance = i - seen;
-    if (
-      seen < off ||
-      distance > MAX_DISTANCE ||
-      src[seen] !== src[i] ||
-      src[seen + 1] !== src[i + 1] ||
-      src[seen + 2] !== src[i + 2]
-    ) {
+    if (seen < off || distance > MAX_DISTANCE || tripleAt(words, seen) !== triple) {
       i++;
       continue;
     }
-    out = writeLiterals(src, from, i, dst, out, limit);
+    if (from < i) out = writeLiterals(src, from, i, dst, out, limit);
     if (out === 0 || out + 3 > limit) return 0;
-    const longest = Math.min(end - i, MAX_COPY);
-    let n = 3;
-    while (n < longest && src[seen + n] === src[i + n]) n++;
+    const n = matchLength(words, seen, i, Math.min(end - i, MAX_COPY));
     out = writeCopy(dst, out, distance - 1, n - 2);
+    i += n;
+    from = i;
+    if (i > lastTriple) break;
     // So that what follows is found behind the copy too.
-    const next = i + n;
-    if (next <= lastTriple) {
-      for (let k = next - 2; k < next; k++) {
-        const t = (src[k]! << 16) | (src[k + 1]! << 8) | src[k + 2]!;
-        lastSeen[Math.imul(t, 0x9e3779b1) >>> (32 - HASH_BITS)] = k + base;
-      }
-    }
-    i = next;
-    from = next;
+    const around = words.getInt32(i - 2);
+    lastSeen[slotOf(around >>> 8)] = i - 2 + base;
+    lastSeen[slotOf(around & 0xffffff)] = i - 1 + base;
   }
   out = writeLiterals(src, from, end, dst, out, limit);
   return out === 0 ? 0 : out - at;
@@ -126,6 +116,25 @@ export function lzfDecompress(
   return out === limit;
 }
 
+function tripleAt(words: DataView, at: number): number {
+  return (words.getUint16(at) << 8) | words.getUint8(at + 2);
+}
+
+function slotOf(triple: number): number {
+  return Math.imul(triple, 0x9e3779b1) >>> (32 - HASH_BITS);
+}
+
+/** How many bytes are the same at two places, the first three known to be. Four are compared at a time. */
+function matchLength(words: DataView, a: number, b: number, longest: number): number {
+  let n = 3;
+  for (; n + 4 <= longest; n += 4) {
+    const difference = words.getInt32(a + n) ^ words.getInt32(b + n);
+    if (difference !== 0) return n + (Math.clz32(difference) >> 3);
+  }
+  while (n < longest && words.getUint8(a + n) === words.getUint8(b + n)) n++;
+  return n;
+}
+
 /** Positions for so many bytes. @returns the first */
 function takePositions(len: number): number {
   if (state.base > MAX_POSITION - len) {
@@ -148,7 +157,7 @@ function writeLiterals(
 ): number {
   const count = to - from;
   if (count === 0) return at;
-  if (at + count + Math.ceil(count / MAX_LITERAL) > limit) return 0;
+  if (at + count + (((count + MAX_LITERAL - 1) / MAX_LITERAL) | 0) > limit) return 0;
   let out = at;
   for (let i = from; i < to; ) {
     const n = Math.min(MAX_LITERAL, to - i);

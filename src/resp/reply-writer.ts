@@ -14,7 +14,7 @@
  * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
 import { copyBytes } from '../datastructs/move-bytes.js';
-import { formatDouble } from '../text/double.js';
+import { DOUBLE_TEXT_BYTES, writeDouble } from '../text/double.js';
 import { integerLength, writeInteger } from '../text/int64.js';
 import { WRONG_TYPE } from './errors.js';
 import { REPLY_BLOCK_BYTES, ReplyBlocks } from './reply-blocks.js';
@@ -250,8 +250,14 @@ export class ReplyWriter {
 
   /** A double: `,3.5` in RESP3, a bulk string in RESP2. */
   double(n: number): void {
-    if (this.resp3) this.line(44, formatDouble(n));
-    else this.bulkText(formatDouble(n));
+    if (!this.resp3) {
+      this.bulk(DIGITS, 0, writeDouble(DIGITS, 0, n));
+      return;
+    }
+    this.ensure(DOUBLE_TEXT_BYTES + 3);
+    this.buf[this.pos] = 44;
+    this.pos = writeDouble(this.buf, this.pos + 1, n);
+    this.crlf();
   }
 
   /** A truth value: `#t` in RESP3, an integer in RESP2. */
@@ -268,6 +274,11 @@ export class ReplyWriter {
 
   /** A text with its format (three letters, such as `txt`); a bulk string in RESP2. */
   verbatim(text: string, format = 'txt'): void {
+    // In ASCII, the characters are the bytes.
+    if (!this.resp3 && Buffer.byteLength(text) === text.length) {
+      this.bulkText(text);
+      return;
+    }
     const bytes = Buffer.from(text, 'utf8');
     if (!this.resp3) {
       this.bulk(bytes, 0, bytes.length);
@@ -457,6 +468,8 @@ export class ReplyWriter {
   }
 }
 
+/** Holds a double's text, during the call only. */
+const DIGITS = new Uint8Array(DOUBLE_TEXT_BYTES);
 const NO_BYTES = Buffer.alloc(0);
 
 /** As Redis makes an error text fit a line: breaks cut off its ends, blanks within. */

@@ -13,6 +13,7 @@
  * Hot: parseDouble allocates nothing for ordinary decimals (up to 19 digits, no exponent); guarded by
  * `npm run bench -- replay`.
  */
+
 import { type BinaryFormat, roundToFormat } from './binary-rounding.js';
 import {
   decimalQuotient,
@@ -23,6 +24,7 @@ import {
 } from './decimal-quotient.js';
 import { formatG } from './format-g.js';
 import { grisu2 } from './grisu2.js';
+import { writeInteger } from './int64.js';
 import { spellNumber } from './number-syntax.js';
 
 /** Longest text that is looked at, in bytes. C has no limit; no client comes near this one. */
@@ -128,6 +130,29 @@ export function formatDouble(n: number): string {
   }
   const { digits, exponent } = grisu2(Math.abs(n));
   return layOut(n < 0, digits, exponent);
+}
+
+/** More than the longest text of `formatDouble`, in bytes. */
+export const DOUBLE_TEXT_BYTES = 32;
+
+/** As formatDouble, in place; integers and short decimals without a string. @returns where it ends */
+export function writeDouble(dst: Uint8Array, at: number, n: number): number {
+  if (Number.isSafeInteger(n) && !Object.is(n, -0)) return writeInteger(dst, at, n);
+  const size = Math.abs(n);
+  const scaled = Math.round(size * 1e4);
+  let pos = at;
+  if (scaled > 0 && scaled <= VERIFIED_TEN_THOUSANDTHS && scaled / 1e4 === size) {
+    if (n < 0) dst[pos++] = MINUS;
+    pos = writeInteger(dst, pos, size | 0);
+    // A 1 before the four places keeps their zeros, and then gives way to the point.
+    let end = writeInteger(dst, pos, 10_000 + ((scaled | 0) % 10_000));
+    dst[pos] = POINT;
+    while (dst[end - 1] === ZERO) end--;
+    return end;
+  }
+  const text = formatDouble(n);
+  for (let i = 0; i < text.length; i++) dst[pos++] = text.charCodeAt(i);
+  return pos;
 }
 
 /** As formatDouble, but for integers as well with as few digits as name them: `1e+8`. */

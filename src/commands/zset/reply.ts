@@ -35,7 +35,7 @@ export function replyMembers(
   }
 }
 
-/** A score: as `reply.double`, which makes a string, but an integer's digits are written in place. */
+/** A score: as `reply.double`, but an integer's digits go straight to their place. */
 export function replyScore(reply: ReplyWriter, score: number): void {
   if (Number.isSafeInteger(score) && !reply.resp3 && !Object.is(score, -0)) reply.bulkInt(score);
   else reply.double(score);

@@ -8,7 +8,9 @@
  * a radix tree an ID is 16 bytes, the highest first, so that keys sort as IDs do. Arithmetic on
  * parts below 2^53 (all that a clock ever gives) is done with numbers, beyond that with bigints.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { copyBytes } from '../../datastructs/move-bytes.js';
 import { writeInteger } from '../../text/int64.js';
 
 /** Bytes of an ID as a key. */
@@ -227,7 +229,7 @@ export class StreamId {
     const { msHigh, msLow } = this;
     if (msLow !== msText.low || msHigh !== msText.high) msText.set(msHigh, msLow);
     const { bytes: digits, length } = msText;
-    for (let i = 0; i < length; i++) bytes[at + i] = digits[i]!;
+    copyBytes(digits, 0, length, bytes, at);
     return writePart(bytes, at + length, this.seqHigh, this.seqLow);
   }
 

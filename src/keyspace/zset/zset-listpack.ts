@@ -11,13 +11,9 @@
 import type { ByteStore } from '../../datastructs/byte-store.js';
 import { LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
 import { compareBytes } from '../../datastructs/move-bytes.js';
-import { formatDouble, parseDouble } from '../../text/double.js';
-import { writeInteger } from '../../text/int64.js';
+import { DOUBLE_TEXT_BYTES, parseDouble, writeDouble } from '../../text/double.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { MemberRange, ScoreRange, Zset } from './zset.js';
-
-/** More than the longest text of a double. */
-const SCORE_TEXT_MAX = 32;
 
 export class ZsetListpack implements Zset {
   buf: Uint8Array = EMPTY;
@@ -28,7 +24,7 @@ export class ZsetListpack implements Zset {
 
   private readonly lp: Listpack;
   /** Text of the score about to be written. */
-  private readonly text = new Uint8Array(SCORE_TEXT_MAX);
+  private readonly text = new Uint8Array(DOUBLE_TEXT_BYTES);
 
   constructor(store: ByteStore) {
     this.lp = new Listpack(store);
@@ -176,6 +172,8 @@ export class ZsetListpack implements Zset {
   }
 
   private firstFrom(range: ScoreRange): number {
+    const last = this.last();
+    if (last === 0 || !range.isAboveMin(this.score(last))) return 0;
     let p = this.first();
     while (p !== 0 && !range.isAboveMin(this.score(p))) p = this.next(p);
     return p;
@@ -217,12 +215,8 @@ export class ZsetListpack implements Zset {
 
   /** Puts the score's text into `text`. @returns its length */
   private writeScore(score: number): number {
-    const { text } = this;
     // As an integer, -0 is 0.
-    if (Number.isSafeInteger(score)) return writeInteger(text, 0, score);
-    const s = formatDouble(score);
-    for (let i = 0; i < s.length; i++) text[i] = s.charCodeAt(i);
-    return s.length;
+    return writeDouble(this.text, 0, score === 0 ? 0 : score);
   }
 }
 

@@ -173,6 +173,14 @@ export class Config {
    * A name without pattern characters comes back as it was written, and finds hidden ones too.
    */
   get(patterns: readonly string[]): [name: string, text: string][] {
+    if (patterns.length === 1) {
+      const all: [string, string][] = [];
+      for (const [shown, { directive, primary }] of this.matching(patterns[0]!)) {
+        all.push([shown, directive.kind.format(this.stored[primary])]);
+      }
+      return all;
+    }
+    // Several patterns may match one name.
     const found = new Map<string, [string, string]>();
     for (const pattern of patterns) {
       for (const [shown, registered] of this.matching(pattern)) {
