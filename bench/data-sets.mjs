@@ -69,6 +69,7 @@ export const DATA_SETS = {
   },
   hash: {
     fill: (key, numbers) => [['HSET', key, ...numbers.flatMap((i) => [member(i), `${i}`])]],
+    more: ["DUMP+RESTORE: EVAL redis.call('RESTORE','to',0,redis.call('DUMP','a'),'REPLACE') 0"],
   },
   list: {
     fill: (key, numbers) => [['RPUSH', key, ...numbers.map(member)]],

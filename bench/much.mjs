@@ -22,7 +22,7 @@ import {
 } from './data-cases.mjs';
 import { DATA_SETS } from './data-sets.mjs';
 import { GOALS } from './goals.mjs';
-import { cpuTimeNs } from './process-stats.mjs';
+import { cpuTimeNs, threadCpuNs } from './process-stats.mjs';
 import { machine, machineLine, median, table } from './report.mjs';
 import { redisCommand, respdCommand, startServer } from './servers.mjs';
 import { encode } from './wire.mjs';
@@ -37,8 +37,11 @@ const SIZES = [
 const REPORTS = ['INFO', 'CLIENT LIST', 'CONFIG GET *', 'COMMAND', 'COMMAND DOCS', 'MEMORY STATS'];
 /** There are hundreds of rows: a run takes this many ms for each second of `--seconds`. */
 const RUN_MS = 80;
-/** Runs are not counted until respd has worked for so many of them: V8 compiles meanwhile. */
-const WARM_UP = 2;
+/** Before a row is timed, V8 compiles for it: until so many runs were quiet, or after so many in all. */
+const QUIET_RUNS = 3;
+const WARM_UP_RUNS_MAX = 40;
+/** In a quiet run, other threads than the first take less than this part of the CPU time. */
+const QUIET_SHARE = 0.2;
 const END_MARK = 'end of the pipeline';
 const END_REPLY = `${END_MARK}\r\n`;
 
@@ -141,6 +144,25 @@ function casesOf(commands, family, size) {
   return [...declared, ...[...(DATA_SETS[family].more ?? []), ...reports].map(spelledCase)];
 }
 
+/** CPU time of all threads but the first; 0 where the system does not tell. @param {number} pid */
+function helperThreadsNs(pid) {
+  try {
+    return cpuTimeNs(pid) - threadCpuNs(pid, pid);
+  } catch {
+    return 0;
+  }
+}
+
+/** @param {number} pid @param {() => Promise<unknown>} run */
+async function warmUp(pid, run) {
+  for (let runs = 0, quiet = 0; runs < WARM_UP_RUNS_MAX && quiet < QUIET_RUNS; runs++) {
+    const [allNs, helpersNs] = [cpuTimeNs(pid), helperThreadsNs(pid)];
+    await run();
+    const isQuiet = helperThreadsNs(pid) - helpersNs < QUIET_SHARE * (cpuTimeNs(pid) - allNs);
+    quiet = isQuiet ? quiet + 1 : 0;
+  }
+}
+
 /**
  * @param {Side[]} sides respd first @param {Case} row @param {number} depth
  * @param {{ rounds: number, seconds: number }} options @returns {Promise<Row>}
@@ -152,9 +174,7 @@ async function measure(sides, { title, request }, depth, { rounds, seconds }) {
   const copies = ownKey === OWN_KEY ? keys.map((key) => ['COPY', 'a', key]) : [];
   const before = request.includes(ownKey) ? pipelineOf([['DEL', ...keys], ...copies]) : undefined;
   const ms = seconds * RUN_MS;
-  const { pid } = sides[0].server;
-  const warmNs = cpuTimeNs(pid) + WARM_UP * ms * 1e6;
-  while (cpuTimeNs(pid) < warmNs) await sides[0].time(pipeline, before, ms);
+  await warmUp(sides[0].server.pid, () => sides[0].time(pipeline, before, ms));
   const runs = sides.map(() => /** @type {number[]} */ ([]));
   for (let round = 0; round < rounds; round++) {
     for (const [i, side] of sides.entries()) runs[i].push(await side.time(pipeline, before, ms));
