@@ -584,8 +584,16 @@ function copyOwn(from: NodeView, to: NodeView): void {
   if (from.isKey) to.words[to.slots - 1] = from.value;
 }
 
+/** From so many slots on, a native copy is faster than a loop. */
+const NATIVE_SLOTS = 16;
+
 /** Copies some slots of a branch to another, with their bytes. */
 function copySlots(from: NodeView, at: number, to: NodeView, toAt: number, count: number): void {
+  if (count >= NATIVE_SLOTS) {
+    to.words.set(from.words.subarray(from.slots + at, from.slots + at + count), to.slots + toAt);
+    copyBytes(from.bytes, from.chars + at, count, to.bytes, to.chars + toAt);
+    return;
+  }
   for (let i = 0; i < count; i++) {
     to.words[to.slots + toAt + i] = from.words[from.slots + at + i]!;
     to.bytes[to.chars + toAt + i] = from.bytes[from.chars + at + i]!;

@@ -34,6 +34,9 @@ export function formatG(n: number, precision: number): string {
     const name = String(n);
     // One character is the point; a minus sign or a zero in front of it makes this too careful.
     if (name.length <= precision + 1) return name;
+  } else if (size < 1e5 && Number.isInteger(size * 1024)) {
+    // Halves, quarters and so on: five digits and ten places at most, and those are exact.
+    return String(n);
   } else if (!Number.isFinite(n)) {
     return Number.isNaN(n) ? 'nan' : n < 0 ? '-inf' : 'inf';
   }

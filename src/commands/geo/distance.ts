@@ -8,6 +8,8 @@ import { asin, cos, sin } from './trigonometry.js';
 
 export const EARTH_RADIUS_METRES = 6372797.560856;
 const RADIANS_PER_DEGREE = Math.PI / 180;
+/** The latitude that was last measured from: a search measures from one place all the time. */
+const origin = { radians: Number.NaN, cosine: Number.NaN };
 
 export function toRadians(degrees: number): number {
   return degrees * RADIANS_PER_DEGREE;
@@ -29,6 +31,10 @@ export function distance(lon1: number, lat1: number, lon2: number, lat2: number)
   const from = toRadians(lat1);
   const to = toRadians(lat2);
   const u = sin((to - from) / 2);
-  const a = u * u + cos(from) * cos(to) * v * v;
+  if (from !== origin.radians) {
+    origin.radians = from;
+    origin.cosine = cos(from);
+  }
+  const a = u * u + origin.cosine * cos(to) * v * v;
   return 2 * EARTH_RADIUS_METRES * asin(Math.sqrt(a));
 }

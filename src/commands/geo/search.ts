@@ -8,6 +8,7 @@
  */
 
 import { type Compare, partialSort } from '../../datastructs/partial-sort.js';
+import { sortByWeight } from '../../datastructs/weight-sort.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ScoreRange, type Zset } from '../../keyspace/zset/zset.js';
 import type { Call } from '../../server/api/call.js';
@@ -91,7 +92,10 @@ function select(found: Found[], { order, count, any }: Query): Found[] {
   const compare = order === 'none' && count !== 0 && !any ? NEAREST : ORDERS[order];
   if (compare !== undefined) {
     if (isCut) partialSort(found, compare, 0, count - 1);
-    else found.sort(compare);
+    else {
+      const weights = found.map(({ metres }) => (order === 'desc' ? -metres : metres));
+      return sortByWeight(weights, () => 0).map((i) => found[i]!);
+    }
   }
   if (isCut) found.length = count;
   return found;

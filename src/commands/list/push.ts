@@ -1,7 +1,9 @@
 /** LPUSH, RPUSH: elements are added at an end; LPUSHX, RPUSHX: to a list that exists only. */
+import type { Listpack } from '../../datastructs/listpack.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import { EMPTY_LIST, ListEnd } from '../../keyspace/list/list.js';
+import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
@@ -86,8 +88,21 @@ function push(call: Call, end: ListEnd, e: number): void {
   let bytes = 0;
   for (let i = 2; i < count; i++) bytes += args.len(i);
   list.reserve(bytes, count - 2);
-  for (let i = 2; i < count; i++) list.push(end, buf, args.off(i), args.len(i));
+  const packed = count - 2 >= MANY && end === ListEnd.Tail ? list.packed : undefined;
+  if (packed !== undefined) appendAll(packed, args, bytes);
+  else for (let i = 2; i < count; i++) list.push(end, buf, args.off(i), args.len(i));
   call.changed(1, EventClass.List, pushEvent(end));
   call.dirty += count - 3;
   call.reply.int(list.length);
+}
+
+/** From so many elements on, a listpack grows once for all of them, … */
+const MANY = 4;
+/** … by their bytes and at most so many more for each. */
+const ELEMENT_OVERHEAD = 10;
+
+function appendAll(listpack: Listpack, args: Args, bytes: number): void {
+  listpack.beginAppend(bytes + ELEMENT_OVERHEAD * (args.count - 2));
+  for (let i = 2; i < args.count; i++) listpack.put(args.buf, args.off(i), args.len(i));
+  listpack.endAppend();
 }

@@ -7,8 +7,10 @@
  * only a part. Texts that are replied are compared up to their first NUL, as C's strcoll does in
  * the C locale; texts that are stored, as a whole.
  */
+
 import { compareBytes } from '../../datastructs/move-bytes.js';
 import { type Compare, partialSort } from '../../datastructs/partial-sort.js';
+import { sortByWeight } from '../../datastructs/weight-sort.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { untilNul } from '../../text/c-string.js';
@@ -41,21 +43,27 @@ export function sortedOrder(
   first: number,
   last: number,
 ): number[] {
-  const ascending = order.alpha
-    ? compareTexts(call, elements, order)
-    : compareNumbers(elements, weights(call, elements, order.by));
+  const weight = order.alpha ? undefined : weights(call, elements, order.by);
+  const ascending =
+    weight === undefined ? compareTexts(call, elements, order) : compareNumbers(elements, weight);
   const compare: Compare<number> = order.descending ? (a, b) => -ascending(a, b) : ascending;
+  const isWhole = first === 0 && last === elements.count - 1;
+  if (weight !== undefined && isWhole) {
+    // Elements that compare as equal are the same bytes.
+    const rising = sortByWeight(weight, ascending);
+    return order.descending ? rising.reverse() : rising;
+  }
   const numbers: number[] = [];
   for (let i = 0; i < elements.count; i++) numbers.push(i);
   // Of texts that are equal, Redis keeps the order unless both BY and LIMIT are given.
   const mayMix = order.by !== 0 || !order.alpha;
-  if (mayMix && (first !== 0 || last !== numbers.length - 1)) {
+  if (mayMix && !isWhole) {
     partialSort(numbers, compare, first, last);
   } else numbers.sort(compare);
   return numbers;
 }
 
-function compareNumbers(elements: ByteTable, weight: Float64Array): Compare<number> {
+function compareNumbers(elements: ByteTable, weight: readonly number[]): Compare<number> {
   const { buf, offs, lens } = elements;
   return (a, b) => {
     const x = weight[a]!;
@@ -98,15 +106,15 @@ function namedTexts(call: Call, elements: ByteTable, by: number, texts: ByteTabl
 }
 
 /** The number of each element, or of what BY names for it. */
-function weights(call: Call, elements: ByteTable, by: number): Float64Array {
+function weights(call: Call, elements: ByteTable, by: number): number[] {
   const { buf, offs, lens, count } = elements;
-  const numbers = new Float64Array(count);
+  const numbers: number[] = [];
   const pattern = by === 0 ? undefined : new Pattern(call.args.view(by));
   for (let i = 0; i < count; i++) {
     if (pattern === undefined) numbers[i] = weight(buf, offs[i]!, lens[i]!);
     else if (pattern.lookup(call, buf, offs[i]!, lens[i]!)) {
       numbers[i] = weight(pattern.buf, pattern.off, pattern.len);
-    }
+    } else numbers[i] = 0;
   }
   return numbers;
 }

@@ -311,8 +311,9 @@ function unite(sources: readonly Source[], aggregate: Aggregate, result: ScoreTa
     for (source.rewind(); source.next(); ) {
       const { buf, off, len } = source;
       const score = weighted(source);
-      const number = result.find(buf, off, len);
-      if (number < 0) result.add(buf, off, len, score);
+      const hash = result.hash(buf, off, len);
+      const number = result.find(buf, off, len, hash);
+      if (number < 0) result.add(buf, off, len, score, hash);
       else result.setScore(number, aggregated(result.score(number), score, aggregate));
     }
   }

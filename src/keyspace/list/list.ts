@@ -89,6 +89,11 @@ export class List {
     }
   }
 
+  /** The list, while it is a listpack. */
+  get packed(): Listpack | undefined {
+    return this.quicklist === undefined ? this.listpack : undefined;
+  }
+
   /** Reads the element at an end of a list that is not empty. */
   peek(end: ListEnd): void {
     const { quicklist } = this;

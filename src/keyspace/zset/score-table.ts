@@ -25,9 +25,13 @@ export class ScoreTable {
     return this.dict.size;
   }
 
+  hash(buf: Uint8Array, off: number, len: number): number {
+    return this.db.hasher.hash(buf, off, len);
+  }
+
   /** The member's number, to be used for its score; -1 if it isn't there. */
-  find(buf: Uint8Array, off: number, len: number): number {
-    const e = this.dict.find(buf, off, len, this.db.hasher.hash(buf, off, len));
+  find(buf: Uint8Array, off: number, len: number, hash: number): number {
+    const e = this.dict.find(buf, off, len, hash);
     return e === 0 ? -1 : this.dict.meta(e);
   }
 
@@ -40,9 +44,15 @@ export class ScoreTable {
   }
 
   /** Adds a member that isn't there. */
-  add(buf: Uint8Array, off: number, len: number, score: number): void {
-    const { db, dict, scores } = this;
-    dict.insert(buf, off, len, db.hasher.hash(buf, off, len), 0, scores.length);
+  add(
+    buf: Uint8Array,
+    off: number,
+    len: number,
+    score: number,
+    hash = this.hash(buf, off, len),
+  ): void {
+    const { dict, scores } = this;
+    dict.insert(buf, off, len, hash, 0, scores.length);
     scores.push(score);
     if (len > this.longest) this.longest = len;
     if (dict.size > OWN_ARENA_MEMBERS && !this.ownsArena) {
