@@ -22,6 +22,8 @@ import { errorCode, type ReplyError } from './reply-error.js';
 
 /** A string above this length may be cut at a buffer's end. */
 const LONG_BYTES = 16 * 1024;
+/** … and above this one it is told at once, so that a client over its limit runs no further command. */
+const TOLD_BYTES = 64 * 1024;
 /** Fewer bytes than these do not keep a whole block while they wait. */
 const LENT_MIN_BYTES = REPLY_BLOCK_BYTES / 2;
 /** From here on, a native write of a text is faster than a loop. */
@@ -48,7 +50,7 @@ export class ReplyWriter {
   /** Error replies written so far. */
   errors = 0;
   /**
-   * Told when the open stretch has grown beyond the shared buffer, with its size.
+   * Told when the open stretch has grown beyond the shared buffer or by a long string, with its size.
    * @returns whether to go on: if not, all of it is dropped, and what is yet to be written, too
    */
   onGrown: (bytes: number) => boolean = () => true;
@@ -372,6 +374,7 @@ export class ReplyWriter {
       this.pos += n;
       at += n;
     }
+    if (end - from > TOLD_BYTES && !this.isDropped && !this.onGrown(this.size)) this.drop();
   }
 
   private bulkLarge(src: Uint8Array, off: number, len: number): void {

@@ -455,6 +455,8 @@ export class ClientImpl implements Client {
     }
     if (this.output.bytes === 0) {
       if (fresh > 0) this.sendSegment();
+      // It may be held for one long reply that has never had to wait.
+      if (this.hasCaughtUp) this.host.outputShrank(this);
     } else {
       this.queueSegment();
       this.output.sendTo(this.transport);
