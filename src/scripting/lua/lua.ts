@@ -101,7 +101,6 @@ export class Lua implements Interpreter {
   plainCount = 0;
   private refills = 0;
   private callsWithoutPlain = 0;
-  private readonly bails = new WeakMap<LuaFunction, number>();
   /** The run that is going on. */
   run: Run | undefined = undefined;
 
@@ -316,9 +315,7 @@ export class Lua implements Interpreter {
       this.callsWithoutPlain = this.refills * (CALLS_AFTER_REFILL / MAX_REFILLS) + 1000;
       return BAIL;
     }
-    const count = (this.bails.get(fn) ?? 0) + 1;
-    this.bails.set(fn, count);
-    if (count >= MAX_BAILS) fn.raw = undefined;
+    if (++fn.bails >= MAX_BAILS) fn.raw = undefined;
     return BAIL;
   }
 

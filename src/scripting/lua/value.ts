@@ -65,6 +65,8 @@ export class LuaFunction {
    * it cannot go on without pausing, and nothing has happened then. A plain function's is its body.
    */
   raw: PlainBody | undefined;
+  /** How often `raw` has given up. */
+  bails = 0;
   /** Whether `raw` changes nothing that others could see. */
   isPure = false;
   /** Whether `raw` changes nothing in Lua, and its results are kept: see replay.ts. */

@@ -23,6 +23,8 @@ export class Output {
   readonly sites: Site[] = [];
   readonly fieldNames: string[] = [];
   readonly records: string[][] = [];
+  /** Write what stands at the chunk's top level, behind its main function. */
+  readonly lifted: (() => void)[] = [];
   private readonly caches = new Map<string, number>();
   private labels = 0;
   /** Told of the line of each operation that is about to be written: the code is traced. */

@@ -39,6 +39,7 @@ class StatementWriter extends ExpressionWriter {
   chunk(main: FunctionNode): void {
     this.out.line('let $f;');
     this.closure(main, '$f');
+    for (const write of this.out.lifted) write();
     this.out.line('return $f;');
   }
 
@@ -58,15 +59,43 @@ class StatementWriter extends ExpressionWriter {
     // A function in parentheses is compiled at once by V8: that which is called first.
     const [open, close] = isMain && plain === undefined ? ['(', ')'] : ['', ''];
     const [openPlain, closePlain] = isMain ? ['(', ')'] : ['', ''];
-    this.out.line(`${target} = ${isFramed ? '(($E) => ' : ''}${maker}${open}function* (${list}) {`);
-    this.nested(node, undefined);
-    this.out.line(`}${close},`);
+    if (
+      isMain ||
+      isTraced ||
+      isFramed ||
+      [...node.upvalues].some((variable) => variable.isAssigned)
+    ) {
+      this.out.line(
+        `${target} = ${isFramed ? '(($E) => ' : ''}${maker}${open}function* (${list}) {`,
+      );
+      this.nested(node, undefined);
+      this.out.line(`}${close},`);
+    } else this.out.line(`${target} = ${maker}(${list}) => ${this.lift(node, parameters)},`);
     if (plain !== undefined) {
       this.out.line(`${openPlain}function (${list}) {`);
       this.nested(node, plain);
       this.out.line(`}${closePlain}`);
     } else this.out.line('undefined');
     this.out.line(isFramed ? '))({ env: $E.env, chunk: $E.chunk });' : ');');
+  }
+
+  /**
+   * Has a function's generator written once for the chunk, with its upvalues as parameters. V8 makes a
+   * prototype and a hidden class for each new generator function, which takes microseconds; and scripts
+   * make their functions anew in every run. Guarded by `npm run bench -- jobs`.
+   * @param node whose upvalues never change @returns the call of it
+   */
+  private lift(node: FunctionNode, parameters: readonly string[]): string {
+    const name = `$G${this.out.unique()}`;
+    const list = [...Array.from(node.upvalues, ({ id }) => `L${id}`), ...parameters].join(', ');
+    // The rest is handed on as one array.
+    const names = list.replace('...', '');
+    this.out.lifted.push(() => {
+      this.out.line(`const ${name} = function* (${names}) {`);
+      this.nested(node, undefined);
+      this.out.line('};');
+    });
+    return `${name}(${names})`;
   }
 
   private nested(node: FunctionNode, plain: PlainForm | undefined): void {

@@ -13,7 +13,6 @@ interface Level {
   readonly variables: Variable[];
   /** Variables that the blocks around have; those that loops keep to themselves are undefined. */
   readonly blocks: number[];
-  readonly upvalues: Set<Variable>;
 }
 
 export class Scopes {
@@ -37,6 +36,7 @@ export class Scopes {
     const node: FunctionNode = {
       parent,
       parameters: [],
+      upvalues: new Set(),
       line,
       endLine: line,
       isVararg: false,
@@ -47,7 +47,7 @@ export class Scopes {
       hasLoops: false,
       body: [],
     };
-    this.levels.push({ node, variables: [], blocks: [], upvalues: new Set() });
+    this.levels.push({ node, variables: [], blocks: [] });
     return node;
   }
 
@@ -125,7 +125,8 @@ export class Scopes {
   private capture(variable: Variable, at: number): void {
     variable.isCaptured = true;
     for (let level = at + 1; level < this.levels.length; level++) {
-      const { upvalues, node } = this.levels[level];
+      const { node } = this.levels[level];
+      const { upvalues } = node;
       upvalues.add(variable);
       if (upvalues.size > MAX_UPVALUES) {
         const where = node.line === 0 ? 'main function' : `function at line ${node.line}`;

@@ -22,6 +22,8 @@ export interface Variable {
 export interface FunctionNode {
   readonly parent: FunctionNode | undefined;
   readonly parameters: Variable[];
+  /** Variables of the functions around it that it uses, or functions in it. */
+  readonly upvalues: Set<Variable>;
   /** Line of `function`; 0: the chunk itself. */
   readonly line: number;
   /** Line of its `end`; of the chunk: its last. */

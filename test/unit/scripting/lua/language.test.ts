@@ -262,3 +262,19 @@ describe('Coroutines', () => {
     expect(run(source)).toBe('deep 500 false attempt to yield across metamethod/C-call boundary');
   });
 });
+
+describe('Functions that are made many times', () => {
+  it('each have the variables of their own making, also through other functions', () => {
+    const source = `
+      local made, calls = {}, 0
+      for i = 1, 3 do
+        local function count() for _ = 1, 1 do calls = calls + 1 end end
+        made[i] = function(...)
+          local n = select('#', ...)
+          return function() for _ = 1, n do count() end return i * 10 + n end
+        end
+      end
+      return made[3](nil, nil)(), made[1](0)(), made[1] == made[2], calls`;
+    expect(run(source)).toBe('32 11 false 3');
+  });
+});
