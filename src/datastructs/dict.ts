@@ -59,6 +59,10 @@ const PAUSED_LOAD = 5;
 const RANDOM_TRIES = 100;
 /** Hashes that `warm` takes at a time. */
 export const WARM_MAX = 4096;
+/** A collection of fewer members is in the processor's cache anyway. */
+export const WARM_SIZE = 1 << 14;
+/** Members that are warmed ahead of a run of pops. */
+export const POPS_AHEAD = 32;
 
 /** The words of an entry. */
 const HASH = 0;
@@ -186,9 +190,16 @@ export class Dict {
     }
     // Entries: a hash that the first of its chain doesn't have goes on to the next, in a round of
     // its own, so that these misses overlap as well.
+    const { stride } = this;
+    let sum = 0;
     let blocks = 0;
     let left = count;
     for (let round = 0; left > 0; round++) {
+      // First only loads: the shorter a loop is, the more of them the processor has under way.
+      for (let i = 0; i < left; i++) {
+        const e = scratch[i]!;
+        sum ^= entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * stride]!;
+      }
       let again = 0;
       for (let i = 0; i < left; i++) {
         const e = scratch[i]!;
@@ -205,14 +216,16 @@ export class Dict {
       }
       left = again;
     }
-    let sum = 0;
+    for (let i = 0; i < blocks; i++) {
+      const block = scratch[BLOCKS + i]!;
+      sum ^= bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
+    }
+    // A block of a key and a short value lies in one or two cache lines.
     for (let i = 0; i < blocks; i++) {
       const block = scratch[BLOCKS + i]!;
       const segment = bytes[block >>> SEGMENT_SHIFT]!;
-      const at = (block & SEGMENT_MASK) << 3;
-      // A block of a key and a short value lies in one or two cache lines.
-      sum += segment[at]!;
-      if (at + LINE_REACH < segment.length) sum += segment[at + LINE_REACH]!;
+      const at = ((block & SEGMENT_MASK) << 3) + LINE_REACH;
+      if (at < segment.length) sum ^= segment[at]!;
     }
     scratch[SUM] = sum & 0xffff; // keeps the loads alive
   }
@@ -222,25 +235,8 @@ export class Dict {
    * @param count at most WARM_MAX
    */
   warmEntries(numbers: Int32Array, count: number): void {
-    const { entries, table, mask } = this;
-    const { bytes } = this.arena;
-    const scratch = WARM_SCRATCH;
-    let sum = 0;
-    for (let i = 0; i < count; i++) {
-      const e = numbers[i]!;
-      scratch[i] = entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride]!;
-    }
-    // While rehashing, only some of the buckets are in this table.
-    for (let i = 0; i < count; i++) scratch[i] = table[scratch[i]! & mask]!;
-    for (let i = 0; i < count; i++) {
-      // The chain's first entry, from which the removal walks on; the block of our own.
-      const head = scratch[i]!;
-      const e = numbers[i]!;
-      sum += entries[head >>> ENTRY_SHIFT]![(head & ENTRY_MASK) * this.stride]!;
-      const block = entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK]!;
-      sum += bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
-    }
-    scratch[WARM_MAX] = sum;
+    for (let i = 0; i < count; i++) WARM_HASHES[i] = this.hashOf(numbers[i]!);
+    this.warm(WARM_HASHES, count);
   }
 
   /** Sets `buf`, `keyOff`, `keyLen`, `valOff`, `valLen` to the entry's. */
@@ -916,6 +912,7 @@ export class Dict {
 const AHEAD = new Int32Array(REHASH_AHEAD);
 /** What `warm` fills; its content means nothing between calls. */
 const WARM_SCRATCH = new Int32Array(3 * WARM_MAX + 1);
+const WARM_HASHES = new Int32Array(WARM_MAX);
 const AGAIN = WARM_MAX;
 const BLOCKS = 2 * WARM_MAX;
 const SUM = 3 * WARM_MAX;

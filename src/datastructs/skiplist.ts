@@ -209,6 +209,10 @@ export class SkipList {
 
   /** Removes the `count` members from this rank on, which must be there. */
   removeRange(rank: number, count: number): void {
+    if (rank === 0) {
+      for (let left = count; left > 0; left--) this.dropFirst();
+      return;
+    }
     const before = this.descendToRank(rank);
     for (let left = count; left > 0; left--) this.drop(this.next(before));
   }
@@ -473,11 +477,16 @@ export class SkipList {
       other[from + KEY] = segment[to + KEY]!;
       if (level > 0) other[from + SPAN]! += segment[to + SPAN]! - 1;
     }
-    this.setBackward(segment[at + FORWARD]!, segment[at + BACKWARD]!);
-    const head = words[0]!;
+    this.closeGap(segment[at + BACKWARD]!, segment[at + FORWARD]!);
+    return height;
+  }
+
+  /** The node between these two is out of all forward links. */
+  private closeGap(before: number, behind: number): void {
+    this.setBackward(behind, before);
+    const head = this.words[0]!;
     while (this.height > 1 && head[FORWARD + LEVEL_WORDS * (this.height - 1)] === 0) this.height--;
     this.size--;
-    return height;
   }
 
   /** Gives the links that lead from BEFORE to this node another key. */
@@ -494,7 +503,29 @@ export class SkipList {
 
   /** Unlinks and frees the node after BEFORE, and removes its entry. */
   private drop(node: number): void {
-    const height = this.unlink(node);
+    this.free(node, this.unlink(node));
+  }
+
+  /** As `drop`, without a search: all links to the first node are the head's. */
+  private dropFirst(): void {
+    const head = this.words[0]!;
+    const node = head[FORWARD]!;
+    const segment = this.words[node >>> SEGMENT_SHIFT]!;
+    const at = (node & SEGMENT_MASK) << 1;
+    const end = LEVEL_WORDS * this.height;
+    let height = 0;
+    let link = 0;
+    for (; link < end && head[link + FORWARD] === node; link += LEVEL_WORDS, height++) {
+      head[link + SPAN] = segment[at + link + SPAN]!;
+      head[link + FORWARD] = segment[at + link + FORWARD]!;
+      head[link + KEY] = segment[at + link + KEY]!;
+    }
+    for (; link < end; link += LEVEL_WORDS) head[link + SPAN]!--;
+    this.closeGap(0, head[FORWARD]!);
+    this.free(node, height);
+  }
+
+  private free(node: number, height: number): void {
     const words = this.words[node >>> SEGMENT_SHIFT]!;
     const at = (node & SEGMENT_MASK) << 1;
     words[at + FORWARD] = this.freed[height]!;

@@ -62,7 +62,7 @@ export const spop: CommandSpec = {
 
 function popOne(call: Call, set: KeySet): void {
   const { args, reply } = call;
-  set.random(call.keyspace.random);
+  set.draw(call.keyspace.random);
   reply.bulk(set.buf, set.off, set.len);
   if (call.propagating) call.propagateAs('SREM', args.view(1), currentMember(set));
   set.removeCurrent();
@@ -115,7 +115,7 @@ function takeOut(call: Call, set: KeySet, count: number, gone: Uint8Array[]): vo
     }
   } else {
     for (let i = 0; i < count; i++) {
-      set.random(random);
+      set.draw(random);
       hand(call, set, gone);
       set.removeCurrent();
     }

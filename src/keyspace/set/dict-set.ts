@@ -5,7 +5,13 @@
  * random member is a random number, and each is exactly as likely as the others.
  */
 import type { Arena } from '../../datastructs/arena.js';
-import { Dict, EntryWords, type TableOwner } from '../../datastructs/dict.js';
+import {
+  Dict,
+  EntryWords,
+  POPS_AHEAD,
+  type TableOwner,
+  WARM_SIZE,
+} from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/siphash.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
@@ -18,6 +24,8 @@ export class DictSet implements OwnedObject, TableOwner {
   ledger: Ledger = NO_LEDGER;
   /** Whether the blocks are in an arena of the set's own. */
   private ownsArena = false;
+  /** Made by the first pop from a big set. */
+  private draws: Draws | undefined = undefined;
 
   constructor(
     readonly dict: Dict,
@@ -81,6 +89,13 @@ export class DictSet implements OwnedObject, TableOwner {
     return true;
   }
 
+  /** A random entry, which the caller removes. @param random numbers in [0, 1) */
+  draw(random: () => number): number {
+    if (this.size < WARM_SIZE) return anyUpTo(this.size, random);
+    this.draws ??= new Draws();
+    return this.draws.next(this.dict, random);
+  }
+
   removeEntry(e: number): void {
     const { dict } = this;
     dict.removeDense(e);
@@ -112,4 +127,38 @@ export class DictSet implements OwnedObject, TableOwner {
     this.dict.rehome(this.dict.arena.sibling());
     this.ownsArena = true;
   }
+}
+
+/**
+ * The entries of the next pops, drawn ahead so that their cache misses overlap. Each is drawn for the size
+ * that the set will have, and used only at that size: so it is as fair as one drawn then.
+ */
+class Draws {
+  /** Pairs of a drawn entry and the last one, which will get its number. */
+  private readonly entries = new Int32Array(2 * POPS_AHEAD);
+  private at = 0;
+  private end = 0;
+  private expectedSize = 0;
+
+  next(dict: Dict, random: () => number): number {
+    const { entries } = this;
+    const isRun = dict.size === this.expectedSize;
+    if (!isRun || this.at === this.end) {
+      // The longer a run has been, the further it is trusted.
+      this.end = isRun ? Math.min(2 * this.end, entries.length) : 2;
+      for (let i = 0, size = dict.size; i < this.end; i += 2, size--) {
+        entries[i] = anyUpTo(size, random);
+        entries[i + 1] = size;
+      }
+      dict.warmEntries(entries, this.end);
+      this.at = 0;
+    }
+    this.expectedSize = dict.size - 1;
+    this.at += 2;
+    return entries[this.at - 2]!;
+  }
+}
+
+function anyUpTo(size: number, random: () => number): number {
+  return 1 + Math.floor(random() * size);
 }

@@ -108,6 +108,12 @@ export abstract class SetValue {
     this.at(Math.floor(random() * this.size));
   }
 
+  /** As `random`, for a member that is to be removed. */
+  draw(random: () => number): void {
+    if (this.kind === Kind.SetDict) this.at(this.table!.draw(random) - 1);
+    else this.random(random);
+  }
+
   // ---- changes
 
   /**

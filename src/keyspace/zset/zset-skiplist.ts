@@ -10,7 +10,7 @@
  * then takes no time.
  */
 import type { Arena } from '../../datastructs/arena.js';
-import { Dict, type TableOwner, WARM_MAX } from '../../datastructs/dict.js';
+import { Dict, POPS_AHEAD, type TableOwner, WARM_MAX, WARM_SIZE } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/siphash.js';
 import { SkipList } from '../../datastructs/skiplist.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
@@ -25,6 +25,8 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   len = 0;
   from = 0;
   count = 0;
+  /** Members at an end that were warmed, and are still there. */
+  private warmAtEnd = 0;
 
   private constructor(
     readonly dict: Dict,
@@ -153,8 +155,24 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   }
 
   removeRange(rank: number, count: number): void {
-    this.list.removeRange(rank, count);
+    const { list } = this;
+    list.removeRange(rank, count);
     this.dict.shrinkIfSparse();
+    if (list.size < WARM_SIZE || (rank !== 0 && rank !== list.size)) return;
+    this.warmAtEnd -= count;
+    if (this.warmAtEnd <= 0) this.warmEnd(rank === 0);
+  }
+
+  /** Touches what the next pops from an end will touch in the dict. */
+  private warmEnd(isLow: boolean): void {
+    const { list } = this;
+    let node = isLow ? list.first : list.last;
+    for (let i = 0; i < POPS_AHEAD; i++) {
+      ENTRIES[i] = list.entry(node);
+      node = isLow ? list.next(node) : list.prev(node);
+    }
+    this.dict.warmEntries(ENTRIES, POPS_AHEAD);
+    this.warmAtEnd = POPS_AHEAD;
   }
 
   /**
@@ -249,8 +267,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   }
 }
 
-/** A list of fewer members is in the processor's cache anyway. */
-const WARM_SIZE = 1 << 14;
+const ENTRIES = new Int32Array(POPS_AHEAD);
 const NODES = new Int32Array(WARM_MAX);
 const SCORES = new Float64Array(2 * WARM_MAX);
 

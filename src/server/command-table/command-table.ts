@@ -137,7 +137,9 @@ export class RegisteredCommand implements Command {
   usec = DOUBLE_FIELD;
   rejected = 0;
   failed = 0;
-  latency: LatencyHistogramImpl | undefined = undefined;
+  private histogram: LatencyHistogramImpl | undefined = undefined;
+  /** Calls that were charged `sampleUsec`, and are not in the histogram yet: that is far away in memory. */
+  unrecorded = 0;
   /** What the last call that was timed took, in microseconds; negative: none yet. */
   sampleUsec = NOT_TIMED;
   /** Calls until the next is timed. */
@@ -180,8 +182,20 @@ export class RegisteredCommand implements Command {
 
   /** Adds `times` runs of `usec` microseconds each to the latency histogram. */
   recordLatency(usec: number, times: number): void {
-    this.latency ??= new LatencyHistogramImpl();
-    this.latency.record(usec, times);
+    this.histogram ??= new LatencyHistogramImpl();
+    this.histogram.record(usec, times);
+  }
+
+  get latency(): LatencyHistogramImpl | undefined {
+    this.setSample(this.sampleUsec);
+    return this.histogram;
+  }
+
+  /** From now on, calls that are not timed are charged so much. */
+  setSample(usec: number): void {
+    if (this.unrecorded > 0) this.recordLatency(this.sampleUsec, this.unrecorded);
+    this.unrecorded = 0;
+    this.sampleUsec = usec;
   }
 
   resetStats(): void {
@@ -189,7 +203,8 @@ export class RegisteredCommand implements Command {
     this.usec = 0;
     this.rejected = 0;
     this.failed = 0;
-    this.latency = undefined;
+    this.histogram = undefined;
+    this.unrecorded = 0;
     this.sampleUsec = NOT_TIMED;
   }
 }

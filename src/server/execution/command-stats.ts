@@ -31,7 +31,7 @@ import type { Batch } from './batch.js';
 /** Which commands are timed together: those with Fast alone of these bits. */
 const TIMING_BITS = CommandBit.Fast | CommandBit.Blocking;
 /** Of constant-time commands that come one at a time, so many are charged what one took. */
-const SAMPLE_EVERY = 8;
+const SAMPLE_EVERY = 16;
 /** A request longer than this is timed by itself, whatever its flags say, in bytes. */
 const SAMPLE_MAX_BYTES = 4096;
 
@@ -94,12 +94,12 @@ export class CommandStats {
   /** Charges a command what one like it has taken. */
   estimate(command: RegisteredCommand): void {
     command.usec += command.sampleUsec;
-    if (this.trackLatency) command.recordLatency(command.sampleUsec, 1);
+    if (this.trackLatency) command.unrecorded++;
   }
 
   /** A command was timed: those like it that are not are charged the same. */
   sample(command: RegisteredCommand, args: Args, usec: number): void {
-    if (this.isBrief(command, args)) command.sampleUsec = usec;
+    if (this.isBrief(command, args)) command.setSample(usec);
   }
 
   // ---- commands of a batch
@@ -135,7 +135,7 @@ export class CommandStats {
         if (times === 0) continue;
       }
       command.usec += each * times;
-      command.sampleUsec = each;
+      command.setSample(each);
       if (this.trackLatency) command.recordLatency(each, times);
     }
     return now;
