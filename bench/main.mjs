@@ -7,6 +7,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { benchAccesses } from './accesses.mjs';
 import { benchAppend } from './append.mjs';
 import { benchCalm } from './calm.mjs';
 import { benchCluster } from './cluster.mjs';
@@ -49,6 +50,7 @@ import { benchUpkeep } from './upkeep.mjs';
  */
 const MODES = {
   jobs: benchJobs,
+  accesses: benchAccesses,
   much: benchMuch,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),

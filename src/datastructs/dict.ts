@@ -35,7 +35,7 @@ import { blockSize, lengthBytes, readLength, writeLength } from './block-lengths
 import { DOUBLE_FIELD } from './double-field.js';
 import type { EntryMarks } from './entry-marks.js';
 import type { MemoryMeter } from './memory-meter.js';
-import { copyBytes } from './move-bytes.js';
+import { copyBytes, sameBytes } from './move-bytes.js';
 import { type BigArray, release } from './release.js';
 import { nextCursor } from './scan-cursor.js';
 import { beginsSlab, lengthened, segmentAfter } from './slab.js';
@@ -878,8 +878,7 @@ export class Dict {
       at += lengthBytes(len);
       at += lengthBytes(readLength(bytes, at));
     }
-    for (let i = 0; i < len; i++) if (bytes[at + i] !== key[off + i]) return false;
-    return true;
+    return sameBytes(bytes, at, key, off, len);
   }
 
   /** A new block with its header written; locates key and value. */

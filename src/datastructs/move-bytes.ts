@@ -49,7 +49,13 @@ export function sameBytes(
   bOff: number,
   len: number,
 ): boolean {
-  for (let i = len - 1; i >= 0; i--) if (a[aOff + i] !== b[bOff + i]) return false;
+  let i = aOff + len;
+  let k = bOff + len;
+  for (; i > aOff + 3; i -= 4, k -= 4) {
+    const last = (a[i - 1]! ^ b[k - 1]!) | (a[i - 2]! ^ b[k - 2]!);
+    if ((last | (a[i - 3]! ^ b[k - 3]!) | (a[i - 4]! ^ b[k - 4]!)) !== 0) return false;
+  }
+  while (i > aOff) if (a[--i] !== b[--k]) return false;
   return true;
 }
 

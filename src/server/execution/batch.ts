@@ -1,5 +1,5 @@
 /**
- * Requests that were parsed together, of one client or from a log, and the commands they name.
+ * Requests that were parsed together, of clients or from a log, and the commands they name.
  *
  *     buf      *3 $3 SET $1 k $1 v   *2 $3 GET $1 k      what has come, as it came
  *     reader   first 0, argc 3       first 3, argc 2     where the arguments stand
@@ -13,6 +13,7 @@
  * `npm run bench`.
  */
 import { WARM_MAX } from '../../datastructs/dict.js';
+import { sameBytes } from '../../datastructs/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import { Args } from '../../resp/args.js';
 import type { ParsedRequests } from '../../resp/parsed-requests.js';
@@ -51,7 +52,7 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
     for (let i = 0; i < count; i++) {
       const at = first[i]!;
       const off = offs[at]!;
-      if (lens[at] !== nameLen || !endsAlike(buf, name, off, nameLen)) {
+      if (lens[at] !== nameLen || !sameBytes(buf, name, buf, off, nameLen)) {
         name = off;
         nameLen = lens[at]!;
         command = table.find(buf, name, nameLen);
@@ -78,6 +79,7 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
     const { hasher } = db;
     const { argc, buf, count, first, hashes, lens, offs } = reader;
     let warmed = 0;
+    let hasMembers = false;
     // The key before: pipelines often name the same one again, which need not be hashed twice.
     let before = 0;
     let beforeLen = -1;
@@ -86,13 +88,14 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
       if (command === undefined) continue;
       const { keyFirst, keyStep } = command;
       if (keyFirst === 0) continue;
+      if (command.memberFirst !== 0) hasMembers = true;
       const n = argc[i]!;
       const last = command.keyLast < 0 ? n + command.keyLast : command.keyLast;
       const base = first[i]!;
       for (let k = keyFirst; k <= last && k < n && warmed < WARM_MAX; k += keyStep) {
         const off = offs[base + k]!;
         const len = lens[base + k]!;
-        if (len === beforeLen && endsAlike(buf, before, off, len)) {
+        if (len === beforeLen && sameBytes(buf, before, buf, off, len)) {
           hashes[base + k] = warmHashes[warmed - 1]!;
           continue;
         }
@@ -104,12 +107,6 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
       }
     }
     if (warmed > 1) db.dict.warm(warmHashes, warmed);
-    this.members.warm(reader, commands, db);
+    if (hasMembers) this.members.warm(reader, commands, db);
   }
-}
-
-/** Whether two words are the same, compared from their ends: where most keys differ. */
-function endsAlike(buf: Uint8Array, a: number, b: number, len: number): boolean {
-  for (let i = len - 1; i >= 0; i--) if (buf[a + i] !== buf[b + i]) return false;
-  return true;
 }
