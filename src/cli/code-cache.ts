@@ -10,7 +10,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { Script } from 'node:vm';
+import { release } from '../datastructs/release.js';
 
+const HEAD = '(function (exports, require, module, __filename, __dirname) {';
 const DIGEST_BYTES = 20;
 
 /**
@@ -26,9 +28,11 @@ export function loadCached(file: string): boolean {
   }
   const source = readFileSync(file);
   const bytecode = cache.subarray(DIGEST_BYTES);
-  if (!digestOf(source, bytecode).equals(cache.subarray(0, DIGEST_BYTES))) return false;
-  load(file, source, bytecode);
-  return true;
+  const fits = digestOf(source, bytecode).equals(cache.subarray(0, DIGEST_BYTES));
+  if (fits) load(file, source, bytecode);
+  release(cache);
+  release(source);
+  return fits;
 }
 
 /** Loads a file, and writes its cache: with all functions that `exercise` has called. */
@@ -44,8 +48,10 @@ export async function writeCache(file: string, exercise: () => unknown): Promise
 
 /** @param source in ASCII, as the build makes it */
 function load(filename: string, source: Buffer, cachedData: Buffer | undefined): Script {
-  const code = `(function (exports, require, module, __filename, __dirname) {${source.toString('latin1')}\n})`;
-  const script = new Script(code, { filename, cachedData });
+  // Joined as bytes: as strings, it would be in memory twice.
+  const code = Buffer.concat([Buffer.from(HEAD), source, Buffer.from('\n})')]);
+  const script = new Script(code.toString('latin1'), { filename, cachedData });
+  release(code);
   const require = createRequire(filename);
   const module = new Module(filename);
   require.cache[filename] = module;

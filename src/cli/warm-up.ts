@@ -27,6 +27,8 @@ const DEPTH = 64;
 /** When it begins, after those who waited for the start have had their answer; when it ends. */
 const DELAY_MS = 50;
 const LIMIT_MS = 800;
+/** Time for its memory to be given back. */
+const FREEING_MS = 200;
 /** Values of this size make the arena open its second segment, which is code of its own. */
 const BIG_VALUE = 'x'.repeat(4000);
 const BIG_PER_PIPELINE = 4;
@@ -69,7 +71,9 @@ function run(): void {
   let sent = 0;
   const next = () => {
     if (sent === PIPELINES || performance.now() > end) {
-      void server.stop();
+      // Compiled code keeps this server from the garbage collector.
+      stream.push(request(['FLUSHALL']));
+      setTimeout(() => void server.stop(), FREEING_MS).unref();
       startThread();
       return;
     }

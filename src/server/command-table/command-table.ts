@@ -29,6 +29,8 @@ const QUOTED_NAME_MAX = 128;
 const NEVER_QUEUED = new Set(['exec', 'discard', 'multi', 'watch', 'quit', 'reset']);
 /** In Redis these may have to free a big value; here that takes no time. */
 const FAST_IF_SHORT = new Set(['set', 'setex', 'psetex']);
+/** They follow from a declaration alone, so all servers of a process have the same lists. */
+const CATEGORIES_OF = new WeakMap<CommandSpec, readonly string[]>();
 
 export class CommandTableImpl implements CommandTable {
   private commands: RegisteredCommand[];
@@ -173,7 +175,8 @@ export class RegisteredCommand implements Command {
     this.memberFirst = spec.members?.first ?? 0;
     this.memberStep = spec.members?.step ?? 1;
     this.movableKeys = range.movable;
-    this.categories = commandCategories(spec);
+    this.categories = CATEGORIES_OF.get(spec) ?? commandCategories(spec);
+    CATEGORIES_OF.set(spec, this.categories);
   }
 
   ownSubcommands(): Iterable<RegisteredCommand> {

@@ -28,6 +28,7 @@ import type { Cron } from '../cron.js';
 import type { Stats } from '../stats.js';
 import type { AcceptPolicy } from './accept-policy.js';
 import { AcceptQueueWatch } from './accept-queue.js';
+import { Arrivals } from './arrivals.js';
 import {
   type AcceptOptions,
   type ListenerFacts,
@@ -94,6 +95,10 @@ export class Network {
   private acceptor: TlsAcceptor | undefined;
   /** What the certificates' files have said; undefined: they are read before the next use. */
   private tlsOptions: TlsOptions | undefined;
+  private readonly arrivals = new Arrivals<TcpHandle>(
+    (handle) => this.openHandle(handle),
+    (go) => this.parts.clock.defer(go),
+  );
   private queue: AcceptQueueWatch | undefined;
   private threads: SocketThreads | undefined;
   private readonly certificates = new CertificateFiles();
@@ -195,6 +200,7 @@ export class Network {
 
   /** Stops listening. Connections stay, but those of threads: these end when this turn's replies are out. */
   async close(): Promise<void> {
+    this.arrivals.flush();
     this.acceptor?.close();
     await Promise.all([
       this.tcp.close(),
@@ -213,9 +219,15 @@ export class Network {
   }
 
   private acceptedHandle(handle: TcpHandle): void {
+    this.queue?.accepted();
+    this.arrivals.add(handle);
+    // Who will be refused must not keep a file meanwhile.
+    if (this.parts.acceptPolicy.isFull(handle.fd)) this.arrivals.flush();
+  }
+
+  private openHandle(handle: TcpHandle): void {
     const { config, keepsProcess, onConnection } = this.parts;
     const seconds = config.values['tcp-keepalive'];
-    this.queue?.accepted();
     handle.setNoDelay(true);
     if (seconds > 0) handle.setKeepAlive(true, seconds);
     if (!keepsProcess) handle.unref();
