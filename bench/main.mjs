@@ -13,6 +13,7 @@ import { benchCalm } from './calm.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchFailover } from './failover.mjs';
 import { benchHitRates } from './hit-rates.mjs';
+import { benchIdle } from './idle.mjs';
 import { benchJobs } from './jobs.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
@@ -59,6 +60,7 @@ const MODES = {
   'hit-rates': ({ keys = 1_000_000 }) => benchHitRates({ accesses: keys }),
   upkeep: ({ keys = 5_000_000 }) => benchUpkeep({ keys }),
   startup: benchStartup,
+  idle: benchIdle,
   storm: benchStorm,
   threads: benchThreads,
   persist: ({ keys = 2_000_000 }) => benchPersist({ keys }),

@@ -8,17 +8,18 @@ import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { GOALS } from './goals.mjs';
 import { machine, machineLine, median, table } from './report.mjs';
-import { freePort, redisCommand, respdCommand } from './servers.mjs';
+import { bareCommand, freePort, redisCommand, respdCommand } from './servers.mjs';
 import { encode } from './wire.mjs';
 
 const RUNS = 10;
 const RETRY_MS = 1;
 const TIMEOUT_MS = 20_000;
 const MAIN_FILE = fileURLToPath(new URL('../dist/main.js', import.meta.url));
-const INDEX_FILE = new URL('../dist/index.js', import.meta.url);
+export const INDEX_FILE = new URL('../dist/index.js', import.meta.url);
 
-/** @typedef {{ what: string, timesMs: number[] }} Row */
+/** @typedef {{ what: string, timesMs: number[], goalMs?: number | undefined }} Row */
 
 export async function benchStartup() {
   const about = machine();
@@ -28,6 +29,7 @@ export async function benchStartup() {
     {
       what: `respd: ${process.env.RESPD ?? 'node dist/main.js'}`,
       timesMs: await repeat(respdCommand()),
+      goalMs: GOALS.start.processMs,
     },
   ];
   // The compiler makes no file executable; npm does so where it installs the package.
@@ -37,14 +39,19 @@ export async function benchStartup() {
     console.log(`not measured: ${MAIN_FILE} on its own, for it is not executable\n`);
   }
   if (existsSync(INDEX_FILE)) rows.push(...(await inProcess()));
+  rows.push({ what: 'bare Node.js', timesMs: await repeat(bareCommand()) });
   rows.push({ what: 'redis-server', timesMs: await repeat(redisCommand()) });
-  const body = rows.map(({ what, timesMs }) => [
+  const body = rows.map(({ what, timesMs, goalMs }) => [
     what,
     timesMs.length > 0 ? median(timesMs).toFixed(1) : '-',
     timesMs.length > 0 ? Math.max(...timesMs).toFixed(1) : '-',
+    String(goalMs ?? ''),
   ]);
-  console.log(table(['what', 'median ms', 'worst ms'], body));
-  return { name: 'startup', machine: about, rows, broken: [] };
+  console.log(table(['what', 'median ms', 'worst ms', 'goal'], body));
+  const broken = rows
+    .filter(({ timesMs, goalMs = Infinity }) => median(timesMs) > goalMs)
+    .map(({ what, timesMs }) => `${what}: ${median(timesMs).toFixed(0)} ms`);
+  return { name: 'startup', machine: about, rows, broken };
 }
 
 /** @param {string} file */
@@ -116,12 +123,14 @@ function firstPong(port, deadline) {
  */
 async function inProcess() {
   const script = `
+    const { connect } = await import('node:net');
+    const pong = ({ port }) => new Promise((done) => connect(port, '127.0.0.1').once('data', done).write('PING\\r\\n'));
     const t0 = performance.now();
     const { createServer } = await import(${JSON.stringify(INDEX_FILE.href)});
     const t1 = performance.now();
-    const first = await createServer({ port: 0 });
+    await pong(await createServer());
     const t2 = performance.now();
-    const second = await createServer({ port: 0 });
+    await pong(await createServer());
     const t3 = performance.now();
     process.stdout.write(JSON.stringify([t1 - t0, t2 - t1, t3 - t2]), () => process.exit(0));`;
   /** @type {number[][]} */
@@ -132,17 +141,22 @@ async function inProcess() {
     runs.push(times);
   }
   return ['import of the library', 'first createServer()', 'second createServer()'].map(
-    (what, i) => ({ what, timesMs: runs.map((times) => times[i]) }),
+    (what, i) => ({
+      what,
+      timesMs: runs.map((times) => times[i]),
+      goalMs: i === 2 ? GOALS.start.createServerMs : undefined,
+    }),
   );
 }
 
 /**
  * @param {string} script
+ * @param {string[]} [options] of Node.js
  * @returns {Promise<number[] | undefined>} undefined when it failed, which is said on stderr
  */
-function runScript(script) {
+export function runScript(script, options = []) {
   return new Promise((resolve) => {
-    const args = ['--input-type=module', '-e', script];
+    const args = [...options, '--input-type=module', '-e', script];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     let output = '';
     child.stdout.on('data', (chunk) => {

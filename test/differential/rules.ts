@@ -95,7 +95,7 @@ const DIRECTIVES = [
   ...CHANGED_DIRECTIVES,
   'hash-max-ziplist-entries',
   'databases',
-  'io-threads',
+  'io-threads-do-reads',
   'nosuchdirective',
   'MAXMEMORY-SAMPLES',
 ];
