@@ -13,6 +13,7 @@ export const CLIENTS = 50;
 const AFTERMATH_MS = 10;
 const WARM_REQUESTS_PIPELINED = 200_000;
 const WARM_REQUESTS_UNPIPELINED = 30_000;
+const CONNECTING_TRIES = 8;
 const MIN_REQUESTS = 1000;
 const MAX_REQUESTS = 20_000_000;
 
@@ -47,7 +48,8 @@ export async function warm(test, depth, servers, seconds, fixed) {
   /** @type {Run[]} */
   const runs = [];
   for (const server of servers) runs.push(await runOnce(test, depth, count, server));
-  const perSecond = Math.min(...runs.map((run) => run.perSecond));
+  // By CPU time, so that a busy machine does not make the runs shorter.
+  const perSecond = 1e6 / Math.min(...runs.map((run) => run.cpuUs));
   return fixed ?? wholeBatches(perSecond * seconds, depth);
 }
 
@@ -84,6 +86,25 @@ export async function runOnce(test, depth, requests, server, onPrepared) {
   const cpuUs = (cpuTimeNs(pid) - before) / 1000 / requests;
   for (const line of subscribers) line.close();
   return { cpuUs, perSecond };
+}
+
+/**
+ * What it costs at least that a run's clients come and go. In a short run that would look like a cost of
+ * its requests; `storm` is the measure of it.
+ * @param {BenchServer} server
+ * @returns {Promise<number>} microseconds
+ */
+export async function connectingUs({ pid, port }) {
+  let leastNs = Infinity;
+  for (let i = 0; i < CONNECTING_TRIES; i++) {
+    const before = cpuTimeNs(pid);
+    const lines = await Promise.all(Array.from({ length: CLIENTS }, () => Line.open(port)));
+    await lines[CLIENTS - 1].ask(['PING']);
+    for (const line of lines) line.close();
+    await sleep(AFTERMATH_MS);
+    leastNs = Math.min(leastNs, cpuTimeNs(pid) - before);
+  }
+  return leastNs / 1000;
 }
 
 /** @param {number} port */

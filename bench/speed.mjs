@@ -16,7 +16,7 @@ import {
   table,
   thousands,
 } from './report.mjs';
-import { CLIENTS, fill, inTurns, loadKeys, runOnce, warm } from './run.mjs';
+import { CLIENTS, connectingUs, fill, inTurns, loadKeys, runOnce, warm } from './run.mjs';
 import { bareCommand, redisVersion, respdCommand, startServer } from './servers.mjs';
 import { KEY_SPACE } from './tests.mjs';
 import { ask } from './wire.mjs';
@@ -73,9 +73,7 @@ async function whyUnsupported(test, servers) {
 /** @param {BenchTest} test @param {number} depth @param {BenchServer[]} servers @param {Options} options */
 async function measure(test, depth, servers, options) {
   const requests = await warm(test, depth, servers, options.seconds, options.requests);
-  const [respd, redis, ...rest] = await inTurns(servers, options.rounds, (server) =>
-    runOnce(test, depth, requests, server),
-  );
+  const [respd, redis, ...rest] = await inRounds(test, depth, requests, servers, options.rounds);
   const others = rest.map((runs, i) => ({
     name: servers[i + 2].name,
     runs,
@@ -92,8 +90,21 @@ async function measure(test, depth, servers, options) {
     limit,
     others,
   };
-  if (process.stderr.isTTY) console.error(`  ${test.name} P=${depth}: ${row.ratio.toFixed(2)}`);
+  console.error(`  ${test.name} P=${depth}: ${row.ratio.toFixed(2)}`);
   return row;
+}
+
+/**
+ * @param {BenchTest} test @param {number} depth @param {number} requests
+ * @param {BenchServer[]} servers @param {number} rounds
+ * @returns {Promise<Run[][]>} by server and round, without the cost of connecting
+ */
+async function inRounds(test, depth, requests, servers, rounds) {
+  const runs = await inTurns(servers, rounds, (server) => runOnce(test, depth, requests, server));
+  const fixedUs = await Promise.all(servers.map(connectingUs));
+  return runs.map((own, i) =>
+    own.map((run) => ({ ...run, cpuUs: run.cpuUs - fixedUs[i] / requests })),
+  );
 }
 
 /** @param {Run[]} ours @param {Run[]} theirs */
@@ -107,9 +118,7 @@ async function besideBare(test, [respd, redis], options) {
   const server = await startServer('bare', bareCommand());
   const requests = await warm(test, 1, [server], options.seconds, options.requests);
   const rounds = options.rounds * BARE_ROUNDS_FACTOR;
-  const [ours, runs, theirs] = await inTurns([respd, server, redis], rounds, (each) =>
-    runOnce(test, 1, requests, each),
-  );
+  const [ours, runs, theirs] = await inRounds(test, 1, requests, [respd, server, redis], rounds);
   await server.stop();
   const aboveUs = median(ours.map((run, round) => run.cpuUs - runs[round].cpuUs));
   return { runs, ...compared(runs, theirs), aboveUs };
