@@ -357,9 +357,16 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   /** The first read of a turn is run at once: it may well be the only one. */
   private receiveOrGather(client: ClientImpl, buf: Buffer, length: number): void {
-    if (length <= GATHERED_READ_MAX && this.parts.turn.isScheduled && !this.isCounting) {
+    const { turn } = this.parts;
+    turn.reads++;
+    if (length <= GATHERED_READ_MAX && turn.isScheduled && !this.isCounting) {
       this.gathered.add(client, buf, length);
-    } else this.received(client, buf, length);
+      return;
+    }
+    // A stream without a descriptor may bring its bytes in the middle of its writer's code.
+    const isAlone = length <= SMALL_READ && client.fd >= 0 && !this.isCounting && turn.beginAlone();
+    this.received(client, buf, length);
+    if (isAlone) turn.endReads();
   }
 
   lookAhead(first: ClientImpl, buf: Buffer, end: number): void {

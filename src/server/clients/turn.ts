@@ -6,6 +6,9 @@
  * in app/before-sleep.ts. So what a client reads is already where it was promised to be; if it can't be
  * yet (the file is being synced), the replies of those who have written wait for a later turn.
  *
+ * To have Node call back after the reads costs more than a GET. So where turn after turn has brought one
+ * read, the next few end right behind theirs (`beginAlone`); then a usual one shows whether it is still so.
+ *
  * Replies go before messages to subscribers: who has published doesn't wait for thousands of writes
  * (Redis sends to those first who became due last, which comes to the same). Nor do others: after
  * MESSAGES_MAX_US the rest of the messages is left to the next turn, whose requests are read before.
@@ -27,6 +30,10 @@ const EARLY_MESSAGE_BYTES = 96 * 1024;
 const MESSAGES_MAX_US = 5000;
 /** … and the clock is read after so many clients. */
 const MESSAGES_AT_ONCE = 64;
+/** After so many turns of one read each … */
+const LONE_TURNS = 64;
+/** … so many are ended without a look for more. */
+const UNCHECKED_TURNS = 16;
 
 /** From no write on: nobody's replies have to wait. */
 export const NOBODY = Number.POSITIVE_INFINITY;
@@ -39,10 +46,16 @@ export class Turn {
   /** Clients that are due messages only, and may have been sent them since. */
   private listeners: ClientImpl[] = [];
   private scheduled = false;
+  private loneTurns = 0;
+  private uncheckedTurns = 0;
+  /** Reads of this turn so far. */
+  reads = 0;
   private readonly atEnd = () => {
     this.afterReads();
-    this.scheduled = false;
-    this.end();
+    if (this.reads > 1) this.loneTurns = 0;
+    else if (this.loneTurns < LONE_TURNS) this.loneTurns += this.reads;
+    this.uncheckedTurns = this.loneTurns === LONE_TURNS ? UNCHECKED_TURNS : 0;
+    this.endReads();
   };
 
   /** Called when the turn's reads are done, before its end. */
@@ -85,6 +98,21 @@ export class Turn {
     if (this.scheduled) return;
     this.scheduled = true;
     this.clock.defer(this.atEnd);
+  }
+
+  /** Whether the read that has come is taken for the turn's only one: `endReads` has to follow it then. */
+  beginAlone(): boolean {
+    if (this.scheduled || this.uncheckedTurns === 0) return false;
+    this.uncheckedTurns--;
+    this.scheduled = true;
+    return true;
+  }
+
+  /** No more reads belong to this turn: ends it. */
+  endReads(): void {
+    this.reads = 0;
+    this.scheduled = false;
+    this.end();
   }
 
   /** Sends early when much has been gathered; to be called between two clients' requests. */

@@ -62,3 +62,30 @@ describe("the end of a turn's sending", () => {
     expect(order).toHaveLength(1000);
   });
 });
+
+describe('Turns of one read each', () => {
+  it('end without a callback, until more reads come together', () => {
+    const clock = new ManualClock(0);
+    const deferred: (() => void)[] = [];
+    clock.defer = (callback) => deferred.push(callback);
+    const turn = new Turn(new ReplyWriter(), new Stats(), clock, new MessageBuffer());
+    const run = (turns: number, reads: number) => {
+      const seen = { callbacks: 0, ends: 0 };
+      turn.beforeSleep = () => seen.ends++;
+      for (let read = 1; read <= turns * reads; read++) {
+        turn.reads++;
+        const isAlone = turn.beginAlone();
+        turn.schedule();
+        if (isAlone) turn.endReads();
+        if (read % reads !== 0) continue;
+        seen.callbacks += deferred.length;
+        deferred.pop()?.();
+      }
+      return seen;
+    };
+    expect(run(64, 1)).toEqual({ callbacks: 64, ends: 64 });
+    expect(run(170, 1)).toEqual({ callbacks: 10, ends: 170 });
+    run(1, 50);
+    expect(run(10, 50)).toEqual({ callbacks: 10, ends: 10 });
+  });
+});
