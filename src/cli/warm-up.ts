@@ -64,6 +64,8 @@ function run(): void {
   release(new Int32Array(RELEASE_MIN)); // its first call loads parts of Node
   // A configuration of its own: a CONFIG SET is for the real server alone.
   const config = new Config({ workingDirectory: process.cwd(), directories: nodeFiles() });
+  // Its folder is the real server's: it must never save by itself.
+  config.force('save', []);
   const server = new Server({ config, clock: new RealClock(), log: silentLog, workers: NOWHERE });
   const stream = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
   server.attach(stream);
@@ -72,7 +74,7 @@ function run(): void {
   const next = () => {
     if (sent === PIPELINES || performance.now() > end) {
       // Compiled code keeps this server from the garbage collector.
-      stream.push(request(['FLUSHALL']));
+      stream.push(request(['FLUSHDB']));
       setTimeout(() => void server.stop(), FREEING_MS).unref();
       startThread();
       return;
