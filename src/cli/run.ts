@@ -158,7 +158,7 @@ async function runServer(request: RunRequest): Promise<void> {
     log.notice(`Ready to accept connections ${kind}`);
   }
   supervisor.ready();
-  if (!request.isSentinel) warmUp();
+  if (!request.isSentinel) void warmUp(values.dir);
 }
 
 /** @returns whether the server is still wanted */

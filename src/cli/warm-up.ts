@@ -55,15 +55,15 @@ const NOWHERE: WorkerLauncher = {
   stop() {},
 };
 
-/** Begins by itself a little later. */
-export function warmUp(): void {
-  setTimeout(run, DELAY_MS).unref();
+/** Begins by itself a little later, and resolves when it is over. */
+export function warmUp(workingDirectory: string): Promise<void> {
+  return new Promise((done) => setTimeout(() => run(workingDirectory, done), DELAY_MS).unref());
 }
 
-function run(): void {
+function run(workingDirectory: string, done: () => void): void {
   release(new Int32Array(RELEASE_MIN)); // its first call loads parts of Node
   // A configuration of its own: a CONFIG SET is for the real server alone.
-  const config = new Config({ workingDirectory: process.cwd(), directories: nodeFiles() });
+  const config = new Config({ workingDirectory, directories: nodeFiles() });
   // Its folder is the real server's: it must never save by itself.
   config.force('save', []);
   const server = new Server({ config, clock: new RealClock(), log: silentLog, workers: NOWHERE });
@@ -75,7 +75,7 @@ function run(): void {
     if (sent === PIPELINES || performance.now() > end) {
       // Compiled code keeps this server from the garbage collector.
       stream.push(request(['FLUSHDB']));
-      setTimeout(() => void server.stop(), FREEING_MS).unref();
+      setTimeout(() => void server.stop().then(done), FREEING_MS).unref();
       startThread();
       return;
     }
