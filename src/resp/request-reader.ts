@@ -27,7 +27,9 @@ import { splitArgs } from '../text/quote.js';
 
 /** At most so many requests are parsed, warmed and run as one batch. */
 const BATCH_REQUESTS = 256;
-/** A batch is closed when it holds this many arguments; one request may hold more. */
+/** A batch is closed when it holds this many arguments: of more keys, the first are cold again when they run. */
+const FULL_BATCH_ARGS = 256;
+/** The tables have room for so many; they grow for a request that has more. */
 const BATCH_ARGS = 4096;
 /** Longest inline request, and longest line of a length prefix, in bytes (Redis: 64 KiB). */
 export const INLINE_MAX_SIZE = 64 * 1024;
@@ -121,7 +123,7 @@ export class RequestReader {
     let begin = at;
     const { first, argc } = this;
 
-    scan: while (at < end && count < BATCH_REQUESTS && argTop < BATCH_ARGS) {
+    scan: while (at < end && count < BATCH_REQUESTS && argTop < FULL_BATCH_ARGS) {
       begin = at;
       if (buf[at] !== STAR) {
         at = this.parseInline(buf, at, end, argTop, count);

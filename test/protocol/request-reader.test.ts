@@ -171,14 +171,14 @@ describe('RESP requests', () => {
     },
   );
 
-  it('come in batches of at most 256, in order', () => {
+  it('come in batches of some 256 arguments, in order', () => {
     const all = Array.from({ length: 1000 }, (_, i) => ['ECHO', String(i)]);
     expect(whole(all.map(encode).join('')).requests).toEqual(all);
     const reader = new RequestReader();
     const stream = bytes(all.map(encode).join(''));
     reader.parse(stream, 0, stream.length, true);
-    expect(reader.count).toBe(256);
-    expect(stream.toString('latin1', reader.begin[255]!, reader.consumed)).toBe(encode(all[255]!));
+    expect(reader.count).toBe(128);
+    expect(stream.toString('latin1', reader.begin[127]!, reader.consumed)).toBe(encode(all[127]!));
   });
 
   it('of many arguments close the batch before them', () => {
