@@ -30,6 +30,7 @@ import { EncodingLimits } from './encoding-limits.js';
 import { ExpiryTable } from './expiry-table.js';
 import type { KeyWaiters } from './key-waiters.js';
 import { CLOCK_SHIFT, isObject, KIND_MASK, Kind, VOLATILE } from './kinds.js';
+import { ModuleValue } from './module/module-value.js';
 import { type FieldOwner, LargeString, ObjectTable, type OwnedObject } from './object-table.js';
 import { SlotIndex } from './slot-index.js';
 import { SpareStrings } from './spare-strings.js';
@@ -52,6 +53,8 @@ const NO_SLOT = -1;
 const MAX_DOUBLING = 1024 * 1024;
 
 export class Database {
+  /** Whether a key ever had a value that no commands can make anew. */
+  hasHadModuleValues = false;
   /** Blocks of this database alone, so that flushing it is throwing them away. */
   arena: Arena;
   dict: Dict;
@@ -767,6 +770,7 @@ export class Database {
 
   private addObject(object: OwnedObject): number {
     object.accountedBytes = 0;
+    if (object instanceof ModuleValue) this.hasHadModuleValues = true;
     if (object.ledger !== undefined) object.ledger = this;
     this.settle(object);
     return this.objects.add(object);

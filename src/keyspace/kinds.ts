@@ -28,9 +28,11 @@ export const Kind = {
   Stream: 14,
   /** A listpack too, of a hash that Redis would keep as a hash table: see hash/hash-fields.ts. */
   HashWide: 15,
+  /** A ModuleValue, which knows its type. */
+  Module: 16,
   // Those after it are hashes whose fields may have deadlines of their own.
-  HashListpackEx: 16,
-  HashDictEx: 17,
+  HashListpackEx: 17,
+  HashDictEx: 18,
 } as const;
 
 /** Kinds as sets of bits, by type: what a command may find under its key. */
@@ -50,6 +52,7 @@ export const KindSet = {
     (1 << Kind.HashListpackEx) |
     (1 << Kind.HashDictEx),
   Stream: 1 << Kind.Stream,
+  Module: 1 << Kind.Module,
 } as const;
 
 export const KIND_MASK = 0x1f;
@@ -60,8 +63,8 @@ export const CLOCK_MASK = 0xffffff;
 /** All of `meta` but the access clock. */
 export const META_REST = 0xff;
 
-/** TYPE's answers. */
-export type TypeName = 'string' | 'list' | 'set' | 'zset' | 'hash' | 'stream';
+/** TYPE's answers, but for the last: see type-of.ts. */
+export type TypeName = 'string' | 'list' | 'set' | 'zset' | 'hash' | 'stream' | 'module';
 
 const TYPES: readonly (TypeName | 'none')[] = [
   'none',
@@ -80,6 +83,7 @@ const TYPES: readonly (TypeName | 'none')[] = [
   'hash',
   'stream',
   'hash',
+  'module',
   'hash',
   'hash',
 ];
@@ -101,6 +105,7 @@ const ENCODINGS: readonly string[] = [
   'hashtable',
   'stream',
   'hashtable',
+  'raw',
   'listpackex',
   'hashtable',
 ];
@@ -138,4 +143,5 @@ const OBJECT_KINDS =
   (1 << Kind.ZsetSkiplist) |
   (1 << Kind.HashDict) |
   (1 << Kind.HashDictEx) |
-  (1 << Kind.Stream);
+  (1 << Kind.Stream) |
+  (1 << Kind.Module);

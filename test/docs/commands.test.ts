@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { allCommands } from '../../src/commands/index.js';
+import { moduleCommands } from '../../src/commands/modules/index.js';
 import { sentinelCommands } from '../../src/sentinel/commands/index.js';
 import type { CommandSpec } from '../../src/server/api/command.js';
 import { RESPD_VERSION } from '../../src/server/api/version.js';
@@ -15,7 +16,11 @@ const SECTION = /(<!-- commands -->\n)[\s\S]*?(<!-- \/commands -->)/;
 
 test('commands.md lists every command', () => {
   const text = readFileSync(PAGE, 'utf8');
-  const specs = [...allCommands, ...sentinelCommands().filter(({ group }) => group === 'sentinel')];
+  const specs = [
+    ...allCommands,
+    ...moduleCommands,
+    ...sentinelCommands().filter(({ group }) => group === 'sentinel'),
+  ];
   const wanted = text.replace(SECTION, `$1${commandTable(specs)}$2`);
   if (process.env['UPDATE_DOCS']) writeFileSync(PAGE, wanted);
   else expect(text).toBe(wanted);
@@ -29,9 +34,10 @@ test('the version in package.json is the one the server tells', () => {
 function commandTable(specs: readonly CommandSpec[]): string {
   const groups = new Map<string, string[]>();
   for (const spec of specs) {
-    const names = groups.get(spec.group) ?? [];
+    const group = spec.module === undefined ? spec.group : `module ${spec.module.name}`;
+    const names = groups.get(group) ?? [];
     names.push(spec.name.toUpperCase() + subcommands(spec));
-    groups.set(spec.group, names);
+    groups.set(group, names);
   }
   const rows = [...groups]
     .sort()

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type CreateServerOptions, LoadError } from '../../src/index.js';
+import type { CreateServerOptions } from '../../src/index.js';
 import { Opened } from '../support/opened.js';
 import { ask, type RespClient, run } from '../support/resp-client.js';
 
@@ -107,12 +107,19 @@ test('FLUSHALL removes it, also where a log is loaded again', async () => {
   expect(places(join(dir, 'dump.rdb')).filter((at) => at >= 0)).toHaveLength(1);
 });
 
-test('Keys of a module type refuse the start, saying which, and the file stays as it is', async () => {
+test('Keys of an unknown module type are carried along, and the log names one', async () => {
   const dir = opened.folder();
   const key = Buffer.from([7, 1, 109, 0x81, 1, 2, 3, 4, 5, 6, 7, 1, 2, 5, 0]);
-  const dump = Buffer.concat([DUMP.subarray(0, 9), KEY, key, Buffer.alloc(9, 0xff)]);
-  writeFileSync(join(dir, 'dump.rdb'), dump);
-  await expect(start(dir)).rejects.toThrow(LoadError);
-  expect(lines.join('\n')).toMatch(/no matching module type 'AQIDBAUGB'\n.*\(key "m"\)/);
-  expect(readFileSync(join(dir, 'dump.rdb'))).toEqual(dump);
+  writeFileSync(
+    join(dir, 'dump.rdb'),
+    Buffer.concat([DUMP.subarray(0, 9), KEY, key, DUMP.subarray(-9)]),
+  );
+  const client = await start(dir, { appendonly: true, 'aof-use-rdb-preamble': false });
+  expect(lines.join()).toContain(`'AQIDBAUGB' (version 769), such as "m"`);
+  expect(await run(client, 'COPY m n', 'RENAME n m', 'SAVE', 'TYPE m')).toBe('+AQIDBAUGB');
+  const first = base(dir);
+  await ask(client, 'BGREWRITEAOF');
+  while (existsSync(first)) await ask(client, 'PING');
+  for (const path of [join(dir, 'dump.rdb'), base(dir)])
+    expect(readFileSync(path).includes(key)).toBe(true);
 });

@@ -16,10 +16,13 @@ export const keyspaceSection: InfoSection = {
   },
 };
 
-/** There are none: modules are native code. */
 export const modulesSection: InfoSection = {
   name: 'modules',
   aliases: ['module_list'],
   shown: 'default',
-  *lines(): Generator<InfoLine> {},
+  *lines({ commands }): Generator<InfoLine> {
+    for (const { name, version } of commands.modules) {
+      yield ['module', `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]`];
+    }
+  },
 };

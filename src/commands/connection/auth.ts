@@ -1,4 +1,5 @@
 /** Who speaks, and in which version of the protocol: AUTH and HELLO. */
+
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -6,6 +7,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { REDIS_VERSION } from '../../server/api/version.js';
 import { untilNul } from '../../text/c-string.js';
+import { replyModules } from '../modules/list.js';
 import { argumentsFrom } from '../redacted-args.js';
 import { checkName } from './names.js';
 
@@ -155,7 +157,7 @@ function replyWithServer(call: Call): void {
     reply.bulkText(server.replication.isReplica ? 'replica' : 'master');
   }
   reply.bulkText('modules');
-  reply.array(0);
+  replyModules({ reply, server });
 }
 
 /** Makes the client this user. @throws ReplyError if name or password is wrong */

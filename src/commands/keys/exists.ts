@@ -1,5 +1,5 @@
 /** EXISTS, TOUCH, TYPE: whether keys are there, and what they hold. */
-import { typeName } from '../../keyspace/kinds.js';
+import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { allKeys, oneKey } from '../key-specs.js';
@@ -63,6 +63,6 @@ export const type: CommandSpec = {
   reply: 'status',
   run(call: Call) {
     const e = call.look(1);
-    call.reply.status(e === 0 ? 'none' : typeName(call.db.kind(e)));
+    call.reply.status(e === 0 ? 'none' : typeOf(call.db, e));
   },
 };

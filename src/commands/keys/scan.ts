@@ -6,7 +6,7 @@
  * passes them over.
  */
 import type { Database } from '../../keyspace/database.js';
-import { typeName } from '../../keyspace/kinds.js';
+import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { globMatch, isPlainPattern } from '../../text/glob.js';
@@ -131,7 +131,7 @@ function isWanted(call: Call, e: number, options: ScanOptions): boolean {
   // Redis looks the key up to learn its type, and counts that.
   if (due) keyspace.misses++;
   else keyspace.hits++;
-  return !due && typeName(db.kind(e)) === options.type;
+  return !due && typeOf(db, e).toLowerCase() === options.type;
 }
 
 function isDue(call: Call, db: Database, e: number): boolean {

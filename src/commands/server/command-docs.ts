@@ -55,6 +55,7 @@ function replyDocs(reply: ReplyWriter, { spec, subcommands }: Command): void {
     text('group', spec.group),
   ];
   if (spec.complexity !== '') pairs.push(text('complexity', spec.complexity));
+  if (spec.module !== undefined) pairs.push(text('module', spec.module.name));
   if (docFlags.length > 0) pairs.push(['doc_flags', () => statusSet(reply, docFlags)]);
   if (deprecated !== undefined) {
     pairs.push(text('deprecated_since', deprecated.since));

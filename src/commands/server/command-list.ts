@@ -57,7 +57,7 @@ function filterOf(args: Args): Filter {
 }
 
 function filterBy(args: Args, kind: number, value: Buffer): Filter {
-  if (args.is(kind, 'MODULE')) return () => false;
+  if (args.is(kind, 'MODULE')) return ({ spec }) => spec.module?.name === value.toString();
   if (args.is(kind, 'ACLCAT')) {
     const category = value.toString('latin1').toLowerCase();
     return (command) => command.categories.includes(category);

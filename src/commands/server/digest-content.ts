@@ -1,9 +1,11 @@
 /** What a value adds to a digest, by its type (see digest.ts). */
+
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { isString, typeName } from '../../keyspace/kinds.js';
 import { ListCursor } from '../../keyspace/list/cursor.js';
 import { List } from '../../keyspace/list/list.js';
+import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
@@ -11,9 +13,19 @@ import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ZsetReader } from '../../keyspace/zset/open.js';
 import { formatShortestDouble } from '../../text/double.js';
 import { Digest } from './digest.js';
+import { moduleHash } from './digest-module.js';
 
 /** Redis's numbers of the types. */
-const TYPE_NUMBERS = { none: -1, string: 0, list: 1, set: 2, zset: 3, hash: 4, stream: 6 };
+const TYPE_NUMBERS = {
+  none: -1,
+  string: 0,
+  list: 1,
+  set: 2,
+  zset: 3,
+  hash: 4,
+  module: 5,
+  stream: 6,
+};
 
 /** Stands for a field's deadline. */
 const FIELD_EXPIRES = Buffer.from('!!hexpire!!');
@@ -27,6 +39,7 @@ export function mixContent(digest: Digest, db: Database, e: number): void {
   else if (type === 'set') addSet(digest, db, e);
   else if (type === 'zset') addZset(digest, db, e);
   else if (type === 'hash') addHash(digest, db, e);
+  else if (type === 'module') digest.add(moduleHash(db.objectOf(e) as ModuleValue));
   else mixStream(digest, db.objectOf(e) as Stream);
 }
 

@@ -1,10 +1,12 @@
 /**
- * MODULE, of a server that has none and can load none: modules are shared libraries in C, made for
- * the inside of Redis. LIST is empty, and the log says what is the matter with the others.
+ * MODULE. LIST names those of Redis whose commands are built in. None can be loaded: modules are shared
+ * libraries in C, made for the inside of Redis.
  */
+
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandFlag, CommandSpec } from '../../server/api/command.js';
+import { replyModules } from '../modules/list.js';
 import { helpCommand } from './help.js';
 import { requireAllowed } from './protected-action.js';
 
@@ -29,9 +31,7 @@ const list: CommandSpec = {
   flags: ['admin', 'noscript'],
   tips: ['nondeterministic_output_order'],
   reply: { arrayOf: 'any' },
-  run({ reply }: Call) {
-    reply.array(0);
-  },
+  run: replyModules,
 };
 
 const load: CommandSpec = {
@@ -90,7 +90,8 @@ const unload: CommandSpec = {
   reply: 'OK',
   run(call: Call) {
     requireModuleCommand(call);
-    const reason = 'no such module with that name';
+    const isBuiltIn = call.server.commands.modules.some(({ name }) => name === call.args.text(2));
+    const reason = isBuiltIn ? 'the module is built in' : 'no such module with that name';
     call.server.log.warning(`Error unloading module ${call.args.utf8(2)}: ${reason}`);
     throw new ReplyError(`ERR Error unloading module: ${reason}`);
   },

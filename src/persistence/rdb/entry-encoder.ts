@@ -18,6 +18,7 @@
  * writes; what can't be said in it is said in the first version that can. `neededVersion` is what a
  * reader of all that was encoded must know, and belongs into the header.
  */
+
 import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
 import { idleSeconds, lfuCounter } from '../../keyspace/access-clock.js';
@@ -27,6 +28,7 @@ import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { ListCursor } from '../../keyspace/list/cursor.js';
 import { List } from '../../keyspace/list/list.js';
+import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import type { LargeString } from '../../keyspace/object-table.js';
 import type { DictSet } from '../../keyspace/set/dict-set.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
@@ -35,6 +37,7 @@ import { ZsetReader } from '../../keyspace/zset/open.js';
 import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { NodeContainer, RDB_VERSION_MIN, RdbOpcode, RdbType, RdbVersion } from './format.js';
+import { PartWriter } from './module-parts.js';
 import {
   type Steps,
   writeHash,
@@ -80,11 +83,13 @@ export class EntryEncoder {
   private readonly hash = new HashFields();
   private readonly list = new List();
   private readonly cursor = new ListCursor();
+  private readonly parts: PartWriter;
 
   constructor(
     private readonly out: ChunkWriter,
     settings: EncoderSettings = {},
   ) {
+    this.parts = new PartWriter(out, this.limit);
     this.isNamed = settings.version !== undefined;
     this.version = settings.version ?? RdbVersion.Listpacks;
     this.usage = settings.usage ?? UsageField.None;
@@ -109,6 +114,7 @@ export class EntryEncoder {
     out.byte(type);
     const { dict } = db;
     dict.locate(e);
+    this.parts.isAlone = false;
     out.string(dict.buf, dict.keyOff, dict.keyLen);
     this.writeValue(type, db, e);
   }
@@ -117,6 +123,7 @@ export class EntryEncoder {
   beginValue(db: Database, e: number): void {
     const type = this.typeOf(db, e);
     this.out.byte(type);
+    this.parts.isAlone = true;
     this.writeValue(type, db, e);
   }
 
@@ -183,6 +190,8 @@ export class EntryEncoder {
         return RdbType.Hash;
       case Kind.Stream:
         return this.streamForm(db.objectOf(e) as Stream);
+      case Kind.Module:
+        return RdbType.Module2;
       default:
         return RdbType.String;
     }
@@ -240,6 +249,9 @@ export class EntryEncoder {
         return;
       case Kind.Stream:
         this.rest = writeStream(out, limit, db.objectOf(e) as Stream, type);
+        return;
+      case Kind.Module:
+        this.rest = this.parts.value(db.objectOf(e) as ModuleValue);
         return;
       case Kind.StringLarge:
         if (out.compresses === true) this.writeInline(db, e, 0);

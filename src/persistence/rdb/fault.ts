@@ -9,8 +9,6 @@ export class RdbFault extends Error {
   key: Buffer | undefined = undefined;
   /** Whether the data end too early. */
   isCutShort = false;
-  /** The module without which it can't be read; else nothing is wrong with it. */
-  module: string | undefined = undefined;
 
   constructor(
     readonly reason: string,

@@ -138,3 +138,13 @@ export function moduleName(id: bigint): string {
   }
   return name;
 }
+
+export function moduleVersion(id: bigint): number {
+  return Number(id & 1023n);
+}
+
+export function moduleId(name: string, version: number): bigint {
+  let id = 0n;
+  for (const character of name) id = (id << 6n) | BigInt(MODULE_CHARACTERS.indexOf(character));
+  return (id << 10n) | BigInt(version);
+}

@@ -2,11 +2,13 @@
  * What those who read values share: where values go, how strictly they are checked, and room to work
  * in. One value is read at a time, so one of each is enough.
  */
+
 import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { StreamNodeCheck } from './check-stream-node.js';
+import type { ChunkWriter } from './chunk-writer.js';
 import { StringSlot } from './input.js';
 
 /** Room for so many members is made at once at most, however many are announced. */
@@ -19,6 +21,10 @@ export class LoadContext {
   db!: Database;
   /** Also look for members that are there twice (`sanitize-dump-payload`). */
   isDeep = false;
+  /** Told of a value that is kept unread. */
+  onUnread: ((type: string, version: number) => void) | undefined = undefined;
+  /** Where the parts of a module's value are gathered. */
+  moduleParts: ChunkWriter | undefined = undefined;
 
   readonly first = new StringSlot();
   readonly second = new StringSlot();

@@ -1,12 +1,12 @@
 /** Reads values of any type: chooses who does. */
 import type { LooseValue } from '../../keyspace/loose-value.js';
-import type { RdbFault } from './fault.js';
-import { ModuleOpcode, moduleName, RdbType } from './format.js';
+import { RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import { isBlob, loadBlob } from './load-blob.js';
 import type { LoadContext } from './load-context.js';
 import { HashLoader, TimedHashLoader } from './load-hash.js';
 import { ListLoader } from './load-list.js';
+import { ModuleLoader } from './load-module.js';
 import { SetLoader } from './load-set.js';
 import { StreamLoader } from './load-stream.js';
 import { ZsetLoader } from './load-zset.js';
@@ -59,21 +59,12 @@ export function loaderOf(type: number, input: RdbInput, context: LoadContext): V
     case RdbType.StreamListpacks3:
       return new StreamLoader(type, context);
     case RdbType.Module2:
-      throw moduleFault(input);
+      return new ModuleLoader(context);
     case RdbType.ModulePreGa:
       throw input.fault('Pre-release module format not supported');
     default:
       throw input.fault(`Unknown RDB encoding type ${type}`);
   }
-}
-
-function moduleFault(input: RdbInput): RdbFault {
-  const module = moduleName(BigInt.asUintN(64, input.signedExact()));
-  const fault = input.fault(
-    `the value is of the module type '${module}', and there are no modules`,
-  );
-  fault.module = module;
-  return fault;
 }
 
 /**
@@ -96,31 +87,4 @@ export function readValue(input: RdbInput, context: LoadContext, value: LooseVal
     throw error;
   }
   loader.finish(value);
-}
-
-/** Passes what a module has written over, up to its end. */
-export class ModuleSkipper {
-  /** @returns whether there is more @throws SHORT, RdbFault */
-  next(input: RdbInput, { first }: LoadContext): boolean {
-    const opcode = input.count();
-    switch (opcode) {
-      case ModuleOpcode.Eof:
-        return false;
-      case ModuleOpcode.Sint:
-      case ModuleOpcode.Uint:
-        input.words();
-        return true;
-      case ModuleOpcode.Float:
-        input.take(4);
-        return true;
-      case ModuleOpcode.Double:
-        input.take(8);
-        return true;
-      case ModuleOpcode.String:
-        input.string(first);
-        return true;
-      default:
-        throw input.fault(`${opcode} is nothing that a module writes`);
-    }
-  }
 }

@@ -12,6 +12,7 @@
  * Keys that are due are left out unless told otherwise, and so are collections without members, which
  * old servers wrote by mistake; both are counted.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import type { Database } from '../../keyspace/database.js';
@@ -35,7 +36,8 @@ import { RdbInput, StringSlot } from './input.js';
 import { ItemReader } from './item-reader.js';
 import { isBlob } from './load-blob.js';
 import { LoadContext } from './load-context.js';
-import { isValueType, loaderOf, ModuleSkipper, readBlob } from './load-value.js';
+import { skipModulePart } from './load-module.js';
+import { isValueType, loaderOf, readBlob } from './load-value.js';
 import { type ModuleData, ModuleDataWhen } from './module-data.js';
 import type { ValueLoader } from './value-loader.js';
 
@@ -61,6 +63,8 @@ export interface RdbReaderOptions {
   onEmpty?(key: Buffer): void;
   /** A key that is due and left out. */
   onExpired?(db: number, key: Buffer): void;
+  /** A value of a module's type, or a version of it, that is not known: it is kept as it is. */
+  onUnread?(key: Uint8Array, type: string, version: number): void;
   /** What a module has written besides keys. */
   onModuleData?(data: ModuleData): void;
   /** A library of functions. @returns what is wrong with it, if anything */
@@ -88,7 +92,6 @@ export class RdbReader extends ItemReader {
   private stage: number = Stage.Header;
   private readonly context = new LoadContext();
   private readonly value = new LooseValue();
-  private readonly module = new ModuleSkipper();
   /** What a module has written besides keys, and its bytes so far. */
   private moduleData: Omit<ModuleData, 'bytes'> | undefined = undefined;
   private moduleBytes: ChunkWriter | undefined = undefined;
@@ -114,6 +117,7 @@ export class RdbReader extends ItemReader {
     this.db = options.keyspace.databases[0]!;
     this.context.db = this.db;
     this.context.isDeep = options.isDeep ?? false;
+    this.context.onUnread = (type, version) => options.onUnread?.(this.key.view(), type, version);
   }
 
   /** Leaves nothing undone of what was read. */
@@ -281,7 +285,7 @@ export class RdbReader extends ItemReader {
   private readModule(): void {
     const { input, options } = this;
     const bytes = this.moduleBytes!;
-    const hasMore = this.module.next(input, this.context);
+    const hasMore = skipModulePart(input, this.context);
     this.keepModuleBytes(bytes);
     if (hasMore) return;
     options.onModuleData?.({ ...this.moduleData!, bytes: bytes.take() });

@@ -29,6 +29,15 @@ export function* writeLargeString(
   { buf, length }: LargeString,
 ): Steps {
   out.beginString(length);
+  yield* writePieces(out, limit, buf, length);
+}
+
+export function* writePieces(
+  out: ChunkWriter,
+  limit: StepLimit,
+  buf: Uint8Array,
+  length: number,
+): Steps {
   for (let at = 0; at < length; at += PIECE_BYTES) {
     out.bytes(buf, at, Math.min(PIECE_BYTES, length - at));
     if (out.length >= limit.at) yield;

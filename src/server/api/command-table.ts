@@ -1,5 +1,5 @@
 /** A command of one server: its declaration, what derives from it, and its counters. */
-import type { CommandDeclaration } from './declaration.js';
+import type { CommandDeclaration, ModuleName } from './declaration.js';
 
 export interface Command {
   readonly spec: CommandDeclaration;
@@ -71,6 +71,8 @@ export const MAY_CHANGE = CommandBit.Write | CommandBit.MayReplicate;
 export interface CommandTable {
   /** Top-level commands in order of registration. */
   readonly all: readonly Command[];
+  /** Those that they belong to. */
+  readonly modules: readonly ModuleName[];
   /** By name in any case: `get`, `client|list`. */
   byName(name: string): Command | undefined;
   resetStats(): void;

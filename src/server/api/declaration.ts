@@ -15,6 +15,7 @@ export type CommandGroup =
   | 'hash'
   | 'hyperloglog'
   | 'list'
+  | 'module'
   | 'pubsub'
   | 'scripting'
   | 'sentinel'
@@ -139,12 +140,20 @@ export type ReplySchema =
   | { mapOf: ReplySchema }
   | { tuple: readonly ReplySchema[] };
 
+/** A module of Redis, as clients look for it. */
+export interface ModuleName {
+  readonly name: string;
+  readonly version: number;
+}
+
 export interface CommandDeclaration {
   /** In small letters; of a subcommand only its own word. */
   name: string;
   summary: string;
   since: string;
   group: CommandGroup;
+  /** Where Redis has the command, if not in itself. */
+  module?: ModuleName;
   complexity: string;
   /** Arguments, the name (and subcommand's name) included; negative: at least so many. */
   arity: number;

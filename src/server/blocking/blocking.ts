@@ -55,6 +55,7 @@ const KINDS_OF_GROUP: { readonly [group in CommandGroup]?: number } = {
   list: KindSet.List,
   'sorted-set': KindSet.Zset,
   stream: KindSet.Stream,
+  module: KindSet.Module,
 };
 /** Of a command of another group, which is woken by deletions at most. */
 const NO_KINDS = 0;

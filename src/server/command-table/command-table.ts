@@ -13,7 +13,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import { lowerAscii, upperAscii } from '../../text/ascii-case.js';
 import { untilNul } from '../../text/c-string.js';
 import type { Call } from '../api/call.js';
-import type { CommandFlag, CommandGroup, CommandSpec } from '../api/command.js';
+import type { CommandFlag, CommandGroup, CommandSpec, ModuleName } from '../api/command.js';
 import { type Command, CommandBit, type CommandTable } from '../api/command-table.js';
 import { legacyKeyRange } from '../api/keys.js';
 import { LatencyHistogramImpl } from './latency-histogram.js';
@@ -36,11 +36,13 @@ export class CommandTableImpl implements CommandTable {
   private commands: RegisteredCommand[];
   /** All commands and subcommands by id, whatever `rename-command` has taken away. */
   readonly everything: readonly RegisteredCommand[];
+  readonly modules: readonly ModuleName[];
   private readonly originals: ReadonlyMap<string, RegisteredCommand>;
   private readonly names: NameTable<RegisteredCommand>;
 
   constructor(specs: readonly CommandSpec[]) {
     this.commands = specs.map((spec) => new RegisteredCommand(spec, undefined));
+    this.modules = [...new Set(specs.flatMap(({ module }) => module ?? []))];
     const named = this.commands.map((command) => [command.spec.name, command] as const);
     this.names = new NameTable(named);
     this.originals = new Map(named);
@@ -286,6 +288,16 @@ export const ACL_CATEGORIES = [
   'connection',
   'transaction',
   'scripting',
+  'array',
+  'json',
+  'search',
+  'bloom',
+  'cuckoo',
+  'cms',
+  'topk',
+  'tdigest',
+  'timeseries',
+  'vectorset',
 ] as const;
 
 const GROUP_CATEGORIES: Partial<Record<CommandGroup, string>> = {

@@ -60,6 +60,7 @@ export class RdbIntake {
   /** The place in a history that the data say they are of; without an id: of none. */
   position: StreamPosition = { id: '', offset: 0, db: 0 };
   private empty = 0;
+  private readonly unreadTypes = new Set<string>();
   private readonly moduleData: ModuleData[] = [];
 
   constructor(
@@ -80,6 +81,7 @@ export class RdbIntake {
       onNote: (name, value) => this.note(name, value),
       onEmpty: (key) => this.skipped(key),
       onExpired: options.history && ((db, key) => this.tellExpired(db, key)),
+      onUnread: (key, type, version) => this.unread(key, `'${type}' (version ${version})`),
       onModuleData: (data) => void this.moduleData.push(data),
       onFunctions: (code) => parts.loadFunctions(code, options.replaces),
     };
@@ -95,6 +97,15 @@ export class RdbIntake {
     );
     this.parts.moduleKeep.add(this.moduleData);
     this.tellPlace();
+  }
+
+  private unread(key: Uint8Array, type: string): void {
+    if (this.unreadTypes.has(type)) return;
+    this.unreadTypes.add(type);
+    this.parts.log.warning(
+      `respd has no commands for keys of the module type ${type}, such as ${quoteBytes(key)}. ` +
+        'Nothing is lost: they are written again with each save.',
+    );
   }
 
   private tellPlace(): void {
@@ -253,23 +264,9 @@ export class RdbFileLoad implements LoadSource {
     return { kind: 'loaded' };
   }
 
-  /** Nothing is wrong with the file, and nothing is left out of it. */
-  private foreign(module: string, what: string): LoadOutcome {
-    const { log } = this.parts;
-    log.warning(
-      `The RDB file contains module data I can't load: no matching module type '${module}'`,
-    );
-    log.warning(
-      `${this.path} stays as it is: ${what}. Delete such keys on the server that wrote the file, or ` +
-        'write them there as hashes or strings, and save anew.',
-    );
-    return { kind: 'failed', reason: `${this.path} can't be loaded: ${what}` };
-  }
-
   private damaged(fault: RdbFault): LoadOutcome {
     const { log } = this.parts;
     const what = describeFault(fault);
-    if (fault.module !== undefined) return this.foreign(fault.module, what);
     log.warning(`Internal error in RDB reading ${what}`);
     // As the check tools have it: people look for that.
     log.warning('--- RDB ERROR DETECTED ---');

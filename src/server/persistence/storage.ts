@@ -227,7 +227,9 @@ export class Storage {
       propagation,
       base,
       saveBase: (path, format) => base.save(path, format),
-      needsRdb: () => !this.moduleKeep.isEmpty,
+      needsRdb: () =>
+        !this.moduleKeep.isEmpty ||
+        this.parts.keyspace.databases.some((db) => db.hasHadModuleValues && db.size > 0),
       position: () => this.parts.position(),
       timesWrites: () => latency.threshold > 0,
       onLatency: (event, micros) => latency.add(event, micros / 1000),

@@ -15,6 +15,7 @@
  *
  * Source: redis-check-rdb.c of Redis 7.2.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { Keyspace } from '../../keyspace/keyspace.js';
 import { LooseValue } from '../../keyspace/loose-value.js';
@@ -34,12 +35,8 @@ import { RdbInput, StringSlot } from '../../persistence/rdb/input.js';
 import { ItemReader } from '../../persistence/rdb/item-reader.js';
 import { isBlob } from '../../persistence/rdb/load-blob.js';
 import { LoadContext } from '../../persistence/rdb/load-context.js';
-import {
-  isValueType,
-  loaderOf,
-  ModuleSkipper,
-  readBlob,
-} from '../../persistence/rdb/load-value.js';
+import { skipModulePart } from '../../persistence/rdb/load-module.js';
+import { isValueType, loaderOf, readBlob } from '../../persistence/rdb/load-value.js';
 import type { ValueLoader } from '../../persistence/rdb/value-loader.js';
 import { untilNul } from '../../text/c-string.js';
 import { ElementCounter } from './element-counter.js';
@@ -114,7 +111,6 @@ export class RdbCheck extends ItemReader {
   private stage: number = Stage.Header;
   private readonly context = new LoadContext();
   private readonly value = new LooseValue();
-  private readonly module = new ModuleSkipper();
   private readonly counter = new ElementCounter();
   private readonly name = new StringSlot();
   private loader: ValueLoader | undefined = undefined;
@@ -168,10 +164,10 @@ export class RdbCheck extends ItemReader {
         this.countKey();
         return;
       case Stage.ModuleAux:
-        if (!this.module.next(this.input, this.context)) this.stage = Stage.Items;
+        if (!skipModulePart(this.input, this.context)) this.stage = Stage.Items;
         return;
       case Stage.ModuleValue:
-        if (this.module.next(this.input, this.context)) return;
+        if (skipModulePart(this.input, this.context)) return;
         this.stage = Stage.Items;
         this.countKey();
         return;

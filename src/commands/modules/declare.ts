@@ -1,0 +1,72 @@
+/**
+ * Declares the commands of a module. Every server reads the declarations, so they are short; the handlers are read
+ * when the first command comes.
+ */
+import type { Call } from '../../server/api/call.js';
+import type {
+  ArgSpec,
+  CommandDeclaration,
+  CommandFlag,
+  CommandSpec,
+  KeySpec,
+  ModuleName,
+} from '../../server/api/command.js';
+import { oneKey } from '../key-specs.js';
+import { parseSyntax } from './syntax.js';
+
+export type Handler = (call: Call) => void;
+
+export interface Family {
+  readonly module: ModuleName;
+  /** Of ACL. */
+  readonly category: string;
+  /** By the names of the commands, in small letters: `json.get`, `ft.cursor|read`. */
+  handlers(): Readonly<Record<string, Handler>>;
+}
+
+export interface ShortDeclaration
+  extends Pick<CommandDeclaration, 'summary' | 'complexity' | 'arity' | 'reply'>,
+    Partial<Pick<CommandDeclaration, 'since' | 'categories' | 'tips' | 'getKeys' | 'deprecated'>> {
+  /** The name and the arguments: see syntax.ts. */
+  readonly syntax: string;
+  readonly flags: readonly CommandFlag[];
+  /** By default argument 1, if the syntax calls it `key`. */
+  readonly keys?: readonly KeySpec[];
+  readonly subcommands?: readonly ShortDeclaration[];
+}
+
+const READ = [oneKey(['RO', 'access'])];
+const CHANGED = [oneKey(['RW', 'access', 'update'])];
+
+export function declareCommands(family: Family, all: readonly ShortDeclaration[]): CommandSpec[] {
+  return all.map((short) => declare(family, short, ''));
+}
+
+function declare(family: Family, short: ShortDeclaration, prefix: string): CommandSpec {
+  const { flags, subcommands, syntax } = short;
+  const [word = '', first] = syntax.split(' ', 2);
+  const name = word.toLowerCase();
+  const firstKey = flags.includes('write') ? CHANGED : READ;
+  let handler: Handler | undefined;
+  let args: ArgSpec[] | undefined;
+  const run: Handler = (call) => {
+    handler ??= family.handlers()[prefix + name]!;
+    handler(call);
+  };
+  return {
+    since: '1.0.0',
+    keys: first === 'key' ? firstKey : undefined,
+    ...short,
+    name,
+    group: 'module',
+    module: family.module,
+    flags: [...flags, 'module'],
+    categories: [family.category, ...(short.categories ?? [])],
+    subcommands: subcommands?.map((sub) => declare(family, sub, `${name}|`)),
+    run: subcommands === undefined ? run : undefined,
+    get args() {
+      if (first !== undefined) args ??= parseSyntax(syntax.slice(word.length), this.keys?.length);
+      return args;
+    },
+  };
+}

@@ -1,0 +1,86 @@
+/**
+ * Values of the types that Redis has as modules: JSON, sketches, time series, vector sets. They are all of
+ * Kind.Module, and the rest of the server knows no more of them than this: they have a size, can be copied, and
+ * save themselves as numbers and strings. Dumps, DUMP, replication and DEBUG DIGEST follow from that.
+ */
+import type { Arena } from '../../datastructs/arena.js';
+import type { Database } from '../database.js';
+import type { BigArray, OwnedObject } from '../object-table.js';
+
+export interface ModuleWriter {
+  /** Whether the value goes without the other keys: DUMP, MIGRATE. */
+  readonly isAlone: boolean;
+  /** Whether it is time to yield. */
+  readonly isFull: boolean;
+  unsigned(n: number | bigint): void;
+  signed(n: number | bigint): void;
+  float(n: number): void;
+  double(n: number): void;
+  string(bytes: Uint8Array): void;
+  /** For a string that may be megabytes: `yield* out.longString(bytes)`. */
+  longString(bytes: Uint8Array): Generator<void>;
+  /** Parts as they were read, with their tags. */
+  unread(bytes: Uint8Array): Generator<void>;
+}
+
+/** Each method throws if something else stands there. */
+export interface ModuleReader {
+  /** Bytes that are left. Each part takes two at least: no count above that is true. */
+  readonly remaining: number;
+  /** Beyond 2^53 the nearest double. */
+  unsigned(): number;
+  unsignedExact(): bigint;
+  signedExact(): bigint;
+  float(): number;
+  double(): number;
+  /** A copy, with an ArrayBuffer of its own. */
+  string(): Buffer;
+  /** What to throw when the parts make no sense. */
+  fault(reason: string): Error;
+}
+
+/**
+ * Reads a value of one type.
+ * @param db which it will belong to
+ * @returns undefined: that version is not known, and the value is kept unread
+ */
+export type ModuleLoad = (
+  input: ModuleReader,
+  version: number,
+  db: Database,
+) => ModuleValue | undefined;
+
+/** As it is, for a value that has no blocks in an arena. After a change: `db.settle(value)`. */
+export abstract class ModuleValue implements OwnedObject {
+  accountedBytes = 0;
+
+  /** TYPE's answer, and its name in dumps: nine characters. */
+  abstract get typeName(): string;
+  /** Of the form in which it saves itself. */
+  abstract get version(): number;
+  abstract get memoryBytes(): number;
+  abstract copy(arena: Arena): ModuleValue;
+  /** A big one yields when `out.isFull`. It is not changed meanwhile. */
+  abstract save(out: ModuleWriter): Generator<void>;
+
+  /** Writes what is the same for equal values, however they came about. */
+  digest(out: ModuleWriter): Generator<void> {
+    return this.save(out);
+  }
+
+  get sharedBytes(): number {
+    return 0;
+  }
+
+  get ownArena(): Arena | undefined {
+    return undefined;
+  }
+
+  moveTo(_arena: Arena): void {}
+
+  *evacuate(_count: number): Generator<void> {}
+
+  dispose(): readonly BigArray[] {
+    return [];
+  }
+}

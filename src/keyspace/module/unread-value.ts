@@ -1,0 +1,24 @@
+/** A value of a module that respd lacks. Commands for any key work on it, and it is saved as it was loaded. */
+import { ModuleValue, type ModuleWriter } from './module-value.js';
+
+export class UnreadValue extends ModuleValue {
+  constructor(
+    readonly typeName: string,
+    readonly version: number,
+    private readonly parts: Uint8Array,
+  ) {
+    super();
+  }
+
+  get memoryBytes(): number {
+    return this.parts.length;
+  }
+
+  copy(): UnreadValue {
+    return new UnreadValue(this.typeName, this.version, this.parts);
+  }
+
+  save(out: ModuleWriter): Generator<void> {
+    return out.unread(this.parts);
+  }
+}

@@ -1,0 +1,76 @@
+/** Reads a value of a module's type: gathers its parts as they come, and gives them to who knows the type. */
+import { Kind } from '../../keyspace/kinds.js';
+import type { LooseValue } from '../../keyspace/loose-value.js';
+import { MODULE_TYPES } from '../../keyspace/module/module-types.js';
+import type { ModuleValue } from '../../keyspace/module/module-value.js';
+import { UnreadValue } from '../../keyspace/module/unread-value.js';
+import { ChunkWriter } from './chunk-writer.js';
+import { ModuleOpcode, moduleName, moduleVersion } from './format.js';
+import type { RdbInput } from './input.js';
+import type { LoadContext } from './load-context.js';
+import { PartReader } from './module-parts.js';
+import type { ValueLoader } from './value-loader.js';
+
+export class ModuleLoader implements ValueLoader {
+  private readonly parts: ChunkWriter;
+  private id: bigint | undefined = undefined;
+  private value: ModuleValue | undefined = undefined;
+
+  constructor(private readonly context: LoadContext) {
+    context.moduleParts ??= new ChunkWriter(false);
+    this.parts = context.moduleParts;
+    this.parts.clear();
+  }
+
+  read(input: RdbInput): void {
+    const { context, parts } = this;
+    this.id ??= BigInt.asUintN(64, input.signedExact());
+    for (input.mark(); skipModulePart(input, context); input.mark()) {
+      const part = input.item();
+      parts.bytes(part, 0, part.length);
+    }
+    const name = moduleName(this.id);
+    const version = moduleVersion(this.id);
+    const bytes = parts.buf.subarray(0, parts.length);
+    const reader = new PartReader(bytes, (why) => input.fault(`bad value of type ${name}: ${why}`));
+    this.value = MODULE_TYPES.get(name)?.()(reader, version, context.db);
+    if (this.value === undefined) {
+      this.value = new UnreadValue(name, version, new Uint8Array(bytes));
+      context.onUnread?.(name, version);
+    } else if (reader.remaining > 0) throw reader.fault('there is more behind its end');
+    parts.clear();
+  }
+
+  finish(value: LooseValue): void {
+    value.setObject(Kind.Module, this.value!);
+  }
+
+  drop(): void {
+    this.context.db.discard(this.value?.dispose() ?? []);
+    this.parts.clear();
+  }
+}
+
+/** Passes a part over that a module has written. @returns false at their end @throws SHORT, RdbFault */
+export function skipModulePart(input: RdbInput, { first }: LoadContext): boolean {
+  const opcode = input.count();
+  switch (opcode) {
+    case ModuleOpcode.Eof:
+      return false;
+    case ModuleOpcode.Sint:
+    case ModuleOpcode.Uint:
+      input.words();
+      return true;
+    case ModuleOpcode.Float:
+      input.take(4);
+      return true;
+    case ModuleOpcode.Double:
+      input.take(8);
+      return true;
+    case ModuleOpcode.String:
+      input.string(first);
+      return true;
+    default:
+      throw input.fault(`${opcode} is nothing that a module writes`);
+  }
+}

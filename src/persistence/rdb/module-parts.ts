@@ -1,0 +1,120 @@
+/** What a module saves is a row of parts, each behind a tag (ModuleOpcode). Here they are written and read. */
+import type {
+  ModuleReader,
+  ModuleValue,
+  ModuleWriter,
+} from '../../keyspace/module/module-value.js';
+import type { ChunkWriter } from './chunk-writer.js';
+import { ModuleOpcode, moduleId } from './format.js';
+import { RdbInput, StringSlot } from './input.js';
+import { type StepLimit, type Steps, writePieces } from './walk-collections.js';
+
+/** A string up to this length is written at once. */
+const SHORT_BYTES = 128 * 1024;
+
+export class PartWriter implements ModuleWriter {
+  isAlone = false;
+
+  constructor(
+    private readonly out: ChunkWriter,
+    private readonly limit: StepLimit,
+  ) {}
+
+  /** All that follows the key. */
+  *value(value: ModuleValue): Steps {
+    this.out.countSigned(moduleId(value.typeName, value.version));
+    yield* value.save(this);
+    this.out.count(ModuleOpcode.Eof);
+  }
+
+  get isFull(): boolean {
+    return this.out.length >= this.limit.at;
+  }
+
+  unsigned(n: number | bigint): void {
+    this.out.count(ModuleOpcode.Uint);
+    this.out.countSigned(n);
+  }
+
+  /** Redis has a tag for these, and uses that of unsigned ones. */
+  signed(n: number | bigint): void {
+    this.unsigned(n);
+  }
+
+  float(n: number): void {
+    this.out.count(ModuleOpcode.Float);
+    this.out.bytes(new Uint8Array(Float32Array.of(n).buffer), 0, 4);
+  }
+
+  double(n: number): void {
+    this.out.count(ModuleOpcode.Double);
+    this.out.double(n);
+  }
+
+  string(bytes: Uint8Array): void {
+    this.out.count(ModuleOpcode.String);
+    this.out.string(bytes, 0, bytes.length);
+  }
+
+  *longString(bytes: Uint8Array): Steps {
+    if (bytes.length <= SHORT_BYTES) return this.string(bytes);
+    this.out.count(ModuleOpcode.String);
+    this.out.beginString(bytes.length);
+    yield* this.unread(bytes);
+  }
+
+  unread(bytes: Uint8Array): Steps {
+    return writePieces(this.out, this.limit, bytes, bytes.length);
+  }
+}
+
+export class PartReader implements ModuleReader {
+  private readonly input: RdbInput;
+  private readonly slot = new StringSlot();
+
+  /** @param parts without the tag that ends them */
+  constructor(
+    parts: Uint8Array,
+    readonly fault: (reason: string) => Error,
+  ) {
+    this.input = RdbInput.of(parts, 0, parts.length);
+  }
+
+  get remaining(): number {
+    return this.input.available;
+  }
+
+  unsigned(): number {
+    return this.behind(ModuleOpcode.Uint).count();
+  }
+
+  unsignedExact(): bigint {
+    return BigInt.asUintN(64, this.signedExact());
+  }
+
+  signedExact(): bigint {
+    return this.behind(ModuleOpcode.Uint).signedExact();
+  }
+
+  float(): number {
+    return new Float32Array(Int32Array.of(this.behind(ModuleOpcode.Float).int32()).buffer)[0]!;
+  }
+
+  double(): number {
+    return this.behind(ModuleOpcode.Double).double();
+  }
+
+  string(): Buffer {
+    this.behind(ModuleOpcode.String).string(this.slot);
+    const copy = Buffer.allocUnsafeSlow(this.slot.len);
+    copy.set(this.slot.view());
+    return copy;
+  }
+
+  private behind(tag: number): RdbInput {
+    if (this.remaining === 0) throw this.fault('it ends too early');
+    const found = this.input.count();
+    if (found !== tag) throw this.fault(`a part has the tag ${found}, and ${tag} is expected`);
+    return this.input;
+  }
+}

@@ -1,0 +1,206 @@
+/** Tests that all types of modules share: tables of replies, and what the server does with any value. */
+import { describe, expect, test } from 'vitest';
+import { splitArgs } from '../../src/text/quote.js';
+import { Opened } from './opened.js';
+import { type RespClient, showReply } from './resp-client.js';
+import { seeded } from './seeded.js';
+
+/** Sends a line as redis-cli would, with its quotes. @returns the answer as `showReply` has it */
+export async function say(client: RespClient, line: string): Promise<string> {
+  return showReply(await client.send(...wordsOf(line)));
+}
+
+function wordsOf(line: string): Buffer[] {
+  return splitArgs(Buffer.from(line))!.map((word) => Buffer.from(word));
+}
+
+type Wanted = string | RegExp;
+/** A line alone must not fail. The second reply is that of RESP3, where it differs. */
+export type Row = string | [line: string, reply: Wanted, inResp3?: Wanted];
+
+/** Runs the rows on an empty server, in both protocols. @param commands which of them must come up */
+export function describeReplies(
+  title: string,
+  rows: readonly Row[],
+  commands: readonly { name: string }[] = [],
+) {
+  describe(title, () => {
+    const opened = new Opened();
+    test.each([2, 3])('in RESP%i', async (resp) => {
+      const client = await opened.client(await opened.server(OPTIONS));
+      await client.send('HELLO', resp);
+      const unseen = new Set(commands.map(({ name }) => name));
+      for (const row of rows) {
+        const [line, two, three = two] = typeof row === 'string' ? [row, /^[^-]/] : row;
+        const wanted = resp === 2 ? two : three;
+        unseen.delete(line.split(' ')[0].toLowerCase());
+        const answer = expect.soft(await say(client, line), line);
+        if (typeof wanted !== 'string') answer.toMatch(wanted);
+        else answer.toBe(resp === 2 ? wanted : wanted.replace(/null-(bulk|array)/g, 'null'));
+      }
+      expect([...unseen]).toEqual([]);
+    });
+  });
+}
+
+export interface ModuleType {
+  /** TYPE's answer. */
+  readonly type: string;
+  /** Of ACL. */
+  readonly category: string;
+  /** Lines that make the key `k`, … */
+  readonly build: readonly string[];
+  /** … that change it: one of each command that writes, … */
+  readonly changes: readonly string[];
+  /** … and that read it: one of each command whose answer is certain. */
+  readonly reads: readonly string[];
+}
+
+const OPTIONS = { 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': 0 } as const;
+const ODD_WORDS = [
+  '',
+  '0',
+  '-1',
+  '2',
+  '1.5',
+  'nan',
+  'inf',
+  '1e308',
+  '18446744073709551616',
+  '\0',
+  '*',
+  '(',
+  'k',
+];
+
+export function describeModuleType({ type, category, build, changes, reads }: ModuleType) {
+  describe(`a value of type ${type}`, () => {
+    const opened = new Opened();
+    const run = async (client: RespClient, lines: readonly string[]) => {
+      const answers = [];
+      for (const line of lines) {
+        answers.push(await say(client, line));
+        expect(answers.at(-1), line).not.toMatch(/^-/);
+      }
+      return answers;
+    };
+    const look = (client: RespClient) => run(client, [...reads, 'DEBUG DIGEST-VALUE k']);
+    const start = async (options = {}, lines = build) => {
+      const server = await opened.server({ ...OPTIONS, ...options });
+      const client = await opened.client(server);
+      await run(client, lines);
+      return Object.assign(client, { server });
+    };
+    const dump = async (client: RespClient) =>
+      ((await client.send('DUMP', 'k')) as { bytes: Buffer }).bytes;
+
+    test('is a key like any other', async () => {
+      const client = await start();
+      const before = await look(client);
+      expect(await say(client, 'TYPE k')).toBe(`+${type}`);
+      expect(await say(client, `SCAN 0 TYPE ${type} COUNT 1000`)).toContain('"k"');
+      expect(await say(client, 'GET k')).toContain('WRONGTYPE');
+      await client.send('RESTORE', 'restored', 0, await dump(client));
+      await run(client, [
+        'COPY k copied DB 1',
+        ...changes,
+        'SELECT 1',
+        'MOVE copied 0',
+        'SELECT 0',
+      ]);
+      expect((await look(client)).at(-1)).not.toBe(before.at(-1));
+      for (const key of ['copied', 'restored']) {
+        await run(client, [`RENAME ${key} k`]);
+        expect(await look(client)).toEqual(before);
+      }
+      await run(client, ['SET k v']);
+      expect(await say(client, reads[0])).toMatch(/^-/);
+    });
+
+    test('is counted and evicted', async () => {
+      const client = await start({ 'maxmemory-policy': 'allkeys-random' }, [...build, ...changes]);
+      const payload = await dump(client);
+      const bytes = Number((await say(client, 'MEMORY USAGE k')).slice(1));
+      expect(bytes).toBeGreaterThan(payload.length / 4);
+      await run(client, ['CONFIG SET maxmemory 1']);
+      await expect.poll(() => say(client, 'DBSIZE')).toBe(':0');
+      expect(await say(client, build[0])).toContain('OOM');
+    });
+
+    test('comes back from the log, and from a dump', async () => {
+      const options = { dir: opened.folder(), appendonly: true };
+      const first = await start(options, [...build, ...changes]);
+      const before = await look(first);
+      await first.server.close();
+      const second = await start(options, []);
+      expect(await look(second)).toEqual(before);
+      await run(second, ['DEBUG RELOAD']);
+      expect(await look(second)).toEqual(before);
+    });
+
+    test('reaches a replica, whole and change by change', async () => {
+      const master = await start();
+      const replica = await start({}, [`REPLICAOF 127.0.0.1 ${master.server.port}`]);
+      await expect.poll(() => say(replica, 'ROLE'), { interval: 5 }).toContain('connected');
+      await run(master, [...changes, 'WAIT 1 0']);
+      expect(await look(replica)).toEqual(await look(master));
+    });
+
+    test('changes in a transaction and a script, and WATCH sees that', async () => {
+      const one = await start({}, [...build, 'MULTI', ...changes, 'EXEC']);
+      const other = await start({}, [...build, 'WATCH k']);
+      for (const line of changes)
+        await other.send('EVAL', 'return redis.call(unpack(ARGV))', 0, ...wordsOf(line));
+      expect(await run(other, ['MULTI', 'EXEC'])).toEqual(['+OK', 'null-array']);
+      expect(await run(other, reads)).toEqual(await run(one, reads));
+    });
+
+    test('is under the rules of ACL', async () => {
+      const client = await start({}, [
+        ...build,
+        `ACL SETUSER u ~* +@${category} -@write`,
+        'ACL SETUSER v ~x +@all',
+      ]);
+      for (const line of reads) expect(await say(client, `ACL DRYRUN u ${line}`)).toBe('+OK');
+      for (const line of changes) {
+        expect(await say(client, `ACL DRYRUN u ${line}`)).toContain('no permissions to run');
+        expect(await say(client, `ACL DRYRUN v ${line}`)).toContain('no permissions to access');
+      }
+    });
+
+    test('answers wrong arguments and damaged payloads with errors of its own', async () => {
+      const client = await start({ 'proto-max-bulk-len': '1mb' }, [
+        ...build,
+        'DEBUG SET-SKIP-CHECKSUM-VALIDATION 1',
+      ]);
+      const below = seeded(1);
+      const lines = [...build, ...changes, ...reads].map(wordsOf);
+      const payload = await dump(client);
+      for (let round = 0; round < Number(process.env.FUZZ_ROUNDS ?? 40); round++) {
+        const damaged = Buffer.from(payload);
+        damaged[10 + below(Math.min(payload.length - 20, round % 2 ? 80 : 1e9))] = below(256);
+        const wrong = lines.map((words) =>
+          words.toSpliced(
+            1 + below(words.length),
+            below(3),
+            ...(below(4) ? [Buffer.from(ODD_WORDS[below(ODD_WORDS.length)])] : []),
+          ),
+        );
+        const requests = [
+          ['RESTORE', 'k', 0, damaged, 'REPLACE'],
+          ...lines,
+          ['FLUSHALL'],
+          ...(round % 3 ? lines.slice(0, build.length) : []),
+          ...wrong,
+          ['DEBUG', 'DIGEST'],
+        ];
+        const answers = await client.pipeline(requests);
+        const failed = requests.filter((_, i) => answers[i].raw.includes('internal error'));
+        expect(
+          failed.map((words) => words.join(' ')),
+          `round ${round}`,
+        ).toEqual([]);
+      }
+    });
+  });
+}
