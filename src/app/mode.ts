@@ -1,8 +1,8 @@
 /** What a server is (alone, a node of a cluster, a Sentinel), and the commands that it has as such. */
 
 import { allCommands } from '../commands/index.js';
-import { onDemand } from '../platform/on-demand.js';
 import { moduleCommands } from '../commands/modules/index.js';
+import { onDemand } from '../platform/on-demand.js';
 import { sentinelCommands } from '../sentinel/commands/index.js';
 import type { CommandSpec } from '../server/api/command.js';
 import type { ServerMode } from '../server/api/server.js';

@@ -19,6 +19,7 @@ import { Acl } from '../server/acl/acl.js';
 import { Call } from '../server/api/call.js';
 import type { ServerApi, ServerMode } from '../server/api/server.js';
 import { Blocking } from '../server/blocking/blocking.js';
+import { LongReads } from '../server/blocking/long-reads.js';
 import { Pauses } from '../server/blocking/pauses.js';
 import type { ClientImpl } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
@@ -94,6 +95,7 @@ export class Server implements ServerApi {
   readonly blocking: Blocking;
   readonly pauses: Pauses;
   readonly transactions: Transactions;
+  readonly longReads: LongReads;
   readonly migration: Migrations;
   readonly scripting: Scripting;
   readonly slowLog: SlowLog;
@@ -277,6 +279,8 @@ export class Server implements ServerApi {
       pauses: this.pauses,
       isScriptSuspended: () => this.scripting.isSuspended,
     });
+    const mustWait = () => this.scripting.isSuspended || this.gate.has(ServerGate.Loading);
+    this.longReads = new LongReads({ call, clock, config, resumed, mustWait });
     this.upkeep = makeUpkeep(this);
     config.isLoading = () => this.loading.isActive;
     this.spareFiles = new SpareFiles(log);

@@ -16,6 +16,7 @@ import type { HotKeysApi } from './hot-keys.js';
 import type { LatencyApi } from './latency.js';
 import type { LoadingApi } from './loading.js';
 import type { Log } from './log.js';
+import type { LongReadsApi } from './long-reads.js';
 import type { MigrationApi } from './migration.js';
 import type { MonitorsApi } from './monitors.js';
 import type { PausesApi } from './pauses.js';
@@ -44,6 +45,7 @@ export interface ServerApi {
   readonly debug: DebugSwitches;
   readonly memory: MemoryApi;
   readonly blocking: BlockingApi;
+  readonly longReads: LongReadsApi;
   readonly pauses: PausesApi;
   readonly transactions: TransactionsApi;
   readonly scripting: ScriptingApi;

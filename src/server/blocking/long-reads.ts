@@ -1,0 +1,122 @@
+/** Long reads take turns: one slice of one of them in each turn of the event loop, however many there are. */
+import type { Args } from '../../resp/args.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../api/call.js';
+import type { BlockReason } from '../api/client.js';
+import type { Clock } from '../api/clock.js';
+import type { Config } from '../api/config.js';
+import type { LongReadsApi } from '../api/long-reads.js';
+import type { ClientImpl } from '../clients/client.js';
+import type { RegisteredCommand } from '../command-table/command-table.js';
+import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
+
+type Work = Generator<void, void, void>;
+
+const SLICE_MICROS = 1500;
+const POLL_MS = 5;
+const TOO_LONG = new ReplyError(
+  'ERR the command takes longer than busy-reply-threshold: run it outside of transactions and scripts',
+);
+
+export interface LongReadsParts {
+  readonly call: Call;
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly resumed: ResumedCommands;
+  /** Whether nobody may see the data: a script or a load is in the middle of changing them. */
+  mustWait(): boolean;
+}
+
+class LongRead implements BlockReason, ResumedCommand {
+  readonly kind = 'async';
+  readonly client: ClientImpl;
+  readonly command: RegisteredCommand;
+  readonly request: Args;
+  usec = 0;
+
+  constructor(
+    call: Call,
+    readonly work: Work,
+  ) {
+    this.client = call.client as ClientImpl;
+    this.command = call.command as RegisteredCommand;
+    this.request = call.args.copy();
+  }
+
+  charge(usec: number): void {
+    this.usec += usec;
+  }
+}
+
+export class LongReads implements LongReadsApi {
+  /** The first is next. */
+  private readonly waiting = new Set<LongRead>();
+  private isScheduled = false;
+
+  constructor(private readonly parts: LongReadsParts) {}
+
+  run(work: Work): void {
+    if (work.next().done) return;
+    const { call, config } = this.parts;
+    if (!call.canBlock) {
+      const limitMs = config.values['busy-reply-threshold'] || Number.POSITIVE_INFINITY;
+      if (!this.runFor(work, limitMs * 1000)) work.throw(TOO_LONG);
+    } else if (!this.runFor(work, SLICE_MICROS)) {
+      const read = new LongRead(call, work);
+      call.client.block(read);
+      this.waiting.add(read);
+      this.schedule();
+    }
+  }
+
+  /** @returns whether it is done */
+  private runFor(work: Work, micros: number): boolean {
+    const { clock } = this.parts;
+    const end = clock.micros() + micros;
+    while (!work.next().done) if (clock.micros() >= end) return false;
+    return true;
+  }
+
+  private schedule(): void {
+    if (this.isScheduled || this.waiting.size === 0) return;
+    this.isScheduled = true;
+    this.parts.clock.defer(() => this.goOn());
+  }
+
+  private goOn(): void {
+    const { clock, mustWait } = this.parts;
+    const read: LongRead = this.waiting.values().next().value!;
+    if (!read.client.closed && mustWait()) {
+      clock.setTimer(() => this.goOn(), POLL_MS);
+      return;
+    }
+    this.isScheduled = false;
+    this.waiting.delete(read);
+    if (read.client.closed) read.work.return();
+    else if (this.slice(read)) read.client.unblock();
+    else this.waiting.add(read);
+    this.schedule();
+  }
+
+  /** @returns whether it has replied */
+  private slice(read: LongRead): boolean {
+    const { call, clock, resumed } = this.parts;
+    const begin = clock.micros();
+    let isDone = true;
+    resumed.resume(read, clock.now(), () => {
+      const mark = call.reply.size;
+      let finish = () => {};
+      try {
+        isDone = this.runFor(read.work, SLICE_MICROS);
+      } catch (error) {
+        call.reply.truncate(mark);
+        finish = () => {
+          throw error;
+        };
+      }
+      if (isDone) resumed.conclude(read, begin, finish);
+      else read.charge(clock.micros() - begin);
+    });
+    return isDone;
+  }
+}
