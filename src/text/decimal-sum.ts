@@ -8,7 +8,6 @@
  *
  * Guarded by `npm run bench -- incrbyfloat`.
  */
-import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { POWERS_OF_TEN, productLost, quotientLost } from './decimal-quotient.js';
 import { writeDigits, writeInteger } from './int64.js';
 
@@ -33,8 +32,8 @@ const POINT = 46;
 export class DecimalSum {
   /** The last sum: a sign, one digit more than its parts, a point, decimals. */
   readonly text = Buffer.alloc(WHOLE_DIGITS_MAX + DECIMALS + 3);
-  private high = DOUBLE_FIELD;
-  private low = DOUBLE_FIELD;
+  private high = Number.NaN;
+  private low = Number.NaN;
   /** Behind what `digits` has read. */
   private at = 0;
 
