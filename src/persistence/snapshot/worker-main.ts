@@ -68,7 +68,8 @@ function work(): SaveAnswer | undefined {
       const job = JSON.parse(payload.toString('utf8', 0, len)) as SaveJob;
       process.title = job.title;
       worker = new SaveWorker(job, nodeDisk, process.pid);
-      if (worker.failure === undefined) writeSync(OUTPUT, `${READY}\n`);
+      // If the server is gone, the next read tells: the file is removed then.
+      if (worker.failure === undefined) attempt(() => writeSync(OUTPUT, `${READY}\n`));
     } else if (kind === FrameKind.Data) worker!.data(payload, 0, len, places, placeCount);
     else return worker!.finish(payload.subarray(0, len));
     // The server learns of it at once, and sends no more.
