@@ -1,0 +1,130 @@
+/** Finds what a path matches: selector by selector, each over all that the one before has found. */
+import { ARRAY } from '../value/item.js';
+import { Cursor, type Json, PART_BYTES } from '../value/json.js';
+import type { Budget, Work } from '../value/limits.js';
+import { JSON_FALSE } from '../value/scalars.js';
+import type { Expression, JsonPath, Key, Query, Selector, Values } from './tree.js';
+import { addMatch, NO, YES } from './values.js';
+
+/** Each match knows where in `root` it is, unless the path is computed. */
+export function findMatches(root: Json, path: JsonPath, budget: Budget): Work<Values> {
+  return new Evaluation(root, budget).evaluate(path.expression, root);
+}
+
+export function follow(from: Json, keys: readonly Key[], budget: Budget): Json | undefined {
+  let value: Json | undefined = from;
+  for (let i = 0; i < keys.length && value !== undefined; i++)
+    value = value.child(keys[i]!, budget);
+  return value;
+}
+
+/** A `false` in the document exists, so it passes. One that was computed does not. */
+function passes(values: Values): boolean {
+  return values.length > 0 && values[0] !== JSON_FALSE;
+}
+
+class Evaluation {
+  constructor(
+    private readonly root: Json,
+    private readonly budget: Budget,
+  ) {}
+
+  *evaluate(expression: Expression, current: Json): Work<Values> {
+    if (this.budget.isDue(1)) yield;
+    if (expression.kind === 'literal') return expression.values;
+    if (expression.kind === 'query')
+      return this.quickly(expression, current) ?? (yield* this.query(expression, current));
+    const operands: Values[] = [];
+    for (const operand of expression.operands) {
+      const values = this.quickly(operand, current) ?? (yield* this.evaluate(operand, current));
+      if (this.budget.isDue(0)) yield;
+      if (expression.kind === 'call') operands.push(values);
+      else if (expression.kind === 'not') return passes(values) ? NO : YES;
+      else if (passes(values) === (expression.kind === 'or')) return passes(values) ? YES : NO;
+    }
+    if (expression.kind !== 'call') return expression.kind === 'and' ? YES : NO;
+    const result = expression.operation(operands, this.budget);
+    return Array.isArray(result) ? result : yield* result;
+  }
+
+  /** The values of what needs no generator. */
+  private quickly(expression: Expression, current: Json): Values | undefined {
+    this.budget.spend(expression.kind === 'query' && expression.selectors.length > 0 ? 0 : 1);
+    if (expression.kind === 'literal') return expression.values;
+    if (expression.kind !== 'query' || expression.keys === undefined) return undefined;
+    const value = follow(
+      expression.from === '$' ? this.root : current,
+      expression.keys,
+      this.budget,
+    );
+    return value === undefined ? [] : [value];
+  }
+
+  private *query({ from, selectors }: Query, current: Json): Work<Values> {
+    let values = [from === '$' ? this.root : current];
+    for (let i = 0; i < selectors.length && values.length > 0; i++) {
+      const found: Json[] = [];
+      // What follows `..` is applied on the way down: the containers are not gathered.
+      const isDeep = selectors[i]!.kind === 'descend';
+      const selector = selectors[isDeep ? ++i : i]!;
+      for (const value of values) {
+        if (this.budget.isDue(1)) yield;
+        if (value.isContainer)
+          yield* isDeep
+            ? this.descend(selector, value, found)
+            : this.select(selector, value, found);
+      }
+      values = found;
+    }
+    return values;
+  }
+
+  private *descend(selector: Selector, container: Json, found: Json[]): Work {
+    yield* this.select(selector, container, found);
+    const cursor = new Cursor(container);
+    for (let child = cursor.next(); child; child = cursor.next()) {
+      if (this.budget.isDue(1)) yield;
+      if (child.isContainer) yield* this.descend(selector, child, found);
+    }
+  }
+
+  private *select(selector: Selector, container: Json, found: Json[]): Work {
+    const { budget } = this;
+    if (selector.kind === 'keys') {
+      for (const key of selector.keys) {
+        const child = container.child(key, budget);
+        if (child !== undefined) addMatch(found, child);
+        if (budget.isDue(0)) yield;
+      }
+    } else if (selector.kind === 'children') {
+      const { filter } = selector;
+      const cursor = new Cursor(container);
+      for (let child = cursor.next(); child; child = cursor.next()) {
+        if (filter === undefined || passes(yield* this.evaluate(filter, child)))
+          addMatch(found, child);
+        if (budget.isDue(1)) yield;
+      }
+    } else if (selector.kind === 'slice' && container.type === ARRAY) {
+      const count = container.count();
+      const start = clampIndex(selector.start, count);
+      const end = clampIndex(selector.end, count);
+      const cursor = new Cursor(container).skip(start);
+      budget.spend(skipSteps(count));
+      for (let i = start; i < end; i += selector.step) {
+        addMatch(found, cursor.next()!);
+        cursor.skip(selector.step - 1);
+        if (budget.isDue(skipSteps(selector.step))) yield;
+      }
+    }
+  }
+}
+
+/** An index, from the end if it is negative, as one from 0 to `count`. */
+export function clampIndex(index: number, count: number): number {
+  return index < 0 ? Math.max(index + count, 0) : Math.min(index, count);
+}
+
+/** What it costs to pass so many elements over: those of one part at most are looked at. */
+function skipSteps(count: number): number {
+  return 1 + (Math.min(count, PART_BYTES) >> 5);
+}

@@ -1,0 +1,83 @@
+/**
+ * Regular expressions in filters. Their time is linear, but one match cannot be interrupted: so the size of a
+ * pattern has a limit, and so has that size times the length of the text.
+ */
+import { RE2JS, RE2JSException } from 're2js';
+import { STRING } from '../value/item.js';
+import type { Json } from '../value/json.js';
+import { type Budget, JsonError, type Work } from '../value/limits.js';
+import { stringBytes } from '../value/scalars.js';
+
+export type Reach = 'whole' | 'anywhere';
+
+const MAX_PATTERN_SIZE = 1000;
+const MAX_MATCH_COST = 200_000;
+const COST_OF_A_STEP = 16;
+/** Steps to compile one unit of a pattern's size. */
+const COMPILE_STEPS = 20;
+const MAX_KEPT = 16;
+const TOKEN =
+  /\\Q.*?(?:\\E|$)|\\[xpP]\{\w*\}|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\[]|\[(?!:\^?\w+:\]))*\]|\{(\d+),?(\d*)\}|./gs;
+
+/** The patterns of each running command. Null: it is none. */
+const COMPILED = new WeakMap<Budget, Map<string, RE2JS | null>>();
+
+/** What is no string, or no pattern, does not match. */
+export function* matchesPattern(
+  text: Json,
+  pattern: Json,
+  reach: Reach,
+  budget: Budget,
+): Work<boolean> {
+  if (text.type !== STRING || pattern.type !== STRING) return false;
+  checkSize(pattern.size);
+  const regex = compiled(stringBytes(pattern).toString(), budget);
+  if (regex === null) return false;
+  const cost = regex.programSize() * text.size;
+  if (cost > MAX_MATCH_COST)
+    throw new JsonError(
+      `ERR the size of the regular expression times the length of the string exceeds the limit of ${MAX_MATCH_COST}`,
+    );
+  if (budget.isDue(10 + Math.floor(cost / COST_OF_A_STEP))) yield;
+  const matcher = regex.matcher(stringBytes(text).toString());
+  return reach === 'whole' ? matcher.matches() : matcher.find();
+}
+
+function compiled(source: string, budget: Budget): RE2JS | null {
+  const kept = COMPILED.get(budget) ?? new Map<string, RE2JS | null>();
+  let regex = kept.get(source);
+  if (regex !== undefined) return regex;
+  const size = sizeOf(source);
+  checkSize(size);
+  budget.spend(size * COMPILE_STEPS);
+  try {
+    regex = RE2JS.compile(source);
+  } catch (error) {
+    if (!(error instanceof RE2JSException)) throw error;
+    regex = null;
+  }
+  if (kept.size === MAX_KEPT) kept.clear();
+  COMPILED.set(budget, kept.set(source, regex));
+  return regex;
+}
+
+function checkSize(size: number): void {
+  if (size > MAX_PATTERN_SIZE)
+    throw new JsonError(`ERR the regular expression exceeds the size limit of ${MAX_PATTERN_SIZE}`);
+}
+
+/** Its characters and classes, with each `{n}` written out. */
+function sizeOf(source: string): number {
+  const groups: number[] = [];
+  let size = 0;
+  let last = 0;
+  for (const [token, least, most] of source.matchAll(TOKEN)) {
+    if (token === '(') groups.push(size);
+    if (least !== undefined) size += last * Math.max(Number(most || least) - 1, 0);
+    else {
+      size += token.startsWith('\\Q') ? token.length : 1;
+      last = token === ')' ? size - (groups.pop() ?? 0) : 1;
+    }
+  }
+  return size;
+}

@@ -1,0 +1,67 @@
+/** What operators and functions ask of their operands. What cannot be computed is nothing, never an error. */
+import { ARRAY, STRING } from '../value/item.js';
+import { Cursor, type Json } from '../value/json.js';
+import { type Budget, JsonError, type Work } from '../value/limits.js';
+import {
+  fitsInt64,
+  isNumber,
+  JSON_FALSE,
+  JSON_TRUE,
+  jsonNumber,
+  numberOf,
+} from '../value/scalars.js';
+import type { Values } from './tree.js';
+
+const MAX_MATCHES = 1_000_000;
+
+export const YES: Values = [JSON_TRUE];
+export const NO: Values = [JSON_FALSE];
+
+export function addMatch(matches: Json[], value: Json): void {
+  if (matches.push(value) > MAX_MATCHES)
+    throw new JsonError(`ERR the path exceeds the limit of ${MAX_MATCHES} matches`);
+}
+
+export function newList(): Values {
+  return Object.assign([], { isList: true as const });
+}
+
+export function isSeveral(values: Values): boolean {
+  return values.length > 1 || values.isList === true;
+}
+
+export function single(values: Values): Json | undefined {
+  return isSeveral(values) ? undefined : values[0];
+}
+
+export function singleNumber(values: Values): number | bigint | undefined {
+  const value = single(values);
+  return value !== undefined && isNumber(value) ? numberOf(value) : undefined;
+}
+
+export function numberResult(n: number | bigint | undefined): Values {
+  if (n === undefined) return [];
+  return (typeof n === 'bigint' ? fitsInt64(n) : Number.isFinite(n)) ? [jsonNumber(n)] : [];
+}
+
+/** Several values themselves, or the elements of one array. */
+export function* elementsOf(values: Values): Generator<Json> {
+  if (isSeveral(values)) yield* values;
+  else if (values[0]?.type === ARRAY) {
+    const cursor = new Cursor(values[0]);
+    for (let child = cursor.next(); child; child = cursor.next()) yield child;
+  }
+}
+
+/** Children of a container, or characters of a string. */
+export function* lengthOf(value: Json, budget: Budget): Work<number | undefined> {
+  if (value.type < STRING) return undefined;
+  budget.spend(1, value.end - value.start);
+  let length = value.count();
+  if (value.isContainer) return length;
+  for (const { bytes, start, end } of value.parts()) {
+    for (let at = start; at < end; at++) if (bytes[at]! >> 6 === 2) length--;
+    if (budget.isDue(1, end - start)) yield;
+  }
+  return length;
+}

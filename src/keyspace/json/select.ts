@@ -1,0 +1,21 @@
+/** Paths for those who want only the texts of their matches: the indexes of search. */
+import type { JsonDocument } from './document.js';
+import { findMatches } from './path/evaluate.js';
+import type { JsonPath } from './path/tree.js';
+import { atOnce, Budget } from './value/limits.js';
+import { Printer } from './value/print.js';
+
+export { compileJsonPath } from './path/compile.js';
+export type { JsonPath };
+
+/** Besides one for every few bytes of the document: a path may go through all of it. */
+const MAX_STEPS = 50_000;
+
+/** The compact text of each match. @throws JsonError if the path takes too many steps */
+export function selectJson({ root }: JsonDocument, path: JsonPath): string[] {
+  const budget = new Budget(MAX_STEPS + (root.size >> 2), 'the limit of search');
+  const printer = new Printer(budget);
+  return atOnce(findMatches(root, path, budget)).map((match) =>
+    atOnce(printer.text(match)).toString(),
+  );
+}

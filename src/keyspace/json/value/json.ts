@@ -1,0 +1,231 @@
+/**
+ * A JSON value. A small one is a view of packed bytes (item.ts). A big string, array or object is a list of parts:
+ *
+ *     [ items 0..799 ] [ items 800..1499 ] [ item 1500, big itself ] [ items 1501..1720 ]
+ *
+ * Parts never change. A change makes a new value that shares all parts but one at each level (rewriter.ts). So a
+ * small change is cheap, a write that fails has done nothing, and a long read keeps the value that it began with.
+ */
+import {
+  ARRAY,
+  bodyAt,
+  endAt,
+  escapedBytes,
+  hasBody,
+  OBJECT,
+  quickHash,
+  type Span,
+  STRING,
+  skipItems,
+  typeAt,
+} from './item.js';
+import type { Budget } from './limits.js';
+import { mayHaveName } from './name-filter.js';
+
+/** The most bytes of a small value, and of a part with more than one child. */
+export const PART_BYTES = 16 * 1024;
+export const NO_BYTES = Buffer.alloc(0);
+/** What a part costs besides its bytes. */
+const PART_OVERHEAD = 280;
+
+/** Children that follow each other, or a piece of a string. */
+export class Part implements Span {
+  /** What it costs. 0: it is only a view of others' bytes, which no big value may keep. */
+  memoryBytes = 0;
+
+  /**
+   * @param count children, or bytes of the string
+   * @param big the one child; `bytes` hold only its name then
+   */
+  constructor(
+    readonly bytes: Uint8Array,
+    readonly start: number,
+    readonly end: number,
+    readonly count: number,
+    readonly big: Big | undefined = undefined,
+  ) {}
+
+  /** Its bytes are its own. */
+  own(): this {
+    this.memoryBytes = PART_OVERHEAD + this.bytes.length + (this.big?.memoryBytes ?? 0);
+    return this;
+  }
+}
+
+export class Big {
+  readonly count: number = 0;
+  readonly memoryBytes: number = 0;
+
+  constructor(
+    readonly type: number,
+    readonly parts: readonly Part[],
+  ) {
+    for (const part of parts) {
+      this.count += part.count;
+      this.memoryBytes += part.memoryBytes;
+    }
+  }
+}
+
+export class Json implements Span {
+  /** Where it was found: it is child number `index` of `parent`. */
+  parent: Json | undefined = undefined;
+  index = 0;
+
+  /** The span is the body of a small value. */
+  constructor(
+    readonly type: number,
+    readonly bytes: Uint8Array,
+    readonly start: number,
+    readonly end: number,
+    readonly big: Big | undefined = undefined,
+  ) {}
+
+  static at(bytes: Uint8Array, at: number): Json {
+    return new Json(typeAt(bytes, at), bytes, bodyAt(bytes, at), endAt(bytes, at));
+  }
+
+  static of(big: Big): Json {
+    return new Json(big.type, NO_BYTES, 0, 0, big);
+  }
+
+  static empty(type: number): Json {
+    return new Json(type, NO_BYTES, 0, 0);
+  }
+
+  get isContainer(): boolean {
+    return this.type >= ARRAY;
+  }
+
+  get size(): number {
+    return this.big?.memoryBytes ?? this.end - this.start;
+  }
+
+  /** Containers around it. */
+  get depth(): number {
+    return this.parent === undefined ? 0 : this.parent.depth + 1;
+  }
+
+  /** Children of a container, or bytes of a string. */
+  count(): number {
+    const { big, bytes, end, type } = this;
+    if (big !== undefined) return big.count;
+    let count = 0;
+    for (let at = this.start; at < end; count++)
+      at = type === STRING ? at + escapedBytes(bytes, at) : endAt(bytes, at);
+    return type === OBJECT ? count / 2 : count;
+  }
+
+  parts(): readonly Part[] {
+    return this.big?.parts ?? [new Part(this.bytes, this.start, this.end, this.count())];
+  }
+
+  /** @param key a name, or an index, from the end if it is negative */
+  child(key: Json | number, budget: Budget): Json | undefined {
+    budget.spend(1 + ((this.big?.parts.length ?? 0) >> 3), this.end - this.start);
+    if (typeof key !== 'number') return this.type === OBJECT ? this.member(key, budget) : undefined;
+    if (this.type !== ARRAY) return undefined;
+    if (this.big !== undefined) budget.spend(0, PART_BYTES);
+    const index = key < 0 ? key + this.count() : key;
+    return index < 0 ? undefined : new Cursor(this).skip(index).next();
+  }
+
+  /** Tells the value that it is child number `index` of this one. */
+  adopt(child: Json, index: number): Json {
+    child.parent = this;
+    child.index = index;
+    return child;
+  }
+
+  private member(name: Json, budget: Budget): Json | undefined {
+    if (this.big === undefined) return this.memberIn(this, name, 0);
+    const hash = quickHash(name.bytes, name.start, name.end);
+    let index = 0;
+    for (const part of this.big.parts) {
+      if (mayHaveName(part.bytes, part.end, hash)) {
+        budget.spend(part.count >> 4);
+        const found = this.memberIn(part, name, index);
+        if (found !== undefined) return found;
+      }
+      index += part.count;
+    }
+    return undefined;
+  }
+
+  private memberIn(
+    { big, bytes, start, end }: Part | Json,
+    name: Json,
+    first: number,
+  ): Json | undefined {
+    for (let at = start, index = first; at < end; index++) {
+      const value = endAt(bytes, at);
+      if (hasBody(bytes, at, value, name))
+        return this.adopt(big === undefined ? Json.at(bytes, value) : Json.of(big), index);
+      at = big === undefined ? endAt(bytes, value) : end;
+    }
+    return undefined;
+  }
+}
+
+/** Goes through the children of an array or object. */
+export class Cursor {
+  private bytes: Uint8Array;
+  private at: number;
+  private end: number;
+  private big: Big | undefined = undefined;
+  private nextPart = 0;
+  private index = 0;
+  private nameAt = 0;
+
+  constructor(private readonly container: Json) {
+    this.bytes = container.bytes;
+    this.at = container.start;
+    this.end = container.end;
+  }
+
+  /** Of the member that `next` has given. A name is always a view, however long. */
+  get name(): Json {
+    return Json.at(this.bytes, this.nameAt);
+  }
+
+  next(): Json | undefined {
+    if (this.at >= this.end && !this.enterPart()) return undefined;
+    const { big, bytes, container } = this;
+    this.nameAt = this.at;
+    if (container.type === OBJECT) this.at = endAt(bytes, this.at);
+    const child = big === undefined ? Json.at(bytes, this.at) : Json.of(big);
+    if (big === undefined) this.at = child.end;
+    return container.adopt(child, this.index++);
+  }
+
+  skip(count: number): this {
+    const goal = this.index + count;
+    const width = this.container.type === OBJECT ? 2 : 1;
+    while (this.index < goal) {
+      if (this.at < this.end) {
+        this.at = skipItems(this.bytes, this.at, width);
+        this.index++;
+        continue;
+      }
+      const part = this.container.big?.parts[this.nextPart];
+      if (part === undefined) break;
+      if (this.index + part.count > goal) this.enterPart();
+      else {
+        this.index += part.count;
+        this.nextPart++;
+      }
+    }
+    return this;
+  }
+
+  private enterPart(): boolean {
+    const part = this.container.big?.parts[this.nextPart];
+    if (part === undefined) return false;
+    this.nextPart++;
+    this.bytes = part.bytes;
+    this.at = part.start;
+    this.end = part.end;
+    this.big = part.big;
+    return true;
+  }
+}

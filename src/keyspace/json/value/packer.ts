@@ -1,0 +1,98 @@
+/** Writes items (item.ts) for those who read JSON in some other form. */
+import { copyBytes, moveBytes } from '../../../datastructs/move-bytes.js';
+import { endAt, headBytes, OBJECT, quickHash, skipItems, writeHead } from './item.js';
+import type { Json } from './json.js';
+
+/** Up to so many names, each is compared with each. */
+const FEW_NAMES = 48;
+
+export class Packer {
+  length = 0;
+
+  /** @param bytes to begin with */
+  constructor(public bytes: Buffer) {}
+
+  /** @returns the place of the item, for `close` */
+  open(type: number): number {
+    const at = this.length;
+    this.reserve(3);
+    this.length += headBytes(type, 0);
+    return at;
+  }
+
+  close(at: number, type: number): void {
+    const body = at + headBytes(type, 0);
+    if (type === OBJECT) this.dropRepeatedNames(body);
+    const length = this.length - body;
+    const more = at + headBytes(type, length) - body;
+    if (more > 0) {
+      moveBytes(this.reserve(more), body + more, body, this.length);
+      this.length += more;
+    }
+    writeHead(this.bytes, at, type, length);
+  }
+
+  /** More of the open item's body. */
+  append(source: Uint8Array, start: number, end: number): void {
+    copyBytes(source, start, end - start, this.reserve(end - start), this.length);
+    this.length += end - start;
+  }
+
+  item(type: number, source: Uint8Array, start: number, end: number): void {
+    this.length = writeHead(this.reserve(5), this.length, type, end - start);
+    this.append(source, start, end);
+  }
+
+  value({ type, bytes, start, end }: Json): void {
+    this.item(type, bytes, start, end);
+  }
+
+  ascii(type: number, body: string): void {
+    const bytes = this.reserve(5 + body.length);
+    let at = writeHead(bytes, this.length, type, body.length);
+    for (let i = 0; i < body.length; i++) bytes[at++] = body.charCodeAt(i);
+    this.length = at;
+  }
+
+  private reserve(more: number): Buffer {
+    if (this.length + more > this.bytes.length) {
+      const bytes = Buffer.allocUnsafe(2 * this.length + more);
+      this.bytes.copy(bytes, 0, 0, this.length);
+      this.bytes = bytes;
+    }
+    return this.bytes;
+  }
+
+  /** Of members with one name the last wins, at the place of the first. */
+  private dropRepeatedNames(body: number): void {
+    const hashes: number[] = [];
+    for (let at = body; at < this.length; at = skipItems(this.bytes, at, 2))
+      hashes.push(quickHash(this.bytes, at, endAt(this.bytes, at)));
+    const suspects = repeatedAmong(hashes);
+    if (suspects === undefined) return;
+    const old = Buffer.from(this.bytes.subarray(body, this.length));
+    const members: number[] = [];
+    const places = new Map<string, number>();
+    for (let at = 0, i = 0; at < old.length; at = skipItems(old, at, 2), i++) {
+      let place = members.length;
+      if (suspects.has(hashes[i]!)) {
+        const name = old.toString('latin1', at, endAt(old, at));
+        place = places.get(name) ?? place;
+        places.set(name, place);
+      }
+      members[place] = at;
+    }
+    this.length = body;
+    for (const at of members) this.append(old, at, skipItems(old, at, 2));
+  }
+}
+
+function repeatedAmong(hashes: number[]): Set<number> | undefined {
+  const repeated =
+    hashes.length <= FEW_NAMES
+      ? hashes.filter((hash, i) => hashes.indexOf(hash) < i)
+      : Int32Array.from(hashes)
+          .sort()
+          .filter((hash, i, sorted) => hash === sorted[i + 1]);
+  return repeated.length === 0 ? undefined : new Set(repeated);
+}

@@ -1,0 +1,197 @@
+/**
+ * Makes a value out of another, from front to back: keep so many children, drop so many, add one. Parts that are kept
+ * whole are shared. Neighbours that fit into one part are joined, so parts are half full on average at least.
+ */
+import { copyBytes } from '../../../datastructs/move-bytes.js';
+import {
+  ARRAY,
+  endAt,
+  escapedBytes,
+  headBytes,
+  OBJECT,
+  STRING,
+  skipItems,
+  writeHead,
+} from './item.js';
+import { Big, Json, PART_BYTES, Part } from './json.js';
+import { Budget } from './limits.js';
+import { filterBytes, writeFilter } from './name-filter.js';
+
+/** Steps that it takes to get new bytes. */
+const ALLOCATION_STEPS = 3;
+
+export class Rewriter {
+  private readonly type: number;
+  private readonly source: readonly Part[];
+  // The place in the source: the part, its children and bytes that are passed, all children that are passed.
+  private part = 0;
+  private passed = 0;
+  private offset = 0;
+  private index = 0;
+
+  private readonly done: Part[] = [];
+  /** What the next part will be made of. */
+  private pieces: Part[] = [];
+  private length = 0;
+
+  constructor(
+    source: Json,
+    private readonly budget: Budget,
+  ) {
+    this.type = source.type;
+    this.source = source.parts();
+    budget.spend(ALLOCATION_STEPS + (this.source.length >> 2));
+  }
+
+  /** Keeps the children before this index of the source; by default all. */
+  keepUntil(index = Number.POSITIVE_INFINITY): this {
+    for (let piece = this.take(index); piece; piece = this.take(index)) this.addPiece(piece);
+    return this;
+  }
+
+  dropUntil(index = Number.POSITIVE_INFINITY): this {
+    while (this.take(index) !== undefined);
+    return this;
+  }
+
+  /** Keeps what is before that child, and puts the value in its place; undefined: nothing. */
+  replace(index: number, value: Json | undefined): this {
+    const { bytes, start } = this.keepUntil(index).take(index + 1)!;
+    if (value === undefined) return this;
+    return this.add(value, this.type === OBJECT ? Json.at(bytes, start) : undefined);
+  }
+
+  add(value: Json, name?: Json): this {
+    const nameBytes = name === undefined ? 0 : itemBytes(name);
+    const bytes = Buffer.allocUnsafe(nameBytes + (value.big === undefined ? itemBytes(value) : 0));
+    this.budget.spend(ALLOCATION_STEPS);
+    if (name !== undefined) writeItem(bytes, 0, name);
+    if (value.big === undefined) writeItem(bytes, nameBytes, value);
+    this.addPiece(new Part(bytes, 0, bytes.length, 1, value.big));
+    return this;
+  }
+
+  addPiece(piece: Part): void {
+    if (piece.count === 0) return;
+    const length = piece.end - piece.start;
+    if (piece.big !== undefined || this.length + length > PART_BYTES) this.closePart();
+    this.pieces.push(piece);
+    this.length += length;
+    if (piece.big !== undefined) this.closePart();
+  }
+
+  /** Keeps the rest. */
+  finish(): Json {
+    const { done, length, type } = this.keepUntil();
+    if (done.length === 0 && length <= PART_BYTES)
+      return new Json(type, this.join(Buffer.allocUnsafe(length)), 0, length);
+    this.closePart();
+    return Json.of(new Big(type, done));
+  }
+
+  /** The next children of the source, as far as they are in one part and before `index`. */
+  private take(index: number): Part | undefined {
+    const part = this.source[this.part];
+    if (part === undefined || this.index >= index) return undefined;
+    const left = part.count - this.passed;
+    const count = Math.min(left, index - this.index) | 0;
+    const start = part.start + this.offset;
+    this.index += count;
+    if (count === left) {
+      this.part++;
+      this.passed = 0;
+      this.offset = 0;
+      return count === part.count ? part : new Part(part.bytes, start, part.end, count);
+    }
+    const end = skipItems(part.bytes, start, this.type === OBJECT ? 2 * count : count);
+    this.passed += count;
+    this.offset = end - part.start;
+    return new Part(part.bytes, start, end, count);
+  }
+
+  private closePart(): void {
+    const { length, pieces, type } = this;
+    if (pieces.length === 0) return;
+    this.length = 0;
+    if (pieces.length === 1 && pieces[0]!.memoryBytes > 0) {
+      this.done.push(pieces.pop()!);
+      return;
+    }
+    const count = pieces.reduce((sum, piece) => sum + piece.count, 0);
+    const bytes = this.join(
+      Buffer.allocUnsafeSlow(length + (type === OBJECT ? filterBytes(count) : 0)),
+    );
+    if (type === OBJECT) writeFilter(bytes, length);
+    this.done.push(new Part(bytes, 0, length, count, pieces[0]!.big).own());
+    this.pieces = [];
+  }
+
+  private join(target: Uint8Array): Uint8Array {
+    this.budget.spend(ALLOCATION_STEPS, target.length);
+    let at = 0;
+    for (const { bytes, start, end } of this.pieces) {
+      copyBytes(bytes, start, end - start, target, at);
+      at += end - start;
+    }
+    return target;
+  }
+}
+
+/** What a small value takes with its head. */
+export function itemBytes({ type, start, end }: Json): number {
+  return headBytes(type, end - start) + end - start;
+}
+
+export function writeItem(target: Uint8Array, at: number, { type, bytes, start, end }: Json): void {
+  copyBytes(bytes, start, end - start, target, writeHead(target, at, type, end - start));
+}
+
+/** The same value, which no longer depends on the bytes that it is a view of. A long one is cut into parts. */
+export function detach(value: Json): Json {
+  const { bytes, end, start, type } = value;
+  if (value.big !== undefined) return value;
+  if (end - start > PART_BYTES) return type === STRING ? cutString(value) : cutContainer(value);
+  const copy = Buffer.allocUnsafe(end - start);
+  copyBytes(bytes, start, end - start, copy, 0);
+  return new Json(type, copy, 0, copy.length);
+}
+
+function cutString({ bytes, start, end }: Json): Json {
+  const out = new Rewriter(Json.empty(STRING), new Budget());
+  for (let at = start; at < end; ) {
+    const first = at;
+    const stop = Math.min(end, at + PART_BYTES);
+    let count = 0;
+    for (; at < stop; count++) at += escapedBytes(bytes, at);
+    out.addPiece(new Part(bytes, first, at, count));
+  }
+  return out.finish();
+}
+
+function cutContainer({ type, bytes, start, end }: Json): Json {
+  const out = new Rewriter(Json.empty(type), new Budget());
+  let first = start;
+  let count = 0;
+  for (let at = start, next = 0; at < end; at = next) {
+    const value = type === ARRAY ? at : endAt(bytes, at);
+    next = endAt(bytes, value);
+    if (next - first > PART_BYTES) {
+      out.addPiece(new Part(bytes, first, at, count));
+      first = at;
+      count = 0;
+    }
+    if (next - at <= PART_BYTES) count++;
+    else {
+      out.add(detach(Json.at(bytes, value)), type === ARRAY ? undefined : Json.at(bytes, at));
+      first = next;
+    }
+  }
+  out.addPiece(new Part(bytes, first, end, count));
+  return out.finish();
+}
+
+export function joinStrings(first: Json, second: Json, budget: Budget): Json {
+  const out = new Rewriter(first, budget).keepUntil();
+  for (const part of second.parts()) out.addPiece(part);
+  return out.finish();
+}
