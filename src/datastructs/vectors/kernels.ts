@@ -1,0 +1,37 @@
+/**
+ * The inner loops of a vector search: `n` cells from `a[i]` and from `b[j]`. Each is monomorphic and allocates
+ * nothing (bench: knn). Several sums run side by side, and `| 0` spares the checks for overflow.
+ */
+
+export type Kernel<Page> = (a: Page, i: number, b: Page, j: number, n: number) => number;
+
+export const dotOfFloats: Kernel<Float32Array> = (a, i, b, j, n) => {
+  const end = (i + n) | 0;
+  let even = 0;
+  let odd = 0;
+  for (const last = end - 7; i < last; i = (i + 8) | 0, j = (j + 8) | 0) {
+    even += a[i] * b[j] + a[(i + 1) | 0] * b[(j + 1) | 0];
+    odd += a[(i + 2) | 0] * b[(j + 2) | 0] + a[(i + 3) | 0] * b[(j + 3) | 0];
+    even += a[(i + 4) | 0] * b[(j + 4) | 0] + a[(i + 5) | 0] * b[(j + 5) | 0];
+    odd += a[(i + 6) | 0] * b[(j + 6) | 0] + a[(i + 7) | 0] * b[(j + 7) | 0];
+  }
+  while (i < end) even += a[i++] * b[j++];
+  return even + odd;
+};
+
+export const squaredDistance: Kernel<Float32Array> = (a, i, b, j, n) => {
+  const end = (i + n) | 0;
+  let sum = 0;
+  for (const last = end - 3; i < last; i = (i + 4) | 0, j = (j + 4) | 0) {
+    const p = a[i] - b[j];
+    const q = a[(i + 1) | 0] - b[(j + 1) | 0];
+    const r = a[(i + 2) | 0] - b[(j + 2) | 0];
+    const s = a[(i + 3) | 0] - b[(j + 3) | 0];
+    sum += p * p + q * q + (r * r + s * s);
+  }
+  while (i < end) {
+    const p = a[i++] - b[j++];
+    sum += p * p;
+  }
+  return sum;
+};

@@ -1,0 +1,112 @@
+/** One level of a graph: its nodes, and links between them. Every link goes both ways. */
+import { Rows } from './rows.js';
+
+/** The vectors that a graph is about. */
+export interface Space {
+  /** Of one distance: see SLICE_WORK. */
+  readonly work: number;
+  /** The same in both directions, and never NaN. */
+  distance(a: number, b: number): number;
+}
+
+const MAP_ENTRY_BYTES = 40;
+
+export class Layer {
+  size = 0;
+  private readonly counts = new Rows(Int32Array, 1);
+  private readonly targets: Rows<Int32Array>;
+  /** NaN: not measured yet. */
+  private readonly lengths: Rows<Float32Array>;
+  /** The row of each node. Level 0 has all nodes, and their ids are their rows. */
+  private readonly rows: Map<number, number> | undefined;
+  private readonly freeRows: number[] = [];
+
+  constructor(
+    private readonly space: Space,
+    level: number,
+    private readonly room: number,
+  ) {
+    this.targets = new Rows(Int32Array, room);
+    this.lengths = new Rows(Float32Array, room);
+    this.rows = level > 0 ? new Map() : undefined;
+  }
+
+  get memoryBytes(): number {
+    const { counts, targets, rows } = this;
+    return counts.memoryBytes + 2 * targets.memoryBytes + (rows?.size ?? 0) * MAP_ENTRY_BYTES;
+  }
+
+  add(id: number): void {
+    this.rows?.set(id, this.freeRows.pop() ?? this.size);
+    this.size++;
+    this.targets.make(this.rowOf(id));
+    this.lengths.make(this.rowOf(id));
+  }
+
+  /** @returns the neighbours that it had */
+  remove(id: number): Int32Array {
+    const neighbours = this.links(id).slice();
+    for (const other of neighbours) this.unlink(id, other);
+    const row = this.rowOf(id);
+    if (this.rows?.delete(id)) this.freeRows.push(row);
+    this.size--;
+    return neighbours;
+  }
+
+  degree(id: number): number {
+    return this.counts.get(this.rowOf(id));
+  }
+
+  hasRoom(id: number): boolean {
+    return this.degree(id) < this.room;
+  }
+
+  /** Void after a change. */
+  links(id: number): Int32Array {
+    const row = this.rowOf(id);
+    return this.targets.view(row, this.counts.get(row));
+  }
+
+  /** The distance to each of `links(id)`. Void after a change. */
+  distances(id: number): Float32Array {
+    const links = this.links(id);
+    const lengths = this.lengths.view(this.rowOf(id), links.length);
+    for (let i = 0; i < links.length; i++)
+      if (Number.isNaN(lengths[i])) lengths[i] = this.space.distance(id, links[i]);
+    return lengths;
+  }
+
+  /** Both have room, and are not linked yet. */
+  link(a: number, b: number, distance = NaN): void {
+    this.append(this.rowOf(a), b, distance);
+    this.append(this.rowOf(b), a, distance);
+  }
+
+  unlink(a: number, b: number): void {
+    this.drop(a, b);
+    this.drop(b, a);
+  }
+
+  private rowOf(id: number): number {
+    return this.rows === undefined ? id : this.rows.get(id)!;
+  }
+
+  private append(row: number, target: number, distance: number): void {
+    const count = this.counts.get(row);
+    const at = this.targets.start(row) + count;
+    this.targets.page(row)[at] = target;
+    this.lengths.page(row)[at] = distance;
+    this.counts.set(row, count + 1);
+  }
+
+  private drop(id: number, target: number): void {
+    const row = this.rowOf(id);
+    const links = this.links(id);
+    const lengths = this.lengths.view(row);
+    const at = links.indexOf(target);
+    const last = links.length - 1;
+    links[at] = links[last];
+    lengths[at] = lengths[last];
+    this.counts.set(row, last);
+  }
+}

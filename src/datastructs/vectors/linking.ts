@@ -1,0 +1,93 @@
+/**
+ * Which links a node gets, and what takes their place when it goes.
+ *
+ * A full node gives up a link only if there is another way to its far end. So a new node never cuts the graph in
+ * two, not even where thousands of vectors are equal.
+ */
+import type { Layer, Space } from './layer.js';
+import type { Neighbour } from './nearest.js';
+
+export class Linker {
+  /** @param maxDistances how many one call may measure */
+  constructor(
+    private readonly space: Space,
+    private readonly m: number,
+    private readonly maxDistances: number,
+  ) {}
+
+  /** @param id has no links in the layer @param candidates nearest first */
+  connect(layer: Layer, id: number, candidates: readonly Neighbour[]): void {
+    const { space, m } = this;
+    const chosen: number[] = [];
+    const passed: Neighbour[] = [];
+    let left = this.maxDistances;
+    // Links should lead in different directions: who is nearer to a chosen one is reached through that.
+    for (const candidate of candidates) {
+      if (chosen.length === m) break;
+      const isBehind = (other: number) =>
+        left-- > 0 && space.distance(other, candidate.id) < candidate.distance;
+      if (chosen.some(isBehind)) passed.push(candidate);
+      else if (tryLink(layer, id, candidate)) chosen.push(candidate.id);
+    }
+    if (chosen.length === 0 && candidates.length > 0) splice(layer, id, candidates[0]);
+    for (const candidate of passed) {
+      if (2 * layer.degree(id) >= m) break;
+      tryLink(layer, id, candidate);
+    }
+  }
+
+  /** Links the neighbours of a node that has gone with each other: each to the nearest that it lacks. */
+  mend(layer: Layer, orphans: Int32Array): void {
+    const served = new Set<number>();
+    const tries = Math.min(orphans.length - 1, Math.ceil(this.maxDistances / orphans.length));
+    for (const [i, id] of orphans.entries()) {
+      const links = layer.links(id);
+      if (served.has(id) && links.length >= this.m) continue;
+      let best: Neighbour | undefined;
+      for (let step = 1; step <= tries; step++) {
+        const other = orphans[(i + step) % orphans.length];
+        if (!layer.hasRoom(other) || links.includes(other)) continue;
+        const distance = this.space.distance(id, other);
+        if (best === undefined || distance < best.distance) best = { id: other, distance };
+      }
+      if (best === undefined) continue;
+      layer.link(id, best.id, best.distance);
+      served.add(best.id);
+    }
+  }
+}
+
+function tryLink(layer: Layer, id: number, to: Neighbour): boolean {
+  if (!layer.hasRoom(to.id) && !dropLink(layer, to.id, to.distance)) return false;
+  layer.link(id, to.id, to.distance);
+  return true;
+}
+
+/** How many of its longest links a full node thinks of giving up. */
+const DROP_TRIES = 8;
+
+/** Drops a link that is longer than `distance`, and whose ends have a neighbour in common. */
+function dropLink(layer: Layer, id: number, distance: number): boolean {
+  const links = layer.links(id);
+  const lengths = layer.distances(id);
+  const longer: number[] = [];
+  for (let i = 0; i < links.length; i++) if (lengths[i] > distance) longer.push(i);
+  longer.sort((a, b) => lengths[b] - lengths[a]);
+  for (const i of longer.slice(0, DROP_TRIES)) {
+    const beyond = layer.links(links[i]);
+    if (4 * beyond.length <= links.length || !beyond.some((other) => links.includes(other)))
+      continue;
+    layer.unlink(id, links[i]);
+    return true;
+  }
+  return false;
+}
+
+/** Puts a node into the longest link of a full one. */
+function splice(layer: Layer, id: number, to: Neighbour): void {
+  const lengths = layer.distances(to.id);
+  const far = layer.links(to.id)[lengths.indexOf(Math.max(...lengths))];
+  layer.unlink(to.id, far);
+  layer.link(id, to.id, to.distance);
+  layer.link(id, far);
+}

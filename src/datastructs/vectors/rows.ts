@@ -1,0 +1,62 @@
+/** A table of numbers with rows of one width. It lies in pages, so growing never copies much. */
+
+export type Cells = Float32Array | Int32Array | Int8Array;
+
+const PAGE_CELLS = 1 << 16;
+
+export class Rows<Page extends Cells> {
+  memoryBytes = 0;
+  private readonly pages: Page[] = [];
+  private readonly shift: number;
+  private readonly mask: number;
+
+  constructor(
+    private readonly PageType: new (length: number) => Page,
+    readonly width: number,
+  ) {
+    this.shift = Math.max(0, Math.floor(Math.log2(PAGE_CELLS / width)));
+    this.mask = (1 << this.shift) - 1;
+  }
+
+  /** Of a row that was made. Void after the next `make`. */
+  page(row: number): Page {
+    return this.pages[row >> this.shift];
+  }
+
+  /** Where the row begins in its page. */
+  start(row: number): number {
+    return (row & this.mask) * this.width;
+  }
+
+  /** Of a row that was made. Void after the next `make`. */
+  view(row: number, length = this.width): Page {
+    const start = this.start(row);
+    return this.page(row).subarray(start, start + length) as Page;
+  }
+
+  /** The first cell of a row; 0 if it was never made. */
+  get(row: number): number {
+    return this.page(row)?.[this.start(row)] ?? 0;
+  }
+
+  set(row: number, first: number): void {
+    this.make(row);
+    this.page(row)[this.start(row)] = first;
+  }
+
+  write(row: number, cells: ArrayLike<number>): void {
+    this.make(row);
+    this.page(row).set(cells, this.start(row));
+  }
+
+  /** The first page grows by doubling: most tables are small. */
+  make(row: number): void {
+    const old: Page | undefined = this.page(row);
+    if (old !== undefined && this.start(row) < old.length) return;
+    const rows = row > this.mask ? this.mask + 1 : 1 << (32 - Math.clz32(row));
+    const page = new this.PageType(rows * this.width);
+    if (old !== undefined) page.set(old);
+    this.memoryBytes += page.byteLength - (old?.byteLength ?? 0);
+    this.pages[row >> this.shift] = page;
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * The vectors of one field of a search index, by the ids of their documents: small numbers that are used again.
+ * Linking a vector into the graph takes a thousand times as long as storing it, so it is put off. A search scans
+ * the vectors that wait.
+ */
+import { Hnsw } from './hnsw.js';
+import { dotOfFloats, type Kernel, squaredDistance } from './kernels.js';
+import { type Accepts, type DistanceTo, Nearest, type Neighbour, scan } from './nearest.js';
+import { Rows } from './rows.js';
+
+export type Metric = 'l2' | 'ip' | 'cosine';
+
+export interface VectorIndexOptions {
+  readonly dimensions: number;
+  readonly metric: Metric;
+  /** Without it all searches are exact. */
+  readonly graph?: { readonly m: number; readonly efConstruction: number };
+}
+
+export interface NearestOptions {
+  /** How many candidates a walk through the graph keeps; at least `k`. */
+  readonly ef?: number;
+  readonly exact?: boolean;
+  readonly accepts?: Accepts;
+}
+
+const DEFAULT_EF = 64;
+/** Up to so many vectors, and so many for each candidate, a scan is about as quick as a walk. */
+const SCAN_SIZE = 500;
+const SCAN_SIZE_PER_CANDIDATE = 8;
+
+const PRESENT = 1;
+const WAITING = 2;
+
+export class VectorIndex {
+  size = 0;
+  private readonly vectors: Rows<Float32Array>;
+  private readonly flags = new Rows(Int8Array, 1);
+  private readonly graph: Hnsw | undefined;
+  /** Each id once. Some may have been deleted since. */
+  private readonly waiting: number[] = [];
+  private idEnd = 0;
+  private changes = 0;
+
+  constructor(private readonly options: VectorIndexOptions) {
+    const { dimensions, graph } = options;
+    const vectors = new Rows<Float32Array>(Float32Array, dimensions);
+    const distance = (a: number, b: number) => this.measure(vectors.page(a), vectors.start(a), b);
+    this.vectors = vectors;
+    this.graph = graph && new Hnsw({ work: dimensions, distance }, graph.m);
+  }
+
+  get memoryBytes(): number {
+    const { vectors, flags, graph, waiting } = this;
+    return vectors.memoryBytes + flags.memoryBytes + (graph?.memoryBytes ?? 0) + 8 * waiting.length;
+  }
+
+  has(id: number): boolean {
+    return (this.flags.get(id) & PRESENT) !== 0;
+  }
+
+  /** Copies the vector. The same one again costs no linking. */
+  set(id: number, vector: Float32Array): void {
+    const cells = this.prepare(vector);
+    if (this.has(id) && this.vectors.view(id).every((x, i) => x === cells[i])) return;
+    this.delete(id);
+    this.vectors.write(id, cells);
+    if (this.graph !== undefined && this.flags.get(id) !== WAITING) this.waiting.push(id);
+    this.flags.set(id, PRESENT | WAITING);
+    this.idEnd = Math.max(this.idEnd, id + 1);
+    this.size++;
+  }
+
+  delete(id: number): void {
+    if (!this.has(id)) return;
+    this.graph?.remove(id);
+    this.flags.set(id, this.flags.get(id) & WAITING);
+    this.size--;
+    this.changes++;
+  }
+
+  /** Links one vector. @returns false if none waits */
+  linkSome(): boolean {
+    const id = this.waiting.pop();
+    if (id === undefined) return false;
+    this.flags.set(id, this.flags.get(id) & PRESENT);
+    if (this.has(id)) this.graph!.insert(id, this.options.graph!.efConstruction);
+    return true;
+  }
+
+  /** Squared L2, 1 - dot product or 1 - cosine, rounded to 32 bits. Infinity for NaN, or an id without vector. */
+  distanceFrom(query: Float32Array): DistanceTo {
+    const cells = this.prepare(query);
+    return (id) => (this.has(id) ? this.measure(cells, 0, id) : Infinity);
+  }
+
+  /** The index may change between yields. @returns nearest first */
+  *nearest(
+    query: Float32Array,
+    k: number,
+    options: NearestOptions = {},
+  ): Generator<void, Neighbour[]> {
+    if (k < 1) return [];
+    const distanceTo = this.distanceFrom(query);
+    const ef = Math.max(k, options.ef ?? DEFAULT_EF);
+    const linked = this.graph?.layers[0]?.size ?? 0;
+    if (!options.exact && linked > Math.max(SCAN_SIZE, ef * SCAN_SIZE_PER_CANDIDATE)) {
+      const found = yield* this.walk(distanceTo, ef, options.accepts);
+      if (found.length >= k) return found.slice(0, k);
+    }
+    return yield* this.scanAll(distanceTo, k, Infinity, options.accepts);
+  }
+
+  /** Exact. @returns nearest first */
+  within(
+    query: Float32Array,
+    radius: number,
+    { accepts }: { accepts?: Accepts } = {},
+  ): Generator<void, Neighbour[]> {
+    return this.scanAll(this.distanceFrom(query), Infinity, Math.fround(radius), accepts);
+  }
+
+  /** @returns nothing where the filter refuses so many that a scan is better */
+  private *walk(
+    distanceTo: DistanceTo,
+    ef: number,
+    accepts?: Accepts,
+  ): Generator<void, Neighbour[]> {
+    const { changes, waiting } = this;
+    const best = new Nearest(ef);
+    // These first: one that is linked meanwhile is then met twice, rather than never.
+    yield* scan(waiting.length, this.options.dimensions, (i) => {
+      const id = waiting.at(i);
+      if (id !== undefined && this.has(id) && accepts?.(id) !== false) best.add(id, distanceTo(id));
+    });
+    const maxVisits = accepts && Math.max(SCAN_SIZE, this.size >> 3);
+    let visits = 0;
+    const counted: DistanceTo = (id) => {
+      visits++;
+      return distanceTo(id);
+    };
+    const linked = yield* this.graph!.search({ distanceTo: counted, ef, accepts, maxVisits });
+    if (maxVisits !== undefined && visits >= maxVisits) return [];
+    if (best.size === 0 && changes === this.changes) return linked;
+    return yield* this.measureAgain(
+      linked.concat(yield* best.drain()),
+      distanceTo,
+      Infinity,
+      accepts,
+    );
+  }
+
+  private *scanAll(
+    distanceTo: DistanceTo,
+    k: number,
+    radius: number,
+    accepts?: Accepts,
+  ): Generator<void, Neighbour[]> {
+    const { changes } = this;
+    const best = new Nearest(k);
+    yield* scan(
+      this.idEnd,
+      this.options.dimensions,
+      this.collector(best, distanceTo, radius, accepts),
+    );
+    const found = yield* best.drain();
+    if (changes === this.changes) return found;
+    return yield* this.measureAgain(found, distanceTo, radius, accepts);
+  }
+
+  /** For results of which some may be gone, changed or repeated. */
+  private *measureAgain(
+    found: Neighbour[],
+    distanceTo: DistanceTo,
+    radius: number,
+    accepts?: Accepts,
+  ): Generator<void, Neighbour[]> {
+    const best = new Nearest();
+    const collect = this.collector(best, distanceTo, radius, accepts);
+    const seen = new Set<number>();
+    yield* scan(found.length, this.options.dimensions, (i) => {
+      if (!seen.has(found[i].id)) collect(found[i].id);
+      seen.add(found[i].id);
+    });
+    return (yield* best.drain()).filter(({ id }) => this.has(id));
+  }
+
+  private collector(best: Nearest, distanceTo: DistanceTo, radius: number, accepts?: Accepts) {
+    return (id: number): void => {
+      if (!this.has(id) || accepts?.(id) === false) return;
+      const distance = distanceTo(id);
+      if (distance <= radius) best.add(id, distance);
+    };
+  }
+
+  /** @returns a copy; for the cosine, of length 1 */
+  private prepare(vector: Float32Array): Float32Array {
+    const { dimensions, metric } = this.options;
+    if (vector.length !== dimensions)
+      throw new RangeError(`The vector has ${vector.length} dimensions, the index ${dimensions}`);
+    const cells = vector.slice();
+    if (metric !== 'cosine') return cells;
+    const length = Math.sqrt(dotOfFloats(cells, 0, cells, 0, dimensions)) || 1;
+    for (let i = 0; i < dimensions; i++) cells[i] /= length;
+    return cells;
+  }
+
+  private measure(page: Float32Array, start: number, id: number): number {
+    const { vectors } = this;
+    const kernel = this.options.metric === 'l2' ? squaredDistance : dotDistance;
+    const distance = kernel(page, start, vectors.page(id), vectors.start(id), vectors.width);
+    return Number.isNaN(distance) ? Infinity : Math.fround(distance);
+  }
+}
+
+const dotDistance: Kernel<Float32Array> = (a, i, b, j, n) =>
+  1 - Math.fround(dotOfFloats(a, i, b, j, n));
