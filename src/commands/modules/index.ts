@@ -1,4 +1,5 @@
 /** The commands that Redis has in modules. */
 import type { CommandSpec } from '../../server/api/command.js';
+import { jsonCommands } from '../json/index.js';
 
-export const moduleCommands: readonly CommandSpec[] = [];
+export const moduleCommands: readonly CommandSpec[] = [...jsonCommands];

@@ -26,6 +26,7 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'hide-user-data-from-log': 'files of Valkey 8 have it, and it keeps a promise to users',
   'rdb-version': 'files for an older server, which Redis 7.2 can only write in its own version',
   'replica-refuse-empty-master': 'a master that has lost its data takes those of its replicas, too',
+  'json-max-write-steps': 'a path that explodes must not stop the server',
   'cluster-one-host': 'a cluster on a laptop has clients that come by several addresses',
 };
 /** Where respd's defaults are not Redis's, by name, with the reason. There is none so far. */

@@ -19,7 +19,7 @@ export const MAX_PATH_LENGTH = 16 * 1024;
 const MAX_NESTING = 128;
 const MAX_OPERATIONS = 512;
 
-const IS_JSONPATH = /^(?:[-+] *)?(?:\$(?:$|[.[~])|\(|[A-Za-z]\w*\()/;
+const IS_JSONPATH = /^(?:[-+] *)?(?:\$(?:$|[.[~])|\(|[A-Za-z]\w* *\()/;
 const NAME = /[\w`+#%$^/:-]+/y;
 const STRING = /"(?:[^"\\]|\\["\\])*"|'(?:[^'\\]|\\['\\])*'/y;
 const INDEX = /-?(?:[1-9]\d*|0)/y;

@@ -18,7 +18,11 @@ export const YES: Values = [JSON_TRUE];
 export const NO: Values = [JSON_FALSE];
 
 export function addMatch(matches: Json[], value: Json): void {
-  if (matches.push(value) > MAX_MATCHES)
+  checkMatches(matches.push(value));
+}
+
+export function checkMatches(count: number): void {
+  if (count > MAX_MATCHES)
     throw new JsonError(`ERR the path exceeds the limit of ${MAX_MATCHES} matches`);
 }
 

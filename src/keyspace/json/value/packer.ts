@@ -1,13 +1,18 @@
 /** Writes items (item.ts) for those who read JSON in some other form. */
+
+import { isUtf8 } from 'node:buffer';
 import { copyBytes, moveBytes } from '../../../datastructs/move-bytes.js';
 import { endAt, headBytes, OBJECT, quickHash, skipItems, writeHead } from './item.js';
 import type { Json } from './json.js';
+import { JsonError, MAX_DEPTH } from './limits.js';
+import { jsonNumber, jsonString } from './scalars.js';
 
 /** Up to so many names, each is compared with each. */
 const FEW_NAMES = 48;
 
 export class Packer {
-  length = 0;
+  private length = 0;
+  private depth = 0;
 
   /** @param bytes to begin with */
   constructor(public bytes: Buffer) {}
@@ -52,6 +57,25 @@ export class Packer {
     let at = writeHead(bytes, this.length, type, body.length);
     for (let i = 0; i < body.length; i++) bytes[at++] = body.charCodeAt(i);
     this.length = at;
+  }
+
+  container(type: number, writeChildren: () => void): void {
+    if (++this.depth > MAX_DEPTH) throw new JsonError('recursion limit exceeded');
+    const place = this.open(type);
+    writeChildren();
+    this.close(place, type);
+    this.depth--;
+  }
+
+  /** @param text without escapes */
+  string(text: Buffer): void {
+    if (!isUtf8(text)) throw new JsonError('a string is not UTF-8');
+    this.value(jsonString(text.toString()));
+  }
+
+  number(n: number | bigint): void {
+    if (!Number.isFinite(Number(n))) throw new JsonError('a number is not finite');
+    this.value(jsonNumber(n));
   }
 
   private reserve(more: number): Buffer {

@@ -8,6 +8,8 @@ import { JsonError, MAX_DEPTH } from './limits.js';
 import { Packer } from './packer.js';
 import { doubleText, JSON_FALSE, JSON_NULL, JSON_TRUE, jsonString, UINT64_MAX } from './scalars.js';
 
+export const NOT_UTF8_TEXT = "Couldn't parse as UTF-8 string";
+
 const END = -1;
 const QUOTE = 0x22;
 const PLUS = 0x2b;
@@ -125,8 +127,7 @@ export class JsonParser {
       if (c === QUOTE || c === BACKSLASH || c < 0x20) break;
       bits |= c;
     }
-    if (bits > 0x7f && !isUtf8(text.subarray(this.at, at)))
-      throw new JsonError("Couldn't parse as UTF-8 string");
+    if (bits > 0x7f && !isUtf8(text.subarray(this.at, at))) throw new JsonError(NOT_UTF8_TEXT);
     this.at = at;
     if (this.peek() >= 0x20) return text[at]!;
     throw this.unexpected(
@@ -221,6 +222,7 @@ export class JsonParser {
   }
 
   private error(reason: string, end = Math.min(this.at + 1, this.end)): JsonError {
+    if (!isUtf8(this.text.subarray(this.start, this.end))) return new JsonError(NOT_UTF8_TEXT);
     let line = 1;
     let lineStart = this.start;
     for (let at = this.start; at < end; at++) {
