@@ -70,7 +70,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
     ours = await RespClient.connect(respd.port);
     theirs = await redis.connect();
     const known = new Set(await namesIn(theirs, 'COMMAND', 'LIST'));
-    const categories = await namesIn(ours, 'ACL', 'CAT');
+    const categories = await namesIn(theirs, 'ACL', 'CAT');
     for (const category of categories) {
       for (const name of await namesIn(theirs, 'ACL', 'CAT', category)) known.add(name);
     }

@@ -72,7 +72,9 @@ describeWithRedis('The command table', () => {
   });
 
   it('documents the arguments that Redis documents', async () => {
-    const [ours, theirs] = (await both('COMMAND', 'DOCS')).map((reply) => docFacts(reply as Facts));
+    const [ours, theirs] = (await both('COMMAND', 'DOCS')).map((reply) =>
+      docFacts(reply as Facts, version),
+    );
     expect(Object.keys(theirs!).sort()).toEqual(shared);
     if (!isOld) expect(differences(ours!, theirs!)).toEqual([]);
     for (const name of shared) {
@@ -133,13 +135,15 @@ function infoFacts(infos: readonly Plain[]): Record<string, Facts> {
 }
 
 /** COMMAND DOCS by name, subcommands among them. */
-function docFacts(docs: Facts): Record<string, Facts> {
+function docFacts(docs: Facts, version: string): Record<string, Facts> {
   const found: Record<string, Facts> = {};
   for (const [name, doc] of Object.entries(docs)) {
     const { subcommands = {}, history = [], ...rest } = doc as Facts;
-    const versions = (history as Plain[][]).map(([since]) => since!);
+    const versions = (history as Plain[][])
+      .map(([since]) => since as string)
+      .filter((since) => isSince(version, since));
     found[name] = { ...rest, versions };
-    Object.assign(found, docFacts(subcommands as Facts));
+    Object.assign(found, docFacts(subcommands as Facts, version));
   }
   return found;
 }

@@ -26,7 +26,7 @@ const MUTATED = 1 / 6;
 const RULES_VALUE = 0.9;
 const MANY = 40;
 /** Arguments that say how often the next one comes. */
-const COUNTS = new Set(['numkeys', 'numfields']);
+const COUNTS = new Set(['numkeys', 'numfields', 'numids', 'num-vertices']);
 
 interface Part {
   words: Buffer[];
@@ -39,7 +39,7 @@ export class RequestGenerator {
   private rule: Rule = {};
   private optionDensity = 0;
 
-  /** @param version of the older of the two servers: what it doesn't know is not sent */
+  /** @param version of the older of the two servers: what it doesn't know is not sent, and draws no random number */
   constructor(
     private readonly random: Random,
     private readonly values: Values,
@@ -211,13 +211,22 @@ export class RequestGenerator {
 
   /** One of the command's own words, or one that other commands have. */
   private someToken(form: Form): Buffer {
-    const own = tokensOf(form.spec.args ?? []);
+    const own = this.tokensOf(form.spec.args ?? []);
     const others = ['NX', 'XX', 'GET', 'WITHSCORES', 'LIMIT', 'COUNT', 'HELP', 'NOSUCHOPTION'];
     const word = this.inSomeCase(
       this.random.pick(this.random.chance(0.7) ? [...own, 'EX'] : others),
     );
     if (this.random.chance(0.85)) return word;
     return this.random.chance(0.5) ? word.subarray(1) : Buffer.concat([word, latin1('x')]);
+  }
+
+  private tokensOf(args: readonly ArgSpec[]): string[] {
+    return args
+      .filter((arg) => this.isKnown(arg))
+      .flatMap((arg) => [
+        ...(arg.token === undefined ? [] : [arg.token]),
+        ...this.tokensOf(arg.args ?? []),
+      ]);
   }
 
   /** The request, whose times to live have become long ones wherever chance has put them. */
@@ -238,13 +247,6 @@ function beginsWithWord(spec: ArgSpec): boolean {
     (spec.type === 'oneof' && (spec.args ?? []).every(beginsWithWord)) ||
     (spec.type === 'block' && spec.args?.[0] !== undefined && beginsWithWord(spec.args[0]))
   );
-}
-
-function tokensOf(args: readonly ArgSpec[]): string[] {
-  return args.flatMap((arg) => [
-    ...(arg.token === undefined ? [] : [arg.token]),
-    ...tokensOf(arg.args ?? []),
-  ]);
 }
 
 function swapCase(letter: string): string {

@@ -121,16 +121,16 @@ class Stream {
   constructor(private readonly options: StreamOptions) {
     const { forms, seed, sends, version } = options;
     this.random = new Random(seed);
-    const groups = new Set(forms.filter(hasKeys).map((form) => form.spec.group));
+    const shared = forms.filter((form) => existsIn(version, form.spec));
+    const groups = new Set(shared.filter(hasKeys).map((form) => form.spec.group));
     const ownGroups = [...groups].filter(hasKeysOfItsOwn);
     const keysPerGroup = this.random.pick(KEYS_PER_GROUP);
     const values = new Values(this.random, ownGroups, keysPerGroup, this.random.pick(MEMBERS));
     this.generator = new RequestGenerator(this.random, values, version);
     this.forms = new FormTable(forms);
-    this.sent = forms.filter(
+    this.sent = shared.filter(
       (form) =>
         weightOf(form) > 0 &&
-        existsIn(version, form.spec) &&
         (sends === undefined || sends(form)) &&
         (!options.events || hasKeys(form) || CHANGES_DATABASES.has(form.name)),
     );
