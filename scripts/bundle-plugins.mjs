@@ -2,6 +2,8 @@
 import { basename, dirname } from 'node:path';
 
 const NAMED_IMPORT = /^(import|export) \{([^}]*)\} from ['"](\.[^'"]*)['"];$/gm;
+/** By the names of their chunks. */
+const sources = new Map();
 
 /** `onDemand(name)` becomes a `require` of a file that has what `name` is imported from. */
 export const onDemand = {
@@ -17,6 +19,9 @@ export const onDemand = {
         if (wanted.length < names.length) this.error(`Only some names are on demand: ${line}`);
         const { id } = await this.resolve(path, importer);
         const name = `${basename(dirname(id))}-${basename(id, '.js')}`.replace(/-index$/, '');
+        // Rolldown would give both the same file.
+        if ((sources.get(name) ?? id) !== id) this.error(`Two files on demand are called ${name}`);
+        sources.set(name, id);
         const file = this.emitFile({ type: 'chunk', id, name });
         code = code.replace(line, '');
         for (const each of names) {

@@ -1,5 +1,6 @@
 /** The commands that Redis has in modules. */
 import type { CommandSpec } from '../../server/api/command.js';
 import { jsonCommands } from '../json/index.js';
+import { sketchCommands } from '../sketches/index.js';
 
-export const moduleCommands: readonly CommandSpec[] = [...jsonCommands];
+export const moduleCommands: readonly CommandSpec[] = [...jsonCommands, ...sketchCommands];

@@ -1,8 +1,18 @@
 /** Who reads the values of each type, by its name in dumps. */
 import { onDemand } from '../../platform/on-demand.js';
 import { loadJson } from '../json/load.js';
+import { loadBloomFilter } from '../sketches/bloom-filter.js';
+import { loadCountMin } from '../sketches/count-min.js';
+import { loadCuckooFilter } from '../sketches/cuckoo-filter.js';
+import { loadTDigest } from '../sketches/t-digest.js';
+import { loadTopK } from '../sketches/top-k.js';
 import type { ModuleLoad } from './module-value.js';
 
 export const MODULE_TYPES = new Map<string, () => ModuleLoad>([
   ['ReJSON-RL', () => onDemand(loadJson)],
+  ['MBbloom--', () => onDemand(loadBloomFilter)],
+  ['MBbloomCF', () => onDemand(loadCuckooFilter)],
+  ['CMSk-TYPE', () => onDemand(loadCountMin)],
+  ['TopK-TYPE', () => onDemand(loadTopK)],
+  ['TDIS-TYPE', () => onDemand(loadTDigest)],
 ]);

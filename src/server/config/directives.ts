@@ -15,6 +15,7 @@ import { observeDirectives, scriptingDirectives } from './directives-observe.js'
 import { appendOnlyDirectives, snapshotDirectives } from './directives-persistence.js';
 import { replicationDirectives } from './directives-replication.js';
 import { securityDirectives } from './directives-security.js';
+import { sketchDirectives } from './directives-sketches.js';
 import { systemDirectives } from './directives-system.js';
 import { tlsDirectives } from './directives-tls.js';
 
@@ -44,6 +45,7 @@ export const DIRECTIVE_GROUPS: readonly DirectiveGroup[] = [
     directives: clusterDirectives,
   },
   { title: 'Slow log, latency, events', directives: observeDirectives },
+  { title: 'Bloom and cuckoo filters', directives: sketchDirectives },
   { title: 'System', directives: systemDirectives },
 ];
 
@@ -62,6 +64,7 @@ export const DIRECTIVES = {
   ...scriptingDirectives,
   ...clusterDirectives,
   ...observeDirectives,
+  ...sketchDirectives,
   ...systemDirectives,
 };
 

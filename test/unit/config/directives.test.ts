@@ -28,6 +28,14 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'replica-refuse-empty-master': 'a master that has lost its data takes those of its replicas, too',
   'json-max-write-steps': 'a path that explodes must not stop the server',
   'cluster-one-host': 'a cluster on a laptop has clients that come by several addresses',
+  'bf-error-rate': 'Redis 8 has it',
+  'bf-initial-size': 'Redis 8 has it',
+  'bf-expansion-factor': 'Redis 8 has it',
+  'cf-bucket-size': 'Redis 8 has it',
+  'cf-initial-size': 'Redis 8 has it',
+  'cf-max-iterations': 'Redis 8 has it',
+  'cf-expansion-factor': 'Redis 8 has it',
+  'cf-max-expansions': 'Redis 8 has it',
 };
 /** Where respd's defaults are not Redis's, by name, with the reason. There is none so far. */
 const OTHER_DEFAULTS: Readonly<Record<string, string>> = {};

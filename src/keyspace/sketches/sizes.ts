@@ -1,0 +1,24 @@
+/** What the sketches have in common about sizes. */
+
+/** What an object with a typed array costs in the heap, roughly. */
+export const OBJECT_BYTES = 200;
+/** Of one array, whatever the configuration allows: its places are 32-bit integers. */
+export const MAX_ARRAY_BYTES = 2 ** 31 - 1;
+
+/** @returns undefined above the limit, or if the machine has not so much */
+export function allocate(bytes: number, limitBytes: number): Uint8Array | undefined {
+  if (!(bytes <= limitBytes)) return undefined;
+  try {
+    return new Uint8Array(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+export function isCount(n: number, min = 0, max = Number.MAX_SAFE_INTEGER): boolean {
+  return Number.isInteger(n) && n >= min && n <= max;
+}
+
+export function sumOf<T>(all: readonly T[], amount: (one: T) => number): number {
+  return all.reduce((sum, one) => sum + amount(one), 0);
+}
