@@ -106,9 +106,11 @@ function merge(call: Call): void {
   const kept = overrides ? undefined : target;
   if (kept !== undefined) sources.unshift(kept);
   if (!Number.isSafeInteger(sumOf(sources, ({ nodes }) => nodes.weight))) throw OVERFLOW;
-  checkSteps(call, STEPS_PER_SORTED_NODE * sumOf(sources, ({ nodes }) => nodes.means.length));
   const merged = new Centroids(compression ?? kept?.nodes.compression ?? highest);
+  const added = sumOf(sources, ({ nodes }) => nodes.means.length);
+  checkSteps(call, STEPS_PER_SORTED_NODE * (added + keys * Math.min(added, merged.compression)));
   for (const source of sources) {
+    merged.compress();
     const { means, weights } = compressed(call, source);
     for (let i = 0; i < means.length; i++) merged.add(means[i]!, weights[i]!);
   }

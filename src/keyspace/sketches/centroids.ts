@@ -52,7 +52,7 @@ export class Centroids {
     return copy;
   }
 
-  private compress(): void {
+  compress(): void {
     if (this.unmerged === 0) return;
     if (!this.quicksort()) this.stableSort();
     const { means, weights, weight: total } = this;
