@@ -93,6 +93,35 @@ export const DATA_SETS = {
     more: ['GEOSEARCH a FROMLONLAT 13.5 52.5 BYBOX 60 60 km ASC WITHDIST'],
   },
   hyperloglog: { fill: (key, numbers) => [['PFADD', key, ...numbers.map(member)]] },
+  bf: {
+    fill: (key, numbers, { count }) => [
+      ['BF.INSERT', key, 'CAPACITY', `${2 * count}`, 'ITEMS', ...numbers.map(member)],
+    ],
+  },
+  cf: {
+    fill: (key, numbers, { count }) => [
+      ['CF.INSERT', key, 'CAPACITY', `${4 * count}`, 'ITEMS', ...numbers.map(member)],
+    ],
+  },
+  cms: {
+    fill: (key, numbers, { count }) => [
+      ['CMS.INITBYDIM', key, `${count}`, '4'],
+      ['CMS.INCRBY', key, ...numbers.flatMap((i) => [member(i), '1'])],
+    ],
+  },
+  topk: {
+    fill: (key, numbers, { count }) => [
+      ['TOPK.RESERVE', key, '50', `${count}`, '4', '0.9'],
+      ['TOPK.ADD', key, ...numbers.map(member)],
+    ],
+  },
+  tdigest: {
+    fill: (key, numbers) => [
+      ['TDIGEST.CREATE', key],
+      ['TDIGEST.ADD', key, ...numbers.map((i) => `${scattered(i)}`)],
+    ],
+    words: { value: (p) => scattered(p.at), quantile: () => 0.5, low_cut_quantile: () => 0.1 },
+  },
   stream: {
     fill: (key, numbers) => [
       ...numbers.map((i) => ['XADD', key, streamId(i), 'name', member(i), 'number', `${i}`]),

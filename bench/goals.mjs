@@ -22,6 +22,8 @@ export const GOALS = {
   commands: { worstRatio: 1.3, medianRatio: 1 },
   /** Clients that connect at once: the wait for a connection, and the last first reply. */
   storm: { connectMs: 1000, ofBare: 1.2, idleConnectionBytes: 6 * 1024 },
+  /** CPU time of BF.ADD by that of respd's own SADD. */
+  bloomOfSet: 1.5,
   /** Resident bytes. */
   memory: { keysRatio: 0.75, membersRatio: 0.9, smallHashesRatio: 0.8 },
   /** A turn of the event loop, whatever the server does. */

@@ -9,6 +9,7 @@ import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { benchAccesses } from './accesses.mjs';
 import { benchAppend } from './append.mjs';
+import { benchBloom } from './bloom.mjs';
 import { benchCalm } from './calm.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchFailover } from './failover.mjs';
@@ -53,6 +54,7 @@ const MODES = {
   jobs: benchJobs,
   accesses: benchAccesses,
   much: benchMuch,
+  bloom: benchBloom,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),
   pauses: ({ keys = 10_000_000 }) => benchPauses({ keys }),

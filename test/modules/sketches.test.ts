@@ -226,6 +226,8 @@ describeReplies(
     doubles('TDIGEST.TRIMMED_MEAN d3 0.1 0.9', '"500.495"'),
     ['TDIGEST.RANK d3 250 1000', '[:249 :999]'],
     `TDIGEST.ADD d4 ${items(10_000, '', 1)}`,
+    // Needs no estimate, so it compresses nothing.
+    ['TDIGEST.RANK d4 0', '[:-1]'],
     fields(
       'TDIGEST.INFO d4',
       'Compression 100, Capacity 610, Merged nodes 51, Unmerged nodes 422, Merged weight 9578, ' +

@@ -120,7 +120,7 @@ function merge(call: Call): void {
   valueChanged(call, 1, result);
 }
 
-/** What the master has compressed stays so. That changes nothing of the saved form. */
+/** What a replayed MERGE or QUANTILE (see `add`) compresses stays so. That changes nothing of the saved form. */
 function compressed(call: Call, digest: TDigest): Centroids {
   const nodes = digest.read();
   if (isReplayed(call)) {
@@ -134,14 +134,14 @@ function compressed(call: Call, digest: TDigest): Centroids {
 function answerEach(
   call: Call,
   parse: (i: number) => number,
-  answer: (nodes: Centroids, n: number) => void,
+  answer: (digest: TDigest, n: number) => void,
 ): void {
   const digest = read(call);
   const all = numbers(call, parse);
-  const nodes = compressed(call, digest);
-  checkSteps(call, all.length * nodes.merged);
+  const { compression, means, merged } = digest.nodes;
+  checkSteps(call, all.length * Math.min(means.length, merged + compression));
   call.reply.array(all.length);
-  for (const n of all) answer(nodes, n);
+  for (const n of all) answer(digest, n);
 }
 
 function quantiles(call: Call): void {
@@ -150,41 +150,41 @@ function quantiles(call: Call): void {
     if (q < 0 || q > 1) throw error('quantile should be in [0,1]');
     return q;
   };
-  answerEach(call, parse, (nodes, q) => call.reply.double(quantile(nodes, q)));
+  answerEach(call, parse, (digest, q) => call.reply.double(quantile(compressed(call, digest), q)));
 }
 
 function shares(call: Call): void {
   const parse = (i: number) => call.args.double(i, error('error parsing cdf'));
-  answerEach(call, parse, (nodes, value) => call.reply.double(shareBelow(nodes, value)));
+  answerEach(call, parse, (digest, value) => call.reply.double(shareBelow(digest.read(), value)));
 }
 
-function rankOf(nodes: Centroids, value: number, order: Order): number {
-  const { max, min, weight } = nodes;
+function rankOf(digest: TDigest, value: number, order: Order): number {
+  const { max, min, weight } = digest.nodes;
   if (weight === 0) return -2;
   if (value < min) return order === 'rising' ? -1 : weight;
   if (value > max) return order === 'rising' ? weight : -1;
-  const below = shareBelow(nodes, value) * weight || 0;
+  const below = shareBelow(digest.read(), value) * weight || 0;
   return order === 'rising' ? Math.max(0, Math.ceil(below - 0.5)) : weight - Math.round(below);
 }
 
 function ranks(call: Call, order: Order): void {
   const parse = (i: number) => call.args.double(i, error('error parsing value'));
-  answerEach(call, parse, (nodes, value) => call.reply.int(rankOf(nodes, value, order)));
+  answerEach(call, parse, (digest, value) => call.reply.int(rankOf(digest, value, order)));
 }
 
-function valueOfRank(nodes: Centroids, rank: number, order: Order): number {
-  const { max, min, weight } = nodes;
+function valueOfRank(digest: TDigest, rank: number, order: Order): number {
+  const { max, min, weight } = digest.nodes;
   if (weight === 0) return Number.NaN;
   if (rank === 0) return order === 'rising' ? min : max;
   if (rank >= weight) return order === 'rising' ? Infinity : -Infinity;
-  return quantile(nodes, (order === 'rising' ? rank : weight - rank - 1) / weight);
+  return quantile(digest.read(), (order === 'rising' ? rank : weight - rank - 1) / weight);
 }
 
 function byRanks(call: Call, order: Order): void {
   const negative = error('rank needs to be non negative');
   const parse = (i: number) =>
     call.args.intWithin(i, 0, Infinity, negative, error('error parsing rank'));
-  answerEach(call, parse, (nodes, rank) => call.reply.double(valueOfRank(nodes, rank, order)));
+  answerEach(call, parse, (digest, rank) => call.reply.double(valueOfRank(digest, rank, order)));
 }
 
 function mean(call: Call): void {
@@ -194,7 +194,7 @@ function mean(call: Call): void {
   if (Math.min(low, high) < 0 || Math.max(low, high) > 1)
     throw error('low_cut_percentile and high_cut_percentile should be in [0,1]');
   if (low >= high) throw error('low_cut_percentile should be lower than high_cut_percentile');
-  call.reply.double(trimmedMean(compressed(call, digest), low, high));
+  call.reply.double(trimmedMean(digest.read(), low, high));
 }
 
 function extreme(call: Call, end: 'min' | 'max'): void {

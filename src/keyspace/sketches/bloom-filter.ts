@@ -93,7 +93,7 @@ export class BloomFilter extends LayeredFilter {
     return false;
   }
 
-  /** Allocates nothing but layers; the bench's `bf.add` guards it. */
+  /** Allocates nothing but layers; bench/bloom.mjs guards it. */
   add(src: Uint8Array, off: number, len: number, limitBytes: number): Outcome {
     if (this.has(src, off, len)) return Outcome.Seen;
     const { shapes } = this;

@@ -1,0 +1,55 @@
+/** CPU time of BF.ADD beside respd's own SADD. Each round fills a new key, and adds all items once more. */
+import { GOALS } from './goals.mjs';
+import { cpuTimeNs } from './process-stats.mjs';
+import { marked, median, misses, table } from './report.mjs';
+import { respdCommand, startServer } from './servers.mjs';
+import { ask, drive, Template } from './wire.mjs';
+
+/** @param {{ depths: number[], rounds: number, keys?: number }} options */
+export async function benchBloom({ depths, rounds, keys = 100_000 }) {
+  const server = await startServer('respd', respdCommand());
+  const { pid, port } = server;
+  /** Microseconds for an item, by kind of key and pass. @param {number} depth */
+  const round = async (depth) => {
+    await ask(port, ['FLUSHALL']);
+    await ask(port, ['BF.RESERVE', 'reserved', '0.01', `${keys}`]);
+    /** @type {Record<string, number>} */
+    const us = {};
+    for (const pass of ['new', 'known']) {
+      for (const key of ['set', 'reserved', 'growing']) {
+        const template = new Template([
+          key === 'set' ? 'SADD' : 'BF.ADD',
+          key,
+          'element:############',
+        ]);
+        const before = cpuTimeNs(pid);
+        await drive({ port, connections: 50, depth, total: keys, template });
+        us[`${key} ${pass}`] = (cpuTimeNs(pid) - before) / 1000 / keys;
+      }
+    }
+    return us;
+  };
+  const rows = [];
+  await round(64);
+  for (const depth of depths) {
+    const runs = [];
+    while (runs.length < rounds) runs.push(await round(depth));
+    for (const key of ['reserved', 'growing']) {
+      for (const pass of ['new', 'known']) {
+        rows.push({
+          what: `${key} filter, ${pass} items, pipeline ${depth}`,
+          us: median(runs.map((us) => us[`${key} ${pass}`])),
+          ratio: median(runs.map((us) => us[`${key} ${pass}`] / us[`set ${pass}`])),
+        });
+      }
+    }
+  }
+  await server.stop();
+  const goal = GOALS.bloomOfSet;
+  const shown = rows.map(({ ratio, us, what }) => [what, us.toFixed(2), marked(ratio, goal)]);
+  console.log(`## Bloom filters\n\n${table(['BF.ADD', 'us', `by SADD, goal ${goal}`], shown)}`);
+  const broken = rows
+    .filter(({ ratio }) => misses(ratio, goal))
+    .map(({ what }) => `BF.ADD: ${what}`);
+  return { name: 'bloom', rows, broken };
+}
