@@ -147,6 +147,13 @@ export const DATA_SETS = {
     ],
     more: ['KEYS *', 'KEYS *:*7', 'SCAN 0 COUNT 100', 'SORT a BY w:* GET w:*'],
   },
+  json: {
+    fill: (key, numbers) => [
+      ['JSON.SET', key, '$', JSON.stringify({ count: 1, on: true, list: numbers.map(record) })],
+    ],
+    words: { path: (p) => jsonPath(p.command), value: (p) => p.at, string: () => '"more"' },
+    more: ['JSON.GET a $..price', 'JSON.GET a $.list[?(@.id<9)].name'],
+  },
   document: {
     fill: (key, numbers) => [['SET', key, JSON.stringify(numbers.map(record))]],
     more: ["cjson: EVAL return(cjson.encode(cjson.decode(redis.call('GET',KEYS[1])))) 1 a"],
@@ -168,4 +175,10 @@ export const TYPES = ['string', 'hash', 'list', 'set', 'sorted-set', 'stream'];
 function bound(command, i) {
   if (command.includes('lex')) return `[${member(i)}`;
   return command === 'zrangestore' ? i : i / 2;
+}
+
+/** A place in the document that this command can work on. @param {string} command */
+function jsonPath(command) {
+  if (command.startsWith('json.arr')) return '$.list';
+  return command === 'json.toggle' ? '$.on' : '$.count';
 }

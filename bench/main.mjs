@@ -16,6 +16,7 @@ import { benchFailover } from './failover.mjs';
 import { benchHitRates } from './hit-rates.mjs';
 import { benchIdle } from './idle.mjs';
 import { benchJobs } from './jobs.mjs';
+import { benchJson } from './json.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
@@ -52,6 +53,7 @@ import { benchUpkeep } from './upkeep.mjs';
  */
 const MODES = {
   jobs: benchJobs,
+  json: benchJson,
   accesses: benchAccesses,
   much: benchMuch,
   bloom: benchBloom,

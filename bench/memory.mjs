@@ -129,7 +129,7 @@ export async function benchMembers({ members }) {
  * @param {string[]} [args] of the command that stores one of them
  * @returns {Promise<Row>}
  */
-async function measure(name, command, keys, args = ['SET', KEY, VALUE]) {
+export async function measure(name, command, keys, args = ['SET', KEY, VALUE]) {
   const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --max-semi-space-size=1`;
   const server = await startServer(name, command, { env: { ...process.env, NODE_OPTIONS } });
   try {

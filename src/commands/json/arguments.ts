@@ -59,10 +59,10 @@ export type Format = (typeof FORMATS)[number];
 
 /** The word behind FORMAT. @param unfit the one that this command lacks */
 export function formatAt(call: Call, i: number, unfit: Format): Format {
-  if (!call.reply.resp3) throw FORMAT_IN_RESP2;
   checkCount(call, i + 1);
   const format = FORMATS.find((word) => word === call.args.text(i));
   if (format === undefined || format === unfit) throw BAD_FORMAT;
+  if (!call.reply.resp3) throw FORMAT_IN_RESP2;
   return format;
 }
 

@@ -5,6 +5,7 @@ import type { Json } from '../../keyspace/json/value/json.js';
 import { atOnce, Budget, MAX_DEPTH } from '../../keyspace/json/value/limits.js';
 import { detach, Rewriter } from '../../keyspace/json/value/rewriter.js';
 import type { Call } from '../../server/api/call.js';
+import { isInt64 } from '../../text/int64.js';
 import { checkCount, formatAt, parserAt, pathAt } from './arguments.js';
 import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from './errors.js';
 import { LongReply } from './long-reply.js';
@@ -58,7 +59,10 @@ export function arrpop(call: Call): void {
   checkCount(call, first, first + 2);
   const path = pathAt(args, first);
   if (path.isLegacy && format !== 'STRINGS') throw FORMAT_OF_LEGACY;
-  const wanted = args.count > first + 1 ? args.int(first + 1, NOT_INTEGER) : -1;
+  const last = args.count - 1;
+  // Redis takes an index that is no integer for the default.
+  const wanted =
+    last > first && isInt64(args.buf, args.off(last), args.len(last)) ? args.int(last) : -1;
   const popped = update<Json | null>(call, path, {
     fits: (value) => value.type === ARRAY,
     noMatch: NO_ARRAY,

@@ -22,7 +22,6 @@ function editOutermost(call: Call, { root }: JsonDocument, edit: Edit) {
 }
 
 export function del(call: Call): void {
-  checkCount(call, 2, 3);
   const e = call.write(1);
   const document = documentAt(call, e);
   const { count = 0, root } =

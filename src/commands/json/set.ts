@@ -27,6 +27,9 @@ const NO_OPTIONS: SetOptions = { condition: undefined, floats: undefined };
 
 /** A value, and where it shall go. Methods that return a root return undefined if it cannot go there. */
 class Assignment {
+  /** False once a match was left out, because the value would lie too deep there. */
+  isComplete = true;
+
   constructor(
     readonly path: JsonPath,
     private readonly value: Json,
@@ -81,6 +84,7 @@ class Assignment {
 
   private withRoom(matches: Json[]): Json[] | undefined {
     const places = matches.filter((match) => match.depth + this.height <= MAX_DEPTH);
+    this.isComplete = places.length === matches.length;
     return places.length === 0 ? undefined : places;
   }
 }
@@ -104,7 +108,7 @@ export function set(call: Call): void {
     reply.ok();
   } else {
     const assignment = new Assignment(path, detach(value), parser.height, writeBudget(call, path));
-    conclude(call, document, assigned(document?.root, assignment, condition));
+    conclude(call, document, assigned(document?.root, assignment, condition), assignment);
   }
 }
 
@@ -150,19 +154,27 @@ function parseOptions(call: Call): SetOptions {
   return options;
 }
 
-function conclude(call: Call, document: JsonDocument | undefined, root: Json | undefined): void {
-  if (root === undefined) call.reply.nil();
-  else {
-    store(call, 1, document, root);
-    call.reply.ok();
-  }
+function conclude(
+  call: Call,
+  document: JsonDocument | undefined,
+  root: Json | undefined,
+  assignment?: Assignment,
+): void {
+  if (root !== undefined) store(call, 1, document, root);
+  if (root === undefined || assignment?.isComplete === false) call.reply.nil();
+  else call.reply.ok();
 }
 
 export function merge(call: Call): void {
   if (call.args.count > 4) throw SYNTAX_ERROR;
   const document = documentAt(call, call.write(1));
   const patch = Assignment.at(call, 2, (path) => writeBudget(call, path));
-  conclude(call, document, document === undefined ? patch.create() : patched(document.root, patch));
+  conclude(
+    call,
+    document,
+    document === undefined ? patch.create() : patched(document.root, patch),
+    patch,
+  );
 }
 
 function patched(root: Json, patch: Assignment): Json | undefined {
@@ -188,8 +200,8 @@ export function mset(call: Call): void {
     const now = changes.get(args.text(i))?.root ?? first;
     if (now !== first) matches = assignment.matchesIn(now);
     const root = matches.length > 0 ? assignment.replace(now, matches) : assignment.add(now);
-    if (root === undefined) isComplete = false;
-    else changes.set(args.text(i), { i, document, root });
+    isComplete &&= root !== undefined && assignment.isComplete;
+    if (root !== undefined) changes.set(args.text(i), { i, document, root });
   }
   for (const { document, root } of changes.values()) checkSize(call, root, document);
   for (const { i, document, root } of changes.values()) store(call, i, document, root);

@@ -2,7 +2,9 @@
  * Regular expressions in filters. Their time is linear, but one match cannot be interrupted: so the size of a
  * pattern has a limit, and so has that size times the length of the text.
  */
-import { RE2JS, RE2JSException } from 're2js';
+import type { RE2JS } from 're2js';
+import { onDemand } from '../../../platform/on-demand.js';
+import { compileRegex } from './regex.js';
 import { STRING } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { type Budget, JsonError, type Work } from '../value/limits.js';
@@ -33,7 +35,7 @@ export function* matchesPattern(
   checkSize(pattern.size);
   const regex = compiled(stringBytes(pattern).toString(), budget);
   if (regex === null) return false;
-  const cost = regex.programSize() * text.size;
+  const cost = regex.programSize() * text.count();
   if (cost > MAX_MATCH_COST)
     throw new JsonError(
       `ERR the size of the regular expression times the length of the string exceeds the limit of ${MAX_MATCH_COST}`,
@@ -50,12 +52,7 @@ function compiled(source: string, budget: Budget): RE2JS | null {
   const size = sizeOf(source);
   checkSize(size);
   budget.spend(size * COMPILE_STEPS);
-  try {
-    regex = RE2JS.compile(source);
-  } catch (error) {
-    if (!(error instanceof RE2JSException)) throw error;
-    regex = null;
-  }
+  regex = onDemand(compileRegex)(source);
   if (kept.size === MAX_KEPT) kept.clear();
   COMPILED.set(budget, kept.set(source, regex));
   return regex;

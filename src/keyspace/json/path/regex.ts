@@ -1,0 +1,12 @@
+/** The engine of regular expressions. It is big, and is read when a filter first needs it. */
+import { RE2JS, RE2JSException } from 're2js';
+
+/** @returns null if it is no valid pattern */
+export function compileRegex(source: string): RE2JS | null {
+  try {
+    return RE2JS.compile(source);
+  } catch (error) {
+    if (error instanceof RE2JSException) return null;
+    throw error;
+  }
+}
