@@ -38,7 +38,7 @@ function* damaged(text: string): Generator<string> {
 describe('the parsers of JSON', () => {
   test('give back any value', () => {
     const stringUnit = fc.constantFrom(...'au"\\/\n\0é€😀');
-const property = fc.property(fc.json({ stringUnit, maxDepth: 3 }), (text) => {
+    const property = fc.property(fc.json({ stringUnit, maxDepth: 3 }), (text) => {
       expect(JSON.parse(reprinted(text))).toEqual(JSON.parse(text));
     });
     fc.assert(property, { seed: 1, numRuns: ROUNDS / 4 });

@@ -48,7 +48,7 @@ export const encodingDirectives = {
   'stream-node-max-entries': integer({ min: 0, max: LONG_MAX }, 100, {
     about: 'The most entries in one node of a stream. 0 is no limit.',
   }),
-  'json-max-write-steps': integer({ min: 0, max: LONG_MAX }, 50_000, {
+  'json-max-write-steps': integer({ min: 0, max: LONG_MAX }, 30_000, {
     about: 'The most steps of a JSON write whose path may match many values. 0 is no limit.',
   }),
   activerehashing: yesNo('yes', {

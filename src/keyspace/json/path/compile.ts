@@ -17,7 +17,8 @@ import type { Expression, JsonPath, Key, Operation, Query, Selector } from './tr
 
 export const MAX_PATH_LENGTH = 16 * 1024;
 const MAX_NESTING = 128;
-const MAX_OPERATIONS = 512;
+/** Selectors, strings, values, operators and functions. */
+const MAX_TERMS = 1024;
 
 const IS_JSONPATH = /^(?:[-+] *)?(?:\$(?:$|[.[~])|\(|[A-Za-z]\w* *\()/;
 const NAME = /[\w`+#%$^/:-]+/y;
@@ -61,7 +62,7 @@ class PathParser {
   private at = 0;
   private nesting = 0;
   private filters = 0;
-  private operations = 0;
+  private terms = 0;
 
   constructor(private readonly text: string) {}
 
@@ -128,14 +129,19 @@ class PathParser {
   }
 
   private call(operation: Operation, operands: Expression[]): Expression {
-    if (++this.operations > MAX_OPERATIONS) throw beyond(`${MAX_OPERATIONS} operations`);
+    this.countTerm();
     return { kind: 'call', operation, operands };
   }
 
+  private countTerm(): void {
+    if (++this.terms > MAX_TERMS) throw beyond(`${MAX_TERMS} terms`);
+  }
+
   private literal(): Json {
+    if (this.sees(STRING)) return this.string();
+    this.countTerm();
     if (this.takes('[')) return this.container(ARRAY, ']');
     if (this.takes('{')) return this.container(OBJECT, '}');
-    if (this.sees(STRING)) return this.string();
     return detach(
       new JsonParser(Buffer.from(this.word(SCALAR, "'$', '@', a value, a function"))).parse(),
     );
@@ -153,10 +159,12 @@ class PathParser {
   }
 
   private string(): Json {
+    this.countTerm();
     return jsonString(this.word(STRING, 'a string').slice(1, -1).replace(/\\(.)/g, '$1'));
   }
 
   private query(from: Query['from']): Query {
+    this.countTerm();
     const selectors: Selector[] = [];
     if (
       (this.sees(NAME) || this.text[this.at] === '*') &&
@@ -181,6 +189,7 @@ class PathParser {
   }
 
   private selector(): Selector {
+    this.countTerm();
     if (this.takes('[')) return this.nested(']', () => this.inBrackets());
     if (this.takes('*')) return ALL;
     return { kind: 'keys', keys: [jsonString(this.word(NAME, "a name, '*', '['"))] };

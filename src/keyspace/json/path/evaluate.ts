@@ -81,15 +81,21 @@ class Evaluation {
 
   private *descend(selector: Selector, container: Json, found: Json[]): Work {
     yield* this.select(selector, container, found);
-    const cursor = new Cursor(container);
-    for (let child = cursor.next(); child; child = cursor.next()) {
+    const cursors = [new Cursor(container)];
+    while (cursors.length > 0) {
+      const child = cursors[cursors.length - 1]!.next();
       if (this.budget.isDue(1)) yield;
-      if (child.isContainer) yield* this.descend(selector, child, found);
+      if (child === undefined) cursors.pop();
+      else if (child.isContainer) {
+        yield* this.select(selector, child, found);
+        cursors.push(new Cursor(child));
+      }
     }
   }
 
   private *select(selector: Selector, container: Json, found: Json[]): Work {
     const { budget } = this;
+    budget.spend(2);
     if (selector.kind === 'keys') {
       for (const key of selector.keys) {
         const child = container.child(key, budget);

@@ -4,11 +4,11 @@
  */
 import type { RE2JS } from 're2js';
 import { onDemand } from '../../../platform/on-demand.js';
-import { compileRegex } from './regex.js';
 import { STRING } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { type Budget, JsonError, type Work } from '../value/limits.js';
 import { stringBytes } from '../value/scalars.js';
+import { compileRegex } from './regex.js';
 
 export type Reach = 'whole' | 'anywhere';
 
