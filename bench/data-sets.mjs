@@ -92,6 +92,22 @@ export const DATA_SETS = {
     },
     more: ['GEOSEARCH a FROMLONLAT 13.5 52.5 BYBOX 60 60 km ASC WITHDIST'],
   },
+  ts: {
+    fill: (key, numbers) => [
+      ['TS.CREATE', key, 'CHUNK_SIZE', '128', 'DUPLICATE_POLICY', 'LAST', 'LABELS', 'kind', 'load'],
+      ['TS.MADD', ...numbers.flatMap((i) => [key, `${i}`, `${scattered(i) / 100}`])],
+    ],
+    words: {
+      timestamp: (p) => 1e9 + p.at,
+      from: (p) => p.first,
+      to: (p) => p.last,
+      aggregator: () => 'avg',
+    },
+    more: [
+      'TS.RANGE a - + AGGREGATION avg 60',
+      'TS.MRANGE - + FILTER kind=load GROUPBY kind REDUCE sum',
+    ],
+  },
   hyperloglog: { fill: (key, numbers) => [['PFADD', key, ...numbers.map(member)]] },
   bf: {
     fill: (key, numbers, { count }) => [

@@ -26,6 +26,8 @@ export const GOALS = {
   storm: { connectMs: 1000, ofBare: 1.2, idleConnectionBytes: 6 * 1024 },
   /** CPU time of BF.ADD by that of respd's own SADD. */
   bloomOfSet: 1.5,
+  /** TS.ADD beside SADD, and TS.RANGE beside a loop over a Float64Array that gives the same answer. */
+  series: { addRatio: 1.5, rangeRatio: 3 },
   /** Resident bytes. */
   memory: { keysRatio: 0.75, membersRatio: 0.9, smallHashesRatio: 0.8 },
   /** A turn of the event loop, whatever the server does. */

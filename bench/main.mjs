@@ -26,6 +26,7 @@ import { benchPersist } from './persist.mjs';
 import { profile } from './profile.mjs';
 import { benchReplay } from './replay.mjs';
 import { machine } from './report.mjs';
+import { benchSeries } from './series.mjs';
 import { cleanUpAtEnd, compareWith, rivalPrograms } from './servers.mjs';
 import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
@@ -63,6 +64,7 @@ const MODES = {
   calm: ({ keys = 10_000_000 }) => benchCalm({ members: keys }),
   'hit-rates': ({ keys = 1_000_000 }) => benchHitRates({ accesses: keys }),
   upkeep: ({ keys = 5_000_000 }) => benchUpkeep({ keys }),
+  series: benchSeries,
   startup: benchStartup,
   idle: benchIdle,
   storm: benchStorm,

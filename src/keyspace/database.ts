@@ -357,6 +357,7 @@ export class Database {
     dict.resizeValue(e, skip + REFERENCE_BYTES);
     writeWord(dict.buf, dict.valOff + skip, id);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
+    if (kind === Kind.Module) (object as ModuleValue).stored(this, e);
     if (this.waiters !== undefined) this.tellReplaced(e);
   }
 
@@ -383,6 +384,7 @@ export class Database {
     const id = this.addObject(object);
     const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind));
     writeWord(dict.buf, dict.valOff, id);
+    if (kind === Kind.Module) (object as ModuleValue).stored(this, e);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
   }
@@ -467,6 +469,12 @@ export class Database {
   moveTo(e: number, target: Database, key: Uint8Array, keyOff: number, keyLen: number): number {
     if (this.cut !== undefined) this.cut.beforeChange(e);
     const kind = this.kind(e);
+    if (kind === Kind.Module)
+      (this.objectOf(e) as ModuleValue).beforeMove(
+        this,
+        target,
+        key.subarray(keyOff, keyOff + keyLen),
+      );
     const fieldsDue = kind >= Kind.HashListpackEx ? this.fieldExpiry(e) : Number.POSITIVE_INFINITY;
     if (kind >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     let added: number;
@@ -781,6 +789,7 @@ export class Database {
     const object = this.objects.get(id) as OwnedObject;
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
+    if (this.kind(e) === Kind.Module) (object as ModuleValue).removed(this);
     if (object instanceof LargeString && this.cut === undefined) this.spareStrings.add(object);
     this.discard(object.dispose());
   }
@@ -791,6 +800,7 @@ export class Database {
     const object = this.objects.get(id) as OwnedObject;
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
+    if (this.kind(e) === Kind.Module) (object as ModuleValue).removed(this);
     this.dict.setMeta(e, (this.dict.meta(e) & ~KIND_MASK) | Kind.StringRaw);
     return object;
   }

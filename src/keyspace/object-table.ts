@@ -10,6 +10,14 @@ export type { BigArray };
 export class ObjectTable {
   private readonly objects: unknown[] = [];
   private readonly freed: number[] = [];
+  private commons: Map<unknown, unknown> | undefined = undefined;
+
+  /** The one instance of a class that these objects share, such as an index of them. It goes where they go. */
+  common<T>(type: new () => T): T {
+    this.commons ??= new Map();
+    if (!this.commons.has(type)) this.commons.set(type, new type());
+    return this.commons.get(type) as T;
+  }
 
   /** Above all numbers in use. */
   get top(): number {

@@ -1,6 +1,11 @@
 /** The commands that Redis has in modules. */
 import type { CommandSpec } from '../../server/api/command.js';
 import { jsonCommands } from '../json/index.js';
+import { seriesCommands } from '../series/index.js';
 import { sketchCommands } from '../sketches/index.js';
 
-export const moduleCommands: readonly CommandSpec[] = [...jsonCommands, ...sketchCommands];
+export const moduleCommands: readonly CommandSpec[] = [
+  ...jsonCommands,
+  ...sketchCommands,
+  ...seriesCommands,
+];

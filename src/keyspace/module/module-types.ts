@@ -1,6 +1,7 @@
 /** Who reads the values of each type, by its name in dumps. */
 import { onDemand } from '../../platform/on-demand.js';
 import { loadJson } from '../json/load.js';
+import { loadSeries } from '../series/load.js';
 import { loadBloomFilter } from '../sketches/bloom-filter.js';
 import { loadCountMin } from '../sketches/count-min.js';
 import { loadCuckooFilter } from '../sketches/cuckoo-filter.js';
@@ -15,4 +16,5 @@ export const MODULE_TYPES = new Map<string, () => ModuleLoad>([
   ['CMSk-TYPE', () => onDemand(loadCountMin)],
   ['TopK-TYPE', () => onDemand(loadTopK)],
   ['TDIS-TYPE', () => onDemand(loadTDigest)],
+  ['TSDB-TYPE', () => onDemand(loadSeries)],
 ]);

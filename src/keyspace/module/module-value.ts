@@ -68,6 +68,15 @@ export abstract class ModuleValue implements OwnedObject {
     return this.save(out);
   }
 
+  /** It has become the value of an entry; also in a database that only a snapshot sees. */
+  stored(_db: Database, _e: number): void {}
+
+  /** It is no value of that database any more. Not told of a flush: what is in `db.objects.common` goes then too. */
+  removed(_db: Database): void {}
+
+  /** RENAME or MOVE is about to give it to another key. */
+  beforeMove(_db: Database, _target: Database, _key: Uint8Array): void {}
+
   get sharedBytes(): number {
     return 0;
   }

@@ -283,6 +283,10 @@ export class Acl implements AclApi {
     return this.permissions.allowsWithAllKeys(user, command, args, Permission.Read);
   }
 
+  mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean {
+    return this.permissions.allowsToRead((client as AclClient).user, command, args, key);
+  }
+
   explainRefusal(name: string, command: Command, args: Args): string | undefined {
     const { permissions } = this;
     const user = this.users.get(name)!;

@@ -80,6 +80,19 @@ export class Permissions {
     );
   }
 
+  /** Whether one selector allows the command, and to read a key that is no argument. */
+  allowsToRead(user: User, command: Command, args: Args, key: Buffer): boolean {
+    this.positions = undefined;
+    const reads = ({ allKeys, keys }: Selector) =>
+      allKeys ||
+      keys.some(
+        (one) => (one.permissions & Permission.Read) !== 0 && one.matches(key, 0, key.length),
+      );
+    return user.selectors.some(
+      (selector) => this.check(selector, command, args) === ALLOWED && reads(selector),
+    );
+  }
+
   /** Sets `deniedArg`, unless it is the command that is denied. */
   private check(selector: Selector, command: Command, args: Args): number {
     if (!allowsCommand(selector, command, args)) {

@@ -81,6 +81,8 @@ export interface AclApi {
   // ---- what a client may do
   /** Whether the client may read every key there may be with this command. */
   mayReadAllKeys(client: Client, command: Command, args: Args): boolean;
+  /** Whether it may read a key that this command has found and does not name. */
+  mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean;
   /**
    * What would be said to a user that runs this command; undefined if it may.
    * @param user a name that `hasUser`

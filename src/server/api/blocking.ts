@@ -5,6 +5,7 @@
  */
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
+import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Client } from './client.js';
 import type { Command } from './command-table.js';
 
@@ -15,6 +16,8 @@ export interface KeyWait {
   readonly deadlineMs: number;
   /** The null that the deadline answers with: a string's or an array's (they differ in RESP2). */
   readonly nullReply: 'bulk' | 'array';
+  /** Answers in place of that null. */
+  readonly onTimeout?: (reply: ReplyWriter) => void;
   /** Whether the command is to run again also when a key goes away (XREADGROUP). */
   readonly onDeletion?: boolean;
   /** What runs again in place of the request, with the keys in the same places. */

@@ -96,7 +96,8 @@ class KeyWaiting implements BlockReason, ResumedCommand, Waiting {
   }
 
   onTimeout(reply: ReplyWriter): void {
-    if (this.wait.nullReply === 'array') reply.nilArray();
+    if (this.wait.onTimeout !== undefined) this.wait.onTimeout(reply);
+    else if (this.wait.nullReply === 'array') reply.nilArray();
     else reply.nil();
   }
 

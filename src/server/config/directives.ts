@@ -15,6 +15,7 @@ import { observeDirectives, scriptingDirectives } from './directives-observe.js'
 import { appendOnlyDirectives, snapshotDirectives } from './directives-persistence.js';
 import { replicationDirectives } from './directives-replication.js';
 import { securityDirectives } from './directives-security.js';
+import { seriesDirectives } from './directives-series.js';
 import { sketchDirectives } from './directives-sketches.js';
 import { systemDirectives } from './directives-system.js';
 import { tlsDirectives } from './directives-tls.js';
@@ -46,6 +47,7 @@ export const DIRECTIVE_GROUPS: readonly DirectiveGroup[] = [
   },
   { title: 'Slow log, latency, events', directives: observeDirectives },
   { title: 'Bloom and cuckoo filters', directives: sketchDirectives },
+  { title: 'Time series', directives: seriesDirectives },
   { title: 'System', directives: systemDirectives },
 ];
 
@@ -65,6 +67,7 @@ export const DIRECTIVES = {
   ...clusterDirectives,
   ...observeDirectives,
   ...sketchDirectives,
+  ...seriesDirectives,
   ...systemDirectives,
 };
 

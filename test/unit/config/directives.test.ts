@@ -36,6 +36,14 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'cf-max-iterations': 'Redis 8 has it',
   'cf-expansion-factor': 'Redis 8 has it',
   'cf-max-expansions': 'Redis 8 has it',
+  'ts-retention-policy': 'time series, as in Redis 8',
+  'ts-duplicate-policy': 'time series, as in Redis 8',
+  'ts-encoding': 'time series, as in Redis 8',
+  'ts-chunk-size-bytes': 'time series, as in Redis 8',
+  'ts-ignore-max-time-diff': 'time series, as in Redis 8',
+  'ts-ignore-max-val-diff': 'time series, as in Redis 8',
+  'ts-compaction-policy': 'time series, as in Redis 8',
+  'ts-num-threads': 'time series, as in Redis 8',
 };
 /** Where respd's defaults are not Redis's, by name, with the reason. There is none so far. */
 const OTHER_DEFAULTS: Readonly<Record<string, string>> = {};

@@ -1,0 +1,57 @@
+/** The series of one database by their labels. Texts have one character for each byte. */
+
+export type Label = readonly [name: string, value: string];
+
+export interface Labelled {
+  readonly labels: readonly Label[];
+}
+
+export interface LabelFilter {
+  readonly name: string;
+  /** Undefined: any. */
+  readonly values: ReadonlySet<string> | undefined;
+  /** Whether a series must have such a label, or must not. */
+  readonly isWanted: boolean;
+}
+
+export class LabelIndex<Item extends Labelled> {
+  /** All that have a label. */
+  private readonly all = new Set<Item>();
+  private readonly byName = new Map<string, Map<string, Set<Item>>>();
+
+  add(item: Item): void {
+    for (const [name, value] of item.labels) {
+      const byValue = this.byName.get(name) ?? new Map<string, Set<Item>>();
+      byValue.set(value, (byValue.get(value) ?? new Set<Item>()).add(item));
+      this.byName.set(name, byValue);
+      this.all.add(item);
+    }
+  }
+
+  remove(item: Item): void {
+    this.all.delete(item);
+    for (const [name, value] of item.labels) {
+      const byValue = this.byName.get(name);
+      const items = byValue?.get(value);
+      if (items?.delete(item) && items.size === 0) byValue!.delete(value);
+      if (byValue?.size === 0) this.byName.delete(name);
+    }
+  }
+
+  /** Those that the narrowest of the filters lets pass. */
+  candidates(filters: readonly LabelFilter[]): ReadonlySet<Item>[] {
+    let best = [this.all];
+    let fewest = this.all.size;
+    for (const { name, values, isWanted } of filters) {
+      if (!isWanted || values === undefined) continue;
+      const sets = [...values].flatMap((value) => this.byName.get(name)?.get(value) ?? []);
+      const count = sets.reduce((sum, { size }) => sum + size, 0);
+      if (count < fewest) [best, fewest] = [sets, count];
+    }
+    return best;
+  }
+}
+
+export function passes({ labels }: Labelled, { name, values, isWanted }: LabelFilter): boolean {
+  return labels.some((label) => label[0] === name && (values?.has(label[1]) ?? true)) === isWanted;
+}

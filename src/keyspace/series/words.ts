@@ -1,0 +1,72 @@
+/** What commands and directives of time series both say. A word's place in its list, from 1, is its number in dumps. */
+
+export const DUPLICATE_POLICIES = ['block', 'last', 'first', 'min', 'max', 'sum'] as const;
+export type DuplicatePolicy = (typeof DUPLICATE_POLICIES)[number];
+
+export const ENCODINGS = ['uncompressed', 'compressed'] as const;
+export type Encoding = (typeof ENCODINGS)[number];
+
+export const AGGREGATORS = [
+  'min',
+  'max',
+  'sum',
+  'avg',
+  'count',
+  'first',
+  'last',
+  'range',
+  'std.p',
+  'std.s',
+  'var.p',
+  'var.s',
+  'twa',
+  'countnan',
+  'countall',
+] as const;
+export type Aggregator = (typeof AGGREGATORS)[number];
+
+export const CHUNK_BYTES = { min: 48, max: 1_048_576 };
+
+export function wordIn<Word extends string>(
+  words: readonly Word[],
+  text: string,
+): Word | undefined {
+  const small = text.toLowerCase();
+  return words.find((word) => word === small);
+}
+
+export interface Compaction {
+  readonly aggregator: Aggregator;
+  readonly bucketMs: number;
+  readonly retentionMs: number;
+  readonly alignMs: number;
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  m: 1,
+  s: 1000,
+  M: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+
+/** Reads `avg:1M:1d;max:1h:0m:5m`. @returns undefined if it is wrong */
+export function parseCompactions(text: string): Compaction[] | undefined {
+  const compactions: Compaction[] = [];
+  for (const part of text.split(';').filter(Boolean)) {
+    const [name = '', ...spans] = part.split(':');
+    const aggregator = wordIn(AGGREGATORS, name);
+    const times = spans.map(parseSpan);
+    const [bucketMs, retentionMs, alignMs = 0] = times;
+    if (times.length > 3 || !times.every(Number.isSafeInteger)) return undefined;
+    if (aggregator === undefined || !bucketMs || retentionMs === undefined) return undefined;
+    compactions.push({ aggregator, bucketMs, retentionMs, alignMs });
+  }
+  return compactions;
+}
+
+function parseSpan(text: string): number {
+  if (text === '0') return 0;
+  const [, digits, unit = 'm'] = /^(\d+)([mshd])$/i.exec(text) ?? [];
+  return Number(digits) * (UNIT_MS[unit] ?? UNIT_MS[unit.toLowerCase()]!);
+}
