@@ -10,16 +10,30 @@ import { Args } from '../../src/resp/args.js';
 import { seeded } from '../support/seeded.js';
 
 function timelineOf(encoding: Encoding, chunkBytes: number, retentionMs = 0): Timeline {
-  return new Timeline({ encoding, chunkBytes, retentionMs, duplicatePolicy: 'last', ignoreMs: 0, ignoreDifference: 0 });
+  return new Timeline({
+    encoding,
+    chunkBytes,
+    retentionMs,
+    duplicatePolicy: 'last',
+    ignoreMs: 0,
+    ignoreDifference: 0,
+  });
 }
 
-function query(timeline: Timeline, line: string, direction: Direction = 1, betweenSteps = () => {}): number[][] {
+function query(
+  timeline: Timeline,
+  line: string,
+  direction: Direction = 1,
+  betweenSteps = () => {},
+): number[][] {
   const range = parseRange(Args.from(line.split(' ')), 0, direction);
   const steps = queryRows(new Scan(timeline, range), range, new Budget());
   let step = steps.next();
   for (; !step.done; step = steps.next()) betweenSteps();
   const rows = step.value;
-  return Array.from({ length: rows.length }, (_, row) => Array.from({ length: rows.width }, (_, i) => rows.get(row, i)));
+  return Array.from({ length: rows.length }, (_, row) =>
+    Array.from({ length: rows.width }, (_, i) => rows.get(row, i)),
+  );
 }
 
 test.each(ENCODINGS)('%s chunks hold what a map holds', (encoding) => {
@@ -31,11 +45,20 @@ test.each(ENCODINGS)('%s chunks hold what a map holds', (encoding) => {
       const last = Math.max(timeline.lastTime, 0);
       const earlier = Math.floor((last * below(100)) / 100);
       const time = [last, last + 1, last + 2 ** below(8 + 2 * round), earlier][below(4)];
-      const value = [Number.NaN, -0, below(9), below(999) / 7, 1 + 2 ** -below(53), -(2 ** (below(2000) - 1000))][below(6)];
+      const value = [
+        Number.NaN,
+        -0,
+        below(9),
+        below(999) / 7,
+        1 + 2 ** -below(53),
+        -(2 ** (below(2000) - 1000)),
+      ][below(6)];
       timeline.set(time, value);
       model.set(time, value);
       if (below(30) > 0) continue;
-      const gone = [...model.keys()].filter((one) => one >= earlier && one <= time && model.delete(one));
+      const gone = [...model.keys()].filter(
+        (one) => one >= earlier && one <= time && model.delete(one),
+      );
       expect(timeline.delete(earlier, time)).toBe(gone.length);
     }
     expect(query(timeline, '- +')).toEqual([...model].sort(([a], [b]) => a - b));
@@ -43,24 +66,41 @@ test.each(ENCODINGS)('%s chunks hold what a map holds', (encoding) => {
   }
 });
 
-test.each([[1, 500, 48], [7, 500, 48], [7, 2, 4096]])(
-  'buckets are right to the last digit while the series changes: divisor %i, %i ms, %i bytes', (divisor, bucketMs, bytes) => {
-  const below = seeded(2);
-  const values = Array.from({ length: 2000 }, () => below(1000) / divisor);
-  for (const direction of [1, -1] as const) {
-    const timeline = timelineOf('compressed', bytes);
-    for (const [time, value] of values.entries()) timeline.set(time, value);
-    const inOrder = <T>(list: T[]) => (direction > 0 ? list : list.toReversed());
-    const wanted = Array.from({ length: values.length / bucketMs }, (_, i) => {
-      const own = values.slice(i * bucketMs, (i + 1) * bucketMs);
-      return [i * bucketMs, inOrder(own).reduce((a, b) => a + b), Math.max(...own), own[0], own.at(-1)];
-    });
-    const change = () => timeline.set(below(1900), -1);
-    expect(query(timeline, `- + AGGREGATION sum,max,first,last ${bucketMs}`, direction, change)).toEqual(inOrder(wanted));
-  }
-});
+test.each([
+  [1, 500, 48],
+  [7, 500, 48],
+  [7, 2, 4096],
+])(
+  'buckets are right to the last digit while the series changes: divisor %i, %i ms, %i bytes',
+  (divisor, bucketMs, bytes) => {
+    const below = seeded(2);
+    const values = Array.from({ length: 2000 }, () => below(1000) / divisor);
+    for (const direction of [1, -1] as const) {
+      const timeline = timelineOf('compressed', bytes);
+      for (const [time, value] of values.entries()) timeline.set(time, value);
+      const inOrder = <T>(list: T[]) => (direction > 0 ? list : list.toReversed());
+      const wanted = Array.from({ length: values.length / bucketMs }, (_, i) => {
+        const own = values.slice(i * bucketMs, (i + 1) * bucketMs);
+        return [
+          i * bucketMs,
+          inOrder(own).reduce((a, b) => a + b),
+          Math.max(...own),
+          own[0],
+          own.at(-1),
+        ];
+      });
+      const change = () => timeline.set(below(1900), -1);
+      expect(
+        query(timeline, `- + AGGREGATION sum,max,first,last ${bucketMs}`, direction, change),
+      ).toEqual(inOrder(wanted));
+    }
+  },
+);
 
-test.each([[2840, (i: number) => i], [16_378, () => 1]])('a chunk takes %i samples, as in Redis', (count, valueAt) => {
+test.each([
+  [2840, (i: number) => i],
+  [16_378, () => 1],
+])('a chunk takes %i samples, as in Redis', (count, valueAt) => {
   const timeline = timelineOf('compressed', 4096);
   for (let i = 0; timeline.chunks.length < 2; i++) timeline.set(1000 * i, valueAt(i));
   expect(timeline.chunks[0].count).toBe(count);

@@ -103,7 +103,7 @@ class Buckets {
         this.close();
         this.start = bucketStart(grid, samples[at]!);
       }
-      let end = at + 2;
+      let end = this.isInOpen(samples[samples.length - 2]!) ? samples.length : at + 2;
       for (let high = samples.length; end < high; ) {
         const middle = ((end + high) >>> 2) << 1;
         if (this.isInOpen(samples[middle]!)) end = middle + 2;

@@ -83,6 +83,17 @@ export class Aggregate {
 
   /** All samples of a bucket come forward in time, or all backward. */
   addRun(samples: Float64Array, from: number, to: number): void {
+    let { sum } = this;
+    for (let i = from + 1; i < to; i += 2) sum += samples[i]!;
+    if (Number.isFinite(sum) && to > from) {
+      this.sum = sum;
+      this.scaledSum = sum * SCALE;
+      this.addNumbers(samples, from, to);
+    } else this.addOddRun(samples, from, to);
+  }
+
+  /** One with a NaN, or whose sum overflows. */
+  private addOddRun(samples: Float64Array, from: number, to: number): void {
     let { sum, scaledSum } = this;
     for (let begin = from; begin < to; ) {
       let end = begin;

@@ -85,7 +85,8 @@ export class PlainChunk extends Chunk {
   }
 
   read(): Samples {
-    return this.samples.subarray(0, 2 * this.count);
+    const { count, samples } = this;
+    return samples.length === 2 * count ? samples : samples.subarray(0, 2 * count);
   }
 
   copy(): Chunk {
