@@ -31,6 +31,12 @@ export const EventClass = {
   Module: 1 << 13,
   /** n: a key was created */
   New: 1 << 14,
+  /** o: a key's value was replaced as a whole, … */
+  Overwritten: 1 << 20,
+  /** c: … by one of another type */
+  TypeChanged: 1 << 21,
+  /** a */
+  Array: 1 << 22,
 } as const;
 
 export interface KeyspaceObserver {
@@ -45,6 +51,11 @@ export interface KeyspaceObserver {
   flushed(db: Database | undefined): void;
   /** Two databases are about to exchange their numbers: who uses one sees the other's keys. */
   swapped(a: Database, b: Database): void;
+}
+
+/** Told which fields the next event of a hash is about. */
+export interface FieldListener {
+  fieldChanged(field: Uint8Array): void;
 }
 
 /** Why a key goes though no command says so: it was due, memory was full, or its slot is another node's. */

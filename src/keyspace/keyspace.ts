@@ -9,6 +9,7 @@ import { Database } from './database.js';
 import { EncodingLimits } from './encoding-limits.js';
 import {
   EventClass,
+  type FieldListener,
   type KeyspaceObserver,
   type RemovalListener,
   type RemovalReason,
@@ -40,6 +41,9 @@ export class Keyspace {
   /** Whether anyone wants to be told of changes: to be asked before `observers` is called. */
   observed = false;
   readonly observers = new Observers();
+  /** Whether an observer wants the events `overwritten` and `type_changed`. */
+  tellsReplaced = false;
+  fieldListener: FieldListener | undefined = undefined;
   /** Who propagates what is removed without a command. */
   removals: RemovalListener | undefined = undefined;
   /**

@@ -39,6 +39,13 @@ export const MAX_LONG_DOUBLE_TEXT_LENGTH = 5 * 1024 - 1;
 /** The x87 extended format: 64 bits, subnormals down to 2^-16445, below 2^16384. */
 const EXTENDED: BinaryFormat = { bits: 64, minExponent: -16445, maxExponent: 16320 };
 
+export const LONG_DOUBLE_MAX: LongDouble = {
+  kind: 'finite',
+  negative: false,
+  significand: 2n ** 64n - 1n,
+  exponent: EXTENDED.maxExponent,
+};
+
 /** Decimal magnitudes beyond these round to zero or overflow in any case (limits: ±4951). */
 const MAX_DECIMAL_MAGNITUDE = 5000;
 
@@ -84,6 +91,12 @@ export function parseLongDouble(text: string): LongDouble | undefined {
 function decimalToExtended(digits: string, exponent: number): Scaled | undefined {
   if (Math.abs(digits.length + exponent) > MAX_DECIMAL_MAGNITUDE) return undefined;
   return roundDecimal(BigInt(digits), exponent, EXTENDED);
+}
+
+/** As `parseLongDouble`, of bytes. */
+export function readLongDouble(buf: Uint8Array, off: number, len: number): LongDouble | undefined {
+  if (len > MAX_LONG_DOUBLE_TEXT_LENGTH) return undefined;
+  return parseLongDouble(Buffer.from(buf.buffer, buf.byteOffset + off, len).toString('latin1'));
 }
 
 /** The sum, rounded to a long double: possibly infinite, or NaN for infinities that cancel. */

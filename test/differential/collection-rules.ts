@@ -155,6 +155,7 @@ export const COLLECTION_RULES: Readonly<Record<string, Rule>> = {
   brpoplpush: WAITS_BEHIND,
   blmove: WAITS_BEHIND,
   blmpop: WAITS_FIRST,
+  blmovem: { ...WAITS_BEHIND, avoid: (request) => waitsLong(request[5]) },
 
   // Sets.
   smembers: IN_ANY_ORDER,

@@ -5,11 +5,16 @@
  * Events come over connections of their own. A message that is published behind a batch of commands
  * says that all of their events are there.
  */
+
 import { type Received, RespClient } from '../support/resp-client.js';
+import { isSince } from './forms.js';
 
 /** The directive and value that has every event published, by its name. */
-export const ALL_EVENTS = ['notify-keyspace-events', 'EAmn'];
-const PATTERN = '__keyevent@*__:*';
+export function allEvents(version: string): string[] {
+  return ['notify-keyspace-events', isSince(version, '8.8') ? 'EAmnocT' : 'EAmn'];
+}
+
+const PATTERN = '__*keyevent@*__:*';
 const END_MARK = '__keyevent@-__:end';
 const CONTEXT = 3;
 const UNORDERED = new Set(['expired', 'keymiss']);
@@ -91,7 +96,7 @@ async function eventsUntil({ subscriber, publisher }: Listener, mark: string): P
 function eventOf({ reply }: Received): Event {
   const items = reply.kind === 'array' ? reply.items : [];
   const [channel, key] = items.slice(2).map((item) => (item.kind === 'bulk' ? item.bytes : NONE));
-  const [, db, name] = /^__keyevent@(.+?)__:(.*)$/.exec(channel!.toString('latin1'))!;
+  const [, db, name] = /^__(?:sub)?keyevent@(.+?)__:(.*)$/.exec(channel!.toString('latin1'))!;
   return { text: `@${db} ${name} ${key!.toString('latin1')}`, name: name!, key: key! };
 }
 

@@ -112,6 +112,19 @@ const OWN_DIRECTIVES = [
   ...words('enable-debug-command proc-title-template oom-score-adj'),
 ];
 
+const COMPARED = ['0', '1', ''];
+/** Of `0` and `1`. */
+const DIGESTS = ['1982e3a7bb241055', '65CD25028F98F158'];
+const COMPARES: Rule = {
+  values: {
+    'ifeq-value': COMPARED,
+    'ifne-value': COMPARED,
+    'ifdeq-digest': DIGESTS,
+    'ifdne-digest': DIGESTS,
+  },
+};
+const BOUNDS = words('0 5 100 -100 0.5 inf -inf 9223372036854775807 -9223372036854775808');
+
 export const RULES: Readonly<Record<string, Rule>> = {
   // Connections.
   quit: { excluded: 'ends the connection; see test/protocol' },
@@ -287,6 +300,11 @@ export const RULES: Readonly<Record<string, Rule>> = {
     because: 'respd has no objects: small integers all count as shared, those of COPY too',
   },
   'object|freq': { agree: sameType, because: 'counts by chance' },
+
+  // Strings.
+  set: COMPARES,
+  delex: COMPARES,
+  increx: { values: { lowerbound: BOUNDS, upperbound: BOUNDS } },
 
   ...COLLECTION_RULES,
 };

@@ -11,7 +11,7 @@
 import { RespClient, showReply } from '../support/resp-client.js';
 import { datasetDifference } from './dataset.js';
 import { CONNECTIONS, Duel, FORGET_THE_PAST, NoAnswerError, type Step } from './duel.js';
-import { ALL_EVENTS, EventTap } from './event-tap.js';
+import { allEvents, EventTap } from './event-tap.js';
 import { type Exchange, isError, sameBytes } from './exchange.js';
 import { type Form, FormTable, isSince } from './forms.js';
 import { COUNTS_EVERY_USE, frequencyDifference } from './frequencies.js';
@@ -56,6 +56,9 @@ export interface StreamOptions {
   readonly forms: readonly Form[];
   /** Which of them are sent; by default all. */
   readonly sends?: (form: Form) => boolean;
+  /** Beside a newer Redis: requests that are not sent, and answers that may differ. */
+  readonly avoids?: (request: Request) => boolean;
+  readonly excuses?: (exchange: Exchange) => boolean;
   /** Directives and values that both servers begin with. */
   readonly config?: readonly string[];
   /** Whether keyspace notifications are compared, too. */
@@ -151,7 +154,12 @@ class Stream {
     const formOf = (request: Request) => this.forms.of(request);
     const slow = ['slowlog-log-slower-than', allAreSlow ? '0' : '-1'];
     const counting = frequencies ? COUNTS_EVERY_USE : [];
-    const ownConfig = [...config, ...slow, ...(events ? ALL_EVENTS : []), ...counting];
+    const ownConfig = [
+      ...config,
+      ...slow,
+      ...(events ? allEvents(this.options.version) : []),
+      ...counting,
+    ];
     this.duel = await Duel.begin(oursPort, theirsPort, formOf, ownConfig);
     if (events) this.tap = await EventTap.begin(oursPort, theirsPort);
     this.readers = [await RespClient.connect(oursPort), await RespClient.connect(theirsPort)];
@@ -254,7 +262,7 @@ class Stream {
     const { version } = this.options;
     const { alone, excluded, takesRequest, avoid } = ruleOf(form);
     if (excluded !== undefined || !existsIn(version, form.spec)) return false;
-    if (avoid?.(request)) return false;
+    if (avoid?.(request) || this.options.avoids?.(request)) return false;
     // A command that is not allowed is refused by Redis before it is queued, here by EXEC.
     const isOdd = alone !== undefined || form.spec.flags.includes('protected');
     if (inTransaction && isOdd) return false;
@@ -292,7 +300,7 @@ class Stream {
     }
     const mayBeLoose = form !== undefined && !isError(ours) && !isError(theirs);
     const agree = (mayBeLoose && ruleOf(form).agree) || sameBytes;
-    if (agree(exchange)) return undefined;
+    if (agree(exchange) || this.options.excuses?.(exchange)) return undefined;
     if (versionDifference(exchange, this.options.version) !== undefined) return undefined;
     return agree === sameBytes ? 'not the same bytes' : `no agreement (${ruleOf(form!).because})`;
   }

@@ -120,6 +120,21 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
     explains: sameCalls(COUNTED_OTHERWISE),
   },
   {
+    command: 'config|set',
+    since: '8.8',
+    what: 'There are more classes of events.',
+    avoids: (request) =>
+      /notify-keyspace-events [Ag$lshzxetdKEmnocaSTIV]*[ocaSTIV][Ag$lshzxetdKEmn]*([ \0]|$)/.test(
+        request.join(' '),
+      ),
+  },
+  ...['zunion', 'zinter', 'zunionstore', 'zinterstore'].map((command) => ({
+    command,
+    since: '8.8',
+    what: 'AGGREGATE takes COUNT, a word that any request may get by mistake.',
+    avoids: (request: Request) => /aggregate count/i.test(request.join(' ')),
+  })),
+  {
     command: 'hscan',
     since: '7.4',
     what: 'It takes NOVALUES.',

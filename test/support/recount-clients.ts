@@ -18,6 +18,7 @@ const TOPIC_BYTES = 72;
 const QUEUED_BYTES = 896;
 const WATCH_BYTES = 512;
 const PREFIX_BYTES = 128;
+const NAME_BYTES = 200;
 const OWNERS_BYTES = 8;
 const OWNER_BYTES = 32;
 const SCRIPT_BYTES = 200;
@@ -80,6 +81,10 @@ function clientBytes(client: ClientImpl, server: Server): number {
   if (client.subscriptions !== undefined) bytes += SUBSCRIPTIONS_BYTES;
   for (const { name } of client.subscriptions?.all() ?? []) bytes += TOPIC_BYTES + name.length;
   for (const prefix of client.tracking?.joined ?? []) bytes += PREFIX_BYTES + prefix.bytes.length;
+  for (const [title, { fields }] of client.fieldsets?.byName ?? []) {
+    bytes += NAME_BYTES + title.length;
+    for (const { name } of fields) bytes += NAME_BYTES + name.length;
+  }
   const { watches } = server as unknown as ServerInside;
   return bytes + (watches.byClient.get(client)?.size ?? 0) * WATCH_BYTES;
 }

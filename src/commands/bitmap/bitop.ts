@@ -1,9 +1,16 @@
 /**
  * BITOP: strings combined bit by bit into another. All are taken to be as long as the longest, with
  * zeros behind. An empty result deletes the destination.
+ *
+ *     DIFF    in the first and in no other       ANDOR   in the first and in some other
+ *     DIFF1   in some other, not in the first    ONE     in exactly one
+ *
+ * Older servers lack these four, so they are propagated as the SET of their result.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
+import { typeOf } from '../../keyspace/type-of.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -12,9 +19,12 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { deleteDestination } from '../delete-destination.js';
 import { allKeys, oneKey } from '../key-specs.js';
 
-type Operation = 'AND' | 'OR' | 'XOR' | 'NOT';
+const OLD_OPERATIONS = ['AND', 'OR', 'XOR', 'NOT'] as const;
+const FIRST_AGAINST_OTHERS = ['DIFF', 'DIFF1', 'ANDOR'] as const;
+const OPERATIONS = [...OLD_OPERATIONS, ...FIRST_AGAINST_OTHERS, 'ONE'] as const;
 
-const OPERATIONS: readonly Operation[] = ['AND', 'OR', 'XOR', 'NOT'];
+type Operation = (typeof OPERATIONS)[number];
+
 const ONE_SOURCE = new ReplyError('ERR BITOP NOT must be called with a single source key.');
 /** Numbers of the destination's and the first source's argument. */
 const DESTINATION = 2;
@@ -38,6 +48,10 @@ export const bitop: CommandSpec = {
         { name: 'or', type: 'pure-token', token: 'OR' },
         { name: 'xor', type: 'pure-token', token: 'XOR' },
         { name: 'not', type: 'pure-token', token: 'NOT' },
+        { name: 'diff', type: 'pure-token', token: 'DIFF', since: '8.2.0' },
+        { name: 'diff1', type: 'pure-token', token: 'DIFF1', since: '8.2.0' },
+        { name: 'andor', type: 'pure-token', token: 'ANDOR', since: '8.2.0' },
+        { name: 'one', type: 'pure-token', token: 'ONE', since: '8.2.0' },
       ],
     },
     { name: 'destkey', type: 'key', keySpec: 0 },
@@ -45,7 +59,7 @@ export const bitop: CommandSpec = {
   ],
   reply: 'integer',
   run(call: Call) {
-    const { args, db } = call;
+    const { args, db, dirty } = call;
     const operation = operationOf(args);
     const entries: number[] = [];
     let length = 0;
@@ -56,9 +70,13 @@ export const bitop: CommandSpec = {
       db.open(e);
       length = Math.max(length, db.len);
     }
-    if (length > 0) store(call, combine(call, operation, entries, length));
+    const result = combine(call, operation, entries, length);
+    if (length > 0) store(call, result);
     else deleteDestination(call, DESTINATION);
     call.reply.int(length);
+    if (!call.propagating || call.dirty === dirty || isAmong(OLD_OPERATIONS, operation)) return;
+    if (length > 0) call.propagateAs('SET', args.view(DESTINATION), result.slice());
+    else call.propagateAs('DEL', args.view(DESTINATION));
   },
 };
 
@@ -66,7 +84,14 @@ function operationOf(args: Args): Operation {
   const operation = OPERATIONS.find((word) => args.is(1, word));
   if (operation === undefined) throw SYNTAX_ERROR;
   if (operation === 'NOT' && args.count !== SOURCES + 1) throw ONE_SOURCE;
+  if (args.count === SOURCES + 1 && isAmong(FIRST_AGAINST_OTHERS, operation)) {
+    throw new ReplyError(`ERR BITOP ${operation} must be called with at least two source keys.`);
+  }
   return operation;
+}
+
+function isAmong(some: readonly Operation[], operation: Operation): boolean {
+  return some.includes(operation);
 }
 
 /** @returns the result, valid until the next call */
@@ -85,20 +110,27 @@ function combine(
   const result = roomFor(length);
   for (let at = 0; at < length; at += PIECE_BYTES) {
     const size = Math.min(PIECE_BYTES, length - at);
-    const words = (size + 7) >>> 3;
-    load(LEFT_BYTES, sources[0]!, at, size);
-    if (operation === 'NOT') {
-      RIGHT_BYTES.fill(0xff, 0, size);
-      MERGE.XOR(words);
-    } else {
-      for (let i = 1; i < sources.length; i++) {
-        load(RIGHT_BYTES, sources[i]!, at, size);
-        MERGE[operation](words);
-      }
-    }
+    combinePiece(operation, sources, at, size);
     result.set(LEFT_BYTES.subarray(0, size), at);
   }
   return result;
+}
+
+/** Leaves a piece of the result in LEFT. */
+function combinePiece(operation: Operation, sources: Uint8Array[], at: number, size: number): void {
+  const words = (size + 7) >>> 3;
+  load(LEFT_BYTES, sources.at(-1)!, at, size);
+  if (operation === 'NOT') {
+    RIGHT_BYTES.fill(0xff, 0, size);
+    MERGE.XOR(words);
+    return;
+  }
+  if (operation === 'ONE') SEEN.set(LEFT.subarray(0, words));
+  const ofOthers = isAmong(FIRST_AGAINST_OTHERS, operation) ? 'OR' : operation;
+  for (let i = sources.length - 2; i >= 0; i--) {
+    load(RIGHT_BYTES, sources[i]!, at, size);
+    MERGE[i === 0 ? operation : ofOthers](words);
+  }
 }
 
 /** Copies a piece of a source, with zeros behind its end. */
@@ -119,6 +151,7 @@ function roomFor(length: number): Uint8Array {
 
 function store(call: Call, bytes: Uint8Array): void {
   const e = call.write(DESTINATION);
+  if (e !== 0) call.replaced(call.db, DESTINATION, typeOf(call.db, e), 'string');
   if (e === 0) call.addString(DESTINATION, bytes, 0, bytes.length, Kind.StringRaw);
   else call.db.setString(e, bytes, 0, bytes.length, false, Kind.StringRaw);
   call.changed(DESTINATION, EventClass.String, 'set');
@@ -132,10 +165,12 @@ const PIECE_BYTES = 8192;
 let lastRoom: WeakRef<Uint8Array> | undefined;
 const LEFT = new BigInt64Array(PIECE_BYTES / 8);
 const RIGHT = new BigInt64Array(PIECE_BYTES / 8);
+/** ONE: the bits that any source has had so far. */
+const SEEN = new BigInt64Array(PIECE_BYTES / 8);
 const LEFT_BYTES = new Uint8Array(LEFT.buffer);
 const RIGHT_BYTES = new Uint8Array(RIGHT.buffer);
 
-/** Combine RIGHT into LEFT, four words a round. V8 compiles this to 64-bit instructions, without bigints. */
+/** Combine RIGHT into LEFT. V8 compiles this to 64-bit instructions, without bigints. */
 const MERGE = {
   AND(words: number) {
     for (let i = 0; i < words; i += 4) {
@@ -159,6 +194,21 @@ const MERGE = {
       LEFT[i + 1]! ^= RIGHT[i + 1]!;
       LEFT[i + 2]! ^= RIGHT[i + 2]!;
       LEFT[i + 3]! ^= RIGHT[i + 3]!;
+    }
+  },
+  DIFF(words: number) {
+    for (let i = 0; i < words; i++) LEFT[i] = (LEFT[i]! | RIGHT[i]!) ^ LEFT[i]!;
+  },
+  DIFF1(words: number) {
+    for (let i = 0; i < words; i++) LEFT[i] = (LEFT[i]! | RIGHT[i]!) ^ RIGHT[i]!;
+  },
+  ANDOR(words: number) {
+    MERGE.AND(words);
+  },
+  ONE(words: number) {
+    for (let i = 0; i < words; i++) {
+      LEFT[i] = (LEFT[i]! | RIGHT[i]!) ^ (SEEN[i]! & RIGHT[i]!);
+      SEEN[i]! |= RIGHT[i]!;
     }
   },
 };

@@ -64,6 +64,7 @@ export const reset: CommandSpec = {
     client.flags &= ~RESET_FLAGS;
     client.db = keyspace.databases[0]!;
     client.name = '';
+    client.fieldsets = undefined;
     client.resp = 2;
     server.acl.resetClient(client);
     reply.resp3 = false;

@@ -1,11 +1,13 @@
 /** Arguments of geo commands: coordinates, units, sizes; and how coordinates are replied. */
+
 import type { Zset } from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
+import { replyDecimal } from '../reply-decimal.js';
 import { coordinateText, errorText } from './format.js';
+import type { Place } from './geohash.js';
 import * as geohash from './geohash.js';
-import type { Place } from './shape.js';
 
 const UNKNOWN_UNIT = new ReplyError('ERR unsupported unit provided. please use M, KM, FT, MI');
 const NO_SUCH_MEMBER = new ReplyError('ERR could not decode requested zset member');
@@ -41,11 +43,5 @@ export function unitArgument(args: Args, i: number): number {
 
 /** Replies a coordinate: a double in RESP3, spelled the same as in RESP2. */
 export function replyCoordinate(reply: ReplyWriter, degrees: number): void {
-  const text = coordinateText(degrees);
-  if (!reply.resp3) {
-    reply.bulkText(text);
-    return;
-  }
-  const line = Buffer.from(`,${text}\r\n`, 'latin1');
-  reply.raw(line, 0, line.length);
+  replyDecimal(reply, coordinateText(degrees));
 }

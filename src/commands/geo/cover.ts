@@ -38,7 +38,9 @@ export function cellsCovering(shape: Shape): Cell[] {
   const { longitude, latitude } = shape;
   const limits = boundingBox(shape);
   let step = estimateStep(shape.radius, latitude);
-  if (step > 1 && !isCovered(cellOf(longitude, latitude, step), limits)) step--;
+  // A polygon may lie far from its middle.
+  const least = shape.kind === 'polygon' ? 1 : Math.max(1, step - 1);
+  while (step > least && !isCovered(cellOf(longitude, latitude, step), limits)) step--;
   const middle = cellOf(longitude, latitude, step);
   const bounds = boundsOf(middle);
   const cells: Cell[] = [];
@@ -59,6 +61,7 @@ export function cellsCovering(shape: Shape): Cell[] {
  * the shape's width is measured.
  */
 export function boundingBox(shape: Shape): CellBounds {
+  if (shape.kind === 'polygon') return shape.bounds;
   const { longitude, latitude } = shape;
   const height = toDegrees(shape.halfHeight / EARTH_RADIUS_METRES);
   const edge = latitude < 0 ? latitude - height : latitude + height;

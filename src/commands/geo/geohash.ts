@@ -33,6 +33,12 @@ const HALF_STEP = 13;
 const HALF_MASK = 0x1fff;
 const HALF_UNIT = 2 ** 26;
 
+/** In degrees. */
+export interface Place {
+  readonly longitude: number;
+  readonly latitude: number;
+}
+
 /** A cell: column and row of a map with 2^step of each. */
 export interface Cell {
   readonly longitude: number;

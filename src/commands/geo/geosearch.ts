@@ -1,4 +1,4 @@
-/** GEOSEARCH and GEOSEARCHSTORE: members of a geo index within a circle or a box. */
+/** GEOSEARCH and GEOSEARCHSTORE: members of a geo index within a circle, a box or a polygon. */
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
@@ -38,6 +38,17 @@ const BY: ArgSpec = {
         UNIT,
       ],
     },
+    {
+      name: 'polygon',
+      type: 'block',
+      token: 'BYPOLYGON',
+      summary: 'Stands without FROMMEMBER and FROMLONLAT.',
+      since: '9.0.0',
+      args: [
+        { name: 'num-vertices', type: 'integer' },
+        { name: 'vertices', type: 'block', multiple: true, args: [LONGITUDE, LATITUDE] },
+      ],
+    },
   ],
 };
 
@@ -56,7 +67,7 @@ const EVENT = 'geosearchstore';
 
 export const geosearch: CommandSpec = {
   name: 'geosearch',
-  summary: 'Finds the members of a geo index within a circle or a box.',
+  summary: 'Finds the members of a geo index within a circle, a box or a polygon.',
   since: '6.2.0',
   group: 'geo',
   complexity: COMPLEXITY,
@@ -73,7 +84,7 @@ export const geosearch: CommandSpec = {
 
 export const geosearchstore: CommandSpec = {
   name: 'geosearchstore',
-  summary: 'Stores the members of a geo index within a circle or a box.',
+  summary: 'Stores the members of a geo index within a circle, a box or a polygon.',
   since: '6.2.0',
   group: 'geo',
   complexity: COMPLEXITY,

@@ -4,13 +4,16 @@
  * They share one set of options, of which each takes a part. Options are checked in the order they
  * come; what is missing or does not go together is found at the end.
  */
+
 import type { Zset } from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { untilNul } from '../../text/c-string.js';
 import { memberPlace, placeArgument, unitArgument } from './arguments.js';
-import { box, circle, type Place, type Shape } from './shape.js';
+import type { Place } from './geohash.js';
+import { type Polygon, polygon } from './polygon.js';
+import { box, circle, type Shape } from './shape.js';
 
 /** What one of the commands takes. */
 export interface QueryForm {
@@ -52,6 +55,13 @@ const NEGATIVE_RADIUS = new ReplyError('ERR radius cannot be negative');
 const NEGATIVE_SIDE = new ReplyError('ERR height or width cannot be negative');
 const BAD_COUNT = new ReplyError('ERR COUNT must be > 0');
 const ANY_ALONE = new ReplyError('ERR the ANY argument requires COUNT argument');
+/** Each member near a polygon is held against all of its sides. */
+const MAX_CORNERS = 10_000;
+const BAD_CORNERS = new ReplyError('ERR invalid number of vertices');
+const FEW_CORNERS = new ReplyError('ERR GEOSEARCH BYPOLYGON must have at least 3 vertices');
+const MANY_CORNERS = new ReplyError(
+  `ERR GEOSEARCH BYPOLYGON may have at most ${MAX_CORNERS} vertices`,
+);
 
 /** A shape before its middle is known. */
 type Extent = (place: Place) => Shape;
@@ -76,6 +86,7 @@ class QueryParser {
   private destination: number;
   private place: Place | undefined = undefined;
   private extent: Extent | undefined = undefined;
+  private polygon: Polygon | undefined = undefined;
   /** Which of two options was given. */
   private from: 'none' | 'member' | 'coordinates' = 'none';
   private by: 'none' | 'radius' | 'box' = 'none';
@@ -99,7 +110,7 @@ class QueryParser {
     this.check();
     const { place, extent } = this;
     return {
-      shape: place !== undefined && extent !== undefined ? extent(place) : undefined,
+      shape: place !== undefined && extent !== undefined ? extent(place) : this.polygon,
       order: this.order,
       count: this.count,
       any: this.any,
@@ -160,6 +171,11 @@ class QueryParser {
   /** As `takeOption`, of FROM… and BY…; each may be repeated, but not be joined by its other. */
   private takeShapeOption(i: number, rest: number): number {
     const { args, zset } = this;
+    if (args.is(i, 'BYPOLYGON') && rest >= 2 && this.from === 'none' && this.by === 'none') {
+      this.polygon = polygonAt(args, i + 1);
+      return 1 + 2 * this.polygon.corners.length;
+    }
+    if (this.polygon !== undefined) throw SYNTAX_ERROR;
     if (args.is(i, 'FROMMEMBER') && rest >= 1 && this.from !== 'coordinates') {
       this.from = 'member';
       if (zset !== undefined) this.place = memberPlace(zset, args, i + 1);
@@ -193,7 +209,7 @@ class QueryParser {
         `ERR ${what} is not compatible with WITHDIST, WITHHASH and WITHCOORD options`,
       );
     }
-    if (form.middle === 'options') {
+    if (form.middle === 'options' && this.polygon === undefined) {
       if (this.from === 'none') throw this.missing('FROMMEMBER or FROMLONLAT');
       if (this.by === 'none') throw this.missing('BYRADIUS and BYBOX');
     }
@@ -222,4 +238,12 @@ function boxAt(args: Args, i: number): Extent {
   if (height < 0 || width < 0) throw NEGATIVE_SIDE;
   const unitMetres = unitArgument(args, i + 2);
   return (place) => box(place, width, height, unitMetres);
+}
+
+/** The number of corners and their places, from argument `i` on. */
+function polygonAt(args: Args, i: number): Polygon {
+  const length = args.int32(i, BAD_CORNERS);
+  if (length < 3 || i + 2 * length >= args.count) throw FEW_CORNERS;
+  if (length > MAX_CORNERS) throw MANY_CORNERS;
+  return polygon(Array.from({ length }, (_, k) => placeArgument(args, i + 1 + 2 * k)));
 }

@@ -15,7 +15,7 @@ import type { Call } from '../../server/api/call.js';
 import { asSent } from '../as-sent.js';
 import { ByteTable } from '../sort/byte-table.js';
 import { reader, writer } from '../zset/scratch.js';
-import { storeZset } from '../zset/store.js';
+import { propagateZset, storeZset } from '../zset/store.js';
 import { replyCoordinate } from './arguments.js';
 import { cellsCovering } from './cover.js';
 import { distanceText } from './format.js';
@@ -42,7 +42,10 @@ export function search(call: Call, form: QueryForm, event: string): void {
   if (query.destination !== 0) {
     const { dirty } = call;
     storeFound(call, zset, found, query, event);
-    if (call.propagating && call.dirty !== dirty) propagateUnits(call, query.units);
+    if (call.propagating && call.dirty !== dirty) {
+      if (query.shape?.kind === 'polygon') propagateZset(call, query.destination);
+      else propagateUnits(call, query.units);
+    }
     reply.int(found.length);
   } else replyFound(call, zset, found, query);
 }

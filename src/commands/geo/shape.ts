@@ -1,5 +1,5 @@
 /**
- * What a search looks for: all within a circle or a box around a place.
+ * What a search looks for: all within a circle or a box around a place, or within a polygon.
  *
  * A box is as wide as it says in every latitude; its sides are meridian arcs only near its middle.
  *
@@ -7,6 +7,7 @@
  * reaches at most in each direction, a little more than that in fact, and most places outside are
  * left out by two comparisons, without trigonometry.
  */
+
 import {
   distance,
   EARTH_RADIUS_METRES,
@@ -14,9 +15,12 @@ import {
   toDegrees,
   toRadians,
 } from './distance.js';
-import { LATITUDE_MAX } from './geohash.js';
+import { LATITUDE_MAX, type Place } from './geohash.js';
+import { isInPolygon, type Polygon } from './polygon.js';
 
-export interface Shape {
+export type Shape = CircleOrBox | Polygon;
+
+interface CircleOrBox {
   /** The middle, in degrees. */
   readonly longitude: number;
   readonly latitude: number;
@@ -35,14 +39,8 @@ export interface Shape {
 /** Degrees that a reach is too long by: far more than rounding can make of any distance. */
 const REACH_SLACK = 1e-4;
 
-/** Where a search's middle is, in degrees. */
-export interface Place {
-  readonly longitude: number;
-  readonly latitude: number;
-}
-
 /** @param radius in units */
-export function circle(place: Place, radius: number, unitMetres: number): Shape {
+export function circle(place: Place, radius: number, unitMetres: number): CircleOrBox {
   const metres = radius * unitMetres;
   const angle = metres / EARTH_RADIUS_METRES;
   const ratio = Math.sin(angle) / Math.cos(toRadians(place.latitude));
@@ -61,7 +59,7 @@ export function circle(place: Place, radius: number, unitMetres: number): Shape 
 }
 
 /** @param width in units, as is the height */
-export function box(place: Place, width: number, height: number, unitMetres: number): Shape {
+export function box(place: Place, width: number, height: number, unitMetres: number): CircleOrBox {
   const halfWidth = (width * unitMetres) / 2;
   const halfHeight = (height * unitMetres) / 2;
   const angle = halfHeight / EARTH_RADIUS_METRES;
@@ -91,6 +89,10 @@ export const OUTSIDE = -1;
 
 /** How far a place is from the shape's middle, in metres; OUTSIDE if it is not within the shape. */
 export function distanceWithin(shape: Shape, longitude: number, latitude: number): number {
+  if (shape.kind === 'polygon') {
+    if (!isInPolygon(shape, longitude, latitude)) return OUTSIDE;
+    return distance(shape.longitude, shape.latitude, longitude, latitude);
+  }
   if (Math.abs(latitude - shape.latitude) > shape.latitudeReach) return OUTSIDE;
   const degrees = Math.abs(longitude - shape.longitude);
   if (Math.min(degrees, 360 - degrees) > shape.longitudeReach) return OUTSIDE;

@@ -93,6 +93,16 @@ export function setField(call: Call, i: number): boolean {
   return FIELDS.set(buf, offs[f]!, lens[f]!, buf, offs[v]!, lens[v]!, hashes[f]!);
 }
 
+/** Says that the next event is about the field of argument `i`, too. */
+export function noteField(call: Call, i: number): void {
+  call.keyspace.fieldListener?.fieldChanged(call.args.view(i));
+}
+
+/** As `noteField`, for all pairs of field and value from argument `first` on. */
+export function notePairs(call: Call, first: number): void {
+  for (let i = first; i < call.args.count; i += 2) noteField(call, i);
+}
+
 export function replyField(call: Call): void {
   call.reply.bulk(FIELDS.field, FIELDS.fieldOff, FIELDS.fieldLen);
 }

@@ -3,7 +3,15 @@ import { EventClass } from '../../keyspace/events.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { FIELD_LIST, FIELDS, FIELDS_FROM_SECOND, find, KEY, openForWrite } from './access.js';
+import {
+  FIELD_LIST,
+  FIELDS,
+  FIELDS_FROM_SECOND,
+  find,
+  KEY,
+  noteField,
+  openForWrite,
+} from './access.js';
 
 export const hdel: CommandSpec = {
   name: 'hdel',
@@ -29,6 +37,7 @@ export const hdel: CommandSpec = {
       // One that is due is removed and counted like any other.
       if (!find(call, i)) continue;
       FIELDS.remove();
+      noteField(call, i);
       removed++;
     }
     if (removed > 0) tellRemoved(call, removed);

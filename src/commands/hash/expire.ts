@@ -12,7 +12,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { EXPIRE_CONDITION } from '../expire-condition.js';
 import { oneKey } from '../key-specs.js';
-import { FIELDS, find, KEY, Met, meet, openForWrite } from './access.js';
+import { FIELDS, find, KEY, Met, meet, noteField, openForWrite } from './access.js';
 import { FIELDS_ARG, MILLISECOND, parseDeadline, parseFieldList, SECOND } from './field-list.js';
 
 /** What the four commands share. */
@@ -110,6 +110,7 @@ function persistField(call: Call, i: number): number {
   if (!find(call, i) || (FIELDS.isDue(call.now) && !call.keepsDue)) return NO_FIELD;
   if (FIELDS.deadline === 0) return NO_DEADLINE;
   FIELDS.setDeadline(0);
+  noteField(call, i);
   return DONE;
 }
 
@@ -141,7 +142,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
     removedFields(call, changed);
   } else {
     FIELDS.settle();
-    changedFields(call, changed.length, 'hexpire');
+    changedFields(call, changed, 'hexpire');
     propagateDeadlines(call, atMs, changed);
   }
 }
@@ -181,15 +182,16 @@ export function tellDropped(call: Call, changed: readonly number[]): void {
 /** Tells that the fields of these arguments were removed, for their new time had passed. */
 export function removedFields(call: Call, fields: readonly number[]): void {
   const { args } = call;
-  changedFields(call, fields.length, 'hdel');
+  changedFields(call, fields, 'hdel');
   for (const i of fields) call.propagateAs('HDEL', args.view(1), args.view(i));
   if (FIELDS.count === 0) call.emptied(1, FIELDS.entry);
   else FIELDS.settle();
 }
 
-export function changedFields(call: Call, changes: number, event: string): void {
+export function changedFields(call: Call, fields: readonly number[], event: string): void {
+  for (const i of fields) noteField(call, i);
   call.changed(1, EventClass.Hash, event);
-  call.dirty += changes - 1;
+  call.dirty += fields.length - 1;
 }
 
 /** Propagates a deadline of the fields of these arguments. */

@@ -7,7 +7,7 @@
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { FIELDS, KEY, Met, meet, openForWrite, replyValue } from './access.js';
+import { FIELDS, KEY, Met, meet, noteField, openForWrite, replyValue } from './access.js';
 import { tellRemoved } from './delete.js';
 import { changedFields, propagateDeadlines, removedFields, tellDropped } from './expire.js';
 import { FIELDS_ARG, parseDeadline, parseFieldList, TIME_ARGS, TIME_FORMS } from './field-list.js';
@@ -78,6 +78,7 @@ export const hgetdel: CommandSpec = {
     const removed = replyAll(call, first, removeField);
     if (removed.length === 0) return;
     const { args } = call;
+    for (const i of removed) noteField(call, i);
     tellRemoved(call, removed.length);
     call.propagateAs('HDEL', args.view(1), ...removed.map((i) => args.view(i)));
   },
@@ -133,7 +134,7 @@ function persistAll(call: Call, first: number): void {
   if (changed.length === 0) return;
   const { args } = call;
   FIELDS.settle();
-  changedFields(call, changed.length, 'hpersist');
+  changedFields(call, changed, 'hpersist');
   const names = changed.map((i) => args.view(i));
   call.propagateAs('HPERSIST', args.view(1), 'FIELDS', String(names.length), ...names);
 }
@@ -151,6 +152,6 @@ function expireAll(call: Call, first: number, atMs: number): void {
   });
   if (changed.length === 0) return;
   FIELDS.settle();
-  changedFields(call, changed.length, 'hexpire');
+  changedFields(call, changed, 'hexpire');
   propagateDeadlines(call, atMs, changed);
 }

@@ -26,7 +26,7 @@ import {
   parseLongDouble,
 } from '../../text/longdouble.js';
 import { oneKey } from '../key-specs.js';
-import { FIELD, FIELDS, findLive, KEY, keep, ONE_FIELD, openOrBegin } from './access.js';
+import { FIELD, FIELDS, findLive, KEY, keep, noteField, ONE_FIELD, openOrBegin } from './access.js';
 import { propagateDeadlines } from './expire.js';
 
 const VALUE_NOT_AN_INTEGER = new ReplyError('ERR hash value is not an integer');
@@ -114,6 +114,7 @@ function store(call: Call, text: Uint8Array, length: number, event: string): voi
   const { args } = call;
   FIELDS.update(args.buf, args.off(2), args.len(2), text, 0, length);
   keep(call);
+  noteField(call, 2);
   call.changed(1, EventClass.Hash, event);
 }
 

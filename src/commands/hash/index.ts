@@ -1,10 +1,12 @@
 /** The commands of group hash. */
+
 import type { CommandSpec } from '../../server/api/command.js';
 import { hdel } from './delete.js';
 import { hexpire, hexpireat, hpersist, hpexpire, hpexpireat } from './expire.js';
 import { hexists, hget, hlen, hmget, hstrlen } from './get.js';
 import { hgetall, hkeys, hvals } from './get-all.js';
 import { hgetdel, hgetex } from './get-ex.js';
+import { himport } from './import.js';
 import { hincrby, hincrbyfloat } from './increment.js';
 import { hrandfield } from './random.js';
 import { hscan } from './scan.js';
@@ -22,6 +24,7 @@ export const hashCommands: readonly CommandSpec[] = [
   hgetall,
   hgetdel,
   hgetex,
+  himport,
   hincrby,
   hincrbyfloat,
   hkeys,

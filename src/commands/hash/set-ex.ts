@@ -13,7 +13,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { oneKey } from '../key-specs.js';
-import { DATA, FIELDS, find, KEY, keep, Met, meet, openOrBegin } from './access.js';
+import { DATA, FIELDS, find, KEY, keep, Met, meet, notePairs, openOrBegin } from './access.js';
 import { propagateDeadlines, removedFields } from './expire.js';
 import { NUM_FIELDS, parseDeadline, TIME_ARGS, TIME_FORMS } from './field-list.js';
 
@@ -71,6 +71,7 @@ export const hsetex: CommandSpec = {
       return;
     }
     setAll(call, options);
+    notePairs(call, options.first);
     call.changed(1, EventClass.Hash, 'hset');
     call.dirty += (call.args.count - options.first) / 2 - 1;
     if (options.atMs !== 0) expireAll(call, options);
@@ -170,17 +171,17 @@ function expireAll(call: Call, options: Options): void {
   if (!due) FIELDS.allowDeadlines();
   const removed: number[] = [];
   for (let i = first; i < args.count; i += 2) {
+    if (due) removed.push(i);
     if (!find(call, i)) continue; // the same field twice, removed already
-    if (due) {
-      FIELDS.remove();
-      removed.push(i);
-    } else FIELDS.setDeadline(atMs);
+    if (due) FIELDS.remove();
+    else FIELDS.setDeadline(atMs);
   }
   if (due) {
     removedFields(call, removed);
     return;
   }
   FIELDS.settle();
+  notePairs(call, first);
   call.notify(1, EventClass.Hash, 'hexpire');
   propagate(call, options);
 }

@@ -16,6 +16,8 @@ import {
   findLive,
   KEY,
   keep,
+  noteField,
+  notePairs,
   ONE_FIELD,
   openOrBegin,
   PAIRS_FROM_SECOND,
@@ -82,6 +84,7 @@ export const hsetnx: CommandSpec = {
     FIELDS.expect(1);
     setField(call, 2);
     keep(call);
+    noteField(call, 2);
     call.changed(1, EventClass.Hash, 'hset');
     call.reply.int(1);
   },
@@ -96,6 +99,7 @@ function setAll(call: Call): number {
   let added = 0;
   for (let i = 2; i < count; i += 2) if (setField(call, i)) added++;
   keep(call);
+  if (call.keyspace.fieldListener !== undefined) notePairs(call, 2);
   call.changed(1, EventClass.Hash, 'hset');
   call.dirty += (count - 2) / 2 - 1;
   return added;

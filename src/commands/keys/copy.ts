@@ -1,6 +1,8 @@
 /** COPY and MOVE: a key's value to another key, or to the same key of another database. */
+
 import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
+import { typeOf } from '../../keyspace/type-of.js';
 import { SAME_OBJECT, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -42,6 +44,7 @@ export const copy: CommandSpec = {
       return;
     }
     const existing = call.writeIn(target, 2);
+    const before = existing === 0 ? undefined : typeOf(target, existing);
     if (existing !== 0) {
       if (!replaces) {
         reply.int(0);
@@ -52,6 +55,7 @@ export const copy: CommandSpec = {
     copyEntry(call, e, target, 2);
     call.dirty++;
     call.changedKey(target, args.view(2), EventClass.Generic, 'copy_to');
+    call.replaced(target, 2, before, typeOf(db, e));
     reply.int(1);
   },
 };

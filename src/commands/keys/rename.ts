@@ -1,5 +1,7 @@
 /** RENAME and RENAMENX: give a value and its time to live to another key of the same database. */
+
 import { EventClass } from '../../keyspace/events.js';
+import { typeOf } from '../../keyspace/type-of.js';
 import { NO_SUCH_KEY } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
@@ -27,8 +29,11 @@ export const rename: CommandSpec = {
     const e = source(call);
     if (!args.same(1, 2)) {
       const replaced = call.write(2);
+      const before = replaced === 0 ? undefined : typeOf(db, replaced);
+      const after = typeOf(db, e);
       if (replaced !== 0) keyspace.removeReplaced(db, replaced);
       renameEntry(call, e);
+      call.replaced(db, 2, before, after);
     }
     reply.ok();
   },

@@ -2,10 +2,12 @@
  * RESTORE: makes a key of what DUMP has given. A long payload is read beforehand, in slices, while other
  * clients are served. The command itself runs after that, at once, and sees the keys as they are then.
  */
+
 import { isLfuPolicy, restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { LooseValue } from '../../keyspace/loose-value.js';
+import { typeOf } from '../../keyspace/type-of.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -98,11 +100,11 @@ function restoreKey(call: Call): void {
   if (ttl < 0n) throw INVALID_TTL;
   readPayload(call);
 
-  const removed = options.replaces && removeOld(call);
+  const oldType = options.replaces ? removeOld(call) : undefined;
   const expiry = ttl === 0n || options.isAbsolute ? ttl : sum(ttl, BigInt(call.now));
   if (expiry !== 0n && call.isPast(expiry)) {
     VALUE.drop(db);
-    if (removed) tellDeleted(call);
+    if (oldType !== undefined) tellDeleted(call);
     reply.ok();
     return;
   }
@@ -115,6 +117,7 @@ function restoreKey(call: Call): void {
   }
   setClock(call, e, options);
   call.changed(1, EventClass.Generic, 'restore');
+  call.replaced(db, 1, oldType, typeOf(db, e));
   reply.ok();
 }
 
@@ -128,12 +131,13 @@ function readPayload({ args, client, db, server }: Call): void {
   if (outcome === 'wrong data' || VALUE.kind === Kind.None) throw BAD_DATA;
 }
 
-/** @returns whether there was a key; one that was due doesn't count */
-function removeOld(call: Call): boolean {
+/** @returns the type of the key that was there; one that was due doesn't count */
+function removeOld(call: Call): string | undefined {
   const e = call.peek(1);
-  if (e === 0) return false;
+  if (e === 0) return undefined;
+  const type = typeOf(call.db, e);
   call.keyspace.removeReplaced(call.db, e);
-  return true;
+  return type;
 }
 
 function tellDeleted(call: Call): void {

@@ -83,6 +83,7 @@ export const linsert: CommandSpec = {
       return;
     }
     cursor.insert(side, args.buf, args.off(4), args.len(4));
+    call.signalReady(1);
     call.changed(1, EventClass.List, 'linsert');
     reply.int(list.open(db, e).length);
   },

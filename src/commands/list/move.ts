@@ -77,6 +77,7 @@ export function moveElement(call: Call, from: ListEnd, to: ListEnd): boolean {
   const target = found !== 0 ? found : addList(call, 2);
   destination.open(db, target).reserve(element.len, 1);
   destination.push(to, element.buf, element.off, element.len);
+  if (found !== 0) call.signalReady(2);
   if (call.keyspace.observed) call.changedKey(db, args.view(2), EventClass.List, pushEvent(to));
   reply.bulk(element.buf, element.off, element.len);
   removed(call, 1, list.open(db, source), from, 1);

@@ -91,6 +91,7 @@ function push(call: Call, end: ListEnd, e: number): void {
   const packed = count - 2 >= MANY && end === ListEnd.Tail ? list.packed : undefined;
   if (packed !== undefined) appendAll(packed, args, bytes);
   else for (let i = 2; i < count; i++) list.push(end, buf, args.off(i), args.len(i));
+  call.signalReady(1);
   call.changed(1, EventClass.List, pushEvent(end));
   call.dirty += count - 3;
   call.reply.int(list.length);

@@ -135,7 +135,7 @@ function removeAll(result: FreeSet, set: KeySet): void {
 }
 
 /** Whether the current member of `of` is in any of the sets. */
-function isInAny(sets: readonly KeySet[], of: KeySet): boolean {
+export function isInAny(sets: readonly KeySet[], of: KeySet): boolean {
   const { buf, off, len, hash } = of;
   for (const set of sets) if (set.has(buf, off, len, hash)) return true;
   return false;

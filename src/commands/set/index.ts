@@ -1,7 +1,9 @@
 /** The set commands. */
+
 import type { CommandSpec } from '../../server/api/command.js';
 import { sdiff, sdiffstore, sunion, sunionstore } from './combine.js';
-import { sinter, sintercard, sinterstore } from './intersect.js';
+import { sdiffcard, sintercard, sunioncard } from './count.js';
+import { sinter, sinterstore } from './intersect.js';
 import { sadd, scard, sismember, smismember, smove, srem } from './members.js';
 import { spop, srandmember } from './random.js';
 import { smembers, sscan } from './read.js';
@@ -10,6 +12,7 @@ export const setCommands: readonly CommandSpec[] = [
   sadd,
   scard,
   sdiff,
+  sdiffcard,
   sdiffstore,
   sinter,
   sintercard,
@@ -23,5 +26,6 @@ export const setCommands: readonly CommandSpec[] = [
   srem,
   sscan,
   sunion,
+  sunioncard,
   sunionstore,
 ];

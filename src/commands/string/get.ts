@@ -11,6 +11,7 @@ import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import {
   deadline,
+  expirationArgument,
   GETEX_OPTIONS,
   optionBits,
   parseOptions,
@@ -51,21 +52,7 @@ export const getex: CommandSpec = {
       notes: 'RW and UPDATE because the time to live changes',
     },
   ],
-  args: [
-    KEY,
-    {
-      name: 'expiration',
-      type: 'oneof',
-      optional: true,
-      args: [
-        { name: 'seconds', type: 'integer', token: 'EX' },
-        { name: 'milliseconds', type: 'integer', token: 'PX' },
-        { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT' },
-        { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT' },
-        { name: 'persist', type: 'pure-token', token: 'PERSIST' },
-      ],
-    },
-  ],
+  args: [KEY, expirationArgument('PERSIST')],
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
     const { args } = call;

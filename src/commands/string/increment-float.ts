@@ -19,8 +19,7 @@ import {
   formatLongDouble,
   isFiniteLongDouble,
   type LongDouble,
-  MAX_LONG_DOUBLE_TEXT_LENGTH,
-  parseLongDouble,
+  readLongDouble,
 } from '../../text/longdouble.js';
 import { oneKey } from '../key-specs.js';
 
@@ -70,9 +69,7 @@ function add(call: Call, e: number, buf: Uint8Array, off: number, len: number): 
 
 /** @throws ReplyError when the bytes are no number */
 function read(buf: Uint8Array, off: number, len: number): LongDouble {
-  if (len > MAX_LONG_DOUBLE_TEXT_LENGTH) throw NOT_A_FLOAT;
-  const text = Buffer.from(buf.buffer, buf.byteOffset + off, len).toString('latin1');
-  const value = parseLongDouble(text);
+  const value = readLongDouble(buf, off, len);
   if (value === undefined) throw NOT_A_FLOAT;
   return value;
 }

@@ -1,10 +1,13 @@
 /** The string commands, in the order COMMAND lists them. */
+
 import type { CommandSpec } from '../../server/api/command.js';
+import { delex, delifeq, digest } from './compare.js';
 import { get, getdel, getex } from './get.js';
 import { decr, decrby, incr, incrby } from './increment.js';
+import { increx } from './increment-ex.js';
 import { incrbyfloat } from './increment-float.js';
 import { lcs } from './lcs.js';
-import { mget, mset, msetnx } from './multi-key.js';
+import { mget, mset, msetex, msetnx } from './multi-key.js';
 import { append, getrange, setrange, strlen, substr } from './range.js';
 import { getset, psetex, set, setex, setnx } from './set.js';
 
@@ -12,6 +15,9 @@ export const stringCommands: readonly CommandSpec[] = [
   append,
   decr,
   decrby,
+  delex,
+  delifeq,
+  digest,
   get,
   getdel,
   getex,
@@ -20,9 +26,11 @@ export const stringCommands: readonly CommandSpec[] = [
   incr,
   incrby,
   incrbyfloat,
+  increx,
   lcs,
   mget,
   mset,
+  msetex,
   msetnx,
   psetex,
   set,

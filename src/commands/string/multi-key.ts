@@ -1,17 +1,31 @@
 /**
- * MGET, MSET, MSETNX: several keys with one command, as one step that no other client sees half
+ * MGET, MSET, MSETNX, MSETEX: several keys with one command, as one step that no other client sees half
  * done.
  *
  * MSETNX looks at all keys before it sets the first, so it sets all or none. A key may be named
- * twice; the last value stays.
+ * twice; the last value stays. So it is with MSETEX, which is propagated as one SET for each key.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import { isString } from '../../keyspace/kinds.js';
 import { wrongArity } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { allKeys } from '../key-specs.js';
-import { replyString, storeArgument } from './store.js';
+import {
+  deadline,
+  expirationArgument,
+  MSETEX_OPTIONS,
+  optionBits,
+  parseOptions,
+  SetOption,
+  timeArgument,
+} from './options.js';
+import { expireKey, propagateSet, replyString, storeArgument } from './store.js';
+
+const BAD_NUMKEYS = new ReplyError('ERR invalid numkeys value');
+const TOO_FEW_PAIRS = new ReplyError('ERR wrong number of key-value pairs');
 
 const PAIRS: ArgSpec = {
   name: 'data',
@@ -86,6 +100,67 @@ export const msetnx: CommandSpec = {
     call.reply.int(1);
   },
 };
+
+export const msetex: CommandSpec = {
+  name: 'msetex',
+  summary: 'Stores strings under several keys, with one time to live.',
+  since: '8.4.0',
+  group: 'string',
+  complexity: 'O(N) where N is the number of keys.',
+  arity: -4,
+  flags: ['write', 'denyoom'],
+  keys: [
+    {
+      flags: ['OW', 'update'],
+      begin: { index: 1 },
+      find: { keyNumIndex: 0, firstKey: 1, step: 2 },
+    },
+  ],
+  args: [
+    { name: 'numkeys', type: 'integer' },
+    PAIRS,
+    {
+      name: 'condition',
+      type: 'oneof',
+      optional: true,
+      args: [
+        { name: 'nx', type: 'pure-token', token: 'NX' },
+        { name: 'xx', type: 'pure-token', token: 'XX' },
+      ],
+    },
+    expirationArgument('KEEPTTL'),
+  ],
+  tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
+  reply: { oneOf: [{ const: 0 }, { const: 1 }] },
+  run(call: Call) {
+    const { args, reply } = call;
+    const end = 2 + 2 * args.intWithin(1, 1, 0x7fffffff, BAD_NUMKEYS, BAD_NUMKEYS);
+    if (end > args.count) throw TOO_FEW_PAIRS;
+    const found = parseOptions(args, end, MSETEX_OPTIONS);
+    const bits = optionBits(found);
+    const atMs = timeArgument(found) === 0 ? 0 : deadline(call, timeArgument(found), bits);
+    if (!allMeet(call, end, bits)) {
+      reply.int(0);
+      return;
+    }
+    const keepsTtl = (bits & SetOption.KeepTtl) !== 0;
+    for (let i = 2; i < end; i += 2) {
+      const e = storeArgument(call, i, call.write(i), i + 1, keepsTtl);
+      if (atMs !== 0) expireKey(call, i, e, atMs);
+      call.changed(i, EventClass.String, 'set');
+      if (call.propagating) propagateSet(call, i, args.view(i + 1), atMs, keepsTtl);
+    }
+    reply.int(1);
+  },
+};
+
+/** Whether MSETEX's keys, which end before argument `end`, meet its NX or XX. */
+function allMeet(call: Call, end: number, bits: number): boolean {
+  const { Nx, Xx } = SetOption;
+  if ((bits & (Nx | Xx)) === 0) return true;
+  for (let i = 2; i < end; i += 2) if ((bits & (call.write(i) === 0 ? Xx : Nx)) !== 0) return false;
+  return true;
+}
 
 /** @throws ReplyError when a key has no value */
 function checkPairs(call: Call): void {

@@ -1,17 +1,21 @@
 /**
- * The options that SET and GETEX share, and the times to live that they carry.
+ * The options that SET, MSETEX and GETEX share, and the times to live that they carry.
  *
  *     SET key value [NX | XX] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL]
  *     GETEX key                     [EX s | PX ms | EXAT s | PXAT ms | PERSIST]
+ *
+ * In place of NX or XX, SET takes a comparison: IFEQ or IFNE and a value, IFDEQ or IFDNE and a digest.
  *
  * Options may stand in any order and be repeated (`EX 1 EX 2` means 2 seconds), but no two of one
  * bracket may meet. All that was found fits one number, so that reading options allocates nothing:
  *
  *     found = number of the argument that holds the time * OPTION_SPAN + bits of SetOption
  */
+
 import type { Args } from '../../resp/args.js';
 import { invalidExpire, SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
+import type { ArgSpec } from '../../server/api/command.js';
 import { INT64_MAX } from '../../text/int64.js';
 
 export const SetOption = {
@@ -28,19 +32,29 @@ export const SetOption = {
   PxAt: 1 << 6,
   KeepTtl: 1 << 7,
   Persist: 1 << 8,
+  IfEq: 1 << 9,
+  IfNe: 1 << 10,
+  IfDeq: 1 << 11,
+  IfDne: 1 << 12,
 } as const;
 
-const OPTION_SPAN = 1 << 9;
+const OPTION_SPAN = 1 << 13;
 const OPTION_MASK = OPTION_SPAN - 1;
 
-const { Nx, Xx, Get, Ex, Px, ExAt, PxAt, KeepTtl, Persist } = SetOption;
+const { Nx, Xx, Get, Ex, Px, ExAt, PxAt, KeepTtl, Persist, IfEq, IfNe, IfDeq, IfDne } = SetOption;
 
 /** Options that are followed by a time. */
 const TIMES = Ex | Px | ExAt | PxAt;
 /** Options that say what becomes of the time to live: one of them at most. */
 const LIFETIMES = TIMES | KeepTtl | Persist;
+/** Options that are followed by something to compare the old value with. */
+export const COMPARISONS = IfEq | IfNe | IfDeq | IfDne;
+/** One of them at most. */
+const CONDITIONS = Nx | Xx | COMPARISONS;
+/** What MSETEX takes. */
+export const MSETEX_OPTIONS = Nx | Xx | TIMES | KeepTtl;
 /** What SET takes. */
-export const SET_OPTIONS = Nx | Xx | Get | TIMES | KeepTtl;
+export const SET_OPTIONS = CONDITIONS | Get | TIMES | KeepTtl;
 /** What GETEX takes. */
 export const GETEX_OPTIONS = TIMES | Persist;
 
@@ -60,9 +74,9 @@ export function parseOptions(args: Args, from: number, accepted: number): number
     const option = optionAt(args, i) & accepted;
     if (option === 0 || (bits & excludedBy(option)) !== 0) throw SYNTAX_ERROR;
     bits |= option;
-    if ((option & TIMES) === 0) continue;
+    if ((option & (TIMES | COMPARISONS)) === 0) continue;
     if (++i === args.count) throw SYNTAX_ERROR;
-    timeAt = i;
+    if ((option & TIMES) !== 0) timeAt = i;
   }
   return timeAt * OPTION_SPAN + bits;
 }
@@ -75,6 +89,33 @@ export function optionBits(found: number): number {
 /** The number of the argument that holds the time; 0 if none does. */
 export function timeArgument(found: number): number {
   return Math.floor(found / OPTION_SPAN);
+}
+
+/** The number of the argument behind SET's comparison; 0 if it has none. */
+export function comparedArgument(args: Args): number {
+  let found = 0;
+  for (let i = 3; i < args.count; i++) {
+    const option = optionAt(args, i);
+    if ((option & COMPARISONS) !== 0) found = ++i;
+    else if ((option & TIMES) !== 0) i++;
+  }
+  return found;
+}
+
+/** The choice of a time, or this word. */
+export function expirationArgument(token: 'KEEPTTL' | 'PERSIST'): ArgSpec {
+  return {
+    name: 'expiration',
+    type: 'oneof',
+    optional: true,
+    args: [
+      { name: 'seconds', type: 'integer', token: 'EX' },
+      { name: 'milliseconds', type: 'integer', token: 'PX' },
+      { name: 'unix-time-seconds', type: 'unix-time', token: 'EXAT' },
+      { name: 'unix-time-milliseconds', type: 'unix-time', token: 'PXAT' },
+      { name: token.toLowerCase(), type: 'pure-token', token },
+    ],
+  };
 }
 
 /**
@@ -101,7 +142,7 @@ function exactDeadline(call: Call, i: number, bits: number): bigint {
 }
 
 /** The option that argument `i` names, or 0. */
-function optionAt(args: Args, i: number): number {
+export function optionAt(args: Args, i: number): number {
   switch (args.len(i)) {
     case 2:
       if (args.is(i, 'EX')) return Ex;
@@ -112,7 +153,12 @@ function optionAt(args: Args, i: number): number {
       return args.is(i, 'GET') ? Get : 0;
     case 4:
       if (args.is(i, 'EXAT')) return ExAt;
-      return args.is(i, 'PXAT') ? PxAt : 0;
+      if (args.is(i, 'PXAT')) return PxAt;
+      if (args.is(i, 'IFEQ')) return IfEq;
+      return args.is(i, 'IFNE') ? IfNe : 0;
+    case 5:
+      if (args.is(i, 'IFDEQ')) return IfDeq;
+      return args.is(i, 'IFDNE') ? IfDne : 0;
     case 7:
       if (args.is(i, 'KEEPTTL')) return KeepTtl;
       return args.is(i, 'PERSIST') ? Persist : 0;
@@ -124,6 +170,5 @@ function optionAt(args: Args, i: number): number {
 /** The options that may not stand beside this one. */
 function excludedBy(option: number): number {
   if ((option & LIFETIMES) !== 0) return LIFETIMES & ~option;
-  if (option === Nx) return Xx;
-  return option === Xx ? Nx : 0;
+  return (option & CONDITIONS) !== 0 ? CONDITIONS & ~option : 0;
 }

@@ -9,12 +9,16 @@
  * SET with three arguments is the hottest write there is: no options are parsed, nothing is
  * allocated; guarded by `npm run bench`.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec, KeyPosition } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
+import { COMPARISON_ARGS, isComparisonMet } from './compare.js';
 import {
+  COMPARISONS,
+  comparedArgument,
   deadline,
   optionBits,
   parseOptions,
@@ -22,7 +26,7 @@ import {
   SetOption,
   timeArgument,
 } from './options.js';
-import { replyString, storeArgument } from './store.js';
+import { deleteKey, expireKey, propagateSet, replyString, storeArgument } from './store.js';
 
 const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const VALUE: ArgSpec = { name: 'value', type: 'string' };
@@ -52,6 +56,7 @@ export const set: CommandSpec = {
       args: [
         { name: 'nx', type: 'pure-token', token: 'NX' },
         { name: 'xx', type: 'pure-token', token: 'XX' },
+        ...COMPARISON_ARGS.map((arg) => ({ ...arg, since: '8.4.0' })),
       ],
     },
     { name: 'get', type: 'pure-token', token: 'GET', optional: true, since: '6.2.0' },
@@ -73,6 +78,7 @@ export const set: CommandSpec = {
     ['6.0.0', 'Takes `KEEPTTL`.'],
     ['6.2.0', 'Takes `GET`, `EXAT` and `PXAT`.'],
     ['7.0.0', '`NX` and `GET` may stand together.'],
+    ['8.4.0', 'Takes `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE`.'],
   ],
   reply: { oneOf: ['OK', 'bulk', 'null'] },
   getKeys: setKeys,
@@ -172,7 +178,7 @@ function setKeys(args: Args): readonly KeyPosition[] {
   for (let i = 3; i < args.count; i++) {
     if (args.is(i, 'GET')) return [{ index: 1, flags: ['RW', 'access', 'update'] }];
   }
-  return [{ index: 1, flags: ['OW', 'update'] }];
+  return [{ index: 1, flags: [comparedArgument(args) === 0 ? 'OW' : 'RW', 'update'] }];
 }
 
 function setWithOptions(call: Call): void {
@@ -181,6 +187,10 @@ function setWithOptions(call: Call): void {
   const bits = optionBits(found);
   const timeAt = timeArgument(found);
   const atMs = timeAt !== 0 ? deadline(call, timeAt, bits) : 0;
+  if ((bits & COMPARISONS) !== 0) {
+    setOnComparison(call, bits, atMs);
+    return;
+  }
   const wantsOld = (bits & SetOption.Get) !== 0;
   if (wantsOld) replyString(call, call.readString(1));
   // Who reads it as well has used it twice.
@@ -199,6 +209,27 @@ function setWithOptions(call: Call): void {
     if (wantsOld) propagateWithoutGet(call);
   }
   if (!wantsOld) reply.ok();
+}
+
+/** As in the Redis that has comparisons, an instant that has passed deletes the key at once. */
+function setOnComparison(call: Call, bits: number, atMs: number | bigint): void {
+  const { args, reply } = call;
+  const wantsOld = (bits & SetOption.Get) !== 0;
+  const e = wantsOld ? call.readString(1) : call.writeString(1);
+  const isMet = isComparisonMet(call, e, bits, comparedArgument(args));
+  if (wantsOld) replyString(call, e);
+  else if (isMet) reply.ok();
+  else reply.nil();
+  if (!isMet) return;
+  if (atMs !== 0 && call.isPast(atMs)) {
+    deleteKey(call, e);
+    return;
+  }
+  const keepsTtl = (bits & SetOption.KeepTtl) !== 0;
+  const stored = storeArgument(call, 1, e, 2, keepsTtl);
+  call.changed(1, EventClass.String, 'set');
+  if (atMs !== 0) expireKey(call, 1, stored, atMs);
+  if (call.propagating) propagateSet(call, 1, args.view(2), atMs, keepsTtl);
 }
 
 /** SETEX and PSETEX. @param unit SetOption.Ex or Px */

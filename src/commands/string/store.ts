@@ -3,6 +3,8 @@
  *
  * Allocates nothing (SET, GET, MSET and MGET stand on it); guarded by `npm run bench`.
  */
+import { EventClass } from '../../keyspace/events.js';
+import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
 
 /**
@@ -21,8 +23,42 @@ export function storeArgument(
   const { args } = call;
   const at = args.base + value;
   if (e === 0) return call.addString(key, args.buf, args.offs[at]!, args.lens[at]!);
+  if (call.keyspace.tellsReplaced) tellReplaced(call, key, e);
   call.db.setString(e, args.buf, args.offs[at]!, args.lens[at]!, keepTtl);
   return e;
+}
+
+function tellReplaced(call: Call, key: number, e: number): void {
+  call.replaced(call.db, key, typeOf(call.db, e), 'string');
+}
+
+/** Has the entry of argument `key` expire at `atMs`, and tells. */
+export function expireKey(call: Call, key: number, e: number, atMs: number | bigint): void {
+  call.db.setExpiry(e, atMs);
+  call.noteExpiry(call.db, e);
+  call.notify(key, EventClass.Generic, 'expire');
+}
+
+/** Removes the entry of argument 1, if it has one, and propagates that as DEL. */
+export function deleteKey(call: Call, e: number): void {
+  if (e === 0) return;
+  call.keyspace.removeReplaced(call.db, e);
+  call.changed(1, EventClass.Generic, 'del');
+  if (call.propagating) call.propagateAs('DEL', call.args.view(1));
+}
+
+/** Propagates a SET without conditions. @param atMs when the key expires; 0: `keepTtl` says */
+export function propagateSet(
+  call: Call,
+  key: number,
+  value: Uint8Array,
+  atMs: number | bigint,
+  keepTtl: boolean,
+): void {
+  const name = call.args.view(key);
+  if (atMs !== 0) call.propagateAs('SET', name, value, 'PXAT', String(atMs));
+  else if (keepTtl) call.propagateAs('SET', name, value, 'KEEPTTL');
+  else call.propagateAs('SET', name, value);
 }
 
 /** Replies an entry's string, null for no entry. */

@@ -5,7 +5,7 @@
  * of them; a difference keeps the first set's. Sources are taken from the smallest to the biggest:
  * an intersection then looks up as few members as possible.
  *
- * Infinities that cancel each other give 0.
+ * With AGGREGATE COUNT every score is taken for 1. Infinities that cancel each other give 0.
  */
 import type { Database } from '../../keyspace/database.js';
 import { KindSet } from '../../keyspace/kinds.js';
@@ -20,13 +20,13 @@ import { replyMembers } from './reply.js';
 import { writer } from './scratch.js';
 import { Source } from './source.js';
 import { KEYS, MEMBERS_REPLY, NUMKEYS, WITHSCORES } from './specs.js';
-import { storeZset } from './store.js';
+import { propagateZset, storeZset } from './store.js';
 
 const WEIGHT_NOT_A_FLOAT = new ReplyError('ERR weight value is not a float');
 const NEGATIVE_LIMIT = new ReplyError("ERR LIMIT can't be negative");
 
 type Operation = 'union' | 'inter' | 'diff';
-type Aggregate = 'sum' | 'min' | 'max';
+type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
 /** What a command takes. */
 interface CombineCommand {
@@ -62,6 +62,7 @@ const AGGREGATE: ArgSpec = {
     { name: 'sum', type: 'pure-token', token: 'SUM' },
     { name: 'min', type: 'pure-token', token: 'MIN' },
     { name: 'max', type: 'pure-token', token: 'MAX' },
+    { name: 'count', type: 'pure-token', token: 'COUNT', since: '8.8.0' },
   ],
 };
 const SOURCES: readonly KeySpec[] = [countedKeys(['RO', 'access'], 1)];
@@ -216,7 +217,7 @@ function replyResult(call: Call, operation: Operation): void {
 }
 
 function storeResult(call: Call, operation: Operation): void {
-  const { db } = call;
+  const { db, dirty } = call;
   const request = parseRequest(call, {
     operation,
     numkeys: 2,
@@ -228,6 +229,7 @@ function storeResult(call: Call, operation: Operation): void {
   const { size, longest } = result;
   writer.adopt(db, result.toZset(), longest);
   storeZset(call, 1, writer, `z${operation}store`);
+  if (request.aggregate === 'count' && call.dirty !== dirty) propagateZset(call, 1);
   call.reply.int(size);
 }
 
@@ -280,6 +282,7 @@ function parseAggregate(args: Args, i: number): Aggregate {
   if (args.is(i, 'SUM')) return 'sum';
   if (args.is(i, 'MIN')) return 'min';
   if (args.is(i, 'MAX')) return 'max';
+  if (args.is(i, 'COUNT')) return 'count';
   throw SYNTAX_ERROR;
 }
 
@@ -310,7 +313,7 @@ function unite(sources: readonly Source[], aggregate: Aggregate, result: ScoreTa
   for (const source of sources) {
     for (source.rewind(); source.next(); ) {
       const { buf, off, len } = source;
-      const score = weighted(source);
+      const score = orZero(weighted(source, aggregate));
       const hash = result.hash(buf, off, len);
       const number = result.find(buf, off, len, hash);
       if (number < 0) result.add(buf, off, len, score, hash);
@@ -323,12 +326,12 @@ function intersect(sources: readonly Source[], aggregate: Aggregate, result: Sco
   const smallest = sources[0]!;
   for (smallest.rewind(); smallest.next(); ) {
     const { buf, off, len } = smallest;
-    let score = weighted(smallest);
+    let score = orZero(weighted(smallest, aggregate));
     let i = 1;
     for (; i < sources.length; i++) {
       const source = sources[i]!;
       if (!source.find(buf, off, len)) break;
-      score = aggregated(score, source.score * source.weight, aggregate);
+      score = aggregated(score, weighted(source, aggregate), aggregate);
     }
     if (i === sources.length) result.add(buf, off, len, score);
   }
@@ -355,14 +358,16 @@ function countCommon(sources: readonly Source[], limit: number): number {
   return count;
 }
 
-function weighted(source: Source): number {
-  const score = source.weight * source.score;
+function weighted({ score, weight }: Source, aggregate: Aggregate): number {
+  return aggregate === 'count' ? weight : weight * score;
+}
+
+function orZero(score: number): number {
   return Number.isNaN(score) ? 0 : score;
 }
 
 function aggregated(score: number, other: number, aggregate: Aggregate): number {
   if (aggregate === 'min') return other < score ? other : score;
   if (aggregate === 'max') return other > score ? other : score;
-  const sum = score + other;
-  return Number.isNaN(sum) ? 0 : sum;
+  return orZero(score + other);
 }

@@ -5,11 +5,14 @@
  * the sources. It replaces whatever is there, with its time to live; if it is empty, the
  * destination is removed.
  */
+
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ZsetWriter } from '../../keyspace/zset/open.js';
 import type { Call } from '../../server/api/call.js';
 import { deleteDestination } from '../delete-destination.js';
+import { propagateElements } from '../propagate-elements.js';
+import { reader } from './scratch.js';
 
 /** Stores a set that was begun and is not empty under argument `i`, which has no entry. */
 export function addZset(call: Call, i: number, built: ZsetWriter): void {
@@ -34,4 +37,21 @@ export function storeZset(call: Call, i: number, built: ZsetWriter, event: strin
   if (object !== undefined) call.putObject(i, Kind.ZsetSkiplist, object);
   else call.putRaw(i, Kind.ZsetListpack, buf, off, len);
   call.changed(i, EventClass.Zset, event);
+}
+
+/** Propagates what was stored under argument `i` as DEL and ZADD: older servers could not compute it. */
+export function propagateZset(call: Call, i: number): void {
+  if (!call.propagating) return;
+  call.propagateAs('DEL', call.args.view(i));
+  const e = call.peek(i);
+  if (e === 0) return;
+  const zset = reader.open(call.db, e);
+  const pairs: (string | Buffer)[] = [];
+  for (let p = zset.first(); p !== 0; p = zset.next(p)) {
+    const score = zset.score(p);
+    zset.read(p);
+    const member = Buffer.from(zset.buf.subarray(zset.off, zset.off + zset.len));
+    pairs.push(Object.is(score, -0) ? '-0' : String(score), member);
+  }
+  propagateElements(call, 'ZADD', i, pairs);
 }

@@ -6,7 +6,7 @@
  * and a hash that has become empty is removed with `del`.
  */
 import type { Database } from '../database.js';
-import { EventClass, type RemovalListener } from '../events.js';
+import { EventClass } from '../events.js';
 import { BLOCK_SLOTS } from '../expiry-table.js';
 import type { Keyspace } from '../keyspace.js';
 import { HashFields } from './hash-fields.js';
@@ -24,17 +24,20 @@ export function dropDueField(keyspace: Keyspace, fields: HashFields): void {
     cut.beforeChange(fields.entry);
     fields.go(fields.place);
   }
-  if (keyspace.removals !== undefined) tellOfField(keyspace.removals, fields);
+  if (keyspace.removals !== undefined || keyspace.fieldListener !== undefined) {
+    tellOfField(keyspace, fields);
+  }
   fields.remove();
 }
 
-function tellOfField(removals: RemovalListener, fields: HashFields): void {
+function tellOfField({ fieldListener, removals }: Keyspace, fields: HashFields): void {
   const { db } = fields;
   fields.go(fields.place);
   const { fieldOff } = fields;
   const key = db.keyName(fields.entry);
   const field = Buffer.from(fields.field.subarray(fieldOff, fieldOff + fields.fieldLen));
-  removals.fieldRemoved(db, key, field);
+  removals?.fieldRemoved(db, key, field);
+  fieldListener?.fieldChanged(field);
 }
 
 /**

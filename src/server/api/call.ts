@@ -14,6 +14,7 @@
  * There is one Call per server, filled anew for every command: handlers must not keep it. A handler
  * that fails throws a ReplyError *before* it changes anything.
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { LfuClock } from '../../keyspace/access-clock.js';
 import type { Database } from '../../keyspace/database.js';
@@ -21,6 +22,7 @@ import { EventClass } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { CLOCK_SHIFT, isString, META_REST, VOLATILE } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
+import { typeOf } from '../../keyspace/type-of.js';
 import type { Args } from '../../resp/args.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -205,7 +207,9 @@ export class Call {
   putRaw(i: number, kind: number, value: Uint8Array, off: number, len: number): number {
     const e = this.write(i);
     if (e === 0) return this.addRaw(i, kind, value, off, len);
+    const before = typeOf(this.db, e);
     this.db.setRaw(e, kind, value, off, len, false);
+    this.replaced(this.db, i, before, typeOf(this.db, e));
     return e;
   }
 
@@ -213,7 +217,9 @@ export class Call {
   putObject(i: number, kind: number, object: OwnedObject): number {
     const e = this.write(i);
     if (e === 0) return this.addObject(i, kind, object);
+    const before = typeOf(this.db, e);
     this.db.setObject(e, kind, object, false);
+    this.replaced(this.db, i, before, typeOf(this.db, e));
     return e;
   }
 
@@ -228,7 +234,7 @@ export class Call {
     this.server.blocking.block(this, wait);
   }
 
-  /** Tells those who wait for argument `i` that there is more in it (streams). */
+  /** Tells those who wait for argument `i` that there is more in it (streams, lists). */
   signalReady(i: number): void {
     const { args, db } = this;
     if (db.waiters !== undefined) db.waiters.keyAdded(args.buf, args.off(i), args.len(i));
@@ -257,6 +263,15 @@ export class Call {
   notify(i: number, eventClass: number, event: string): void {
     if (!this.keyspace.observed) return;
     this.keyspace.observers.keyEvent(this.db, eventClass, event, this.args.view(i));
+  }
+
+  /** Tells that the key at argument `i` has another value. @param before its type; undefined: it had none */
+  replaced(db: Database, i: number, before: string | undefined, after: string): void {
+    const { observers, tellsReplaced } = this.keyspace;
+    if (!tellsReplaced || before === undefined) return;
+    const key = this.args.view(i);
+    observers.keyEvent(db, EventClass.Overwritten, 'overwritten', key);
+    if (before !== after) observers.keyEvent(db, EventClass.TypeChanged, 'type_changed', key);
   }
 
   /** Removes the collection at argument `i` that has become empty, and tells. */

@@ -5,6 +5,7 @@
 
 import type { Database } from '../../keyspace/database.js';
 import type { ClientTracking } from './client-tracking.js';
+import type { Fieldsets } from './fieldsets.js';
 import type { PayloadReading } from './persistence.js';
 import type { Subscriptions } from './subscriptions.js';
 
@@ -150,6 +151,7 @@ export interface Client {
   readonly blockedBy: BlockReason | undefined;
   /** What is made for its next request (`CommandSpec.prepare`), until that is answered. */
   prepared: PayloadReading | undefined;
+  fieldsets: Fieldsets | undefined;
   /** Commands queued since MULTI, -1 outside of a transaction; and their bytes. */
   readonly queuedCommands: number;
   readonly queuedBytes: number;

@@ -96,7 +96,7 @@ function addPositions(key: KeySpec, args: Args, found: KeyPosition[]): boolean {
     const keys = countAt(begin + key.find.keyNumIndex, args);
     if (keys < 0) return false;
     first += key.find.firstKey;
-    last = first + keys - 1;
+    last = first + (keys - 1) * key.find.step;
   }
   if (last >= args.count || last < first) return false;
   addRange(first, last, key.find.step, key.flags, found);

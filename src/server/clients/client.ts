@@ -10,6 +10,7 @@
  * What has to wait is limited: see output-control.ts (its requests wait, too: ClientFlag.Behind; or the
  * client is ended) and client-eviction.ts (the biggest clients are ended).
  */
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Database } from '../../keyspace/database.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -17,6 +18,7 @@ import { RequestProgress } from '../../resp/request-reader.js';
 import type { User } from '../acl/user.js';
 import type { BlockReason, Client } from '../api/client.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
+import type { Fieldsets } from '../api/fieldsets.js';
 import { Deadline } from './deadlines.js';
 import type { OutputBudget } from './output-budget.js';
 import { FAIR_BYTES } from './output-budget.js';
@@ -114,6 +116,7 @@ export class ClientImpl implements Client {
   name = '';
   libName = '';
   libVer = '';
+  fieldsets: Fieldsets | undefined = undefined;
   flags = 0;
   gate = 0;
   db: Database;
@@ -355,6 +358,7 @@ export class ClientImpl implements Client {
       (this.transaction?.memoryBytes ?? 0) +
       (this.subscriptions?.bytes ?? 0) +
       (this.tracking?.bytes ?? 0) +
+      (this.fieldsets?.bytes ?? 0) +
       this.host.stateBytes(this)
     );
   }

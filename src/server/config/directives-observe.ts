@@ -31,8 +31,10 @@ export const observeDirectives = {
   }),
   'notify-keyspace-events': notificationClasses('', {
     about:
-      'Which events are published. Where: K (channel per key), E (channel per event). Which: ' +
+      'Which events are published. Where: K (channel per key), E (channel per event), ' +
+      'S, T, I, V (channels that tell the fields of hashes). Which: ' +
       'g generic, $ string, l list, s set, h hash, z sorted set, x expired, e evicted, ' +
-      't stream, d module, n new key, m missed key; A is g$lshzxetd.',
+      't stream, d module, a array, n new key, m missed key, o overwritten, c changed type; ' +
+      'A is g$lshzxetda.',
   }),
 };

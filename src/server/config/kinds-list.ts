@@ -340,8 +340,8 @@ export function percentiles(
 // --------------------------------------------------------------------------------- notifications
 
 /** What `A` stands for, and then the classes it does not cover, in the order they are shown. */
-const ALL_CLASSES = 'g$lshzxetd';
-const EVERY_CLASS = `${ALL_CLASSES}nKEm`;
+const ALL_CLASSES = 'g$lshzxetda';
+const EVERY_CLASS = `${ALL_CLASSES}nocKEmSTIV`;
 
 const NOTIFICATION_CLASSES: Kind<string> = {
   title: 'letters of event classes',
@@ -355,9 +355,9 @@ const NOTIFICATION_CLASSES: Kind<string> = {
     }
     return [...EVERY_CLASS].filter((letter) => given.includes(letter)).join('');
   },
-  // Redis shows `n` only when it does not show `A`.
-  format: (classes) => abbreviated(classes).replace(/^An/, 'A'),
-  // Here `n` is kept: Redis forgets it over a rewrite and a restart.
+  // Redis shows `n`, `o` and `c` only when it does not show `A`.
+  format: (classes) => abbreviated(classes).replace(/^An?o?c?/, 'A'),
+  // Here they are kept: Redis forgets them over a rewrite and a restart.
   rewrite: (classes, fallback) => [
     { text: quoteBytes(bytesFromText(abbreviated(classes))), isNeeded: classes !== fallback },
   ],

@@ -4,8 +4,13 @@
  *     SET k v   in database 0, class `$`, event `set`
  *       K:  channel __keyspace@0__:k     message set
  *       E:  channel __keyevent@0__:set   message k
+ *     HSET k f 1 gg 2   has four more forms, with the fields
+ *       S:  channel __subkeyspace@0__:k             message hset|1:f,2:gg
+ *       T:  channel __subkeyevent@0__:hset          message 1:k|1:f,2:gg
+ *       I:  channel __subkeyspaceitem@0__:k\nf      message hset           for each field
+ *       V:  channel __subkeyspaceevent@0__:hset|k   message 1:f,2:gg
  *
- * `notify-keyspace-events` says in which of the two forms, and for which classes of events. While it
+ * `notify-keyspace-events` says in which of the forms, and for which classes of events. While it
  * leaves nothing to publish, the keyspace is not even listened to. Permissions do not
  * apply: an event is published by the server, not by the client that caused it.
  *
@@ -13,7 +18,7 @@
  */
 
 import type { Database } from '../../keyspace/database.js';
-import { EventClass, type KeyspaceObserver } from '../../keyspace/events.js';
+import { EventClass, type FieldListener, type KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Config } from '../config/config.js';
 
@@ -30,9 +35,15 @@ const CLASS_OF_LETTER: { readonly [letter: string]: number } = {
   d: EventClass.Module,
   m: EventClass.KeyMiss,
   n: EventClass.New,
+  o: EventClass.Overwritten,
+  c: EventClass.TypeChanged,
+  a: EventClass.Array,
 };
-/** What `A` stands for: all but misses and new keys, which came later. */
-const ALL_LETTERS = 'g$lshzxetd';
+/** What `A` stands for: all but misses, new keys and replaced ones. */
+const ALL_LETTERS = 'g$lshzxetda';
+const LINE_FEED = 10;
+
+type Piece = string | Uint8Array;
 
 /** Where events go. */
 export interface EventSink {
@@ -41,11 +52,15 @@ export interface EventSink {
   announce(channel: Buffer, message: Uint8Array): number;
 }
 
-export class Notifications implements KeyspaceObserver {
+export class Notifications implements KeyspaceObserver, FieldListener {
   /** Bits of EventClass. */
   private classes = 0;
   private byKey = false;
   private byEvent = false;
+  /** The letters of the forms with fields. */
+  private fieldForms = '';
+  /** Of the event that comes next. */
+  private fields: Buffer[] = [];
 
   constructor(
     private readonly keyspace: Keyspace,
@@ -66,19 +81,44 @@ export class Notifications implements KeyspaceObserver {
     }
     this.byKey = letters.includes('K');
     this.byEvent = letters.includes('E');
-    const isWanted = this.classes !== 0 && (this.byKey || this.byEvent);
+    this.fieldForms = letters.replace(/[^STIV]/g, '');
+    const byField = this.fieldForms !== '' && (this.classes & EventClass.Hash) !== 0;
+    const isWanted = this.classes !== 0 && (this.byKey || this.byEvent || byField);
+    this.keyspace.fieldListener = byField ? this : undefined;
+    this.keyspace.tellsReplaced = isWanted && /[oc]/.test(letters);
     if (isWanted) this.keyspace.addObserver(this);
     else this.keyspace.removeObserver(this);
   }
 
   keyEvent(db: Database, eventClass: number, event: string, key: Uint8Array): void {
-    const { sink } = this;
+    const { fields, sink } = this;
+    const hasFields = eventClass === EventClass.Hash && fields.length > 0;
+    if (hasFields) this.fields = [];
     if ((this.classes & eventClass) === 0 || sink.hasNoSubscribers) return;
     if (this.byKey) {
       const channel = Buffer.concat([Buffer.from(`__keyspace@${db.index}__:`), key]);
       sink.announce(channel, Buffer.from(event));
     }
     if (this.byEvent) sink.announce(Buffer.from(`__keyevent@${db.index}__:${event}`), key);
+    if (hasFields) this.announceFields(db, event, key, fields);
+  }
+
+  fieldChanged(field: Uint8Array): void {
+    if (!this.sink.hasNoSubscribers) this.fields.push(Buffer.from(field));
+  }
+
+  private announceFields(db: Database, event: string, key: Uint8Array, fields: Buffer[]): void {
+    const { fieldForms, sink } = this;
+    const announce = (form: string, channel: Piece[], message: Piece[]) =>
+      sink.announce(joined([`__subkey${form}@${db.index}__:`, ...channel]), joined(message));
+    const list = joined(fields.flatMap((field) => [`,${field.length}:`, field])).subarray(1);
+    if (fieldForms.includes('S')) announce('space', [key], [event, '|', list]);
+    if (fieldForms.includes('T')) announce('event', [event], [`${key.length}:`, key, '|', list]);
+    // Nobody could tell where a key with a line feed ends.
+    if (fieldForms.includes('I') && !key.includes(LINE_FEED)) {
+      for (const field of fields) announce('spaceitem', [key, '\n', field], [event]);
+    }
+    if (fieldForms.includes('V')) announce('spaceevent', [event, '|', key], [list]);
   }
 
   keyChanged(): void {}
@@ -86,4 +126,10 @@ export class Notifications implements KeyspaceObserver {
   flushed(): void {}
 
   swapped(): void {}
+}
+
+function joined(pieces: readonly Piece[]): Buffer {
+  return Buffer.concat(
+    pieces.map((piece) => (typeof piece === 'string' ? Buffer.from(piece) : piece)),
+  );
 }

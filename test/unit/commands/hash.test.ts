@@ -282,7 +282,7 @@ describe('hash commands', () => {
       hpexpireat: '10 FIELDS 1 f',
       hsetex: 'FIELDS 1 f v',
     };
-    for (const { name, arity } of hashCommands) {
+    for (const { name, arity } of hashCommands.filter(({ keys }) => keys !== undefined)) {
       const others = arity === -5 ? 'FIELDS 1 f' : Math.abs(arity) > 2 ? 'f' : '';
       const request = `${name} s ${rest[name] ?? others}`.trim();
       expect([request, rig.run(request)]).toEqual([request, WRONG_TYPE]);

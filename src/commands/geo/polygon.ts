@@ -1,0 +1,70 @@
+/**
+ * A polygon to search in. Its sides are straight lines on the map of longitudes and latitudes, and do not cross
+ * the 180th meridian. Distances count from its middle: the mean of its corners as points in space.
+ */
+import { distance, toDegrees, toRadians } from './distance.js';
+import { type CellBounds, LATITUDE_MAX, type Place } from './geohash.js';
+
+export interface Polygon extends Place {
+  readonly kind: 'polygon';
+  readonly unitMetres: 1;
+  readonly corners: readonly Place[];
+  readonly bounds: CellBounds;
+  /** From the middle to the farthest corner of the bounds, in metres. */
+  readonly radius: number;
+}
+
+export function polygon(corners: readonly Place[]): Polygon {
+  const { longitude, latitude } = middleOf(corners);
+  const longitudes = extremes(corners.map((corner) => corner.longitude));
+  const latitudes = extremes(corners.map((corner) => corner.latitude));
+  const [minLongitude, maxLongitude] = longitudes;
+  const [minLatitude, maxLatitude] = latitudes;
+  const bounds = { minLongitude, maxLongitude, minLatitude, maxLatitude };
+  const radius = Math.max(
+    ...longitudes.flatMap((x) => latitudes.map((y) => distance(longitude, latitude, x, y))),
+  );
+  return { kind: 'polygon', longitude, latitude, unitMetres: 1, corners, bounds, radius };
+}
+
+/** A place is inside if an odd number of sides lie to the east of it. */
+export function isInPolygon({ bounds, corners }: Polygon, x: number, y: number): boolean {
+  if (x < bounds.minLongitude || x > bounds.maxLongitude) return false;
+  if (y < bounds.minLatitude || y > bounds.maxLatitude) return false;
+  let sides = 0;
+  let from = corners.at(-1)!;
+  for (const to of corners) {
+    if (y >= Math.min(from.latitude, to.latitude) && y < Math.max(from.latitude, to.latitude)) {
+      const share = (y - from.latitude) / (to.latitude - from.latitude);
+      if (from.longitude + share * (to.longitude - from.longitude) > x) sides++;
+    }
+    from = to;
+  }
+  return sides % 2 === 1;
+}
+
+function middleOf(corners: readonly Place[]): Place {
+  let x = 0;
+  let y = 0;
+  let z = 0;
+  for (const { longitude, latitude } of corners) {
+    const fromAxis = Math.cos(toRadians(latitude));
+    x += fromAxis * Math.cos(toRadians(longitude));
+    y += fromAxis * Math.sin(toRadians(longitude));
+    z += Math.sin(toRadians(latitude));
+  }
+  const latitude = toDegrees(Math.atan2(z, Math.hypot(x, y)));
+  return {
+    longitude: within(toDegrees(Math.atan2(y, x)), 180),
+    latitude: within(latitude, LATITUDE_MAX),
+  };
+}
+
+/** The middle must lie in a cell, and the very edge of the map is in none. */
+function within(degrees: number, edge: number): number {
+  return Math.max(-edge, Math.min(degrees, edge * (1 - 2 ** -48)));
+}
+
+function extremes(numbers: readonly number[]): [number, number] {
+  return [Math.min(...numbers), Math.max(...numbers)];
+}

@@ -1,0 +1,147 @@
+/**
+ * LMOVEM and BLMOVEM: several elements go from one list to another as one step.
+ *
+ * All are taken out first, and then pushed: one by one (OBO), or so that they keep their order (BULK). That is
+ * propagated as a pop and a push.
+ *
+ * With EXACTLY a client waits for a list that is there, but too short. So whatever makes a list longer calls
+ * `signalReady`.
+ */
+import { EventClass } from '../../keyspace/events.js';
+import { KindSet } from '../../keyspace/kinds.js';
+import { ListEnd } from '../../keyspace/list/list.js';
+import type { Args } from '../../resp/args.js';
+import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import { parseTimeout } from '../block-timeout.js';
+import { propagateElements } from '../propagate-elements.js';
+import { parseEnd, popName } from './arguments.js';
+import { MOVE_ARGS, MOVE_ENDS, MOVE_KEYS } from './move.js';
+import { removed } from './pop.js';
+import { addList, pushEvent } from './push.js';
+import { destination, list } from './windows.js';
+
+const BAD_COUNT = new ReplyError('ERR count should be greater than 0');
+
+interface Move {
+  readonly from: ListEnd;
+  readonly to: ListEnd;
+  readonly least: number;
+  readonly most: number;
+  readonly keepsOrder: boolean;
+}
+
+const HOW_MANY: ArgSpec = {
+  name: 'how-many',
+  type: 'block',
+  optional: true,
+  args: [
+    {
+      name: 'selector',
+      type: 'oneof',
+      args: [
+        { name: 'count', type: 'integer', token: 'COUNT' },
+        { name: 'exactly', type: 'integer', token: 'EXACTLY' },
+      ],
+    },
+    {
+      name: 'ordering',
+      type: 'oneof',
+      args: [
+        { name: 'obo', type: 'pure-token', token: 'OBO' },
+        { name: 'bulk', type: 'pure-token', token: 'BULK' },
+      ],
+    },
+  ],
+};
+
+export const lmovem: CommandSpec = {
+  name: 'lmovem',
+  summary: 'Moves elements from an end of a list to an end of another and returns them.',
+  since: '8.10.0',
+  group: 'list',
+  complexity: 'O(N) where N is the number of elements moved.',
+  arity: -5,
+  flags: ['write', 'denyoom'],
+  keys: MOVE_KEYS,
+  args: [...MOVE_ARGS, ...MOVE_ENDS, HOW_MANY],
+  reply: { oneOf: ['null', { arrayOf: 'bulk' }] },
+  run(call: Call) {
+    if (!moveElements(call, parseMove(call.args, 5))) call.reply.nilArray();
+  },
+};
+
+export const blmovem: CommandSpec = {
+  ...lmovem,
+  name: 'blmovem',
+  summary: 'Moves elements from a list to another and returns them, waiting for them if need be.',
+  arity: -6,
+  flags: ['write', 'denyoom', 'blocking'],
+  args: [...MOVE_ARGS, ...MOVE_ENDS, { name: 'timeout', type: 'double' }, HOW_MANY],
+  run(call: Call) {
+    const move = parseMove(call.args, 6);
+    const deadlineMs = parseTimeout(call, 5);
+    if (moveElements(call, move)) return;
+    if (call.canBlock) call.blockOnKeys({ keys: [1], deadlineMs, nullReply: 'array' });
+    else call.reply.nilArray();
+  },
+};
+
+/** @param i where COUNT or EXACTLY may stand */
+function parseMove(args: Args, i: number): Move {
+  const from = parseEnd(args, 3);
+  const to = parseEnd(args, 4);
+  if (args.count === i) return { from, to, least: 1, most: 1, keepsOrder: true };
+  const isExact = args.is(i, 'EXACTLY');
+  if (args.count !== i + 3 || !(isExact || args.is(i, 'COUNT'))) throw SYNTAX_ERROR;
+  const most = args.intWithin(i + 1, 1, Number.MAX_VALUE, BAD_COUNT, BAD_COUNT);
+  const keepsOrder = args.is(i + 2, 'BULK');
+  if (!keepsOrder && !args.is(i + 2, 'OBO')) throw SYNTAX_ERROR;
+  return { from, to, least: isExact ? most : 1, most, keepsOrder };
+}
+
+/** Moves and replies. @returns whether there were enough elements */
+function moveElements(call: Call, move: Move): boolean {
+  const { args, db, reply } = call;
+  const { from, to } = move;
+  const source = call.writeKind(1, KindSet.List);
+  const length = source === 0 ? 0 : list.open(db, source).length;
+  if (length < move.least) return false;
+  const found = call.writeKind(2, KindSet.List);
+  list.open(db, source);
+  const elements = Array.from({ length: Math.min(length, move.most) }, () => take(from));
+  if (move.keepsOrder && from === to) elements.reverse();
+
+  const bytes = elements.reduce((sum, element) => sum + element.length, 0);
+  destination.open(db, found || addList(call, 2)).reserve(bytes, elements.length);
+  for (const element of elements) destination.push(to, element, 0, element.length);
+  call.signalReady(2);
+  call.changedKey(db, args.view(2), EventClass.List, pushEvent(to));
+  removed(call, 1, list.open(db, source), from, elements.length);
+  if (call.propagating) propagateMove(call, move, elements, length);
+
+  if (to === ListEnd.Head) elements.reverse();
+  reply.array(elements.length);
+  for (const element of elements) reply.bulk(element, 0, element.length);
+  return true;
+}
+
+function take(end: ListEnd): Buffer {
+  list.peek(end);
+  const element = Buffer.from(list.buf.subarray(list.off, list.off + list.len));
+  list.drop(end);
+  return element;
+}
+
+/** @param length of the source before */
+function propagateMove(call: Call, { from, to }: Move, pushed: Buffer[], length: number): void {
+  const source = call.args.view(1);
+  const count = String(pushed.length);
+  // A list that is moved onto itself must not be empty in between: it would lose its time to live.
+  const isWhole = pushed.length === length;
+  if (!isWhole) call.propagateAs(popName(from), source, count);
+  propagateElements(call, to === ListEnd.Head ? 'LPUSH' : 'RPUSH', 2, pushed);
+  if (isWhole) call.propagateAs(to === ListEnd.Head ? 'RPOP' : 'LPOP', source, count);
+}

@@ -1,0 +1,121 @@
+/** SINTERCARD, SUNIONCARD, SDIFFCARD: the size of a combination of sets, counted up to a limit. */
+import { Kind } from '../../keyspace/kinds.js';
+import { FreeSet } from '../../keyspace/set/free-set.js';
+import type { KeySet } from '../../keyspace/set/key-set.js';
+import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import { countedKeys } from '../key-specs.js';
+import { isInAny } from './combine.js';
+import { INTERSECTION_COMPLEXITY, isInOthers, smallestFirst } from './intersect.js';
+import { openSources } from './sources.js';
+
+const NO_KEYS = new ReplyError('ERR numkeys should be greater than 0');
+const TOO_MANY_KEYS = new ReplyError("ERR Number of keys can't be greater than number of args");
+const NEGATIVE_LIMIT = new ReplyError("ERR LIMIT can't be negative");
+const LONG_MAX = 2 ** 63;
+
+const KEYS: readonly ArgSpec[] = [
+  { name: 'numkeys', type: 'integer' },
+  { name: 'key', type: 'key', keySpec: 0, multiple: true },
+];
+const LIMIT: ArgSpec = { name: 'limit', type: 'integer', token: 'LIMIT', optional: true };
+const COUNTING = {
+  group: 'set',
+  arity: -3,
+  flags: ['readonly'],
+  keys: [countedKeys(['RO', 'access'], 1)],
+  args: [...KEYS, LIMIT],
+  reply: 'integer',
+} as const satisfies Partial<CommandSpec>;
+
+export const sintercard: CommandSpec = {
+  ...COUNTING,
+  name: 'sintercard',
+  summary: 'Returns how many members all of several sets have.',
+  since: '7.0.0',
+  complexity: INTERSECTION_COMPLEXITY,
+  run(call: Call) {
+    const end = endOfKeys(call);
+    const limit = parseLimit(call, end);
+    const sets = smallestFirst(call, 2, end);
+    call.reply.int(sets === undefined ? 0 : countCommon(sets, limit));
+  },
+};
+
+export const sunioncard: CommandSpec = {
+  ...COUNTING,
+  name: 'sunioncard',
+  summary: 'Returns how many members at least one of several sets has.',
+  since: '8.10.0',
+  complexity: 'O(N) where N is the number of members of all sets together.',
+  args: [...KEYS, { name: 'approx', type: 'pure-token', token: 'APPROX', optional: true }, LIMIT],
+  run(call: Call) {
+    const end = endOfKeys(call);
+    // APPROX allows an estimate. The exact number is one.
+    const limit = parseLimit(call, end, 'APPROX');
+    call.reply.int(countUnion(call, openSources(call, 2, end).sets, limit));
+  },
+};
+
+export const sdiffcard: CommandSpec = {
+  ...COUNTING,
+  name: 'sdiffcard',
+  summary: 'Returns how many members of the first of several sets none of the others has.',
+  since: '8.10.0',
+  complexity: 'O(N*M) where N is the size of the first set and M is the number of sets.',
+  run(call: Call) {
+    const end = endOfKeys(call);
+    const limit = parseLimit(call, end);
+    const { firstTwice, hasFirst, sets } = openSources(call, 2, end);
+    call.reply.int(hasFirst && !firstTwice ? countOwn(sets[0]!, sets.slice(1), limit) : 0);
+  },
+};
+
+/** The number of the first argument behind the keys. */
+function endOfKeys({ args }: Call): number {
+  const keys = args.intWithin(1, 1, LONG_MAX, NO_KEYS, NO_KEYS);
+  if (keys > args.count - 2) throw TOO_MANY_KEYS;
+  return 2 + keys;
+}
+
+/** LIMIT's argument, from argument `from` on; Infinity: none, or 0. @param flag may stand there too */
+function parseLimit({ args }: Call, from: number, flag?: string): number {
+  let limit = 0;
+  for (let i = from; i < args.count; i++) {
+    if (flag !== undefined && args.is(i, flag)) continue;
+    if (!args.is(i, 'LIMIT') || ++i === args.count) throw SYNTAX_ERROR;
+    limit = args.intWithin(i, 0, LONG_MAX, NEGATIVE_LIMIT, NEGATIVE_LIMIT);
+  }
+  return limit === 0 ? Number.POSITIVE_INFINITY : limit;
+}
+
+function countCommon(sets: readonly KeySet[], limit: number): number {
+  const smallest = sets[0]!;
+  let count = 0;
+  for (smallest.rewind(); count < limit && smallest.next(); ) if (isInOthers(sets)) count++;
+  return count;
+}
+
+function countOwn(set: KeySet, others: readonly KeySet[], limit: number): number {
+  let count = 0;
+  for (set.rewind(); count < limit && set.next(); ) if (!isInAny(others, set)) count++;
+  return count;
+}
+
+/** The biggest set is not walked: only what the others add to it is collected. */
+function countUnion({ db }: Call, sets: KeySet[], limit: number): number {
+  const biggest = sets.sort((a, b) => a.size - b.size).pop();
+  if (biggest === undefined) return 0;
+  const added = new FreeSet(db, Kind.SetIntset);
+  for (const set of sets) {
+    for (set.rewind(); biggest.size + added.size < limit && set.next(); ) {
+      const { buf, off, len, hash } = set;
+      if (!biggest.has(buf, off, len, hash)) added.add(buf, off, len, hash);
+    }
+  }
+  const count = biggest.size + added.size;
+  added.dispose();
+  return Math.min(count, limit);
+}

@@ -1,0 +1,125 @@
+/**
+ * Conditions on a key's string, by its bytes or by its digest, as SET takes them; DIGEST; and DELEX and Valkey's
+ * DELIFEQ, which delete on such a condition and are propagated as DEL.
+ */
+import { sameBytes } from '../../datastructs/move-bytes.js';
+import { xxh3 } from '../../datastructs/xxh3.js';
+import type { Database } from '../../keyspace/database.js';
+import { isString } from '../../keyspace/kinds.js';
+import { onDemand } from '../../platform/on-demand.js';
+import { wrongArity } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import { oneKey } from '../key-specs.js';
+import { COMPARISONS, optionAt, SetOption } from './options.js';
+import { deleteKey } from './store.js';
+
+const DIGEST_LENGTH = 16;
+const BAD_DIGEST = new ReplyError('ERR must be exactly 16 hexadecimal characters');
+const NO_STRING = new ReplyError('ERR Key should be of string type if conditions are specified');
+const BAD_CONDITION = new ReplyError('ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE');
+const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
+const COMPLEXITY = 'O(N) where N is the length of the string.';
+
+export const COMPARISON_ARGS: readonly ArgSpec[] = [
+  { name: 'ifeq-value', type: 'string', token: 'IFEQ' },
+  { name: 'ifne-value', type: 'string', token: 'IFNE' },
+  { name: 'ifdeq-digest', type: 'string', token: 'IFDEQ' },
+  { name: 'ifdne-digest', type: 'string', token: 'IFDNE' },
+];
+
+export const digest: CommandSpec = {
+  name: 'digest',
+  summary: 'Returns the XXH3 hash of the string stored at a key.',
+  since: '8.4.0',
+  group: 'string',
+  complexity: COMPLEXITY,
+  arity: 2,
+  flags: ['readonly', 'fast'],
+  keys: [oneKey(['RO', 'access'])],
+  args: [KEY],
+  reply: { oneOf: ['bulk', 'null'] },
+  run(call: Call) {
+    const e = call.readString(1);
+    if (e === 0) call.reply.nil();
+    else call.reply.bulkText(digestOf(call.db, e));
+  },
+};
+
+export const delex: CommandSpec = {
+  name: 'delex',
+  summary: 'Deletes a key if its string meets a condition.',
+  since: '8.4.0',
+  group: 'string',
+  complexity: COMPLEXITY,
+  arity: -2,
+  flags: ['write', 'fast'],
+  keys: [oneKey(['RW', 'delete', 'variable_flags'])],
+  args: [KEY, { name: 'condition', type: 'oneof', optional: true, args: COMPARISON_ARGS }],
+  reply: { oneOf: [{ const: 0 }, { const: 1 }] },
+  getKeys: (args) => [{ index: 1, flags: [args.count > 2 ? 'RW' : 'RM', 'delete'] }],
+  run(call: Call) {
+    deleteAndReply(call, call.args.count === 2 ? call.peek(1) : entryOnCondition(call));
+  },
+};
+
+export const delifeq: CommandSpec = {
+  name: 'delifeq',
+  summary: 'Deletes a key if it holds this string.',
+  since: '9.0.0',
+  group: 'string',
+  complexity: COMPLEXITY,
+  arity: 3,
+  flags: ['write', 'fast'],
+  keys: [oneKey(['RM', 'delete'])],
+  args: [KEY, { name: 'value', type: 'string' }],
+  reply: { oneOf: [{ const: 0 }, { const: 1 }] },
+  run(call: Call) {
+    const e = call.writeString(1);
+    deleteAndReply(call, isComparisonMet(call, e, SetOption.IfEq, 2) ? e : 0);
+  },
+};
+
+/**
+ * Compares an entry's string with argument `i`. No entry is unequal to everything.
+ * @param bits of SetOption, with one of COMPARISONS @throws ReplyError
+ */
+export function isComparisonMet({ args, db }: Call, e: number, bits: number, i: number): boolean {
+  const wantsEqual = (bits & (SetOption.IfEq | SetOption.IfDeq)) !== 0;
+  if (e === 0) return !wantsEqual;
+  const len = args.len(i);
+  if ((bits & (SetOption.IfDeq | SetOption.IfDne)) !== 0) {
+    if (len !== DIGEST_LENGTH) throw BAD_DIGEST;
+    return wantsEqual === (digestOf(db, e) === args.text(i).toLowerCase());
+  }
+  db.open(e);
+  return wantsEqual === (db.len === len && sameBytes(db.buf, db.off, args.buf, args.off(i), len));
+}
+
+/** DELEX's entry; 0 if there is none that meets the condition. @throws ReplyError */
+function entryOnCondition(call: Call): number {
+  const { args, db } = call;
+  if (args.count !== 4) throw wrongArity(call.command.fullName);
+  const e = call.read(1);
+  if (e === 0) return 0;
+  if (!isString(db.kind(e))) throw NO_STRING;
+  const comparison = optionAt(args, 2) & COMPARISONS;
+  if (comparison === 0) throw BAD_CONDITION;
+  return isComparisonMet(call, e, comparison, 3) ? e : 0;
+}
+
+function deleteAndReply(call: Call, e: number): void {
+  deleteKey(call, e);
+  call.reply.int(e === 0 ? 0 : 1);
+}
+
+let hash: ((bytes: Uint8Array) => bigint) | undefined;
+
+function digestOf(db: Database, e: number): string {
+  hash ??= onDemand(xxh3);
+  db.open(e);
+  return hash(db.buf.subarray(db.off, db.off + db.len))
+    .toString(16)
+    .padStart(DIGEST_LENGTH, '0');
+}

@@ -1,0 +1,170 @@
+/**
+ * INCREX: a counter with bounds and a time to live, as a rate limiter needs it.
+ *
+ * A sum beyond a bound changes nothing, or with SATURATE ends at the bound. The reply is the new value and the
+ * step that was really made. It is propagated as the SET of the result.
+ */
+import { EventClass } from '../../keyspace/events.js';
+import type { Args } from '../../resp/args.js';
+import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import type { LongDouble } from '../../text/longdouble.js';
+import { oneKey } from '../key-specs.js';
+import { type Arithmetic, FLOATS, INTEGERS } from './arithmetic.js';
+import { deadline, expirationArgument, GETEX_OPTIONS, optionAt, SetOption } from './options.js';
+import { deleteKey, expireKey, propagateSet } from './store.js';
+
+const INFINITE_STEP = new ReplyError('ERR BYFLOAT increment cannot be Infinity');
+const INFINITE_VALUE = new ReplyError('ERR value cannot be Infinity');
+const CROSSED_BOUNDS = new ReplyError("ERR LBOUND can't be greater than UBOUND");
+const ENX_ALONE = new ReplyError('ERR ENX flag requires an expiration');
+
+export const increx: CommandSpec = {
+  name: 'increx',
+  summary: 'Adds to the number stored at a key, within bounds, and sets its time to live.',
+  since: '8.8.0',
+  group: 'string',
+  complexity: 'O(1)',
+  arity: -2,
+  flags: ['write', 'denyoom', 'fast'],
+  keys: [oneKey(['RW', 'access', 'update'])],
+  args: [
+    { name: 'key', type: 'key', keySpec: 0 },
+    {
+      name: 'increment',
+      type: 'oneof',
+      optional: true,
+      args: [
+        { name: 'float', type: 'double', token: 'BYFLOAT' },
+        { name: 'integer', type: 'integer', token: 'BYINT' },
+      ],
+    },
+    { name: 'saturate', type: 'pure-token', token: 'SATURATE', optional: true },
+    { name: 'lowerbound', type: 'string', token: 'LBOUND', optional: true },
+    { name: 'upperbound', type: 'string', token: 'UBOUND', optional: true },
+    expirationArgument('PERSIST'),
+    { name: 'enx', type: 'pure-token', token: 'ENX', optional: true },
+  ],
+  reply: { oneOf: [{ tuple: ['integer', 'integer'] }, { tuple: ['double', 'double'] }] },
+  run(call: Call) {
+    const options = new IncrexOptions(call.args);
+    const { step = 1n } = options;
+    if (typeof step === 'bigint') increment(call, INTEGERS, step, options);
+    else increment(call, FLOATS, step, options);
+  },
+};
+
+/** Unlike those of SET, none may be repeated. */
+class IncrexOptions {
+  step: bigint | LongDouble | undefined = undefined;
+  saturates = false;
+  /** ENX: a time to live that is there stays. */
+  keepsTtl = false;
+  /** A bit of SetOption, or 0. */
+  lifetime = 0;
+  // Numbers of arguments; 0: none.
+  timeAt = 0;
+  lowerAt = 0;
+  upperAt = 0;
+
+  /** @throws ReplyError */
+  constructor(args: Args) {
+    for (let i = 2; i < args.count; i++) {
+      if (!this.saturates && args.is(i, 'SATURATE')) this.saturates = true;
+      else if (!this.keepsTtl && args.is(i, 'ENX')) this.keepsTtl = true;
+      else if (this.lifetime === 0 && args.is(i, 'PERSIST')) this.lifetime = SetOption.Persist;
+      else this.takePair(args, i++);
+      if (this.keepsTtl && this.lifetime === SetOption.Persist) throw SYNTAX_ERROR;
+    }
+  }
+
+  private takePair(args: Args, i: number): void {
+    if (i + 1 === args.count) throw SYNTAX_ERROR;
+    if (this.step === undefined && args.is(i, 'BYINT')) {
+      this.step = argument(INTEGERS, args, i + 1, 'Increment');
+    } else if (this.step === undefined && args.is(i, 'BYFLOAT')) {
+      this.step = argument(FLOATS, args, i + 1, 'Increment');
+      if (!FLOATS.fits(this.step)) throw INFINITE_STEP;
+    } else if (this.lowerAt === 0 && args.is(i, 'LBOUND')) this.lowerAt = i + 1;
+    else if (this.upperAt === 0 && args.is(i, 'UBOUND')) this.upperAt = i + 1;
+    else {
+      const unit = optionAt(args, i) & GETEX_OPTIONS;
+      if (unit === 0 || this.lifetime !== 0) throw SYNTAX_ERROR;
+      this.lifetime = unit;
+      this.timeAt = i + 1;
+    }
+  }
+}
+
+function increment<T>(call: Call, numbers: Arithmetic<T>, step: T, options: IncrexOptions): void {
+  const { args, db } = call;
+  const { keepsTtl, lifetime, lowerAt, timeAt, upperAt } = options;
+  const lower = lowerAt === 0 ? numbers.min : argument(numbers, args, lowerAt, 'LBOUND');
+  const upper = upperAt === 0 ? numbers.max : argument(numbers, args, upperAt, 'UBOUND');
+  if (numbers.isLess(upper, lower)) throw CROSSED_BOUNDS;
+  if (keepsTtl && timeAt === 0) throw ENX_ALONE;
+  const wantedMs = timeAt === 0 ? 0 : deadline(call, timeAt, lifetime);
+  const e = call.writeString(1);
+  const before = storedNumber(call, numbers, e);
+
+  let after = numbers.add(before, step);
+  if (!numbers.fits(after) || numbers.isLess(after, lower) || numbers.isLess(upper, after)) {
+    if (!options.saturates) {
+      replyPair(call, numbers, before, numbers.zero);
+      return;
+    }
+    after = numbers.isLess(lower, after) ? upper : lower;
+  }
+  const made = numbers.subtract(after, before);
+  if (!numbers.fits(made)) throw numbers.overflow;
+  replyPair(call, numbers, after, made);
+  const atMs = keepsTtl && e !== 0 && db.isVolatile(e) ? 0 : wantedMs;
+  if (atMs !== 0 && call.isPast(atMs)) deleteKey(call, e);
+  else store(call, e, numbers, after, atMs, lifetime);
+}
+
+/** @param atMs when the key shall expire; 0: as before, or never with PERSIST */
+function store<T>(
+  call: Call,
+  e: number,
+  numbers: Arithmetic<T>,
+  value: T,
+  atMs: number | bigint,
+  lifetime: number,
+): void {
+  const { db } = call;
+  const text = Buffer.from(numbers.format(value), 'latin1');
+  const kind = numbers.kind(text.length);
+  const keepsTtl = lifetime !== SetOption.Persist;
+  const losesTtl = !keepsTtl && e !== 0 && db.isVolatile(e);
+  if (e !== 0) db.setString(e, text, 0, text.length, keepsTtl, kind);
+  const stored = e || call.addString(1, text, 0, text.length, kind);
+  call.changed(1, EventClass.String, numbers.event);
+  if (atMs !== 0) expireKey(call, 1, stored, atMs);
+  if (losesTtl) call.notify(1, EventClass.Generic, 'persist');
+  if (call.propagating) propagateSet(call, 1, text, atMs, keepsTtl);
+}
+
+function storedNumber<T>({ db }: Call, numbers: Arithmetic<T>, e: number): T {
+  if (e === 0) return numbers.zero;
+  db.open(e);
+  const value = numbers.parse(db.buf, db.off, db.len);
+  if (value === undefined) throw new ReplyError(`ERR value is not ${numbers.noun}`);
+  if (!numbers.fits(value)) throw INFINITE_VALUE;
+  return value;
+}
+
+/** @param name of argument `i`, in an error */
+function argument<T>(numbers: Arithmetic<T>, args: Args, i: number, name: string): T {
+  const value = numbers.parse(args.buf, args.off(i), args.len(i));
+  if (value === undefined) throw new ReplyError(`ERR ${name} is not ${numbers.noun}`);
+  return value;
+}
+
+function replyPair<T>({ reply }: Call, numbers: Arithmetic<T>, value: T, step: T): void {
+  reply.array(2);
+  numbers.reply(reply, value);
+  numbers.reply(reply, step);
+}
