@@ -49,6 +49,7 @@ import { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import { Monitors } from '../server/observability/monitors.js';
 import { SlowCommands } from '../server/observability/slow-commands.js';
 import { SlowLog } from '../server/observability/slowlog.js';
+import { Traffic } from '../server/observability/traffic.js';
 import type { ServerPart } from '../server/part.js';
 import type { Storage } from '../server/persistence/storage.js';
 import type { Propagation } from '../server/propagation/propagation.js';
@@ -99,6 +100,7 @@ export class Server implements ServerApi {
   readonly migration: Migrations;
   readonly scripting: Scripting;
   readonly slowLog: SlowLog;
+  readonly traffic: Traffic;
   readonly latency: LatencyMonitor;
   readonly hotKeys: HotKeys;
   readonly propagation: Propagation;
@@ -189,6 +191,7 @@ export class Server implements ServerApi {
       () => clock.now(),
       () => config.values['slowlog-max-len'],
     );
+    this.traffic = new Traffic({ clock, config, gate, routes: this.routes });
     this.latency = new LatencyMonitor(clock);
     this.propagation = makePropagation(this);
     this.hotKeys = new HotKeys({
@@ -363,6 +366,7 @@ export class Server implements ServerApi {
       this.tracking,
       this.latency,
       this.hotKeys,
+      this.traffic,
       { schedule: (cron) => cron.every(SAMPLE_PERIOD_MS, () => stats.sample(clock.micros())) },
       this.clientPeaks,
       clients,

@@ -60,6 +60,7 @@ export class Upkeep {
       () => clients.memoryBytes,
       () => clients.count,
       { ...overheads, collections },
+      () => clock.now(),
     );
     this.eviction = this.makeEviction();
     this.maintenance = new Maintenance(keyspace, {

@@ -12,7 +12,6 @@ import type { Sentinel } from '../sentinel/sentinel.js';
 import type { Acl } from '../server/acl/acl.js';
 import type { Call } from '../server/api/call.js';
 import type { ServerMode } from '../server/api/server.js';
-import { REDIS_VERSION } from '../server/api/version.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Pauses } from '../server/blocking/pauses.js';
 import type { ClientImpl } from '../server/clients/client.js';
@@ -36,6 +35,7 @@ import type { HotKeys } from '../server/observability/hot-keys.js';
 import type { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import type { Monitors } from '../server/observability/monitors.js';
 import type { SlowCommands } from '../server/observability/slow-commands.js';
+import type { Traffic } from '../server/observability/traffic.js';
 import { Storage } from '../server/persistence/storage.js';
 import { Propagation } from '../server/propagation/propagation.js';
 import type { Pubsub } from '../server/pubsub/pubsub.js';
@@ -93,6 +93,7 @@ interface WiredServer {
   readonly stats: Stats;
   readonly storage: Storage;
   readonly tracking: Tracking;
+  readonly traffic: Traffic;
   readonly transactions: Transactions;
   readonly turn: Turn;
   readonly upkeep: Upkeep;
@@ -157,6 +158,7 @@ function makeGateParts(server: WiredServer): GateParts {
 function makeListeners(server: WiredServer, crossProtocol: CrossProtocolGuard): CommandListeners {
   return {
     hotKeys: server.hotKeys,
+    meter: server.traffic,
     waiting: () => server.blocking,
     onPaused: (client) => server.pauses.hold(client),
     onHttp: (client) => crossProtocol.refuse(client),
@@ -255,6 +257,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     pubsub: server.pubsub,
     replication: server.replication,
     tracking: server.tracking,
+    watches: server.watches,
     migration: server.migration,
     mode: server.mode,
     sentinel: server.sentinel,
@@ -294,6 +297,7 @@ export function makeClients(server: WiredServer, { outputBudgetBytes }: ServerOp
     outputLimits: () => config.values['client-output-buffer-limit'],
     backlogBytes: () => config.values['repl-backlog-size'],
     onInputGrew: (bytes) => server.upkeep.eviction.noteInput(bytes),
+    watchedKeys: (client) => server.watches.countOf(client),
     stateBytes: (client) => server.watches.bytesOf(client),
   });
 }
@@ -312,7 +316,7 @@ export function makeScripting(
     config,
     forks,
     engines: options.engines ?? [
-      new LateEngine('LUA', () => new (onDemand(LuaEngine))({ version: scriptVersion() })),
+      new LateEngine('LUA', () => new (onDemand(LuaEngine))({ version: scriptVersion(config) })),
     ],
     gate: server.gate,
     nested: server.execution.nested,
@@ -344,7 +348,8 @@ function forget(server: WiredServer, client: ClientImpl): void {
 }
 
 /** The version that scripts are told: in words, and as 0x00MMmmpp. */
-function scriptVersion(): { text: string; number: number } {
-  const [major, minor, patch] = REDIS_VERSION.split('.').map(Number);
-  return { text: REDIS_VERSION, number: (major! << 16) | (minor! << 8) | patch! };
+function scriptVersion({ values }: Config): { text: string; number: number } {
+  const text = values['redis-version'];
+  const [major, minor, patch] = text.split('.').map(Number);
+  return { text, number: (major! << 16) | (minor! << 8) | patch! };
 }

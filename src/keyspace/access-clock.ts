@@ -21,6 +21,17 @@ export function isLfuPolicy(policy: string): boolean {
   return policy.endsWith('-lfu');
 }
 
+/** Whether the policy goes by the time of the last use (LRU) or write (LRM). */
+export function isIdlePolicy(policy: string): boolean {
+  return policy.endsWith('-lru') || policy.endsWith('-lrm');
+}
+
+/** What a use does to a key's clock, where it does not just get the time. */
+export interface AccessRule {
+  /** @param current the clock of a new key */
+  used(clock: number, current: number): number;
+}
+
 /** The clock of a key used now. @param now ms of a clock that nobody sets */
 export function lruClock(now: number): number {
   return Math.floor(now / 1000) & CLOCK_MASK;
@@ -63,7 +74,7 @@ export function lfuCounter(clock: number, current: number, decayMinutes: number)
  * not worked out each time. Random numbers are Marsaglia's xorshift
  * (https://www.jstatsoft.org/article/view/v008i14). Allocates nothing; guarded by `npm run bench`.
  */
-export class LfuClock {
+export class LfuClock implements AccessRule {
   private decayMinutes = 0;
   /** By counter: of 2^32 random numbers, so many let it go up. */
   private readonly growing = new Float64Array(LFU_MAX + 1);

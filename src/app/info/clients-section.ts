@@ -1,4 +1,5 @@
 /** INFO clients: how many there are, and how big their buffers. */
+import { ClientFlag, type ClientRegistry } from '../../server/api/client.js';
 import type { InfoLine, InfoSection } from './context.js';
 
 export const clientsSection: InfoSection = {
@@ -12,6 +13,7 @@ export const clientsSection: InfoSection = {
     config,
     replication,
     tracking,
+    watches,
   }): Generator<InfoLine> {
     yield ['connected_clients', clients.count - replication.replicas.count];
     yield ['cluster_connections', cluster?.linkCount ?? 0];
@@ -20,8 +22,17 @@ export const clientsSection: InfoSection = {
     yield ['client_recent_max_output_buffer', clientPeaks.maxOutputBytes];
     yield ['blocked_clients', clients.blockedCount];
     yield ['tracking_clients', tracking.clientCount];
+    yield ['pubsub_clients', pubsubCount(clients)];
+    yield ['watching_clients', watches.clientCount];
     yield ['clients_in_timeout_table', clients.deadlineCount];
+    yield ['total_watched_keys', watches.keyCount];
     yield ['total_blocking_keys', blocking.keyCount];
     yield ['total_blocking_keys_on_nokey', blocking.onDeletionKeyCount];
   },
 };
+
+function pubsubCount(clients: ClientRegistry): number {
+  let count = 0;
+  for (const { flags } of clients.all()) if ((flags & ClientFlag.Pubsub) !== 0) count++;
+  return count;
+}

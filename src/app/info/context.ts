@@ -47,6 +47,7 @@ export interface InfoContext {
   readonly mode: ServerMode;
   readonly sentinel: Sentinel | undefined;
   readonly tracking: TrackingCounts;
+  readonly watches: { readonly clientCount: number; readonly keyCount: number };
   scripting(): ScriptCounts;
   readonly stats: Stats;
   readonly expireCycle: ExpireCycle;
@@ -81,6 +82,7 @@ export interface LoadProgress {
 export interface ScriptCounts {
   readonly cachedScripts: number;
   readonly cachedScriptBytes: number;
+  readonly evictedScripts: number;
   readonly functions: number;
   readonly libraries: number;
   readonly functionBytes: number;

@@ -18,6 +18,7 @@ export const memorySection: InfoSection = {
     yield* withHuman('used_memory', usedBytes);
     yield* withHuman('used_memory_rss', residentBytes);
     yield* withHuman('used_memory_peak', report.peakBytes);
+    yield ['used_memory_peak_time', Math.floor(report.peakMs / 1000)];
     yield ['used_memory_peak_perc', `${report.peakPercent.toFixed(2)}%`];
     yield ['used_memory_overhead', report.overheadBytes];
     yield ['used_memory_startup', report.startupBytes];

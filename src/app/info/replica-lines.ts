@@ -24,11 +24,13 @@ export function* replicaLines({ clock, config, replication }: InfoContext): Gene
     yield ['master_sync_perc', percent.toFixed(2)];
     yield ['master_sync_last_io_seconds_ago', seconds(link.silentMs)];
   }
-  if (!isUp) {
-    const { downSinceMs } = link;
-    const downMs = downSinceMs === undefined ? undefined : clock.monotonicNow() - downSinceMs;
-    yield ['master_link_down_since_seconds', seconds(downMs)];
-  }
+  const nowMs = clock.monotonicNow();
+  const downMs = isUp || link.downSinceMs === undefined ? undefined : nowMs - link.downSinceMs;
+  yield ['master_current_sync_attempts', link.currentAttempts];
+  yield ['master_total_sync_attempts', link.totalAttempts];
+  if (isUp) yield ['master_link_up_since_seconds', seconds(nowMs - link.upSinceMs)];
+  else yield ['master_link_down_since_seconds', seconds(downMs)];
+  yield ['total_disconnect_time_sec', seconds(link.pastDownMs + (downMs ?? 0))];
   yield ['slave_priority', values['replica-priority']];
   yield ['slave_read_only', values['replica-read-only'] ? 1 : 0];
   yield ['replica_announced', values['replica-announced'] ? 1 : 0];

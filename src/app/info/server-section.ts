@@ -1,6 +1,5 @@
 /** INFO server: what runs here, since when, and where it listens. */
 import os from 'node:os';
-import { REDIS_VERSION } from '../../server/api/version.js';
 import type { ListenerFacts } from '../../server/network/listeners.js';
 import type { InfoContext, InfoLine, InfoSection } from './context.js';
 
@@ -26,7 +25,7 @@ export const serverSection: InfoSection = {
     const { clock, config, identity, keyspace } = context;
     const now = clock.monotonicNow();
     const uptime = Math.floor((now - identity.startedMs) / 1000);
-    yield ['redis_version', REDIS_VERSION];
+    yield ['redis_version', config.values['redis-version']];
     yield ['redis_git_sha1', '00000000'];
     yield ['redis_git_dirty', 0];
     yield ['redis_build_id', REDIS_BUILD_ID];
@@ -50,6 +49,8 @@ export const serverSection: InfoSection = {
     yield ['executable', identity.executable];
     yield ['config_file', identity.configFile];
     yield ['io_threads_active', context.stats.hasIoThreads ? 1 : 0];
+    const zone = config.values['availability-zone'];
+    if (zone !== '') yield ['availability_zone', zone];
     const endMs = context.shutdownAtMs();
     if (endMs !== undefined) yield ['shutdown_in_milliseconds', Math.max(0, endMs - now)];
     for (const listener of context.listeners()) {

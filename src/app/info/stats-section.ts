@@ -13,6 +13,7 @@ export const statsSection: InfoSection = {
     migration,
     pubsub,
     replication: { counters: repl },
+    scripting,
     snapshots,
     stats,
     tracking,
@@ -40,6 +41,7 @@ export const statsSection: InfoSection = {
     yield ['expire_cycle_cpu_milliseconds', Math.floor(expireCycle.microsUsed / 1000)];
     yield ['evicted_keys', keyspace.evicted];
     yield ['evicted_clients', clients.evictedCount];
+    yield ['evicted_scripts', scripting().evictedScripts];
     yield ['total_eviction_exceeded_time', Math.floor(eviction.totalExceededMicros / 1000)];
     yield ['current_eviction_exceeded_time', Math.floor(eviction.currentExceededMicros / 1000)];
     yield ['keyspace_hits', keyspace.hits];

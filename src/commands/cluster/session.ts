@@ -33,7 +33,7 @@ export const readonly: CommandSpec = {
   categories: ['connection'],
   reply: 'OK',
   run(call: Call) {
-    clusterOf(call);
+    requireRedirections(call);
     call.client.flags |= ClientFlag.Readonly;
     call.reply.ok();
   },
@@ -50,8 +50,13 @@ export const readwrite: CommandSpec = {
   categories: ['connection'],
   reply: 'OK',
   run(call: Call) {
-    clusterOf(call);
+    requireRedirections(call);
     call.client.flags &= ~ClientFlag.Readonly;
     call.reply.ok();
   },
 };
+
+/** Outside of a cluster only a client that has asked for it is sent elsewhere. */
+function requireRedirections(call: Call): void {
+  if ((call.client.flags & ClientFlag.FollowsRedirect) === 0) clusterOf(call);
+}

@@ -5,7 +5,6 @@ import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { REDIS_VERSION } from '../../server/api/version.js';
 import { untilNul } from '../../text/c-string.js';
 import { replyModules } from '../modules/list.js';
 import { argumentsFrom } from '../redacted-args.js';
@@ -141,11 +140,12 @@ function parseHello(call: Call): HelloOptions {
 function replyWithServer(call: Call): void {
   const { client, reply, server } = call;
   const hasRole = server.mode !== 'sentinel';
-  reply.map(hasRole ? 7 : 6);
+  const { 'availability-zone': zone, 'redis-version': version } = server.config.values;
+  reply.map(6 + Number(hasRole) + Number(zone !== ''));
   reply.bulkText('server');
   reply.bulkText('redis');
   reply.bulkText('version');
-  reply.bulkText(REDIS_VERSION);
+  reply.bulkText(version);
   reply.bulkText('proto');
   reply.int(client.resp);
   reply.bulkText('id');
@@ -158,6 +158,9 @@ function replyWithServer(call: Call): void {
   }
   reply.bulkText('modules');
   replyModules({ reply, server });
+  if (zone === '') return;
+  reply.bulkText('availability_zone');
+  reply.bulkText(zone);
 }
 
 /** Makes the client this user. @throws ReplyError if name or password is wrong */

@@ -1,12 +1,11 @@
-/** Who is connected: CLIENT ID, INFO, LIST, GETNAME, SETNAME, SETINFO. */
-import { SYNTAX_ERROR } from '../../resp/errors.js';
+/** Who is connected: CLIENT ID, INFO, LIST, GETNAME, SETNAME, SETINFO, CAPA. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { type Client, ClientFlag } from '../../server/api/client.js';
+import { type Client, ClientFlag, ClientGate } from '../../server/api/client.js';
 import { clientInfo } from '../../server/api/client-info.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
-import { clientTypeArg, isOfType } from './client-type.js';
+import { filterArgs, filteredClients, isFilterWord } from './client-filter.js';
 import { checkName, isPrintableWord } from './names.js';
 
 const INVALID_ID = new ReplyError('ERR Invalid client ID');
@@ -71,6 +70,7 @@ export const clientList: CommandSpec = {
       multiple: true,
       since: '6.2.0',
     },
+    ...filterArgs(['ID', 'TYPE']),
   ],
   history: [
     ['2.8.12', 'The `id` field.'],
@@ -91,20 +91,15 @@ export const clientList: CommandSpec = {
 /** The clients that CLIENT LIST's arguments ask for. @throws ReplyError */
 function listed(call: Call): Iterable<Client> {
   const { args, server } = call;
-  if (args.count === 2) return server.clients.all();
-  if (args.count === 4 && args.is(2, 'TYPE')) {
-    const type = clientTypeArg(args, 3);
-    return [...server.clients.all()].filter((client) => isOfType(client, type));
+  if (args.count < 4 || !args.is(2, 'ID')) return filteredClients(call, { skipsCaller: false });
+  // Numbers alone may be any, and are answered in their order.
+  const found: Client[] = [];
+  for (let i = 3; i < args.count; i++) {
+    if (i > 3 && isFilterWord(args.text(i))) return filteredClients(call, { skipsCaller: false });
+    const client = server.clients.byId(args.int(i, INVALID_ID));
+    if (client !== undefined) found.push(client);
   }
-  if (args.count > 3 && args.is(2, 'ID')) {
-    const found: Client[] = [];
-    for (let i = 3; i < args.count; i++) {
-      const client = server.clients.byId(args.int(i, INVALID_ID));
-      if (client !== undefined) found.push(client);
-    }
-    return found;
-  }
-  throw SYNTAX_ERROR;
+  return found;
 }
 
 function line(call: Call, client: Client): string {
@@ -190,6 +185,27 @@ export const clientSetinfo: CommandSpec = {
     }
     if (isName) client.libName = value;
     else client.libVer = value;
+    reply.ok();
+  },
+};
+
+export const clientCapa: CommandSpec = {
+  name: 'capa',
+  summary: 'Tells what this client can do.',
+  since: '8.0.0',
+  group: 'connection',
+  complexity: 'O(1)',
+  arity: -3,
+  flags: ['noscript', 'loading', 'stale'],
+  args: [{ name: 'capability', type: 'string', multiple: true }],
+  reply: 'OK',
+  run({ args, client, reply, server }: Call) {
+    for (let i = 2; i < args.count; i++) {
+      if (!args.is(i, 'REDIRECT')) continue;
+      client.flags |= ClientFlag.FollowsRedirect;
+      if (server.mode === 'standalone' && server.replication.isReplica)
+        client.gate |= ClientGate.Redirected;
+    }
     reply.ok();
   },
 };

@@ -1,14 +1,11 @@
 /** CLIENT KILL: ends connections, one by its address or all that pass the filters. */
-import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { AclUser, Client } from '../../server/api/client.js';
+import type { Client } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { untilNul } from '../../text/c-string.js';
-import { type ClientType, clientTypeArg, isOfType } from './client-type.js';
+import { filterArgs, filteredClients } from './client-filter.js';
 
 const NO_SUCH_CLIENT = new ReplyError('ERR No such client');
-const INVALID_ID = new ReplyError('ERR client-id should be greater than 0');
 
 export const clientKill: CommandSpec = {
   name: 'kill',
@@ -64,6 +61,7 @@ export const clientKill: CommandSpec = {
                 { name: 'no', type: 'pure-token', token: 'NO' },
               ],
             },
+            ...filterArgs(['ID', 'TYPE', 'USER', 'ADDR', 'LADDR', 'SKIPME']),
           ],
         },
       ],
@@ -80,72 +78,17 @@ export const clientKill: CommandSpec = {
   run(call: Call) {
     const { args, reply } = call;
     if (args.count > 3) {
-      reply.int(kill(call, parseFilter(call)));
+      reply.int(kill(call, filteredClients(call, { skipsCaller: true })));
       return;
     }
-    if (kill(call, { addr: args.text(2), sparesCaller: false }) === 0) throw NO_SUCH_CLIENT;
+    const found = [...call.server.clients.all()].filter(({ addr }) => addr === args.text(2));
+    if (kill(call, found) === 0) throw NO_SUCH_CLIENT;
     reply.ok();
   },
 };
 
-/** All that is set must hold. */
-interface Filter {
-  id?: number;
-  type?: ClientType;
-  user?: AclUser;
-  addr?: string;
-  laddr?: string;
-  /** SKIPME */
-  sparesCaller: boolean;
-}
-
-function parseFilter(call: Call): Filter {
-  const { args } = call;
-  const filter: Filter = { sparesCaller: true };
-  for (let i = 2; i < args.count; i += 2) {
-    if (i + 1 >= args.count) throw SYNTAX_ERROR;
-    if (args.is(i, 'ID')) {
-      filter.id = args.intWithin(i + 1, 1, Number.MAX_VALUE, INVALID_ID, INVALID_ID);
-    } else if (args.is(i, 'TYPE')) {
-      filter.type = clientTypeArg(args, i + 1);
-    } else if (args.is(i, 'ADDR')) {
-      filter.addr = args.text(i + 1);
-    } else if (args.is(i, 'LADDR')) {
-      filter.laddr = args.text(i + 1);
-    } else if (args.is(i, 'USER')) {
-      filter.user = userArg(call, i + 1);
-    } else if (args.is(i, 'SKIPME')) {
-      filter.sparesCaller = args.is(i + 1, 'YES');
-      if (!filter.sparesCaller && !args.is(i + 1, 'NO')) throw SYNTAX_ERROR;
-    } else {
-      throw SYNTAX_ERROR;
-    }
-  }
-  return filter;
-}
-
-function userArg({ args, server }: Call, i: number): AclUser {
-  const user = server.acl.user(args.text(i));
-  if (user === undefined) throw new ReplyError(`ERR No such user '${untilNul(args.text(i))}'`);
-  return user;
-}
-
-function passes(client: Client, filter: Filter): boolean {
-  if (filter.addr !== undefined && client.addr !== filter.addr) return false;
-  if (filter.laddr !== undefined && client.laddr !== filter.laddr) return false;
-  if (filter.type !== undefined && !isOfType(client, filter.type)) return false;
-  if (filter.id !== undefined && client.id !== filter.id) return false;
-  return filter.user === undefined || client.user === filter.user;
-}
-
-/** @returns how many were killed; the caller's own connection ends after the reply */
-function kill(call: Call, filter: Filter): number {
-  let killed = 0;
-  for (const client of [...call.server.clients.all()]) {
-    const isCaller = client === call.client;
-    if ((isCaller && filter.sparesCaller) || !passes(client, filter)) continue;
-    client.close(isCaller);
-    killed++;
-  }
-  return killed;
+/** @returns how many they are; the caller's own connection ends after the reply */
+function kill(call: Call, clients: readonly Client[]): number {
+  for (const client of clients) client.close(client === call.client);
+  return clients.length;
 }

@@ -10,6 +10,7 @@ export type ClientType = 'normal' | 'master' | 'replica' | 'pubsub';
 const TYPES: Readonly<Record<string, ClientType | undefined>> = {
   normal: 'normal',
   master: 'master',
+  primary: 'master',
   replica: 'replica',
   slave: 'replica',
   pubsub: 'pubsub',

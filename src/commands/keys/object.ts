@@ -1,5 +1,5 @@
 /** OBJECT: how a value is kept, and when or how often it was used. */
-import { idleSeconds, isLfuPolicy, lfuCounter } from '../../keyspace/access-clock.js';
+import { idleSeconds, isIdlePolicy, isLfuPolicy, lfuCounter } from '../../keyspace/access-clock.js';
 import { encodingName, Kind } from '../../keyspace/kinds.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -148,7 +148,7 @@ export function isShared(call: Call, e: number): boolean {
   if (db.kind(e) !== Kind.StringInt) return false;
   const { maxmemory, 'maxmemory-policy': policy } = call.server.config.values;
   // Shared objects have no access clock of their own, which these policies need.
-  if (maxmemory > 0 && (policy.endsWith('-lru') || policy.endsWith('-lfu'))) return false;
+  if (maxmemory > 0 && (isIdlePolicy(policy) || policy.endsWith('-lfu'))) return false;
   db.open(e);
   return db.len <= SHARED_DIGITS && db.buf[db.off] !== MINUS;
 }

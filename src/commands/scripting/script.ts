@@ -9,6 +9,7 @@ import { killCommand } from './kill-command.js';
 
 const FLUSH_MODES = new ReplyError('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
 const DEBUG_MODES = new ReplyError('ERR Use SCRIPT DEBUG YES/SYNC/NO');
+const NO_SCRIPT = new ReplyError('NOSCRIPT No matching script.');
 
 const COMMON = {
   group: 'scripting',
@@ -31,6 +32,23 @@ const load: CommandSpec = {
   },
 };
 
+const show: CommandSpec = {
+  ...COMMON,
+  name: 'show',
+  summary: 'Returns the source of a script.',
+  since: '8.0.0',
+  complexity: 'O(1)',
+  arity: 3,
+  flags: ['noscript', 'stale'],
+  args: [{ name: 'sha1', type: 'string' }],
+  reply: 'bulk',
+  run({ args, reply, server }: Call) {
+    const source = server.scripting.sourceOf(args.text(2));
+    if (source === undefined) throw NO_SCRIPT;
+    reply.bulkText(source);
+  },
+};
+
 const exists: CommandSpec = {
   ...COMMON,
   name: 'exists',
@@ -45,7 +63,8 @@ const exists: CommandSpec = {
   reply: { arrayOf: 'integer' },
   run({ args, reply, server }: Call) {
     reply.array(args.count - 2);
-    for (let i = 2; i < args.count; i++) reply.int(server.scripting.has(args.text(i)) ? 1 : 0);
+    for (let i = 2; i < args.count; i++)
+      reply.int(server.scripting.sourceOf(args.text(i)) !== undefined ? 1 : 0);
   },
 };
 
@@ -119,6 +138,8 @@ const help: CommandSpec = {
       '    Kill the currently executing Lua script.',
       'LOAD <script>',
       '    Load a script into the scripts cache without executing it.',
+      'SHOW <sha1>',
+      '    Return the source of a script.',
     ],
   ),
   group: 'scripting',
@@ -133,5 +154,5 @@ export const script: CommandSpec = {
   arity: -2,
   flags: [],
   reply: 'any',
-  subcommands: [debug, exists, flush, help, kill, load],
+  subcommands: [debug, exists, flush, help, kill, load, show],
 };

@@ -12,13 +12,14 @@ import { module } from './module.js';
 import { monitor } from './monitor.js';
 import { bgsave, lastsave, save } from './save.js';
 import { shutdown } from './shutdown.js';
-import { slowlog } from './slowlog.js';
+import { commandlog, slowlog } from './slowlog.js';
 import { time } from './time.js';
 
 export const serverCommands: readonly CommandSpec[] = [
   bgrewriteaof,
   waitaof,
   command,
+  commandlog,
   debug,
   hotkeys,
   info,

@@ -1,6 +1,8 @@
 /** INFO: what the server knows of itself (see server/info for the sections). */
+import { onDemand } from '../../platform/on-demand.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { replyWithKeySizes } from './key-sizes.js';
 
 export const info: CommandSpec = {
   name: 'info',
@@ -15,9 +17,12 @@ export const info: CommandSpec = {
   history: [['7.0.0', 'Several sections can be named.']],
   tips: ['nondeterministic_output', 'request_policy:all_shards', 'response_policy:special'],
   reply: 'verbatim',
-  run({ args, server, reply }: Call) {
+  run(call: Call) {
+    const { args, reply, server } = call;
     const sections: string[] = [];
-    for (let i = 1; i < args.count; i++) sections.push(args.text(i));
-    reply.verbatim(server.info.render(sections));
+    for (let i = 1; i < args.count; i++) sections.push(args.text(i).toLowerCase());
+    const text = server.info.render(sections);
+    if (!sections.includes('keysizes')) reply.verbatim(text);
+    else server.longReads.run(onDemand(replyWithKeySizes)(call, text));
   },
 };

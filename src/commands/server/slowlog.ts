@@ -1,16 +1,21 @@
-/** SLOWLOG: the commands that have taken long (see server/slowlog.ts). */
+/** SLOWLOG and COMMANDLOG: the commands that have taken long, or were large. */
+
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
-import type { CommandSpec } from '../../server/api/command.js';
-import type { SlowLogEntry } from '../../server/api/slowlog.js';
+import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
+import type { SlowLogApi, SlowLogEntry } from '../../server/api/slowlog.js';
 import { badSubcommand } from '../bad-subcommand.js';
+import { describeSubcommands } from '../usage.js';
 import { helpCommand } from './help.js';
 
 const DEFAULT_COUNT = 10;
 /** Asks for all entries. */
 const ALL = -1;
 const BAD_COUNT = new ReplyError('ERR count should be greater than or equal to -1');
+const BAD_TYPE = new ReplyError(
+  'ERR type should be one of the following: slow, large-request, large-reply',
+);
 
 const COMMON = {
   since: '2.2.12',
@@ -36,22 +41,25 @@ const get: CommandSpec = {
   run(call: Call) {
     const { args, reply, server } = call;
     if (args.count > 3) throw badSubcommand(call);
-    let count = DEFAULT_COUNT;
-    if (args.count === 3) {
-      count = args.intWithin(2, ALL, Number.POSITIVE_INFINITY, BAD_COUNT, BAD_COUNT);
-      if (count === ALL) count = server.slowLog.length;
-    }
-    const entries = server.slowLog.newest(count);
-    reply.array(entries.length);
-    for (const entry of entries) replyEntry(reply, entry);
+    replyNewest(reply, server.slowLog, args.count === 3 ? countArg(call) : DEFAULT_COUNT);
   },
 };
+
+function countArg({ args }: Call): number {
+  return args.intWithin(2, ALL, Number.POSITIVE_INFINITY, BAD_COUNT, BAD_COUNT);
+}
+
+function replyNewest(reply: ReplyWriter, log: SlowLogApi, count: number): void {
+  const entries = log.newest(count === ALL ? log.length : count);
+  reply.array(entries.length);
+  for (const entry of entries) replyEntry(reply, entry);
+}
 
 function replyEntry(reply: ReplyWriter, entry: SlowLogEntry): void {
   reply.array(6);
   reply.int(entry.id);
   reply.int(entry.timeSec);
-  reply.int(entry.usec);
+  reply.int(entry.cost);
   reply.array(entry.args.length);
   for (const arg of entry.args) reply.bulk(arg, 0, arg.length);
   reply.bulkText(entry.addr);
@@ -110,5 +118,65 @@ export const slowlog: CommandSpec = {
         '    Remove all entries.',
       ],
     ),
+  ],
+};
+
+const TYPE: ArgSpec = {
+  name: 'type',
+  type: 'oneof',
+  args: ['slow', 'large-request', 'large-reply'].map((name) => ({
+    name,
+    type: 'pure-token',
+    token: name.toUpperCase(),
+  })),
+};
+const BY_TYPE = { since: '8.1.0', arity: 3, args: [TYPE], history: undefined };
+
+/** The log that the last argument names. */
+function namedLog({ args, server }: Call): SlowLogApi {
+  const i = args.count - 1;
+  if (args.is(i, 'SLOW')) return server.slowLog;
+  if (args.is(i, 'LARGE-REQUEST')) return server.traffic.largeRequests;
+  if (args.is(i, 'LARGE-REPLY')) return server.traffic.largeReplies;
+  throw BAD_TYPE;
+}
+
+const OF_COMMANDLOG: readonly CommandSpec[] = [
+  {
+    ...get,
+    ...BY_TYPE,
+    summary: 'Returns the newest entries of a log; all for -1.',
+    arity: 4,
+    args: [{ name: 'count', type: 'integer' }, TYPE],
+    run(call: Call) {
+      const count = countArg(call);
+      replyNewest(call.reply, namedLog(call), count);
+    },
+  },
+  {
+    ...len,
+    ...BY_TYPE,
+    summary: 'Returns how many entries a log has.',
+    run: (call: Call) => call.reply.int(namedLog(call).length),
+  },
+  {
+    ...reset,
+    ...BY_TYPE,
+    summary: 'Empties a log.',
+    run(call: Call) {
+      namedLog(call).reset();
+      call.reply.ok();
+    },
+  },
+];
+
+export const commandlog: CommandSpec = {
+  ...slowlog,
+  name: 'commandlog',
+  summary: 'Commands about the logs of slow commands, large requests and large replies.',
+  since: '8.1.0',
+  subcommands: [
+    ...OF_COMMANDLOG,
+    helpCommand('COMMANDLOG', '8.1.0', [], describeSubcommands(OF_COMMANDLOG)),
   ],
 };

@@ -1,8 +1,8 @@
 /**
- * Chooses keys to evict: the eight policies of `maxmemory-policy`.
+ * Chooses keys to evict: the policies of `maxmemory-policy`.
  *
  *     which keys   allkeys: any; volatile: those that expire
- *     which first  lru: unused for longest; lfu: least used; ttl: expires first; random: any
+ *     which first  lru, lrm: unused, unwritten for longest; lfu: least used; ttl: expires first; random: any
  *
  * All but random draw some keys of every database and remember the best (candidates.ts). The draws
  * are of entry numbers, which are dense: each key is as likely drawn as any other.
@@ -12,7 +12,7 @@ import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
 import { EvictionCandidates } from './candidates.js';
 
-export type EvictionOrder = 'none' | 'lru' | 'lfu' | 'ttl' | 'random';
+export type EvictionOrder = 'none' | 'lru' | 'lrm' | 'lfu' | 'ttl' | 'random';
 
 export interface EvictorSettings {
   /** `lfu-decay-time` */
@@ -134,7 +134,7 @@ export class Evictor {
 
   /** The greater, the sooner it goes. */
   private scoreOf(db: Database, e: number): number {
-    if (this.order === 'lru') return idleSeconds(db.clockOf(e), db.clock);
+    if (this.order === 'lru' || this.order === 'lrm') return idleSeconds(db.clockOf(e), db.clock);
     if (this.order === 'ttl') return LATEST - db.expiry(e);
     return LFU_MAX - lfuCounter(db.clockOf(e), db.clock, this.decayMinutes);
   }

@@ -50,6 +50,12 @@ export class MasterLink {
   master: MasterAddress | undefined = undefined;
   /** When the last connection ended that was in use, by the monotonic clock; undefined: there was none. */
   downSinceMs: number | undefined = undefined;
+  /** When the one in use began, and how long there was none between those before. */
+  upSinceMs = 0;
+  pastDownMs = 0;
+  /** Tries to connect: since the last connection ended, and since the master was named. */
+  currentAttempts = 0;
+  totalAttempts = 0;
   private connection: MasterConnection | undefined = undefined;
   private isConnected = false;
   /** When to try again, by the monotonic clock. */
@@ -97,6 +103,7 @@ export class MasterLink {
   /** This will be the master, once the cron runs: the server's own data are still to be loaded. */
   expect(master: MasterAddress): void {
     this.master = master;
+    this.currentAttempts = this.totalAttempts = 0;
     this.refusals = 0;
   }
 
@@ -154,6 +161,8 @@ export class MasterLink {
     const { config, log } = this.parts;
     const { host, port } = this.master!;
     const { 'bind-source-addr': from, 'tls-replication': tls } = config.values;
+    this.currentAttempts++;
+    this.totalAttempts++;
     log.notice(`${verb} MASTER ${host}:${port}`);
     try {
       const connection = new MasterConnection(this.parts, { host, port, tls, from }, (end) => {
@@ -200,6 +209,8 @@ export class MasterLink {
   private use(stream: Duplex, begin: (transport: Transport, peer: Peer) => void): void {
     this.refusals = 0;
     this.isConnected = true;
+    this.upSinceMs = this.parts.clock.monotonicNow();
+    this.pastDownMs += this.upSinceMs - (this.downSinceMs ?? this.upSinceMs);
     const descriptor = stream instanceof Socket ? descriptorOf(stream) : -1;
     begin(StreamTransport.over(stream, descriptor), this.peerOf(stream));
     // It may have ended while its data were loaded: nobody would be told.
@@ -220,6 +231,7 @@ export class MasterLink {
     if (!this.isConnected) return;
     this.isConnected = false;
     this.downSinceMs = this.parts.clock.monotonicNow();
+    this.currentAttempts = 0;
     if (this.master !== undefined) this.connect('Reconnecting to');
   }
 

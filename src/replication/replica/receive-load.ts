@@ -73,6 +73,7 @@ export class Takeover {
     switch (this.parts.config.values['repl-diskless-load']) {
       case 'swapdb':
         return 'beside';
+      case 'flushdb':
       case 'on-empty-db':
         return this.hasKeys ? 'file' : 'stream';
       default:

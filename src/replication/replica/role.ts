@@ -15,13 +15,14 @@
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { OwnExpiries } from '../../keyspace/own-expiries.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import type { BlockReason } from '../../server/api/client.js';
+import { type BlockReason, ClientFlag, ClientGate } from '../../server/api/client.js';
 import { CommandBit } from '../../server/api/command-table.js';
 import type { Log } from '../../server/api/log.js';
 import type { PausesApi } from '../../server/api/pauses.js';
 import type { ClientImpl } from '../../server/clients/client.js';
 import type { CommandTableImpl } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
+import type { MasterAddress } from '../../server/config/kinds-list.js';
 import { type Gate, mayWrite, type ReplicaGate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import type { StreamApplier } from './apply.js';
@@ -37,6 +38,7 @@ export interface RoleParts {
   readonly stream: ReplicationStream;
   clients(): Iterable<ClientImpl>;
   dropReplicas(): void;
+  master(): MasterAddress | undefined;
   /** Whether there is no key. */
   isEmpty(): boolean;
 }
@@ -75,7 +77,7 @@ export class Role implements ReplicaGate {
   }
 
   /** The server is a replica from now on. */
-  follow(): void {
+  follow(master: MasterAddress): void {
     if (this.isReplica) return;
     const { applier, log } = this.parts;
     log.notice(
@@ -84,7 +86,8 @@ export class Role implements ReplicaGate {
     );
     applier.keepPlace(0);
     this.start();
-    this.endWaiting();
+    this.markRedirected();
+    this.endWaiting(master);
   }
 
   /** The server is a master from now on. */
@@ -98,6 +101,7 @@ export class Role implements ReplicaGate {
     stream.history.shift();
     dropReplicas();
     stream.setRelay(false);
+    this.markRedirected();
     pauses.end('replica');
     this.update();
   }
@@ -133,13 +137,23 @@ export class Role implements ReplicaGate {
       : undefined;
   }
 
+  private markRedirected(): void {
+    const redirects = this.isReplica && !this.parts.config.values['cluster-enabled'];
+    for (const client of this.parts.clients()) {
+      if (redirects && (client.flags & ClientFlag.FollowsRedirect) !== 0)
+        client.gate |= ClientGate.Redirected;
+      else client.gate &= ~ClientGate.Redirected;
+    }
+  }
+
   /** Clients that wait for keys or replicas would wait in vain. */
-  private endWaiting(): void {
+  private endWaiting(master: MasterAddress): void {
     for (const client of [...this.parts.clients()]) {
       const { blockedBy } = client;
       if (blockedBy === undefined || !ENDED.has(blockedBy.kind)) continue;
-      client.unblock((reply) => reply.error(UNBLOCKED));
-      client.close(true);
+      const isSent = blockedBy.kind === 'keys' && (client.gate & ClientGate.Redirected) !== 0;
+      client.unblock((reply) => reply.error(isSent ? redirectTo(master) : UNBLOCKED));
+      if (!isSent) client.close(true);
     }
   }
 
@@ -147,6 +161,11 @@ export class Role implements ReplicaGate {
 
   get isReadonly(): boolean {
     return this.isReplica && this.parts.config.values['replica-read-only'];
+  }
+
+  get redirection(): string | undefined {
+    const { master, pauses } = this.parts;
+    return pauses.has('failover') ? undefined : redirectTo(master()!);
   }
 
   staleRefusal(bits: number): string | undefined {
@@ -160,4 +179,8 @@ export class Role implements ReplicaGate {
   get ignoresMemoryLimit(): boolean {
     return this.isReplica && this.parts.config.values['replica-ignore-maxmemory'];
   }
+}
+
+function redirectTo({ host, port }: MasterAddress): string {
+  return `REDIRECT ${host}:${port}`;
 }

@@ -16,7 +16,7 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import type { LfuClock } from '../../keyspace/access-clock.js';
+import type { AccessRule } from '../../keyspace/access-clock.js';
 import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -45,8 +45,8 @@ export class Call {
    * changes since an instant are a difference: INFO's rdb_changes_since_last_save and more.
    */
   dirty = DOUBLE_FIELD;
-  /** Counts keys' uses; undefined unless the policy is an LFU one: they get the time then. */
-  lfu: LfuClock | undefined = undefined;
+  /** Of an LFU or LRM policy; undefined: a key that is used gets the time. */
+  accessRule: AccessRule | undefined = undefined;
   /** Whether anyone (AOF, replicas) is to be told of changes; `propagateAs` is idle otherwise. */
   propagating = false;
   /** Whether a command may wait; it may not inside a transaction or script. */
@@ -116,7 +116,7 @@ export class Call {
   /** Touches an entry's access clock, also for a client that asked not to (CLIENT NO-TOUCH). */
   touch(e: number): void {
     const { db } = this;
-    db.setClock(e, this.lfu === undefined ? db.clock : this.lfu.used(db.clockOf(e), db.clock));
+    db.setClock(e, this.accessRule?.used(db.clockOf(e), db.clock) ?? db.clock);
   }
 
   /** As `read`; a key of none of these kinds (a KindSet) throws WRONGTYPE. */
@@ -327,8 +327,8 @@ export class Call {
     const meta = db.dict.meta(e);
     if ((meta & VOLATILE) !== 0 && this.isDue(db, e)) return 0;
     if ((this.client.flags & ClientFlag.NoTouch) === 0) {
-      const { lfu } = this;
-      const clock = lfu === undefined ? db.clock : lfu.used(meta >>> CLOCK_SHIFT, db.clock);
+      const rule = this.accessRule;
+      const clock = rule === undefined ? db.clock : rule.used(meta >>> CLOCK_SHIFT, db.clock);
       db.dict.setMeta(e, (meta & META_REST) | (clock << CLOCK_SHIFT));
     }
     return e;

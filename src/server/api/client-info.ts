@@ -3,6 +3,7 @@
  * it. Tools split it at blanks and look for fields by name, so each is there, in Redis's order, even
  * where Redis's word means something else here: all clients share one reply buffer, so `rbp` is the
  * most that one turn has put there for the client of late, and `rbs` that as the size of a buffer.
+ * Fields that came after Redis 7.2 stand at the end.
  *
  * Source: https://redis.io/docs/latest/commands/client-list/ and catClientInfoString in networking.c.
  */
@@ -59,7 +60,10 @@ export function clientInfo(client: Client, nowMs: number, running?: RunningComma
     ` omem=${client.outputBytes - fresh} tot-mem=${client.memoryBytes + (running?.argumentBytes ?? 0)}` +
     ` events=${eventsOf(client)} cmd=${running?.name ?? client.lastCommand}` +
     ` user=${untilNul(client.user.name)} redir=${client.tracking?.redirect ?? -1} resp=${client.resp}` +
-    ` lib-name=${untilNul(client.libName)} lib-ver=${untilNul(client.libVer)}`
+    ` lib-name=${untilNul(client.libName)} lib-ver=${untilNul(client.libVer)}` +
+    ` watch=${client.watchedKeys} capa=${clientCapabilities(client.flags)}` +
+    ` tot-net-in=${client.totalBytesIn} tot-net-out=${client.totalBytesOut}` +
+    ` tot-cmds=${client.totalRequests} read-events=${client.totalReads}`
   );
 }
 
@@ -70,6 +74,11 @@ export function clientFlags(flags: number): string {
   else if ((flags & ClientFlag.Monitor) !== 0) letters += 'O';
   for (const [flag, letter] of LETTERS) if ((flags & flag) !== 0) letters += letter;
   return letters === '' ? 'N' : letters;
+}
+
+/** The `capa` field. */
+export function clientCapabilities(flags: number): string {
+  return (flags & ClientFlag.FollowsRedirect) === 0 ? '' : 'r';
 }
 
 /** What is waited for: bytes to read, room to write. */

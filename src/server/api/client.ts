@@ -54,6 +54,8 @@ export const ClientFlag = {
   SliceOver: 1 << 21,
   /** READONLY: in a cluster, it may read from a replica. */
   Readonly: 1 << 22,
+  /** CLIENT CAPA redirect: outside of a cluster, a replica sends it to the master. */
+  FollowsRedirect: 1 << 23,
 } as const;
 
 /** Bits of `gate`: why a command of this client must go through the full list of checks. */
@@ -73,6 +75,8 @@ export const ClientGate = {
   SlotSource: 1 << 7,
   /** It asks for the page: its commands are in none of the figures that the page shows. */
   Uncounted: 1 << 8,
+  /** It has ClientFlag.FollowsRedirect, and the server is such a replica. */
+  Redirected: 1 << 9,
 } as const;
 
 /** Who a client has authenticated as. */
@@ -136,6 +140,12 @@ export interface Client {
    */
   readonly replyPeakBytes: number;
   readonly replyShareBytes: number;
+  /** Since it has connected: reads, bytes received and sent, requests run. */
+  readonly totalReads: number;
+  readonly totalBytesIn: number;
+  readonly totalBytesOut: number;
+  readonly totalRequests: number;
+  readonly watchedKeys: number;
   /** All memory of this client, in bytes. */
   readonly memoryBytes: number;
 

@@ -22,7 +22,7 @@ export interface ScriptingApi {
   /** Compiles a script and keeps it. @returns its SHA-1 @throws ReplyError */
   load(source: string): string;
   /** @param sha in any case */
-  has(sha: string): boolean;
+  sourceOf(sha: string): string | undefined;
   /** Forgets all scripts. @returns how many there were */
   flush(): number;
 

@@ -25,8 +25,10 @@ import type { PropagationApi } from './propagation.js';
 import type { PubsubApi } from './pubsub.js';
 import type { ReplicationApi } from './replication.js';
 import type { ScriptingApi } from './scripting.js';
+import type { SlotRoutes } from './slot-routes.js';
 import type { SlowLogApi } from './slowlog.js';
 import type { TrackingApi } from './tracking.js';
+import type { TrafficApi } from './traffic.js';
 import type { TransactionsApi } from './transactions.js';
 
 export type ServerMode = 'standalone' | 'cluster' | 'sentinel';
@@ -51,6 +53,7 @@ export interface ServerApi {
   readonly scripting: ScriptingApi;
   readonly tracking: TrackingApi;
   readonly slowLog: SlowLogApi;
+  readonly traffic: TrafficApi;
   readonly latency: LatencyApi;
   readonly hotKeys: HotKeysApi;
   readonly monitors: MonitorsApi;
@@ -62,6 +65,7 @@ export interface ServerApi {
   readonly replication: ReplicationApi;
   /** Undefined: the server is no node of one. */
   readonly cluster: ClusterApi | undefined;
+  readonly routes: SlotRoutes | undefined;
   readonly appendOnly: AppendOnlyApi;
   readonly acl: AclApi;
   /** A random number in [0, 1). */
@@ -138,6 +142,8 @@ export interface MemoryApi {
 export interface MemoryReport {
   readonly usedBytes: number;
   readonly peakBytes: number;
+  /** When that was, Unix ms. */
+  readonly peakMs: number;
   readonly peakPercent: number;
   readonly startupBytes: number;
   readonly residentBytes: number;

@@ -27,3 +27,8 @@ export interface SlotRoutes {
   ownerAddress(slot: number, client: Client): string;
   targetAddress(slot: number, client: Client): string;
 }
+
+/** Whether the slot is this node's, or its master's. */
+export function isOfShard(routes: SlotRoutes, slot: number): boolean {
+  return routes.isMine(slot) || routes.isMasters(slot);
+}

@@ -5,8 +5,8 @@ export interface SlowLogEntry {
   readonly id: number;
   /** When it was noted, Unix seconds. */
   readonly timeSec: number;
-  /** What the command took. */
-  readonly usec: number;
+  /** Microseconds; bytes in a log of large requests or replies. */
+  readonly cost: number;
   /** The request, shortened where it is long, secrets redacted. */
   readonly args: readonly Uint8Array[];
   readonly addr: string;

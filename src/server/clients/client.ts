@@ -56,6 +56,7 @@ export interface ClientHost {
   outputShrank(client: ClientImpl): void;
   /** Memory that is kept for the client elsewhere (keys it watches, …), in bytes. */
   stateBytes(client: ClientImpl): number;
+  watchedKeys(client: ClientImpl): number;
 }
 
 /** Runs what a client sends: the executor, or for a server that this one follows what applies its stream. */
@@ -127,6 +128,10 @@ export class ClientImpl implements Client {
   lastWrite = DOUBLE_FIELD;
   lastWriteOffset = DOUBLE_FIELD;
   lastCommand = 'NULL';
+  totalReads = DOUBLE_FIELD;
+  totalBytesIn = DOUBLE_FIELD;
+  totalBytesOut = DOUBLE_FIELD;
+  totalRequests = DOUBLE_FIELD;
   blockedBy: BlockReason | undefined;
   prepared: Client['prepared'] = undefined;
   subscriptions: ClientSubscriptions | undefined = undefined;
@@ -188,6 +193,7 @@ export class ClientImpl implements Client {
     this.lastInteractionMs = options.createdMs;
     this.lastWrite = 0;
     this.lastWriteOffset = 0;
+    this.totalReads = this.totalBytesIn = this.totalBytesOut = this.totalRequests = 0;
     this.db = options.db;
     this.user = options.user;
     this.runner = options.runner;
@@ -200,6 +206,10 @@ export class ClientImpl implements Client {
 
   get queuedCommands(): number {
     return this.transaction === undefined ? -1 : this.transaction.queue.length;
+  }
+
+  get watchedKeys(): number {
+    return this.host.watchedKeys(this);
   }
 
   get queuedBytes(): number {
@@ -438,10 +448,16 @@ export class ClientImpl implements Client {
     if (fresh > this.replyPeak || this.output.bytes > 0 || (this.flags & CLOSING) !== 0) {
       const due = fresh + this.output.bytes;
       this.flushSlowly(fresh);
-      return this.closed ? 0 : due - this.output.bytes;
+      return this.closed ? 0 : this.countSent(due);
     }
     if (fresh > 0) this.sendSegment();
-    return fresh - this.output.bytes;
+    return this.countSent(fresh);
+  }
+
+  private countSent(dueBytes: number): number {
+    const sent = dueBytes - this.output.bytes;
+    this.totalBytesOut += sent;
+    return sent;
   }
 
   /** What is due has to wait for a later turn: it gives the turn's stretch free. */

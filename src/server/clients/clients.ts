@@ -53,6 +53,7 @@ export interface ClientsParts {
   onInputGrew(bytes: number): void;
   /** Memory that others keep for a client, in bytes. */
   stateBytes(client: ClientImpl): number;
+  watchedKeys(client: ClientImpl): number;
 }
 
 const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
@@ -455,6 +456,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     const { clock, slices, stats, turn } = this.parts;
     if (client.runner.onRead === undefined) stats.netInputBytes += length;
     else client.runner.onRead(length);
+    client.totalBytesIn += length;
+    client.totalReads++;
     stats.readsProcessed++;
     if ((client.flags & CLOSING) !== 0) return;
     // Line breaks are no requests, but say that a replica is there.
@@ -518,6 +521,10 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   stateBytes(client: ClientImpl): number {
     return this.parts.stateBytes(client);
+  }
+
+  watchedKeys(client: ClientImpl): number {
+    return this.parts.watchedKeys(client);
   }
 
   /**

@@ -81,6 +81,9 @@ export const clusterDirectives = {
       'All nodes are on this host: a client is sent to the others at the address by which it has ' +
       'reached this one.',
   }),
+  'cluster-slot-stats-enabled': oneOf(['no', 'yes', 'cpu', 'net', 'mem'], 'no', {
+    about: 'What CLUSTER SLOT-STATS tells besides keys: time, traffic, memory, or all three (yes).',
+  }),
   'cluster-preferred-endpoint-type': oneOf(['ip', 'hostname', 'unknown-endpoint'], 'ip', {
     about: 'What clients are sent to other nodes by.',
   }),

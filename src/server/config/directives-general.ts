@@ -1,8 +1,9 @@
 /** How the process starts, stops, is supervised, and where it writes its log. */
+import { REDIS_VERSION } from '../api/version.js';
 import { INT_MAX } from './c-numbers.js';
 import { shutdownWords } from './kinds-list.js';
 import { integer, oneOf, optionalText, text, yesNo } from './kinds-scalar.js';
-import { checkLocale, checkProcTitle } from './value-checks.js';
+import { checkLocale, checkProcTitle, checkVersion, checkZone } from './value-checks.js';
 
 export const generalDirectives = {
   daemonize: yesNo('no', {
@@ -17,6 +18,19 @@ export const generalDirectives = {
     about: 'File that holds the process id while the server runs.',
     immutable: true,
   }),
+  'redis-version': text(
+    REDIS_VERSION,
+    {
+      about:
+        'The version that INFO, HELLO and scripts tell. Some clients choose their commands by it.',
+      immutable: true,
+    },
+    { check: checkVersion },
+  ),
+  'availability-zone': optionalText(
+    { about: 'The zone that INFO and HELLO tell, for clients that read from a replica nearby.' },
+    { check: checkZone },
+  ),
   loglevel: oneOf(['debug', 'verbose', 'notice', 'warning', 'nothing'], 'notice', {
     about: 'The least important messages that are still logged.',
   }),

@@ -15,15 +15,18 @@ export const memoryDirectives = {
       'volatile-lfu',
       'volatile-random',
       'volatile-ttl',
+      'volatile-lrm',
       'allkeys-lru',
       'allkeys-lfu',
       'allkeys-random',
+      'allkeys-lrm',
       'noeviction',
     ],
     'noeviction',
     {
       about:
-        'What goes when memory is full: the key used longest ago (lru), used least (lfu), a ' +
+        'What goes when memory is full: the key used longest ago (lru), written longest ago (lrm), ' +
+        'used least (lfu), a ' +
         'random one, the one that expires next (ttl), of all keys or of those that expire ' +
         '(volatile); or nothing, and writes fail.',
     },

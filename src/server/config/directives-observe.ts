@@ -14,10 +14,24 @@ export const scriptingDirectives = {
 export const observeDirectives = {
   'slowlog-log-slower-than': integer({ min: -1, max: LONG_MAX }, 10000, {
     unit: 'microseconds',
+    alsoRead: ['commandlog-execution-slower-than'],
     about: 'Note commands that took more microseconds than this. 0 notes all, -1 none.',
   }),
   'slowlog-max-len': integer({ min: 0, max: LONG_MAX }, 128, {
+    alsoRead: ['commandlog-slow-execution-max-len'],
     about: 'How many of them are remembered.',
+  }),
+  'commandlog-request-larger-than': integer({ min: -1, max: LONG_MAX }, -1, {
+    about: 'Note requests of at least so many bytes, for COMMANDLOG. -1 notes none.',
+  }),
+  'commandlog-large-request-max-len': integer({ min: 0, max: LONG_MAX }, 128, {
+    about: 'How many large requests are remembered.',
+  }),
+  'commandlog-reply-larger-than': integer({ min: -1, max: LONG_MAX }, -1, {
+    about: 'Note replies of at least so many bytes, for COMMANDLOG. -1 notes none.',
+  }),
+  'commandlog-large-reply-max-len': integer({ min: 0, max: LONG_MAX }, 128, {
+    about: 'How many large replies are remembered.',
   }),
   'latency-monitor-threshold': integer({ min: 0, max: LONG_MAX }, 0, {
     unit: 'milliseconds',

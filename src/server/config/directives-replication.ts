@@ -41,10 +41,11 @@ export const replicationDirectives = {
   'repl-diskless-sync-max-replicas': integer(COUNT, 0, {
     about: 'Do not wait any longer once so many replicas wait. 0 always waits.',
   }),
-  'repl-diskless-load': oneOf(['disabled', 'on-empty-db', 'swapdb'], 'disabled', {
+  'repl-diskless-load': oneOf(['disabled', 'on-empty-db', 'swapdb', 'flushdb'], 'disabled', {
     about:
       'Load the snapshot of a master straight from the socket: never, when there is no data ' +
       'yet, or beside the old data, which goes on being served (swapdb).',
+    note: 'flushdb does what on-empty-db does: old data go only when the new have come whole.',
     denyWhileLoading: true,
   }),
   'replica-refuse-empty-master': yesNo('no', {

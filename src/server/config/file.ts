@@ -18,7 +18,7 @@ import type { Config } from './config.js';
 import { ConfigError, type ConfigErrorCode } from './config-error.js';
 import { fileText, isBlankOrComment, linesOf, lineWords } from './config-lines.js';
 import { findDirective } from './directives.js';
-import { asksForMore, isForeign } from './foreign-directives.js';
+import { asksForMore, isBuiltInModule, isForeign } from './foreign-directives.js';
 import { hintFor, hintForFile } from './hints.js';
 import { type ConfigFiles, FileFailure } from './host.js';
 import { isPathPattern, matchingPaths } from './include-glob.js';
@@ -206,6 +206,13 @@ class ConfigReader {
     if (name === 'user' && args.length >= 1) return badValue(this.addUser(args));
     if (name === 'sentinel') return badValue(this.addSentinel(args, place));
     if (name === 'loadmodule' && args.length >= 1) {
+      if (isBuiltInModule(args[0]!)) {
+        const rest = args.length > 1 ? ' Its arguments are without effect.' : '';
+        this.extras.warnings.push(
+          `Module ${args[0]} is not loaded: its commands are built in.${rest}`,
+        );
+        return undefined;
+      }
       return badValue(
         `Can't load module from ${args[0]}: respd cannot run modules, which are in C`,
       );

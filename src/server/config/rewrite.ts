@@ -157,7 +157,6 @@ export function rewriteConfigText(
   }
   if (users !== undefined) draft.markProcessed('user');
   for (const user of users ?? []) draft.put('user', `user ${user}`, true);
-  draft.markProcessed('loadmodule');
   options.addLines?.(draft);
   return draft.finish();
 }

@@ -100,3 +100,12 @@ function titleVariable(name: string, lookup: (name: string) => unknown): string 
       return undefined;
   }
 }
+
+export function checkVersion(version: string): string | undefined {
+  const fits = /^\d+\.\d+\.\d+$/.test(version) && version.split('.').every((n) => Number(n) < 256);
+  return fits ? undefined : 'must be three numbers below 256, such as 8.8.0';
+}
+
+export function checkZone(zone: string): string | undefined {
+  return /^[ -~]*$/.test(zone) ? undefined : 'must be printable ASCII';
+}

@@ -88,6 +88,8 @@ export interface CommandListeners {
   onTrackingFull(): void;
   /** A command is about to run while ServerGate.Saving is set. */
   onSaving(client: ClientImpl, command: RegisteredCommand, args: Args): void;
+  /** Told while ServerGate.Measured is set. */
+  readonly meter: CommandMeter;
   /** Asked and told while ServerGate.HotKeys is set. */
   readonly hotKeys: {
     takes(): boolean;
@@ -96,6 +98,23 @@ export interface CommandListeners {
     noteLater(command: RegisteredCommand, args: Args, replyBytes: number, isTaken: boolean): void;
   };
 }
+
+export interface CommandMeter {
+  /** If not, the clock is not read, and `usec` is 0. */
+  readonly needsTime: boolean;
+  /** @param isFirstRun false: the command has waited, and its request was told before */
+  note(
+    client: ClientImpl,
+    command: RegisteredCommand,
+    args: Args,
+    usec: number,
+    replyBytes: number,
+    isFirstRun: boolean,
+  ): void;
+}
+
+/** Bits of the gate that may stay set for long, and forbid nothing. */
+const OBSERVING = ServerGate.HotKeys | ServerGate.Measured;
 
 /**
  * Decides on a request before the gate does.
@@ -123,7 +142,7 @@ export class CommandProcessor {
       return true;
     }
     if (command !== undefined && this.isOpen(client, command, call.args)) {
-      this.invokeNoted(client, command, call.args);
+      this.invokeObserved(client, command, call.args, 'request');
       return true;
     }
     const mark = reply.size;
@@ -182,9 +201,10 @@ export class CommandProcessor {
     return verdict;
   }
 
-  /** Whether nothing is set but the bit of HOTKEYS, which may stay set for long, and forbids nothing. */
+  /** Whether nothing is set but bits of OBSERVING. */
   private isOpen(client: ClientImpl, command: RegisteredCommand, args: Args): boolean {
-    if ((this.parts.gate.bits | client.gate) !== ServerGate.HotKeys) return false;
+    const { bits } = this.parts.gate;
+    if (bits === 0 || ((bits & ~OBSERVING) | client.gate) !== 0) return false;
     return this.isServed(client, command, args);
   }
 
@@ -281,14 +301,56 @@ export class CommandProcessor {
   invoke(client: ClientImpl, command: RegisteredCommand, args: Args, origin: Origin): void {
     const { call, gate, runner } = this.parts;
     if (gate.has(ServerGate.Saving)) this.parts.listeners.onSaving(client, command, args);
-    if (gate.has(ServerGate.HotKeys) && origin !== 'script') {
-      this.invokeNoted(client, command, args);
+    if (gate.has(OBSERVING) && origin !== 'script') {
+      this.invokeObserved(client, command, args, origin);
     } else runner.run(client, command, call, call.reply);
     if (gate.has(ServerGate.Monitored) && origin !== 'again') {
       this.parts.listeners.onMonitored(client, command, args, origin === 'script');
     }
     if ((client.gate & ClientGate.Tracking) !== 0)
       this.parts.listeners.onTracked(client, command, args);
+  }
+
+  private invokeObserved(
+    client: ClientImpl,
+    command: RegisteredCommand,
+    args: Args,
+    origin: Origin,
+  ): void {
+    const { call, gate, runner } = this.parts;
+    const mark = call.reply.size;
+    const beginUs = this.meterMicros();
+    if (gate.has(ServerGate.HotKeys)) this.invokeNoted(client, command, args);
+    else runner.run(client, command, call, call.reply);
+    this.measure(client, command, args, beginUs, mark, origin);
+  }
+
+  /** The time, if the meter needs it; else 0. */
+  meterMicros(): number {
+    const { clock, listeners } = this.parts;
+    return listeners.meter.needsTime ? clock.micros() : 0;
+  }
+
+  /** Tells the meter of a run. @param beginUs `meterMicros` before it @param mark where its reply begins */
+  measure(
+    client: ClientImpl,
+    command: RegisteredCommand,
+    args: Args,
+    beginUs: number,
+    mark: number,
+    origin: Origin,
+  ): void {
+    const { call, gate, listeners } = this.parts;
+    if (!gate.has(ServerGate.Measured) || (client.gate & ClientGate.Uncounted) !== 0) return;
+    const replyBytes = Math.max(0, call.reply.size - mark);
+    listeners.meter.note(
+      client,
+      command,
+      args,
+      this.meterMicros() - beginUs,
+      replyBytes,
+      origin === 'request',
+    );
   }
 
   /** Runs a command and tells how much it was, if it is one of those that are looked at. */

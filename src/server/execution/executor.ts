@@ -208,6 +208,7 @@ export class Executor {
     }
     if (i > runFrom) commandStats.run(client, runFrom, i, timedFrom);
     stats.commandsProcessed += i - from;
+    client.totalRequests += i - from;
     const last = i > from ? commands[i - 1] : undefined;
     if (last !== undefined) client.lastCommand = last.fullName;
     return i;
@@ -223,6 +224,7 @@ export class Executor {
     client.lastInteractionMs = clock.monotonicMs;
     if (!this.execute(client, command)) return i;
     stats.commandsProcessed++;
+    client.totalRequests++;
     if (command.notRun !== 0) command.notRun = 0;
     else {
       commandStats.estimate(command);

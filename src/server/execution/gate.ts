@@ -45,6 +45,8 @@ export const ServerGate = {
   Stale: 1 << 12,
   /** A test records requests, or has them fail or hang (`CommandProcessor.interceptor`). */
   Intercepted: 1 << 13,
+  /** The sizes of requests and replies are noted (observability/traffic.ts). */
+  Measured: 1 << 14,
 } as const;
 
 /** The server's gate: which of these bits are set. */
@@ -80,6 +82,8 @@ export interface GateParts {
 export interface ReplicaGate {
   /** Whether they may only read. Commands that write are guarded then (CommandTableImpl.guard). */
   readonly isReadonly: boolean;
+  /** The error that sends a client to the master; undefined: it is not yet sure who that is. */
+  readonly redirection: string | undefined;
   /**
    * While ServerGate.Stale is set: the error for a command with these bits that is not flagged to run all the
    * same; undefined: it may run.
@@ -194,7 +198,10 @@ export function passGate(
   if (!checkAuthenticated(client, command, reply)) return 'rejected';
   if (!checkMulti(client, command, reply)) return 'rejected';
   if (!checkPermitted(parts, client, command, args, reply)) return 'rejected';
-  const routed = checkSlot(parts, client, command, args, bits, reply);
+  const routed =
+    (client.gate & ClientGate.Redirected) === 0
+      ? checkSlot(parts, client, command, args, bits, reply)
+      : checkRedirect(parts, client, bits, reply);
   if (routed !== 'run') return routed;
   if ((gate & ServerGate.MemoryLimited) !== 0) {
     if (!checkMemory(parts, client, command, bits, reply)) return 'rejected';
@@ -274,6 +281,21 @@ function checkSlot(
   // Who waits for keys can't wait for something else as well.
   if (error === SLOT_HELD && client.blockedBy === undefined) return 'postponed';
   reply.error(error);
+  return 'rejected';
+}
+
+/** CLIENT CAPA redirect: a replica sends writers to its master, and readers who have not said READONLY. */
+function checkRedirect(
+  { replica }: GateParts,
+  client: ClientImpl,
+  bits: number,
+  reply: ReplyWriter,
+): Verdict {
+  const reads = (client.flags & ClientFlag.Readonly) === 0 ? CommandBit.Readonly : 0;
+  if ((bits & (CommandBit.Write | reads)) === 0) return 'run';
+  const { redirection } = replica;
+  if (redirection === undefined) return 'postponed';
+  reply.error(redirection);
   return 'rejected';
 }
 

@@ -86,7 +86,9 @@ export class ResumedCommands {
       call.db = client.db;
       reply.open(client.resp === 3);
       pushes.resume(client);
+      const beginUs = processor.meterMicros();
       work();
+      processor.measure(client, command, request, beginUs, 0, 'again');
       processor.end(client, undefined, 0);
       client.collect(reply);
     });

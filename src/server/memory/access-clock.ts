@@ -2,10 +2,18 @@
  * Gives keys the access clock that `maxmemory-policy` needs: when a key was last used, or how often
  * (see keyspace/access-clock.ts).
  */
-import { isLfuPolicy, LfuClock, lruClock, newLfuClock } from '../../keyspace/access-clock.js';
+
+import {
+  type AccessRule,
+  isLfuPolicy,
+  LfuClock,
+  lruClock,
+  newLfuClock,
+} from '../../keyspace/access-clock.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Call } from '../api/call.js';
 import type { Clock } from '../api/clock.js';
+import { CommandBit } from '../api/command-table.js';
 import type { Config } from '../config/config.js';
 
 export interface AccessClockParts {
@@ -22,12 +30,17 @@ export function followAccessClock(parts: AccessClockParts): () => void {
   const { call, clock, config, keyspace, random } = parts;
   const { values } = config;
   const lfu = new LfuClock(random(), values['lfu-log-factor'], values['lfu-decay-time']);
+  const lrm: AccessRule = {
+    used: (old, current) => ((call.command.bits & CommandBit.Write) === 0 ? old : current),
+  };
   const tellTime = (): void => {
     const now = clock.monotonicNow();
-    keyspace.setClock(call.lfu === undefined ? lruClock(now) : newLfuClock(now));
+    keyspace.setClock(call.accessRule === lfu ? newLfuClock(now) : lruClock(now));
   };
   const choose = (): undefined => {
-    call.lfu = isLfuPolicy(values['maxmemory-policy']) ? lfu : undefined;
+    const policy = values['maxmemory-policy'];
+    if (isLfuPolicy(policy)) call.accessRule = lfu;
+    else call.accessRule = policy.endsWith('-lrm') ? lrm : undefined;
     tellTime();
   };
   choose();

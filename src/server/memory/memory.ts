@@ -30,6 +30,7 @@ export interface MemoryOverheads {
 
 export class MemoryTracker implements MemoryApi {
   private peakBytes = 0;
+  private peakMs = 0;
   /** Of clients and scripts, as they last were. */
   private sampledBytes = 0;
   private sampledAtMs = 0;
@@ -42,6 +43,7 @@ export class MemoryTracker implements MemoryApi {
     private readonly clientBytes: () => number,
     private readonly clientCount: () => number,
     private readonly overheads: MemoryOverheads,
+    private readonly now: () => number,
   ) {
     this.startupBytes = this.used();
   }
@@ -80,7 +82,9 @@ export class MemoryTracker implements MemoryApi {
     const { backlog, logBytes } = this.overheads;
     const waiting = logBytes() + backlog.excessBytes;
     const used = this.keyspace.meter.usedBytes + this.sampledBytes + waiting;
-    this.peakBytes = Math.max(this.peakBytes, used);
+    if (used <= this.peakBytes) return;
+    this.peakBytes = used;
+    this.peakMs = this.now();
   }
 
   /** As it was last known, while the system doesn't say: it needs a file for that. */
@@ -134,6 +138,7 @@ export class MemoryTracker implements MemoryApi {
     return {
       usedBytes,
       peakBytes,
+      peakMs: this.peakMs,
       peakPercent: (usedBytes * 100) / Math.max(peakBytes, 1),
       startupBytes,
       residentBytes: this.recentResident(),

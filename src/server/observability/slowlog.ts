@@ -8,6 +8,7 @@
  * most, with a note of how much is missing. Arguments that are secret are redacted (redacted-args.ts).
  *
  * Which commands get here is told in execution/command-stats.ts and slow-commands.ts.
+ * The logs of large requests and replies are of the same kind (traffic.ts).
  */
 import Denque from 'denque';
 import type { Args } from '../../resp/args.js';
@@ -35,11 +36,11 @@ export class SlowLog implements SlowLogApi {
     return this.entries.length;
   }
 
-  add(client: Client, command: Command, args: Args, usec: number): void {
+  add(client: Client, command: Command, args: Args, cost: number): void {
     this.entries.unshift({
       id: this.nextId++,
       timeSec: Math.floor(this.now() / 1000),
-      usec: Math.floor(usec),
+      cost: Math.floor(cost),
       args: shortened(command, args),
       addr: client.addr,
       clientName: client.name,

@@ -1,5 +1,5 @@
 /** How RDB files are to be written, as the configuration and the moment have it. */
-import { isLfuPolicy } from '../../keyspace/access-clock.js';
+import { isIdlePolicy, isLfuPolicy } from '../../keyspace/access-clock.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { UsageField } from '../../persistence/rdb/entry-encoder.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
@@ -84,6 +84,6 @@ function positionNotes(position: StreamPosition | undefined): [string, string][]
 }
 
 function usageField(policy: string): number {
-  if (policy.endsWith('-lru')) return UsageField.Idle;
+  if (isIdlePolicy(policy)) return UsageField.Idle;
   return isLfuPolicy(policy) ? UsageField.Freq : UsageField.None;
 }

@@ -67,8 +67,8 @@ export class Runnables {
   }
 
   /** @param sha in any case */
-  has(sha: string): boolean {
-    return this.cache.get(sha) !== undefined;
+  sourceOf(sha: string): string | undefined {
+    return this.cache.get(sha)?.source;
   }
 
   /** Forgets all scripts. @returns how many there were */
@@ -104,6 +104,7 @@ export class Runnables {
     return {
       cachedScripts: cache.size,
       cachedScriptBytes: cache.bytes,
+      evictedScripts: cache.evicted,
       functions: functions.functionCount,
       libraries: functions.libraryCount,
       functionBytes: functions.bytes,

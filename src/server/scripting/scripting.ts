@@ -522,8 +522,8 @@ export class Scripting implements ScriptingApi, ScriptGate {
     return this.runnables.load(source);
   }
 
-  has(sha: string): boolean {
-    return this.runnables.has(sha);
+  sourceOf(sha: string): string | undefined {
+    return this.runnables.sourceOf(sha);
   }
 
   flush(): number {
@@ -564,6 +564,10 @@ export class Scripting implements ScriptingApi, ScriptGate {
   }
 
   /** What INFO tells. */
+  resetStats(): void {
+    this.cache.evicted = 0;
+  }
+
   get counts() {
     return this.runnables.counts;
   }

@@ -52,9 +52,21 @@ export class Watches implements KeyspaceObserver {
     this.keyspace.addObserver(this);
   }
 
+  get clientCount(): number {
+    return this.byClient.size;
+  }
+
+  get keyCount(): number {
+    return this.byKey.size;
+  }
+
+  countOf(client: Client): number {
+    return this.byClient.get(client)?.size ?? 0;
+  }
+
   /** Memory that a client's watches take, in bytes. */
   bytesOf(client: Client): number {
-    return (this.byClient.get(client)?.size ?? 0) * WATCH_BYTES;
+    return this.countOf(client) * WATCH_BYTES;
   }
 
   /** Ends all watches of a client. */

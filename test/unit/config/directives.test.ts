@@ -22,6 +22,8 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'http-write': 'whether the page may change anything',
   'http-token': 'commands by HTTP, for serverless code',
   'http-token-user': 'the rights of that token',
+  'redis-version': 'clients choose their commands by the version',
+  'availability-zone': 'of Valkey 8',
   'log-format': 'logs for machines: Redis 7.2 can only write its own lines',
   'hide-user-data-from-log': 'files of Valkey 8 have it, and it keeps a promise to users',
   'rdb-version': 'files for an older server, which Redis 7.2 can only write in its own version',
@@ -44,6 +46,11 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'ts-ignore-max-val-diff': 'time series, as in Redis 8',
   'ts-compaction-policy': 'time series, as in Redis 8',
   'ts-num-threads': 'time series, as in Redis 8',
+  'cluster-slot-stats-enabled': 'of Redis 8.2 and Valkey 8',
+  'commandlog-request-larger-than': 'of Valkey 8.1',
+  'commandlog-large-request-max-len': 'of Valkey 8.1',
+  'commandlog-reply-larger-than': 'of Valkey 8.1',
+  'commandlog-large-reply-max-len': 'of Valkey 8.1',
 };
 /** Where respd's defaults are not Redis's, by name, with the reason. There is none so far. */
 const OTHER_DEFAULTS: Readonly<Record<string, string>> = {};
@@ -78,7 +85,7 @@ describe('the directives', () => {
   it('beyond those of Redis are listed here, and exist', () => {
     const redis = new Set([...Object.keys(SHOWN), ...Object.keys(HIDDEN)]);
     const names = Object.keys(DIRECTIVES).filter((name) => !redis.has(name));
-    expect(names).toEqual(Object.keys(OUR_OWN));
+    expect(names.sort()).toEqual(Object.keys(OUR_OWN).sort());
   });
 
   it('include the hidden ones, which answer to their exact name only', () => {

@@ -296,9 +296,10 @@ export const SETS: readonly {
       "ERR CONFIG SET failed (possibly related to argument 'maxmemory-clients') - argument must be a memory or percent value",
   },
   {
+    // With the two policies of Redis 8.6.
     set: ['maxmemory-policy', 'lru'],
     error:
-      "ERR CONFIG SET failed (possibly related to argument 'maxmemory-policy') - argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, allkeys-lru, allkeys-lfu, allkeys-random, noeviction",
+      "ERR CONFIG SET failed (possibly related to argument 'maxmemory-policy') - argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, volatile-lrm, allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction",
   },
   { set: ['maxmemory-policy', 'AllKeys-LRU'], shown: 'allkeys-lru' },
   {

@@ -44,7 +44,7 @@ describe('the slow log', () => {
       {
         id: 0,
         timeSec: 1_700_000_000,
-        usec: 1234,
+        cost: 1234,
         args: ['sadd', 'k', 'v'].map((text) => Buffer.from(text)),
         addr: '127.0.0.1:1234',
         clientName: 'me',
@@ -57,7 +57,7 @@ describe('the slow log', () => {
     for (let i = 0; i < 5; i++) log.add(CLIENT, SADD, Args.from(['sadd']), i);
     expect(log.length).toBe(3);
     expect(log.newest(10).map(({ id }) => id)).toEqual([4, 3, 2]);
-    expect(log.newest(2).map(({ usec }) => usec)).toEqual([4, 3]);
+    expect(log.newest(2).map(({ cost }) => cost)).toEqual([4, 3]);
   });
 
   test('goes on counting its entries after a reset', () => {
