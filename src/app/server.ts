@@ -389,6 +389,10 @@ export class Server implements ServerApi {
     return this.storage.appendOnly;
   }
 
+  get backup() {
+    return this.storage.backup;
+  }
+
   get loading() {
     return this.storage.loading;
   }

@@ -274,6 +274,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
       supervised: options.supervisedBy ?? 'no',
     },
     listeners: () => server.network.listeners(),
+    isBackingUp: () => server.storage.isBackingUp,
     shutdownAtMs: () => server.lifecycle.waitsUntilMs,
   });
 }

@@ -154,7 +154,6 @@ export class Replication implements ReplicationApi, ServerPart {
       stream,
       clients: () => parts.clients.all(),
       dropReplicas: () => this.replicas.dropAll(),
-      master: () => this.link.master,
       isEmpty: () => parts.keyspace.databases.every(({ size }) => size === 0),
     });
   }
@@ -306,7 +305,7 @@ export class Replication implements ReplicationApi, ServerPart {
   follow(master: MasterAddress): void {
     this.parts.config.force('replicaof', master);
     this.stream.countUnseen();
-    this.role.follow(master);
+    this.role.follow();
     this.parts.onRole();
     this.link.follow(master);
   }

@@ -167,3 +167,33 @@ test('A replica that takes over before its master could tell it of a move keeps 
   await cluster.advance(100);
   expect([replica.server.keys(), target.server.keys()]).toEqual([['f'], ['b']]);
 });
+
+test('CLUSTER MIGRATION begins a move at its target, and can take it back', async () => {
+  const [a, b] = await nodes.masters(2);
+  const target = opened.redis(b.server);
+  const request = ['MIGRATION', 'IMPORT', 5061, 5061, 1, 3];
+  await a.ask('SET bar v');
+  expect(await a.ask('CLUSTER MIGRATION IMPORT 1 2')).toContain('already the owner');
+  expect(await b.ask('CLUSTER MIGRATION IMPORT 1 3 2 4')).toBe(
+    '-ERR Slot 2 specified multiple times',
+  );
+  const [, cancelled] = await b.client.pipeline([
+    ['CLUSTER', ...request],
+    ['CLUSTER', 'MIGRATION', 'CANCEL', 'ALL'],
+  ]);
+  expect(showReply(cancelled!.reply)).toBe(':1');
+  expect(await b.text('CLUSTER MIGRATION STATUS ALL')).toContain('state canceled');
+  await a.ask('CONFIG SET requirepass secret');
+  await nodes.until(
+    b,
+    `CLUSTER MIGRATION STATUS ID ${await target.call('CLUSTER', request)}`,
+    /failed .*NOAUTH/,
+  );
+  await b.ask('CONFIG SET masterauth secret');
+  const status = `CLUSTER MIGRATION STATUS ID ${await target.call('CLUSTER', request)}`;
+  await nodes.until(a, status, 'operation migrate state completed');
+  expect(await b.text(status)).toContain(
+    `slots 1-3 5061-5061 source ${a.id} dest ${b.id} operation import state completed`,
+  );
+  expect(await target.get('bar')).toBe('v');
+});

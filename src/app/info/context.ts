@@ -48,6 +48,7 @@ export interface InfoContext {
   readonly sentinel: Sentinel | undefined;
   readonly tracking: TrackingCounts;
   readonly watches: { readonly clientCount: number; readonly keyCount: number };
+  isBackingUp(): boolean;
   scripting(): ScriptCounts;
   readonly stats: Stats;
   readonly expireCycle: ExpireCycle;

@@ -5,7 +5,7 @@ import type { InfoLine, InfoSection, LoadProgress } from './context.js';
 export const persistenceSection: InfoSection = {
   name: 'persistence',
   shown: 'default',
-  *lines({ appendOnly, config, loading, rdbSaves, snapshots }): Generator<InfoLine> {
+  *lines({ appendOnly, config, isBackingUp, loading, rdbSaves, snapshots }): Generator<InfoLine> {
     const { file, rewriter } = appendOnly;
     const { copiedBytes, processed, total } = snapshots;
     yield ['loading', loading.isActive && !loading.isBeside ? 1 : 0];
@@ -27,6 +27,7 @@ export const persistenceSection: InfoSection = {
     yield ['rdb_last_cow_size', rdbSaves.lastCopiedBytes];
     yield ['rdb_last_load_keys_expired', loading.keysExpired];
     yield ['rdb_last_load_keys_loaded', loading.keysLoaded];
+    yield ['backup_in_progress', isBackingUp() ? 1 : 0];
     yield ['aof_enabled', file.isOn ? 1 : 0];
     yield ['aof_rewrite_in_progress', rewriter.isRunning ? 1 : 0];
     yield ['aof_rewrite_scheduled', rewriter.isScheduled ? 1 : 0];

@@ -1,6 +1,8 @@
 /** What the two ends of a move of slots have in common: its name, its state, and why it can't go on. */
+
 import type { Dict } from '../../datastructs/dict.js';
 import type { MoveFacts, MoveState, SlotRange } from '../../server/api/slot-moves.js';
+import { RespClient, type RespClientEvents } from '../../server/network/resp-client.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
@@ -28,6 +30,8 @@ export abstract class Move {
   private message = '';
   private readonly createdMs: number;
   private updatedMs: number;
+  /** When commands for the slots began to wait, Unix ms. */
+  private pausedAtMs: number | undefined;
   private readonly dict: Dict;
 
   constructor(
@@ -58,7 +62,8 @@ export abstract class Move {
     const { name, ranges, source, target } = this.plan;
     const ackedMs = this.parts.cluster.view.facts.unixMs(this.heardMs);
     const who = { name, operation, ranges, sourceId: source.id, targetId: target.id };
-    return { ...who, createdMs, updatedMs, ackedMs, state, message, queuedBytes: 0 };
+    const pausedMs = updatedMs - (this.pausedAtMs ?? updatedMs);
+    return { ...who, createdMs, pausedMs, updatedMs, ackedMs, state, message, queuedBytes: 0 };
   }
 
   end(state: 'success' | 'failed' | 'cancelled', message = ''): void {
@@ -77,6 +82,29 @@ export abstract class Move {
   protected enter(state: MoveState): void {
     this.state = state;
     this.updatedMs = this.parts.clock.now();
+    if (state === 'failover-paused') this.pausedAtMs = this.updatedMs;
+  }
+
+  /** Becomes a client of the other node. @returns undefined: it can't, and `onClose` was told */
+  protected dial(
+    { ip: host, port, tlsPort }: ClusterNode,
+    events: RespClientEvents,
+  ): RespClient | undefined {
+    const { config, dial } = this.parts;
+    const { 'bind-source-addr': from, 'tls-replication': tls } = config.values;
+    const address = { host, port: tls ? tlsPort : port, tls, from };
+    try {
+      return new RespClient((onReady) => dial(address, onReady), events);
+    } catch (error) {
+      events.onClose(error as Error);
+      return undefined;
+    }
+  }
+
+  /** The requests that such a client begins with. */
+  protected get login(): string[][] {
+    const { masterauth, masteruser } = this.parts.config.values;
+    return masterauth ? [['AUTH', ...(masteruser ? [masteruser] : []), masterauth]] : [];
   }
 
   /** Ends it if something stands in its way. */

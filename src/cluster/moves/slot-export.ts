@@ -14,7 +14,7 @@ import { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { MoveFacts } from '../../server/api/slot-moves.js';
 import { bytesFromText } from '../../server/config/config-text.js';
-import { type Reply, RespClient } from '../../server/network/resp-client.js';
+import type { Reply, RespClient } from '../../server/network/resp-client.js';
 import { NodeFlag } from '../bus/packet.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
 import { SlotStream } from './slot-stream.js';
@@ -58,11 +58,10 @@ export class SlotExport extends Move {
   }
 
   start(): void {
-    const { config, propagation } = this.parts;
-    const { masterauth, masteruser } = config.values;
+    const { propagation } = this.parts;
     const { name, source } = this.plan;
     if (!this.connect()) return;
-    if (masterauth) this.send('AUTH', ...(masteruser ? [masteruser] : []), masterauth);
+    for (const words of this.login) this.send(...words);
     const ranges = slotsText(this.slots);
     this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], (replicas) => {
       this.targetHasReplicas = replicas !== 0;
@@ -180,23 +179,15 @@ export class SlotExport extends Move {
   // ---- the connection
 
   private connect(): boolean {
-    const { config, dial } = this.parts;
-    const { 'bind-source-addr': from, 'tls-replication': tls } = config.values;
-    const { ip: host, port, tlsPort } = this.plan.target;
-    const address = { host, port: tls ? tlsPort : port, tls, from };
     const lost = (error: Error | undefined) => {
       const why = error?.message ?? 'closed by the target, whose log says why';
       if (!this.isGranted) this.end('failed', `No connection to the target: ${why}`);
     };
-    try {
-      this.link = new RespClient((onReady) => dial(address, onReady), {
-        onWritable: () => this.runSoon(),
-        onReply: (reply) => this.replied(reply),
-        onClose: lost,
-      });
-    } catch (error) {
-      lost(error as Error);
-    }
+    this.link = this.dial(this.plan.target, {
+      onWritable: () => this.runSoon(),
+      onReply: (reply) => this.replied(reply),
+      onClose: lost,
+    });
     return !this.isOver;
   }
 

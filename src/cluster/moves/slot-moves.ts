@@ -1,11 +1,13 @@
 /**
- * CLUSTER MIGRATESLOTS: whole slots move to another respd, atomically. Clients use them at the source until all
+ * CLUSTER MIGRATESLOTS and MIGRATION: whole slots move to another respd, atomically.
+ * Clients use them at the source until all
  * has arrived, and at the target from then on: they meet one MOVED, and no ASK or TRYAGAIN.
  *
  * Here: who may begin a move, and which there are. Its two ends: slot-export.ts and slot-import.ts.
  *
  * Source of syntax and replies: https://valkey.io/commands/cluster-migrateslots/
  */
+
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Client } from '../../server/api/client.js';
 import type { MoveFacts, SlotMovesApi, SlotOrder } from '../../server/api/slot-moves.js';
@@ -15,6 +17,7 @@ import type { ClusterNode } from '../state/cluster-node.js';
 import type { ClusterState } from '../state/cluster-state.js';
 import { toRanges, toSlots } from '../state/slot-map.js';
 import type { ClusterView } from '../state/view.js';
+import { ImportRequest } from './import-request.js';
 import type { Move, MoveParts } from './move.js';
 import { SlotExport } from './slot-export.js';
 import { SlotImport } from './slot-import.js';
@@ -91,12 +94,12 @@ export class SlotMoves implements SlotMovesApi {
     const { facts, myself } = this.view;
     this.requireReadyFor('EXPORT');
     const ordered = new Set<number>();
-    const plans = orders.map(({ ranges, targetId }) => {
+    const plans = orders.map(({ name, ranges, targetId }) => {
       const slots = toSlots(ranges);
       this.requireOwn(slots);
       if (slots.some((slot) => ordered.has(slot))) refuse('Slot ranges in migrations overlap');
       for (const slot of slots) ordered.add(slot);
-      return { name: facts.newId(), ranges, source: myself, target: this.target(targetId) };
+      return { name: name ?? facts.newId(), ranges, source: myself, target: this.target(targetId) };
     });
     for (const plan of plans) {
       const move = new SlotExport(this.parts, plan);
@@ -105,20 +108,35 @@ export class SlotMoves implements SlotMovesApi {
     }
   }
 
+  sendRequested(name: string, targetId: string, ranges: string): void {
+    this.start([{ name, ranges: toRanges(slotsOf(ranges)), targetId }]);
+  }
+
+  cancelOne(name: string): boolean {
+    const move = this.running.find(({ plan }) => plan.name === name);
+    if (move === undefined || (move instanceof SlotExport && move.isGranted)) return false;
+    move.end('cancelled');
+    return true;
+  }
+
   cancel(): void {
     const exports = this.running.filter((move) => move instanceof SlotExport);
     if (exports.length === 0) refuse('No migrations ongoing');
     for (const move of exports) if (!move.isGranted) move.end('cancelled');
   }
 
-  private requireOwn(slots: readonly number[]): void {
+  private ownerOf(slots: readonly number[]): ClusterNode {
     const { owners } = this.view.slots;
     const owner = owners[slots[0]!];
     for (const slot of slots) {
       if (owners[slot] === undefined) refuse(`Slot ${slot} has no node served.`);
       if (owners[slot] !== owner) refuse('Requested slots span multiple shards');
     }
-    if (owner !== this.view.myself) refuse('Slots are not served by this node.');
+    return owner!;
+  }
+
+  private requireOwn(slots: readonly number[]): void {
+    if (this.ownerOf(slots) !== this.view.myself) refuse('Slots are not served by this node.');
     const moving = this.firstMoving(slots);
     if (moving !== undefined) refuse(`I am already migrating slot ${moving}.`);
   }
@@ -136,6 +154,23 @@ export class SlotMoves implements SlotMovesApi {
 
   // ---- as the target
 
+  requestImport(slots: readonly number[]): string {
+    const { facts, myself } = this.view;
+    this.requireReadyFor('IMPORT');
+    const source = this.ownerOf(slots);
+    if (source === myself) refuse('this node is already the owner of the slot range');
+    if (!source.isRespd)
+      refuse('Source node is not known to be respd. Use CLUSTER SETSLOT and MIGRATE instead.');
+    const moving = this.firstMoving(slots);
+    if (moving !== undefined) refuse(`overlapping import exists for slot ${moving}`);
+    const ranges = toRanges(Uint16Array.from(slots).sort());
+    const plan = { name: facts.newId(), ranges, source, target: myself };
+    const request = new ImportRequest(this.parts, plan, 'connecting');
+    this.running = [request, ...this.running];
+    request.start();
+    return plan.name;
+  }
+
   beginImport(client: Client, name: string, sourceId: string, ranges: string): number {
     const { pauses, replication } = this.parts;
     const { myself, nodes } = this.view;
@@ -143,13 +178,13 @@ export class SlotMoves implements SlotMovesApi {
     if (pauses.isPaused('writes')) refuse('Writes are paused on the target');
     const source = nodes.get(sourceId) ?? refuse('Target node does not know the source node');
     if (source === myself) refuse('Source node is target node itself');
-    const slots = parseSlots(ranges);
-    if (slots.length === 0) refuse('No slot ranges specified');
+    const slots = slotsOf(ranges);
     if (slots.some((slot) => this.view.slots.owners[slot] !== source)) {
       refuse('Target node does not agree about current slot ownership');
     }
     // One that was cancelled a moment ago is not to stand in the way.
     for (const move of this.running) move.changed();
+    this.dropRequest(name);
     if (this.firstMoving(slots) !== undefined) {
       refuse('Slot is already being imported on the target by a different migration');
     }
@@ -158,6 +193,16 @@ export class SlotMoves implements SlotMovesApi {
     // Half of a key must not go, nor one whose life the source is about to lengthen.
     pauses.set('slot import', { waits: 'eviction' });
     return replication.replicas.facts().filter(({ state }) => state === 'online').length;
+  }
+
+  /** The source has begun a move: if this node has asked for it, the request is done. */
+  private dropRequest(name: string): void {
+    if (this.history.some((move) => move.name === name))
+      refuse('The migration has ended on the target');
+    const request = this.running.find(({ plan }) => plan.name === name);
+    if (!(request instanceof ImportRequest)) return;
+    request.release();
+    this.running = this.running.filter((move) => move !== request);
   }
 
   prepareImport(client: Client, withinMs: number): void {
@@ -180,6 +225,11 @@ export class SlotMoves implements SlotMovesApi {
     const imports = this.running.filter((move) => move instanceof SlotImport);
     return imports.find((move) => move.client === client) ?? refuse('No such slot migration job');
   }
+}
+
+function slotsOf(ranges: string): number[] {
+  const slots = parseSlots(ranges);
+  return slots.length > 0 ? slots : refuse('No slot ranges specified');
 }
 
 function refuse(reason: string): never {

@@ -1,15 +1,24 @@
 /** The commands of a cluster. A server by itself knows them all and refuses each in the same words. */
+
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { helpCommand, helpLines } from '../server/help.js';
 import { describeSubcommands } from '../usage.js';
 import { clusterOf } from './cluster-of.js';
+import { migration } from './migration.js';
 import { moveSubcommands } from './moves.js';
 import { nodeSubcommands } from './nodes.js';
 import { asking, readonly, readwrite } from './session.js';
 import { slotSubcommands } from './slots.js';
+import { clusterscan, slotStats } from './surveys.js';
 
-const SUBCOMMANDS = [...nodeSubcommands, ...slotSubcommands, ...moveSubcommands];
+const SUBCOMMANDS = [
+  ...nodeSubcommands,
+  ...slotSubcommands,
+  ...moveSubcommands,
+  migration,
+  slotStats,
+];
 
 const help: CommandSpec = {
   ...helpCommand('CLUSTER', '5.0.0', [], []),
@@ -32,4 +41,10 @@ const cluster: CommandSpec = {
   subcommands: [...SUBCOMMANDS, help],
 };
 
-export const clusterCommands: readonly CommandSpec[] = [asking, cluster, readonly, readwrite];
+export const clusterCommands: readonly CommandSpec[] = [
+  asking,
+  cluster,
+  clusterscan,
+  readonly,
+  readwrite,
+];

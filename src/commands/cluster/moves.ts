@@ -74,6 +74,10 @@ function readRanges(args: Args, first: number): SlotRange[] {
   return ranges;
 }
 
+export function rangesText({ ranges }: SlotOrder): string {
+  return ranges.map(({ from, to }) => `${from}-${to}`).join(' ');
+}
+
 const getslotmigrations: CommandSpec = {
   ...COMMON,
   name: 'getslotmigrations',
@@ -89,7 +93,7 @@ const getslotmigrations: CommandSpec = {
       replyFields(call.reply, {
         name: move.name,
         operation: move.operation,
-        slot_ranges: move.ranges.map(({ from, to }) => `${from}-${to}`).join(' '),
+        slot_ranges: rangesText(move),
         target_node: move.targetId,
         source_node: move.sourceId,
         create_time: Math.floor(move.createdMs / 1000),
@@ -138,8 +142,10 @@ const syncslots: CommandSpec = {
       reply.int(moves.beginImport(client, args.text(3), args.text(4), args.text(5)));
       return;
     }
-    if (args.count !== 4) throw SYNTAX_ERROR;
-    if (args.is(2, 'PREPARE')) moves.prepareImport(client, args.int(3));
+    if (args.is(2, 'SEND') && args.count === 6) {
+      moves.sendRequested(args.text(3), args.text(4), args.text(5));
+    } else if (args.count !== 4) throw SYNTAX_ERROR;
+    else if (args.is(2, 'PREPARE')) moves.prepareImport(client, args.int(3));
     else if (args.is(2, 'TAKE')) moves.finishImport(client, args.intWithin(3, 0, MAX_GIVEN_EPOCH));
     else throw SYNTAX_ERROR;
     reply.ok();

@@ -16,9 +16,9 @@ export function listedSlots({ args }: Call): number[] {
   return Array.from({ length: args.count - 2 }, (_, i) => slotArg(args, 2 + i));
 }
 
-export function* rangedSlots({ args, command }: Call): Generator<number> {
-  if (args.count % 2 !== 0) throw wrongArity(command.fullName);
-  for (let i = 2; i < args.count; i += 2) {
+export function* rangedSlots({ args, command }: Call, first = 2): Generator<number> {
+  if ((args.count - first) % 2 !== 0) throw wrongArity(command.fullName);
+  for (let i = first; i < args.count; i += 2) {
     const from = slotArg(args, i);
     const to = slotArg(args, i + 1);
     if (from > to) {
@@ -35,12 +35,18 @@ export function slotsToBe(
   slots: Iterable<number>,
 ): number[] {
   const { reports } = clusterOf(call);
-  const seen = new Set<number>();
-  for (const slot of slots) {
+  return Array.from(distinctSlots(slots), (slot) => {
     const state = reports.hasOwner(slot) ? 'busy' : 'unassigned';
     if (state === wanted) throw new ReplyError(`ERR Slot ${slot} is already ${state}`);
+    return slot;
+  });
+}
+
+export function* distinctSlots(slots: Iterable<number>): Generator<number> {
+  const seen = new Set<number>();
+  for (const slot of slots) {
     if (seen.has(slot)) throw new ReplyError(`ERR Slot ${slot} specified multiple times`);
     seen.add(slot);
+    yield slot;
   }
-  return [...seen];
 }

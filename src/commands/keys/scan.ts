@@ -120,7 +120,7 @@ export const randomkey: CommandSpec = {
 };
 
 /** Whether SCAN returns this key; if it is due, it is removed. */
-function isWanted(call: Call, e: number, options: ScanOptions): boolean {
+export function isWanted(call: Call, e: number, options: ScanOptions): boolean {
   const { db, keyspace } = call;
   const { dict } = db;
   dict.locate(e);
@@ -148,7 +148,7 @@ function replyOnly(call: Call, e: number): void {
   replyKey(call, e);
 }
 
-function replyKey(call: Call, e: number): void {
+export function replyKey(call: Call, e: number): void {
   const { dict } = call.db;
   dict.locate(e);
   call.reply.bulk(dict.buf, dict.keyOff, dict.keyLen);

@@ -1,6 +1,8 @@
 /** Commands about the server itself (see also CONFIG in commands/config.ts). */
+
 import type { CommandSpec } from '../../server/api/command.js';
 import { bgrewriteaof, waitaof } from './append-only.js';
+import { backup } from './backup.js';
 import { command } from './command.js';
 import { debug } from './debug.js';
 import { hotkeys } from './hotkeys.js';
@@ -16,6 +18,7 @@ import { commandlog, slowlog } from './slowlog.js';
 import { time } from './time.js';
 
 export const serverCommands: readonly CommandSpec[] = [
+  backup,
   bgrewriteaof,
   waitaof,
   command,

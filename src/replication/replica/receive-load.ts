@@ -262,6 +262,7 @@ export class Takeover {
   /** What is under way with the old data has no future: they are about to go. */
   private replacing(): void {
     this.parts.storage.appendOnly.file.suspend();
+    this.parts.storage.endBackup('the data of a master replace those of this server');
     this.parts.onReplacing();
   }
 

@@ -22,7 +22,6 @@ import type { PausesApi } from '../../server/api/pauses.js';
 import type { ClientImpl } from '../../server/clients/client.js';
 import type { CommandTableImpl } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
-import type { MasterAddress } from '../../server/config/kinds-list.js';
 import { type Gate, mayWrite, type ReplicaGate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import type { StreamApplier } from './apply.js';
@@ -38,7 +37,6 @@ export interface RoleParts {
   readonly stream: ReplicationStream;
   clients(): Iterable<ClientImpl>;
   dropReplicas(): void;
-  master(): MasterAddress | undefined;
   /** Whether there is no key. */
   isEmpty(): boolean;
 }
@@ -77,7 +75,7 @@ export class Role implements ReplicaGate {
   }
 
   /** The server is a replica from now on. */
-  follow(master: MasterAddress): void {
+  follow(): void {
     if (this.isReplica) return;
     const { applier, log } = this.parts;
     log.notice(
@@ -87,7 +85,7 @@ export class Role implements ReplicaGate {
     applier.keepPlace(0);
     this.start();
     this.markRedirected();
-    this.endWaiting(master);
+    this.endWaiting();
   }
 
   /** The server is a master from now on. */
@@ -147,12 +145,12 @@ export class Role implements ReplicaGate {
   }
 
   /** Clients that wait for keys or replicas would wait in vain. */
-  private endWaiting(master: MasterAddress): void {
+  private endWaiting(): void {
     for (const client of [...this.parts.clients()]) {
       const { blockedBy } = client;
       if (blockedBy === undefined || !ENDED.has(blockedBy.kind)) continue;
       const isSent = blockedBy.kind === 'keys' && (client.gate & ClientGate.Redirected) !== 0;
-      client.unblock((reply) => reply.error(isSent ? redirectTo(master) : UNBLOCKED));
+      client.unblock((reply) => reply.error(isSent ? this.toMaster : UNBLOCKED));
       if (!isSent) client.close(true);
     }
   }
@@ -164,8 +162,12 @@ export class Role implements ReplicaGate {
   }
 
   get redirection(): string | undefined {
-    const { master, pauses } = this.parts;
-    return pauses.has('failover') ? undefined : redirectTo(master()!);
+    return this.parts.pauses.has('failover') ? undefined : this.toMaster;
+  }
+
+  private get toMaster(): string {
+    const { host, port } = this.parts.config.values.replicaof!;
+    return `REDIRECT ${host}:${port}`;
   }
 
   staleRefusal(bits: number): string | undefined {
@@ -179,8 +181,4 @@ export class Role implements ReplicaGate {
   get ignoresMemoryLimit(): boolean {
     return this.isReplica && this.parts.config.values['replica-ignore-maxmemory'];
   }
-}
-
-function redirectTo({ host, port }: MasterAddress): string {
-  return `REDIRECT ${host}:${port}`;
 }

@@ -6,6 +6,7 @@
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { AclApi } from './acl.js';
 import type { AppendOnlyApi } from './append-only.js';
+import type { BackupApi } from './backup.js';
 import type { BlockingApi } from './blocking.js';
 import type { Client, ClientRegistry } from './client.js';
 import type { Clock } from './clock.js';
@@ -67,6 +68,7 @@ export interface ServerApi {
   readonly cluster: ClusterApi | undefined;
   readonly routes: SlotRoutes | undefined;
   readonly appendOnly: AppendOnlyApi;
+  readonly backup: BackupApi;
   readonly acl: AclApi;
   /** A random number in [0, 1). */
   readonly random: () => number;

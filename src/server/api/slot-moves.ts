@@ -8,6 +8,8 @@ export interface SlotRange {
 }
 
 export interface SlotOrder {
+  /** Unset: it gets a new one. */
+  readonly name?: string;
   readonly ranges: readonly SlotRange[];
   readonly targetId: string;
 }
@@ -33,6 +35,8 @@ export interface MoveFacts extends SlotOrder {
   readonly createdMs: number;
   readonly updatedMs: number;
   readonly ackedMs: number;
+  /** For how long commands have waited at the source. */
+  readonly pausedMs: number;
   readonly state: MoveState;
   /** Why it has failed. */
   readonly message: string;
@@ -45,6 +49,12 @@ export interface SlotMovesApi {
   /** Begins to send slots: all of these orders, or none. */
   start(orders: readonly SlotOrder[]): void;
   cancel(): void;
+  /** At either end. @returns false: it is over, or too far for that */
+  cancelOne(name: string): boolean;
+  /** Asks the owner of these slots to send them here. @returns the name of the move */
+  requestImport(slots: readonly number[]): string;
+  /** Another node has asked so. */
+  sendRequested(name: string, targetId: string, ranges: string): void;
   /** Those under way and the last that have ended, the newest first. */
   all(): readonly MoveFacts[];
   /** Refuses while any is under way: slots can't move key by key as well. */

@@ -2,7 +2,7 @@
 import { INT_MAX, INT_MIN, LONG_MAX } from './c-numbers.js';
 import { directory, savePoints } from './kinds-list.js';
 import { integer, memory, oneOf, text, yesNo } from './kinds-scalar.js';
-import { checkAofDirName, checkAofFileName, checkDbFileName } from './value-checks.js';
+import { checkAofFileName, checkDbFileName, checkDirName } from './value-checks.js';
 
 const MIB = 1024 ** 2;
 
@@ -82,8 +82,17 @@ export const appendOnlyDirectives = {
   appenddirname: text(
     'appendonlydir',
     { about: 'Directory of the append-only files, in dir.', immutable: true },
-    { check: checkAofDirName },
+    { check: checkDirName('appenddirname') },
   ),
+  backupdirname: text(
+    'backupdir',
+    { about: 'Directory of the files of BACKUP, in dir.', immutable: true },
+    { check: checkDirName('backupdirname') },
+  ),
+  'backup-sealed-ttl': integer({ min: 0, max: INT_MAX }, 0, {
+    unit: 'seconds',
+    about: 'Seconds after which a sealed backup is removed. 0 keeps it until BACKUP CLEANUP.',
+  }),
   appendfsync: oneOf(['everysec', 'always', 'no'], 'everysec', {
     about:
       'When the log is forced to disk: before each reply (always), once a second, or when the ' +

@@ -23,9 +23,11 @@ export function checkAofFileName(name: string): string | undefined {
   return isBaseName(name) ? undefined : "appendfilename can't be a path, just a filename";
 }
 
-export function checkAofDirName(name: string): string | undefined {
-  if (name === '') return "appenddirname can't be empty";
-  return isBaseName(name) ? undefined : "appenddirname can't be a path, just a dirname";
+export function checkDirName(directive: string): (name: string) => string | undefined {
+  return (name) => {
+    if (name === '') return `${directive} can't be empty`;
+    return isBaseName(name) ? undefined : `${directive} can't be a path, just a dirname`;
+  };
 }
 
 export function checkHostName(name: string): string | undefined {

@@ -72,6 +72,8 @@ export class SlotRouter {
     const requests = queue ?? [{ command, args }];
     let slot = NO_SLOT;
     for (const request of requests) {
+      // Any node answers the first call.
+      if (hasCursor(request.command) && request.args.is(1, '0')) continue;
       for (const i of slotArguments(request.command, request.args)) {
         const next = slotAt(request.args, i);
         if (slot === NO_SLOT && !routes.hasOwner(next)) return NOT_SERVED;
@@ -137,7 +139,7 @@ export class SlotRouter {
     const all = new Set<string>();
     const missing = new Set<string>();
     for (const { args, command } of requests) {
-      if (isOfChannels(command)) continue;
+      if (isOfChannels(command) || hasCursor(command)) continue;
       for (const i of slotArguments(command, args)) {
         const e = db.find(args.buf, args.off(i), args.len(i), 0);
         all.add(args.text(i));
@@ -164,6 +166,11 @@ function slotAt(args: Args, i: number): number {
 
 function readsAtReplica(client: ClientImpl, bits: number): boolean {
   return (client.flags & ClientFlag.Readonly) !== 0 && (bits & CommandBit.Write) === 0;
+}
+
+/** Whether its slot is that of a cursor, which is no key. */
+function hasCursor(command: Command): boolean {
+  return command.fullName === 'clusterscan';
 }
 
 function isOfChannels(command: Command): boolean {

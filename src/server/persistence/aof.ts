@@ -19,6 +19,7 @@
  *
  * Source: aof.c of Redis 7.2.
  */
+
 import { basename } from 'node:path';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { AofError } from '../../persistence/aof/aof-error.js';
@@ -26,10 +27,15 @@ import type { PartSizes } from '../../persistence/aof/load-outcome.js';
 import { type BaseFormat, Manifest, tempIncrName } from '../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../persistence/aof/manifest-store.js';
 import type { Storing } from '../../persistence/aof/storing.js';
-import { type AofLatencyEvent, AofWriter } from '../../persistence/aof/writer.js';
+import {
+  type AofLatencyEvent,
+  AofWriter,
+  type AofWriterParts,
+} from '../../persistence/aof/writer.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { Args } from '../../resp/args.js';
 import { systemErrorText } from '../../text/system-error.js';
+import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
 import { PropagateTo } from '../api/propagation.js';
@@ -98,11 +104,7 @@ export class AppendOnlyFile implements PropagationSink {
     const { clock, config, files, log, propagation } = parts;
     this.writer = new AofWriter({
       files,
-      clock: {
-        unixSeconds: () => Math.floor(clock.now() / 1000),
-        seconds: () => Math.floor(clock.monotonicNow() / 1000),
-        micros: () => clock.micros(),
-      },
+      clock: writerClock(clock),
       log: (level, message) => log[level](message),
       fatal: (message) => this.fatal(message),
       isSaving: () => parts.isSaving(),
@@ -634,6 +636,14 @@ export class AppendOnlyFile implements PropagationSink {
     if (!(error instanceof AofError)) throw error;
     for (const message of error.messages) this.parts.log.warning(message);
   }
+}
+
+export function writerClock(clock: Clock): AofWriterParts['clock'] {
+  return {
+    unixSeconds: () => Math.floor(clock.now() / 1000),
+    seconds: () => Math.floor(clock.monotonicNow() / 1000),
+    micros: () => clock.micros(),
+  };
 }
 
 /** Between two tries to go on with the log. */

@@ -13,6 +13,7 @@ export interface DataKeeperParts {
   readonly disk: Disk;
   readonly finalSave: FinalSave;
   readonly snapshots: Snapshots;
+  endBackup(): void;
 }
 
 export class ServerDataKeeper implements DataKeeper {
@@ -29,6 +30,7 @@ export class ServerDataKeeper implements DataKeeper {
     const { appendOnly, config, disk, snapshots } = this.parts;
     if (snapshots.active === 'aof') {
       appendOnly.rewriter.stop();
+      this.parts.endBackup();
       return;
     }
     const path = join(config.values.dir, `temp-${snapshots.pid}.rdb`);

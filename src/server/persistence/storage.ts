@@ -6,9 +6,11 @@
  *     Loading ── DataLoader      at the start, and for DEBUG: dump.rdb, or the log (LogReplay)
  *     DiskErrors                 no writes while none of that works
  */
+
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.js';
+import { onDemand } from '../../platform/on-demand.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import type { PausesApi } from '../api/pauses.js';
@@ -28,6 +30,7 @@ import type { LatencyMonitor } from '../observability/latency-monitor.js';
 import type { Propagation } from '../propagation/propagation.js';
 import { AofBase } from './aof-base.js';
 import { AppendOnly } from './append-only.js';
+import { Backup } from './backup.js';
 import { ServerDataKeeper } from './data-keeper.js';
 import { DiskErrors } from './disk-errors.js';
 import { FinalSave } from './final-save.js';
@@ -93,6 +96,8 @@ export interface StorageParts {
   onFatal(): void;
 }
 
+const SHUTTING_DOWN = 'the server is shutting down';
+
 export class Storage {
   readonly snapshots: Snapshots;
   readonly moduleKeep: ModuleKeep;
@@ -108,6 +113,8 @@ export class Storage {
   readonly persistence: Persistence;
   /** What becomes of the data when the server ends. */
   readonly keeper: DataKeeper;
+  /** Undefined until somebody asks for it. */
+  private usedBackup: Backup | undefined;
 
   constructor(private readonly parts: StorageParts) {
     const { config, gate, log } = parts;
@@ -138,6 +145,7 @@ export class Storage {
     });
     const { appendOnly, finalSave, snapshots } = this;
     this.keeper = new ServerDataKeeper({
+      endBackup: () => this.endBackup(SHUTTING_DOWN),
       appendOnly,
       config,
       disk: parts.disk,
@@ -154,6 +162,7 @@ export class Storage {
       if (this.isWhole) rdbSaves.tend();
     });
     cron.every(0, () => appendOnly.tend(false));
+    cron.every(0, () => this.usedBackup?.cron());
     cron.every(1000, () => appendOnly.tend(true));
   }
 
@@ -163,6 +172,25 @@ export class Storage {
 
   resetStats(): void {
     this.appendOnly.resetCounters();
+  }
+
+  get backup(): Backup {
+    this.usedBackup ??= new (onDemand(Backup))({
+      ...this.parts,
+      // Writes follow its base, so it is of no place in the history that replicas share.
+      base: new AofBase({ ...this.rdbParts(), position: () => undefined }),
+      lastLogFile: () => this.appendOnly.file.lastFile,
+    });
+    return this.usedBackup;
+  }
+
+  /** Gives up a backup that is in progress. */
+  endBackup(why: string): void {
+    this.usedBackup?.fail(why);
+  }
+
+  get isBackingUp(): boolean {
+    return this.usedBackup?.isInProgress ?? false;
   }
 
   /** The libraries of functions, which are data too. */
@@ -184,6 +212,7 @@ export class Storage {
   /** The server stops: nothing is begun any more. What the log is due is written by `finish`. */
   stop(): void {
     this.dataLoading.stop();
+    this.endBackup(SHUTTING_DOWN);
     this.appendOnly.rewriter.stop();
     this.snapshots.stop();
   }
@@ -251,6 +280,7 @@ export class Storage {
           pauses.lift('loading');
           return;
         }
+        this.endBackup('other data are being loaded');
         pauses.set('loading', { waits: 'eviction' });
         this.snapshots.expect(this.dataLoading.totalBytes);
       },

@@ -9,6 +9,7 @@ const MB = 1024 * 1024;
 const HEALTHY: MemoryReport = {
   usedBytes: 100 * MB,
   peakBytes: 110 * MB,
+  peakMs: 0,
   peakPercent: 90,
   startupBytes: 20_000,
   residentBytes: 200 * MB,

@@ -27,6 +27,8 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'log-format': 'logs for machines: Redis 7.2 can only write its own lines',
   'hide-user-data-from-log': 'files of Valkey 8 have it, and it keeps a promise to users',
   'rdb-version': 'files for an older server, which Redis 7.2 can only write in its own version',
+  backupdirname: 'of Redis 8.10',
+  'backup-sealed-ttl': 'of Redis 8.10',
   'replica-refuse-empty-master': 'a master that has lost its data takes those of its replicas, too',
   'json-max-write-steps': 'a path that explodes must not stop the server',
   'cluster-one-host': 'a cluster on a laptop has clients that come by several addresses',

@@ -240,7 +240,18 @@ describe('lines that are no directives', () => {
     );
   });
 
-  it('that load modules are refused, with the reason', () => {
+  it('that load or configure a module that is built in are taken, with a warning', () => {
+    const names = ['rejson', 'redisearch', 'redisbloom', 'redistimeseries', 'libvalkey_bloom'];
+    const lines = names.map((name) => `loadmodule /modules/${name}.so\n`).join('');
+    expect(load(`${lines}lookahead 16\nsearch-workers 4\n`).extras.warnings).toEqual([
+      ...names.map(
+        (name) => `Module /modules/${name}.so is not loaded: its commands are built in.`,
+      ),
+      "WARNING: 'search-workers' is of another server: without effect here.",
+    ]);
+  });
+
+  it('that load other modules are refused, with the reason', () => {
     expect(errorOf(() => load('loadmodule /x.so\n')).reason).toContain("Can't load module");
   });
 });

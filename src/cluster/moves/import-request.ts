@@ -1,0 +1,32 @@
+/** A move that its target begins: it asks the source to send. When the source does, a SlotImport takes its place. */
+import { bytesFromText } from '../../server/config/config-text.js';
+import type { RespClient } from '../../server/network/resp-client.js';
+import { Move } from './move.js';
+import { slotsText } from './slots-text.js';
+
+export class ImportRequest extends Move {
+  readonly operation = 'IMPORT';
+  private link: RespClient | undefined;
+
+  start(): void {
+    const { name, source, target } = this.plan;
+    this.link = this.dial(source, {
+      onClose: (error) =>
+        this.end('failed', `No connection to the source: ${error?.message ?? 'closed'}`),
+    });
+    const request = ['CLUSTER', 'SYNCSLOTS', 'SEND', name, target.id, slotsText(this.slots)];
+    for (const words of [...this.login, request]) {
+      this.link?.send(words.map(bytesFromText), (reply) => {
+        if (reply instanceof Error) this.end('failed', `The source has answered: ${reply.message}`);
+      });
+    }
+  }
+
+  tick(): void {
+    this.canGoOn();
+  }
+
+  release(): void {
+    this.link?.close();
+  }
+}

@@ -1,0 +1,47 @@
+/** Commands that look through the slots. Their work is read when it is first asked for. */
+import { onDemand } from '../../platform/on-demand.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import { oneKey } from '../key-specs.js';
+import { parseSyntax } from '../modules/syntax.js';
+import { SCAN_ARGS } from '../scan-options.js';
+import { scanCluster } from './cluster-scan.js';
+import { replySlotStats } from './slot-stats.js';
+
+export const slotStats: CommandSpec = {
+  name: 'slot-stats',
+  summary: 'Tells how many keys the slots of this node have, and how much they are used.',
+  since: '8.2.0',
+  group: 'cluster',
+  complexity: 'O(N) where N is the number of slots',
+  arity: -4,
+  flags: ['loading', 'stale'],
+  tips: ['nondeterministic_output', 'request_policy:all_shards'],
+  get args() {
+    return parseSyntax(
+      '(SLOTSRANGE start-slot:int end-slot:int|ORDERBY metric [LIMIT limit:int] [ASC|DESC])',
+    );
+  },
+  reply: { arrayOf: { tuple: ['integer', { mapOf: 'integer' }] } },
+  run: (call) => call.server.longReads.run(onDemand(replySlotStats)(call)),
+};
+
+export const clusterscan: CommandSpec = {
+  name: 'clusterscan',
+  summary: 'Returns the keys of a whole cluster, some at each call.',
+  since: '9.1.0',
+  group: 'cluster',
+  complexity: 'O(N) for all calls, where N is the number of keys',
+  arity: -2,
+  flags: ['readonly', 'touches_arbitrary_keys'],
+  categories: ['keyspace'],
+  keys: [oneKey(['not_key'])],
+  args: [
+    { name: 'cursor', type: 'string' },
+    ...SCAN_ARGS,
+    { name: 'type', type: 'string', token: 'TYPE', optional: true },
+    { name: 'slot', type: 'integer', token: 'SLOT', optional: true },
+  ],
+  tips: ['nondeterministic_output'],
+  reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
+  run: (call) => onDemand(scanCluster)(call),
+};

@@ -1,0 +1,69 @@
+/** BACKUP: files that hold the data of a chosen instant (see server/persistence/backup.ts). */
+import type { Call } from '../../server/api/call.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import { replyFields } from '../reply-fields.js';
+import { describeSubcommands } from '../usage.js';
+import { helpCommand } from './help.js';
+
+const COMMON = { since: '8.10.0', group: 'server', complexity: 'O(1)', arity: 2 } as const;
+
+function step(method: 'start' | 'seal' | 'abort' | 'cleanUp', summary: string): CommandSpec {
+  return {
+    ...COMMON,
+    name: method.toLowerCase(),
+    summary,
+    flags: ['admin', 'noscript', 'no_async_loading'],
+    reply: 'OK',
+    run({ reply, server }: Call) {
+      server.backup[method]();
+      reply.ok();
+    },
+  };
+}
+
+const SUBCOMMANDS: readonly CommandSpec[] = [
+  step('start', 'Begins a backup: a snapshot, and the writes after it.'),
+  step('seal', 'Ends the backup with the data as they are now.'),
+  step('abort', 'Gives up a backup that is not sealed.'),
+  step('cleanUp', 'Removes the files of a sealed backup.'),
+  {
+    ...COMMON,
+    name: 'status',
+    summary: 'Tells how far the backup is.',
+    flags: ['admin', 'stale'],
+    reply: { mapOf: 'any' },
+    run({ reply, server }: Call) {
+      const { error, sealedMs, startedMs, state } = server.backup;
+      const seconds = (ms: number) => String(Math.floor(ms / 1000));
+      replyFields(reply, {
+        state,
+        error,
+        start_time: seconds(startedMs),
+        end_time: seconds(sealedMs),
+      });
+    },
+  },
+  {
+    ...COMMON,
+    name: 'list',
+    summary: 'Returns the paths of the files that are ready to be copied.',
+    flags: ['admin', 'stale'],
+    reply: { arrayOf: 'bulk' },
+    run({ reply, server }: Call) {
+      reply.bulkTexts(server.backup.files.map((path) => Buffer.from(path).toString('latin1')));
+    },
+  },
+];
+
+export const backup: CommandSpec = {
+  ...COMMON,
+  name: 'backup',
+  summary: 'Commands that make a backup while the server runs.',
+  arity: -2,
+  flags: [],
+  reply: 'any',
+  subcommands: [
+    ...SUBCOMMANDS,
+    helpCommand('BACKUP', COMMON.since, [], describeSubcommands(SUBCOMMANDS)),
+  ],
+};

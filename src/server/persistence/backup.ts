@@ -1,0 +1,250 @@
+/**
+ * BACKUP: an append-only file of its own in `backupdirname`, which ends at an instant that the user chooses.
+ *
+ *     idle ──START──> pending ──no other snapshot──> snapshotting ──the base is there──> incrementing
+ *       ^                └──────────── ABORT, or an error: failed, and no file is left ───────┤ SEAL
+ *       └───────────────────────────────── CLEANUP ────────────────────────────────────── sealed
+ *
+ * The manifest is written last: a folder that has one is whole. The server's own log is not touched.
+ *
+ * Source of states and replies: https://redis.io/docs/latest/commands/backup-status/
+ */
+import { join } from 'node:path';
+import { AofError } from '../../persistence/aof/aof-error.js';
+import { Manifest, manifestName } from '../../persistence/aof/manifest.js';
+import { ManifestStore } from '../../persistence/aof/manifest-store.js';
+import { AofWriter } from '../../persistence/aof/writer.js';
+import type { Disk } from '../../persistence/disk.js';
+import type { Args } from '../../resp/args.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import { systemErrorText } from '../../text/system-error.js';
+import type { BackupApi, BackupState } from '../api/backup.js';
+import type { Clock } from '../api/clock.js';
+import type { Config } from '../api/config.js';
+import type { Log } from '../api/log.js';
+import { PropagateTo } from '../api/propagation.js';
+import type { Propagation, PropagationSink } from '../propagation/propagation.js';
+import { writerClock } from './aof.js';
+import type { BaseJob, BaseOutcome, BaseWriter } from './aof-rewriter.js';
+
+export interface BackupParts {
+  readonly base: BaseWriter;
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly disk: Disk;
+  readonly log: Log;
+  readonly propagation: Propagation;
+  /** Path of the last file of the server's own log. */
+  lastLogFile(): string | undefined;
+}
+
+/** More than this is written at once, and does not wait for the cron. */
+const PENDING_BYTES_MAX = 256 * 1024;
+const NO_BASE = 'the snapshot could not be written, see the log';
+
+export class Backup implements BackupApi {
+  state: BackupState = 'idle';
+  error = '';
+  startedMs = 0;
+  sealedMs = 0;
+  private readonly manifest: Manifest;
+  private store: ManifestStore;
+  private job: BaseJob | undefined;
+  private increment: Increment | undefined;
+
+  constructor(private readonly parts: BackupParts) {
+    this.store = this.currentStore();
+    const { filename } = this.store;
+    this.manifest = Manifest.EMPTY.withNextBase(filename, 'rdb').withNextIncr(filename);
+  }
+
+  get isInProgress(): boolean {
+    return ['pending', 'snapshotting', 'incrementing'].includes(this.state);
+  }
+
+  get files(): readonly string[] {
+    if (this.state === 'sealed') return this.paths;
+    return this.state === 'incrementing' ? this.paths.slice(0, 1) : [];
+  }
+
+  start(): void {
+    const { clock, config, disk } = this.parts;
+    if (this.isInProgress) throw new ReplyError('ERR A backup is already in progress');
+    if (this.state === 'sealed')
+      throw new ReplyError('ERR A sealed backup exists, use BACKUP CLEANUP first');
+    if (config.values.backupdirname === config.values.appenddirname) {
+      throw new ReplyError('ERR backupdirname and appenddirname must differ');
+    }
+    this.store = this.currentStore();
+    let found: string[];
+    try {
+      disk.makeFolder(this.store.folder);
+      found = disk.list(this.store.folder);
+    } catch (error) {
+      throw new ReplyError(`ERR Can't use the backup directory: ${systemErrorText(error)}`);
+    }
+    if (found.length > 0) throw new ReplyError('ERR The backup directory is not empty');
+    this.state = 'pending';
+    this.error = '';
+    this.startedMs = clock.now();
+    this.cron();
+  }
+
+  seal(): void {
+    const { clock, propagation } = this.parts;
+    if (this.state !== 'incrementing') throw new ReplyError('ERR No backup ready to seal');
+    propagation.settle();
+    this.attempt(() => {
+      this.increment!.sync();
+      this.release();
+      this.store.store(this.manifest);
+      this.state = 'sealed';
+      this.sealedMs = clock.now();
+    });
+    if (this.error !== '') throw new ReplyError(`ERR The backup has failed: ${this.error}`);
+  }
+
+  abort(): void {
+    if (!this.isInProgress) throw new ReplyError('ERR No backup in progress');
+    this.fail('aborted by user');
+  }
+
+  cleanUp(): void {
+    if (this.isInProgress)
+      throw new ReplyError('ERR A backup is in progress, use BACKUP ABORT first');
+    if (this.state === 'sealed') this.removeFiles();
+    this.state = 'idle';
+    this.error = '';
+    this.startedMs = this.sealedMs = 0;
+  }
+
+  cron(): void {
+    const { base, clock, config, propagation } = this.parts;
+    const ttlMs = config.values['backup-sealed-ttl'] * 1000;
+    if (this.state === 'pending') {
+      if (!base.isBusy && !propagation.isInUnit) this.attempt(() => this.beginSnapshot());
+    } else if (this.state === 'sealed') {
+      if (ttlMs > 0 && clock.now() - this.sealedMs >= ttlMs) this.cleanUp();
+    } else this.attempt(() => this.increment?.flush());
+  }
+
+  /** Ends one that is in progress. */
+  fail(why: string): void {
+    if (!this.isInProgress) return;
+    this.state = 'failed';
+    this.error = why;
+    this.parts.log.warning(`The backup has failed: ${why}`);
+    this.release();
+    this.removeFiles();
+  }
+
+  private beginSnapshot(): void {
+    const { base, config, disk, lastLogFile, propagation } = this.parts;
+    // Who may read the server's data may read their backup.
+    const like = lastLogFile() ?? join(config.values.dir, config.values.dbfilename);
+    propagation.settle();
+    this.increment = new Increment(this.parts, disk.open(this.paths[1]!, 'fresh', like));
+    propagation.feed(this.increment, true);
+    this.state = 'snapshotting';
+    this.job = base.start('rdb', like, (outcome) => this.snapshotEnded(outcome));
+    if (this.job === undefined) this.fail(NO_BASE);
+  }
+
+  private snapshotEnded(outcome: BaseOutcome): void {
+    const { disk } = this.parts;
+    this.job = undefined;
+    if (outcome.kind !== 'written') {
+      this.fail(NO_BASE);
+      return;
+    }
+    this.state = 'incrementing';
+    this.attempt(() => disk.rename(outcome.path, this.paths[0]!));
+    if (!this.isInProgress) disk.removeLater(outcome.path, () => {});
+  }
+
+  private attempt(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.fail(error instanceof AofError ? error.message : systemErrorText(error));
+    }
+  }
+
+  private release(): void {
+    const { increment, job } = this;
+    this.job = this.increment = undefined;
+    job?.stop();
+    if (increment === undefined) return;
+    this.parts.propagation.feed(increment, false);
+    increment.close();
+  }
+
+  private currentStore(): ManifestStore {
+    const { appendfilename, backupdirname, dir } = this.parts.config.values;
+    return new ManifestStore(this.parts.disk, dir, backupdirname, appendfilename);
+  }
+
+  /** Of the base, the increment and the manifest. */
+  private get paths(): string[] {
+    const { manifest, store } = this;
+    const names = [...manifest.parts.map(({ name }) => name), manifestName(store.filename)];
+    return names.map((name) => store.path(name));
+  }
+
+  private removeFiles(): void {
+    for (const path of this.paths.reverse()) this.parts.disk.removeLater(path, () => {});
+  }
+}
+
+/** The writes since the snapshot began. No reply waits for them. */
+class Increment implements PropagationSink {
+  readonly target = PropagateTo.Aof;
+  private readonly writer: AofWriter;
+
+  constructor(
+    private readonly parts: BackupParts,
+    private readonly fd: number,
+  ) {
+    const { clock, disk, log, propagation } = parts;
+    this.writer = new AofWriter({
+      files: disk,
+      clock: writerClock(clock),
+      log: (level, message) => log[level](`Backup: ${message}`),
+      fatal: (message) => log.warning(`Backup: ${message}`),
+      isSaving: () => false,
+      sequence: () => propagation.sequence,
+    });
+    this.writer.open(fd, 0);
+  }
+
+  command(db: number, args: Args): void {
+    const { writer } = this;
+    writer.append(db, args);
+    if (writer.pendingBytes > PENDING_BYTES_MAX && !writer.isFailing) writer.flush();
+  }
+
+  multi(): void {
+    this.writer.multi();
+  }
+
+  exec(): void {
+    this.writer.exec();
+  }
+
+  /** @throws AofError */
+  flush(): void {
+    if (this.writer.isFailing) throw new AofError(this.writer.failure);
+    this.writer.flush();
+  }
+
+  /** Has all of it on the disk, or throws. */
+  sync(): void {
+    this.writer.flush(true);
+    this.flush();
+    this.parts.disk.sync(this.fd);
+  }
+
+  close(): void {
+    this.writer.close();
+  }
+}
