@@ -48,6 +48,7 @@ export class Stats implements ServerStats {
   /** Refused by ACL, by what was not allowed. */
   deniedCommands = 0;
   deniedKeys = 0;
+  deniedDatabases = 0;
   deniedChannels = 0;
   clientOutputLimitDisconnections = 0;
   queryBufferLimitDisconnections = 0;

@@ -142,3 +142,29 @@ test('after a failover, clients that can follow are sent to the new master', asy
   expect(await other('DEL k')).toContain('-READONLY');
   expect(await next.one('DEL k')).toBe(':1');
 });
+
+test('a user can be kept to some databases', async () => {
+  const { one, other } = await start();
+  await other('ACL SETUSER u on nopass ~* &* +@all db=3 db=2,1');
+  expect(await other('ACL LIST')).toContain('~* &* db=1,2 +@all');
+  expect(await other('ACL SETUSER u db=1,')).toContain('Syntax error');
+  await one('AUTH u x');
+  const expectRefused = async (...requests: string[]) => {
+    for (const request of requests)
+      expect(await one(request), request).toContain('No permissions to access database');
+  };
+  await expectRefused('GET a', 'DBSIZE', 'WATCH a', 'MOVE a 1', 'SELECT 3');
+  for (const request of ['MULTI', 'SELECT 1', 'SET a v', 'EXEC']) await one(request);
+  await expectRefused(
+    'MOVE a 0',
+    'COPY a b DB 2 DB 3',
+    'SWAPDB 1 3',
+    'FLUSHALL',
+    "EVAL redis.call('select',0) 0",
+  );
+  expect(await one('MOVE a 2')).toBe(':1');
+  await other('ACL SETUSER u resetdbs');
+  await expectRefused('GET a');
+  await other('ACL SETUSER u alldbs');
+  expect(await one('FLUSHALL')).toBe('+OK');
+});

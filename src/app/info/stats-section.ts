@@ -80,6 +80,7 @@ export const statsSection: InfoSection = {
     yield ['acl_access_denied_cmd', stats.deniedCommands];
     yield ['acl_access_denied_key', stats.deniedKeys];
     yield ['acl_access_denied_channel', stats.deniedChannels];
+    yield ['acl_access_denied_db', stats.deniedDatabases];
   },
 };
 

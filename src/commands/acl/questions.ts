@@ -57,7 +57,7 @@ export const dryRun: CommandSpec = {
   ],
   reply: { oneOf: ['OK', 'bulk'] },
   run(call: Call) {
-    const { args, reply, server } = call;
+    const { args, db, reply, server } = call;
     const user = args.text(2);
     if (!server.acl.hasUser(user)) {
       throw new ReplyError(`ERR User '${untilNul(user)}' not found`);
@@ -67,7 +67,7 @@ export const dryRun: CommandSpec = {
     if (request.count < command.minArgs || request.count > command.maxArgs) {
       throw wrongArity(command.fullName);
     }
-    const refusal = server.acl.explainRefusal(user, command, request);
+    const refusal = server.acl.explainRefusal(user, command, request, db.index);
     if (refusal === undefined) reply.ok();
     else reply.bulkText(refusal);
   },

@@ -64,7 +64,7 @@ export const getUser: CommandSpec = {
       reply.nil();
       return;
     }
-    reply.map(6);
+    reply.map(3 + fieldsOf(user.root).length);
     reply.bulkText('flags');
     reply.set(user.flags.length);
     for (const flag of user.flags) reply.bulkText(flag);
@@ -74,16 +74,21 @@ export const getUser: CommandSpec = {
     reply.bulkText('selectors');
     reply.array(user.selectors.length);
     for (const selector of user.selectors) {
-      reply.map(3);
+      reply.map(fieldsOf(selector).length);
       replySelector(reply, selector);
     }
   },
 };
 
+function fieldsOf(selector: SelectorDescription) {
+  const fields = ['commands', 'keys', 'channels', 'databases'] as const;
+  return fields.filter((field) => selector[field] !== undefined);
+}
+
 function replySelector(reply: ReplyWriter, selector: SelectorDescription): void {
-  for (const field of ['commands', 'keys', 'channels'] as const) {
+  for (const field of fieldsOf(selector)) {
     reply.bulkText(field);
-    reply.bulkText(selector[field]);
+    reply.bulkText(selector[field]!);
   }
 }
 

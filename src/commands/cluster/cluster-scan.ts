@@ -21,6 +21,7 @@ import { slotArg } from './slot-args.js';
 
 const BAD_CURSOR = new ReplyError('ERR Invalid cursor');
 const OTHER_SLOT = new ReplyError('ERR Cursor slot mismatch with SLOT argument');
+const TWO_SLOTS = new ReplyError('ERR SLOT option can only be specified once');
 const CURSOR = /^(\w{1,16})-\{\w{1,16}\}-(\d{1,20})$/;
 /** A slot with up to so many keys is small; a step through the dict looks at as many. */
 const STEP_KEYS = 256;
@@ -43,8 +44,9 @@ function readOptions(args: Args): { only: number | undefined; options: ScanOptio
   let only: number | undefined;
   if (args.count % 2 !== 0) throw SYNTAX_ERROR;
   for (let i = 2; i < args.count; i += 2) {
-    if (only === undefined && args.is(i, 'SLOT')) only = slotArg(args, i + 1);
-    else rest.push(args.view(i), args.view(i + 1));
+    if (!args.is(i, 'SLOT')) rest.push(args.view(i), args.view(i + 1));
+    else if (only === undefined) only = slotArg(args, i + 1);
+    else throw TWO_SLOTS;
   }
   return { only, options: parseScanOptions(Args.from(rest), 0, true) };
 }

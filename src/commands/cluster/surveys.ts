@@ -41,7 +41,7 @@ export const clusterscan: CommandSpec = {
     { name: 'type', type: 'string', token: 'TYPE', optional: true },
     { name: 'slot', type: 'integer', token: 'SLOT', optional: true },
   ],
-  tips: ['nondeterministic_output'],
+  tips: ['nondeterministic_output', 'request_policy:special', 'response_policy:special'],
   reply: { tuple: ['bulk', { arrayOf: 'bulk' }] },
   run: (call) => onDemand(scanCluster)(call),
 };

@@ -44,6 +44,7 @@ import { mayLogIn, passwordDigest, User } from './user.js';
 /** A client as access control needs it: with its user's rights. */
 export interface AclClient extends Client {
   user: User;
+  readonly transaction?: { selected: number | undefined };
 }
 
 export interface AclParts {
@@ -90,12 +91,14 @@ const TWO_SOURCES =
   'invalid. This setup is very likely to lead to configuration errors and security holes, please ' +
   'define either an ACL file or declare users directly in your redis.conf, but not both.';
 const NO_PERMISSION = {
+  database: 'NOPERM No permissions to access database',
   key: 'NOPERM No permissions to access a key',
   channel: 'NOPERM No permissions to access a channel',
 } as const;
 /** What EXEC says of a command that may not run any more. */
 const WHY_NOT_IN_EXEC = {
   auth: 'no permission',
+  database: 'no permission to access the database',
   command: 'no permission to execute the command or subcommand',
   key: 'no permission to touch the specified keys',
   channel: 'no permission to access one of the channels used as arguments',
@@ -235,7 +238,12 @@ export class Acl implements AclApi {
    */
   refusal(client: AclClient, command: Command, args: Args): string | undefined {
     const { permissions } = this;
-    if (permissions.allows(client.user, command, args)) return undefined;
+    const { db, transaction } = client;
+    if (permissions.allows(client.user, command, args, transaction?.selected ?? db.index)) {
+      if (transaction !== undefined && command.fullName === 'select')
+        transaction.selected = Number(args.text(1));
+      return undefined;
+    }
     this.noteDenial(client, command, command.fullName, args, contextOf(client));
     if (permissions.reason !== 'command') return NO_PERMISSION[permissions.reason as 'key'];
     return `NOPERM ${denialOfCommand(client.user, command)}`;
@@ -244,7 +252,7 @@ export class Acl implements AclApi {
   /** As `refusal`, for a command that was queued and that EXEC is about to run. */
   refusalInExec(client: AclClient, command: Command, args: Args): string | undefined {
     const { permissions } = this;
-    if (permissions.allows(client.user, command, args)) return undefined;
+    if (permissions.allows(client.user, command, args, client.db.index)) return undefined;
     this.noteDenial(client, command, 'exec', args, 'multi');
     return (
       'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC ' +
@@ -264,7 +272,7 @@ export class Acl implements AclApi {
     sent: string,
   ): string | undefined {
     const { permissions } = this;
-    if (permissions.allows(client.user, command, args)) return undefined;
+    if (permissions.allows(client.user, command, args, client.db.index)) return undefined;
     this.noteDenial(client, command, sent, args, 'lua');
     const why =
       permissions.reason === 'command'
@@ -275,25 +283,33 @@ export class Acl implements AclApi {
 
   /** Whether the client's user may run this. */
   mayRun(client: AclClient, command: Command, args: Args): boolean {
-    return this.permissions.allows(client.user, command, args);
+    return this.permissions.allows(client.user, command, args, client.db.index);
   }
 
   mayReadAllKeys(client: Client, command: Command, args: Args): boolean {
     const { user } = client as AclClient;
-    return this.permissions.allowsWithAllKeys(user, command, args, Permission.Read);
+    return this.permissions.allowsWithAllKeys(
+      user,
+      command,
+      args,
+      client.db.index,
+      Permission.Read,
+    );
   }
 
   mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean {
-    return this.permissions.allowsToRead((client as AclClient).user, command, args, key);
+    return this.permissions.allowsToRead((client as AclClient).user, command, args, client.db.index, key);
   }
 
-  explainRefusal(name: string, command: Command, args: Args): string | undefined {
+  explainRefusal(name: string, command: Command, args: Args, db: number): string | undefined {
     const { permissions } = this;
     const user = this.users.get(name)!;
-    if (permissions.allows(user, command, args)) return undefined;
+    if (permissions.allows(user, command, args, db)) return undefined;
     const { reason, deniedArg } = permissions;
     if (reason === 'command') return denialOfCommand(user, command);
     const object = args.text(deniedArg);
+    if (reason === 'database')
+      return `User ${user.name} has no permissions to access database ${object}`;
     return `User ${user.name} has no permissions to access the '${object}' ${reason}`;
   }
 
@@ -308,9 +324,10 @@ export class Acl implements AclApi {
     const { reason, deniedArg } = this.permissions;
     if (reason === 'command') stats.deniedCommands++;
     else if (reason === 'key') stats.deniedKeys++;
+    else if (reason === 'database') stats.deniedDatabases++;
     else stats.deniedChannels++;
     client.lastCommand = sent;
-    const object = reason === 'command' ? command.fullName : args.text(deniedArg);
+    const object = deniedArg === 0 ? command.fullName : args.text(deniedArg);
     this.note(client, reason, object, client.user.name, context);
   }
 

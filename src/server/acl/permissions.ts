@@ -12,6 +12,7 @@
  * If no selector allows the command, one reason is told: the command, if all of them lack it; else
  * the key or channel that came furthest.
  */
+
 import type { Args } from '../../resp/args.js';
 import { lowerAscii } from '../../text/ascii-case.js';
 import { untilNul } from '../../text/c-string.js';
@@ -19,6 +20,7 @@ import type { DenialReason } from '../api/acl.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { ChannelSpec, KeyFlag, KeyPosition, KeySpec } from '../api/declaration.js';
 import { keyPositions, takesKeys } from '../api/keys.js';
+import { deniedDatabase } from './databases.js';
 import { Permission } from './patterns.js';
 import type { Selector } from './selector.js';
 import type { User } from './user.js';
@@ -26,8 +28,10 @@ import type { User } from './user.js';
 /** Outcomes, by how much they tell. */
 const ALLOWED = 0;
 const DENIED_COMMAND = 1;
-const DENIED_KEY = 2;
-const DENIED_CHANNEL = 3;
+const DENIED_DATABASE = 2;
+const DENIED_KEY = 3;
+const DENIED_CHANNEL = 4;
+const REASONS = ['command', 'database', 'key', 'channel'] as const;
 
 /** Where some of a command's keys are, and what it needs to do with them. */
 interface KeyRange {
@@ -54,34 +58,35 @@ export class Permissions {
   /** Keys that were found the general way for the command that is being checked. */
   private positions: readonly KeyPosition[] | undefined;
 
-  /** Whether the user may run this. Else `reason` and `deniedArg` say why not. */
-  allows(user: User, command: Command, args: Args): boolean {
+  /** Whether the user may run this in database `db`. Else `reason` and `deniedArg` say why not. */
+  allows(user: User, command: Command, args: Args, db: number): boolean {
     this.positions = undefined;
     let worst = DENIED_COMMAND;
     let worstArg = 0;
     for (const selector of user.selectors) {
-      const denied = this.check(selector, command, args);
+      const denied = this.check(selector, command, args, db);
       if (denied === ALLOWED) return true;
       if (denied > worst || (denied === worst && this.deniedArg > worstArg)) {
         worst = denied;
         worstArg = this.deniedArg;
       }
     }
-    this.reason = worst === DENIED_COMMAND ? 'command' : worst === DENIED_KEY ? 'key' : 'channel';
+    this.reason = REASONS[worst - DENIED_COMMAND]!;
     this.deniedArg = worstArg;
     return false;
   }
 
   /** Whether one selector allows the command, and to do this to all keys there may be. */
-  allowsWithAllKeys(user: User, command: Command, args: Args, needs: number): boolean {
+  allowsWithAllKeys(user: User, command: Command, args: Args, db: number, needs: number): boolean {
     this.positions = undefined;
     return user.selectors.some(
-      (selector) => this.check(selector, command, args) === ALLOWED && selector.hasAllKeys(needs),
+      (selector) =>
+        this.check(selector, command, args, db) === ALLOWED && selector.hasAllKeys(needs),
     );
   }
 
   /** Whether one selector allows the command, and to read a key that is no argument. */
-  allowsToRead(user: User, command: Command, args: Args, key: Buffer): boolean {
+  allowsToRead(user: User, command: Command, args: Args, db: number, key: Buffer): boolean {
     this.positions = undefined;
     const reads = ({ allKeys, keys }: Selector) =>
       allKeys ||
@@ -89,15 +94,20 @@ export class Permissions {
         (one) => (one.permissions & Permission.Read) !== 0 && one.matches(key, 0, key.length),
       );
     return user.selectors.some(
-      (selector) => this.check(selector, command, args) === ALLOWED && reads(selector),
+      (selector) => this.check(selector, command, args, db) === ALLOWED && reads(selector),
     );
   }
 
   /** Sets `deniedArg`, unless it is the command that is denied. */
-  private check(selector: Selector, command: Command, args: Args): number {
+  private check(selector: Selector, command: Command, args: Args, db: number): number {
     if (!allowsCommand(selector, command, args)) {
       this.deniedArg = 0;
       return DENIED_COMMAND;
+    }
+    const denied = selector.databases && deniedDatabase(selector.databases, command, args, db);
+    if (denied !== undefined) {
+      this.deniedArg = denied;
+      return DENIED_DATABASE;
     }
     const plan = this.plans[command.id] ?? this.plan(command);
     if (!selector.allKeys && plan.takesKeys) {

@@ -5,6 +5,7 @@
  *     on off nopass >password <password #hash !hash resetpass reset
  *     ~keys %R~keys %W~keys %RW~keys allkeys resetkeys
  *     &channels allchannels resetchannels
+ *     db=1,2 alldbs resetdbs
  *     +command +command|sub +@category allcommands nocommands (and with a minus)
  *     (rules of another selector) clearselectors
  *     sanitize-payload skip-sanitize-payload
@@ -15,8 +16,10 @@
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/; texts of
  * errors are those of Redis 7.2's acl.c.
  */
+
 import { untilNul } from '../../text/c-string.js';
 import { splitArgs } from '../../text/quote.js';
+import { INT_MAX } from '../config/c-numbers.js';
 import { type CommandIndex, withSubcommands } from './command-index.js';
 import { KeyPattern, Pattern, Permission } from './patterns.js';
 import { Selector } from './selector.js';
@@ -36,6 +39,7 @@ export const RuleError = {
   BadHash:
     'The password hash must be exactly 64 characters and contain only lowercase hexadecimal ' +
     'characters',
+  DatabaseRange: 'The provided database ID is out of range',
   FirstArgOfSubcommand: 'Allowing first-arg of a subcommand is not supported',
 } as const;
 export type RuleError = (typeof RuleError)[keyof typeof RuleError];
@@ -157,6 +161,12 @@ const SELECTOR_KEYWORDS: Readonly<Record<string, (selector: Selector) => void>> 
     selector.allChannels = false;
     selector.channels = [];
   },
+  alldbs: (selector) => {
+    selector.databases = undefined;
+  },
+  resetdbs: (selector) => {
+    selector.databases = [];
+  },
   allcommands: (selector) => selector.setAll(true),
   '+@all': (selector) => selector.setAll(true),
   nocommands: (selector) => selector.setAll(false),
@@ -208,7 +218,15 @@ function applyToSelector(
     case '-':
       return changeCommands(context, selector, word.slice(1), rule[0] === '+');
   }
-  return RuleError.Syntax;
+  return /^db=/i.test(rule) ? setDatabases(selector, rule.slice(3).split(',')) : RuleError.Syntax;
+}
+
+function setDatabases(selector: Selector, words: readonly string[]): RuleError | undefined {
+  if (!words.every((word) => /^-?\d+$/.test(word))) return RuleError.Syntax;
+  const numbers = [...new Set(words.map(Number))];
+  if (numbers.some((index) => index < 0 || index > INT_MAX)) return RuleError.DatabaseRange;
+  selector.databases = numbers.sort((a, b) => a - b);
+  return undefined;
 }
 
 function addKeys(selector: Selector, rule: string): RuleError | undefined {

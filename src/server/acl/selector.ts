@@ -33,6 +33,8 @@ export class Selector {
   readonly firstArgs = new Map<number, Set<string>>();
   keys: readonly KeyPattern[] = [];
   channels: readonly Pattern[] = [];
+  /** In rising order; undefined: all. */
+  databases: readonly number[] | undefined = undefined;
   /** The rules on commands, in order. */
   commandRules: readonly string[] = [];
 
@@ -49,6 +51,7 @@ export class Selector {
     copy.beganWithAll = this.beganWithAll;
     copy.allowed.set(this.allowed);
     for (const [id, words] of this.firstArgs) copy.firstArgs.set(id, new Set(words));
+    copy.databases = this.databases;
     copy.keys = this.keys;
     copy.channels = this.channels;
     copy.commandRules = this.commandRules;
@@ -57,7 +60,7 @@ export class Selector {
 
   /** Whether there is nothing that it does not allow. */
   get isUnlimited(): boolean {
-    if (!this.allKeys || !this.allChannels) return false;
+    if (!this.allKeys || !this.allChannels || this.databases !== undefined) return false;
     return this.allCommands || this.allowed.every((bit) => bit === 1);
   }
 
@@ -108,9 +111,10 @@ export class Selector {
   }
 
   describe(): SelectorDescription {
-    const { channels, commandRules, keys } = this;
+    const { channels, commandRules, databases, keys } = this;
     return {
       commands: [this.beganWithAll ? '+@all' : '-@all', ...commandRules].join(' '),
+      databases: databases && (databases.length > 0 ? `db=${databases.join(',')}` : ''),
       keys: this.allKeys ? '~*' : keys.map((key) => key.describe()).join(' '),
       channels: this.allChannels ? '&*' : channels.map(({ text }) => `&${text}`).join(' '),
     };
@@ -118,8 +122,9 @@ export class Selector {
 
   /** All of it as one line of rules. */
   toRules(): string {
-    const { commands, keys, channels } = this.describe();
+    const { commands, keys, channels, databases } = this.describe();
     const reset = this.allChannels ? '' : 'resetchannels';
-    return [keys, reset, channels, commands].filter((part) => part !== '').join(' ');
+    const dbs = databases === '' ? 'resetdbs' : (databases ?? '');
+    return [keys, reset, channels, dbs, commands].filter((part) => part !== '').join(' ');
   }
 }

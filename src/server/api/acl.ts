@@ -25,6 +25,8 @@ export interface SelectorDescription {
   readonly commands: string;
   readonly keys: string;
   readonly channels: string;
+  /** Undefined: all. */
+  readonly databases?: string;
 }
 
 export interface UserDescription {
@@ -36,7 +38,7 @@ export interface UserDescription {
 }
 
 /** Why something was refused. */
-export type DenialReason = 'command' | 'key' | 'channel' | 'auth';
+export type DenialReason = 'command' | 'database' | 'key' | 'channel' | 'auth';
 /** Where it was asked for. */
 export type DenialContext = 'toplevel' | 'multi' | 'lua';
 
@@ -87,7 +89,7 @@ export interface AclApi {
    * What would be said to a user that runs this command; undefined if it may.
    * @param user a name that `hasUser`
    */
-  explainRefusal(user: string, command: Command, args: Args): string | undefined;
+  explainRefusal(user: string, command: Command, args: Args, db: number): string | undefined;
 
   // ---- users
   hasUser(name: string): boolean;

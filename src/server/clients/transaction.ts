@@ -20,6 +20,8 @@ export class Transaction {
   bits = 0;
   /** Bits that all commands in the queue have. */
   commonBits = -1;
+  /** The database of the last SELECT in the queue. Kept for users whose rights are limited. */
+  selected: number | undefined = undefined;
 
   constructor(readonly store: ArgsStore) {}
 

@@ -36,16 +36,20 @@ const FOREIGN: Readonly<Record<string, string>> = {
   'active-defrag-cycle-us': '500',
   'cluster-announce-client-port': '0',
   'cluster-announce-client-tls-port': '0',
+  'cluster-config-save-behavior': 'sync',
   'cluster-databases': '1',
   'cluster-manual-failover-timeout': '5000',
+  'cluster-message-gossip-perc': '10',
   'cluster-slot-migration-log-max-len': '1000',
   'hash-seed': '',
   'import-mode': 'no',
   'log-timestamp-format': 'legacy',
+  'lua-enable-insecure-api': 'no',
   mptcp: 'no',
   'rdb-version-check': 'strict',
   'repl-mptcp': 'no',
   'slot-migration-max-failover-repl-bytes': '0',
+  'tls-auto-reload-interval': '0',
 };
 
 /** Whole families of such directives, those of modules among them. */

@@ -36,7 +36,7 @@ function ask(rules: string, request: string): string {
   if (command.subcommands !== undefined) {
     command = table.findSubcommand(command, args.buf, args.off(1), args.len(1))!;
   }
-  if (permissions.allows(userOf(rules), command, args)) return 'ok';
+  if (permissions.allows(userOf(rules), command, args, 0)) return 'ok';
   const { reason, deniedArg } = permissions;
   return `${reason} ${reason === 'command' ? command.fullName : args.text(deniedArg)}`;
 }
@@ -82,7 +82,7 @@ describe('a user may', () => {
   it('read any key only with a pattern that says so for all', () => {
     const args = Args.from(['SORT', 'l', 'BY', 'w*']);
     const may = (rules: string) =>
-      permissions.allowsWithAllKeys(userOf(rules), table.byName('sort')!, args, Permission.Read);
+      permissions.allowsWithAllKeys(userOf(rules), table.byName('sort')!, args, 0, Permission.Read);
     expect(may('+sort ~l ~w*')).toBe(false);
     expect(may('+sort ~l %W~*')).toBe(false);
     expect(may('+sort %R~*')).toBe(true);
