@@ -168,6 +168,13 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
     avoids: (request) => request.some((word) => word.includes(0)),
   },
   {
+    command: 'client|list',
+    since: '9.0',
+    what: 'Filters can be combined, as in Valkey.',
+    explains: ({ request, theirs }) =>
+      request.length > 4 && /syntax error|Invalid client ID/.test(errorText(theirs) ?? ''),
+  },
+  {
     command: 'client|pause',
     since: '7.2',
     what: 'A timeout beyond 64 bits is refused; 7.0 lets it overflow.',
