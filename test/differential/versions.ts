@@ -172,7 +172,7 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
     since: '9.0',
     what: 'Filters can be combined, as in Valkey.',
     explains: ({ request, theirs }) =>
-      request.length > 4 && /syntax error|Invalid client ID/.test(errorText(theirs) ?? ''),
+      request.length > 4 && /syntax error|Invalid client ID/.test(errorText(theirs)),
   },
   {
     command: 'client|pause',

@@ -298,7 +298,13 @@ export class Acl implements AclApi {
   }
 
   mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean {
-    return this.permissions.allowsToRead((client as AclClient).user, command, args, client.db.index, key);
+    return this.permissions.allowsToRead(
+      (client as AclClient).user,
+      command,
+      args,
+      client.db.index,
+      key,
+    );
   }
 
   explainRefusal(name: string, command: Command, args: Args, db: number): string | undefined {

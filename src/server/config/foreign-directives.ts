@@ -53,7 +53,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
 };
 
 /** Whole families of such directives, those of modules among them. */
-const FAMILIES = /^(hash-rdb-load-|rdma-|(search|json|bf|cf|ts|vset)[-.])./;
+const FAMILIES = /^(hash-rdb-load-|rdma-|(search|vset)-|(search|json|bf)\.)./;
 /** The files of modules whose commands respd has itself. */
 const BUILT_IN =
   /(^|[\\/])(lib)?(redis|redi|re|valkey)?[-_]?(json|search|bloom|timeseries)\.(so|dylib)$/i;
