@@ -33,6 +33,12 @@ const scattered = (i) => Math.imul(i + 1, 0x9e3779b1) >>> 12;
 const longitude = (i) => String(13 + (scattered(i) % 1000) / 1000);
 /** @param {number} i */
 const latitude = (i) => String(52 + (scattered(i) % 997) / 1000);
+/** Three floats from 0.1 to 4, whose bytes are ASCII. @param {number} i */
+const floats = (i) =>
+  [0, 6, 12]
+    .map((shift) => (scattered(scattered(i)) >> shift) & 63)
+    .map((n) => `00${String.fromCharCode(60 + n, 62 + (n % 3))}`)
+    .join('');
 /** @param {number} i */
 const streamId = (i) => `${1_700_000_000_000 + i}-0`;
 /** @param {number} i */
@@ -108,6 +114,12 @@ export const DATA_SETS = {
       'TS.MRANGE - + FILTER kind=load GROUPBY kind REDUCE sum',
     ],
   },
+  vectorset: {
+    // A sparse graph is quick to make.
+    fill: (key, numbers) =>
+      numbers.map((i) => ['VADD', key, 'FP32', floats(i), member(i), 'EF', '16']),
+    words: { blob: (p) => floats(p.at), start: (p) => `[${member(p.first)}`, end: () => '+' },
+  },
   hyperloglog: { fill: (key, numbers) => [['PFADD', key, ...numbers.map(member)]] },
   bf: {
     fill: (key, numbers, { count }) => [
@@ -179,6 +191,11 @@ export const DATA_SETS = {
 /** Commands that need other data than their group has. @type {Record<string, string>} */
 export const OWN_FAMILY = {
   lcs: 'lcs',
+  ...Object.fromEntries(
+    'add card dim emb getattr info ismember links randmember range rem setattr sim'
+      .split(' ')
+      .map((name) => [`v${name}`, 'vectorset']),
+  ),
   ...Object.fromEntries(
     ['mget', 'mset', 'msetnx', 'exists', 'touch', 'sort', 'sort_ro'].map((name) => [name, 'keys']),
   ),

@@ -28,6 +28,8 @@ export const GOALS = {
   bloomOfSet: 1.5,
   /** TS.ADD beside SADD, and TS.RANGE beside a loop over a Float64Array that gives the same answer. */
   series: { addRatio: 1.5, rangeRatio: 3 },
+  /** The nearest vectors by the graph: CPU time as a part of the exact scan's, and the part that is not found. */
+  knn: { ofScan: 0.05, missed: 0.05 },
   /** Resident bytes. */
   memory: { keysRatio: 0.75, membersRatio: 0.9, smallHashesRatio: 0.8 },
   /** A turn of the event loop, whatever the server does. */

@@ -34,7 +34,7 @@ const SHIFT_BY = 3_000;
 const SEED = 20_240_601;
 
 /** Numbers in [0, 1), the same in each run (mulberry32). @param {number} seed */
-function seeded(seed) {
+export function seeded(seed) {
   let state = seed;
   return () => {
     state = (state + 0x6d2b79f5) | 0;

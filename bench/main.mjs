@@ -17,6 +17,7 @@ import { benchHitRates } from './hit-rates.mjs';
 import { benchIdle } from './idle.mjs';
 import { benchJobs } from './jobs.mjs';
 import { benchJson } from './json.mjs';
+import { benchKnn } from './knn.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
@@ -65,6 +66,7 @@ const MODES = {
   'hit-rates': ({ keys = 1_000_000 }) => benchHitRates({ accesses: keys }),
   upkeep: ({ keys = 5_000_000 }) => benchUpkeep({ keys }),
   series: benchSeries,
+  knn: ({ keys = 100_000 }) => benchKnn({ vectors: keys }),
   startup: benchStartup,
   idle: benchIdle,
   storm: benchStorm,
@@ -97,7 +99,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --keys N             keys for memory, persist, load and sync [2000000] and pauses [10000000],
                        SETs for append [1000000], commands for replay [325000],
                        members for members [1000000] and calm [10000000],
-                       accesses for hit-rates [1000000]
+                       accesses for hit-rates [1000000], vectors for knn [100000]
   --json FILE          write all numbers there as well
   --max-ratio          exit 1 when a goal of bench/goals.mjs is missed
 

@@ -148,7 +148,7 @@ function zeroBits(bits: Uint32Array, from: number, count: number): number {
 }
 
 /** How many bits of a 32-bit word are set. */
-function popCount(word: number): number {
+export function popCount(word: number): number {
   const pairs = word - ((word >>> 1) & 0x55555555);
   const fours = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
   return Math.imul((fours + (fours >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;

@@ -26,7 +26,7 @@ export const MAX_LEVEL = 16;
 const MIN_M = 4;
 const MAX_M = 64;
 /** Of the search for a node's neighbours on one level, whatever `ef` asks for: it can't be interrupted. */
-const MAX_LINK_WORK = 3_000_000;
+const MAX_LINK_WORK = 1_500_000;
 const MIN_LINK_VISITS = 64;
 /** Candidates on the way down. With one, as in the paper, a search often ends in the wrong cluster. */
 const DESCENT_EF = 8;

@@ -3,6 +3,8 @@
  * nothing (bench: knn). Several sums run side by side, and `| 0` spares the checks for overflow.
  */
 
+import { popCount } from '../../text/lcs.js';
+
 export type Kernel<Page> = (a: Page, i: number, b: Page, j: number, n: number) => number;
 
 export const dotOfFloats: Kernel<Float32Array> = (a, i, b, j, n) => {
@@ -33,5 +35,24 @@ export const squaredDistance: Kernel<Float32Array> = (a, i, b, j, n) => {
     const p = a[i++] - b[j++];
     sum += p * p;
   }
+  return sum;
+};
+
+/** Exact up to 2^16 cells. */
+export const dotOfBytes: Kernel<Int8Array> = (a, i, b, j, n) => {
+  const { imul } = Math;
+  const end = (i + n) | 0;
+  let sum = 0;
+  for (const last = end - 3; i < last; i = (i + 4) | 0, j = (j + 4) | 0) {
+    sum = (sum + imul(a[i], b[j]) + imul(a[(i + 1) | 0], b[(j + 1) | 0])) | 0;
+    sum = (sum + imul(a[(i + 2) | 0], b[(j + 2) | 0]) + imul(a[(i + 3) | 0], b[(j + 3) | 0])) | 0;
+  }
+  while (i < end) sum += imul(a[i++], b[j++]);
+  return sum;
+};
+
+export const differingBits: Kernel<Int32Array> = (a, i, b, j, n) => {
+  let sum = 0;
+  for (const end = i + n; i < end; ) sum += popCount(a[i++] ^ b[j++]);
   return sum;
 };

@@ -144,6 +144,8 @@ export type ReplySchema =
 export interface ModuleName {
   readonly name: string;
   readonly version: number;
+  /** Whether errors spell its commands in capitals. */
+  readonly hasCapitalNames?: boolean;
 }
 
 export interface CommandDeclaration {

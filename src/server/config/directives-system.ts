@@ -17,6 +17,11 @@ export const systemDirectives = {
     note: 'In respd they always read, and never parse: without effect.',
     immutable: true,
   }),
+  'vset-force-single-threaded-execution': yesNo('no', {
+    inert: true,
+    about: 'Keep the work on vector sets in the main thread.',
+    note: 'In respd it is always there: without effect.',
+  }),
   'oom-score-adj': oneOf(
     ['no', 'yes', 'absolute'],
     'no',

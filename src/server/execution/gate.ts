@@ -176,7 +176,9 @@ function refusal(command: Command, error: string): string {
 /** Whether the number of arguments is right; writes the error if not. */
 export function checkArity(command: Command, args: Args, reply: ReplyWriter): boolean {
   if (args.count >= command.minArgs && args.count <= command.maxArgs) return true;
-  reply.error(refusal(command, wrongArity(command.fullName).text));
+  const { fullName, spec } = command;
+  const name = spec.module?.hasCapitalNames ? fullName.toUpperCase() : fullName;
+  reply.error(refusal(command, wrongArity(name).text));
   return false;
 }
 

@@ -1,0 +1,143 @@
+/**
+ * The nearest vectors by FT.SEARCH: an HNSW index beside a FLAT one over the same hashes.
+ *
+ * The vectors are synthetic. Like embeddings of texts they have far fewer degrees of freedom than dimensions: each
+ * is the centre of one of 100 topics, plus a mix of that topic's 24 directions, plus noise in all dimensions. These
+ * are 40, 50 and 10 % of its variance. Topics differ in size. Queries are further vectors of the same kind.
+ * On vectors without any structure, no graph comes near these figures.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Redis } from 'ioredis';
+import { GOALS } from './goals.mjs';
+import { seeded } from './hit-rates.mjs';
+import { cpuTimeNs } from './process-stats.mjs';
+import { machine, machineLine, table, thousands } from './report.mjs';
+import { respdCommand, startServer } from './servers.mjs';
+
+const DIMENSIONS = 384;
+const TOPICS = 100;
+const DIRECTIONS = 24;
+const VARIANCE = { centre: 0.4, mix: 0.5, noise: 0.1 };
+const K = 10;
+const QUERIES = 100;
+const EF_CONSTRUCTION = 64;
+const EF_RUNTIMES = [10, 32, 64, 128];
+const BATCH = 500;
+/** A server that uses less CPU time in a second has linked all vectors. */
+const IDLE_NS = 15e6;
+
+/** @param {{ vectors: number }} options */
+export async function benchKnn({ vectors }) {
+  console.log(`\n## The ${K} nearest of ${thousands(vectors)} vectors of ${DIMENSIONS} dimensions`);
+  console.log(`\n${machineLine(machine())}\n`);
+  const server = await startServer('respd', respdCommand());
+  const redis = new Redis(server.port, '127.0.0.1');
+  try {
+    const next = embeddings(seeded(1));
+    const queries = Array.from({ length: QUERIES }, next);
+    await fill(redis, vectors, next);
+    const buildUs = (await cpuNsWhenIdle(server.pid)) / 1000 / vectors;
+    const { scanUs, rows } = await compare(redis, server.pid, queries);
+    const cells = rows.map(({ ef, us, recall }) => [
+      `HNSW, EF_RUNTIME ${ef}`,
+      us.toFixed(0),
+      (us / scanUs).toFixed(3),
+      recall.toFixed(3),
+    ]);
+    console.log(
+      table(
+        ['index', 'us of CPU', 'of the scan', 'recall'],
+        [['FLAT', scanUs.toFixed(0), '1', '1'], ...cells],
+      ),
+    );
+    console.log(
+      `\nStoring and linking, EF_CONSTRUCTION ${EF_CONSTRUCTION}: ${buildUs.toFixed(0)} us for each vector.`,
+    );
+    const { ofScan, missed } = GOALS.knn;
+    const isMet = rows.some(({ us, recall }) => us / scanUs <= ofScan && recall >= 1 - missed);
+    const broken = isMet ? [] : [`knn: no recall of ${1 - missed} within ${ofScan} of the scan`];
+    return { name: 'knn', vectors, buildUs, scanUs, rows, broken };
+  } finally {
+    redis.disconnect();
+    await server.stop();
+  }
+}
+
+/** @param {() => number} random @returns {() => Buffer} */
+function embeddings(random) {
+  const draw = (/** @type {number} */ variance) => (random() - 0.5) * Math.sqrt(12 * variance);
+  const any = (/** @type {number} */ variance) =>
+    new Float32Array(DIMENSIONS).map(() => draw(variance));
+  const topics = Array.from({ length: TOPICS }, () => ({
+    centre: any(VARIANCE.centre),
+    directions: Array.from({ length: DIRECTIONS }, () => any(VARIANCE.mix / DIRECTIONS)),
+  }));
+  return () => {
+    const { centre, directions } = topics[Math.floor(random() ** 2 * TOPICS)];
+    const vector = centre.slice();
+    for (let i = 0; i < DIMENSIONS; i++) vector[i] += draw(VARIANCE.noise);
+    for (const direction of directions) {
+      const weight = draw(1);
+      for (let i = 0; i < DIMENSIONS; i++) vector[i] += weight * direction[i];
+    }
+    return Buffer.from(vector.buffer);
+  };
+}
+
+/** @param {Redis} redis @param {number} vectors @param {() => Buffer} next */
+async function fill(redis, vectors, next) {
+  const field = ['TYPE', 'FLOAT32', 'DIM', DIMENSIONS, 'DISTANCE_METRIC', 'COSINE'];
+  const indexes = { FLAT: field, HNSW: [...field, 'EF_CONSTRUCTION', EF_CONSTRUCTION] };
+  for (const [name, words] of Object.entries(indexes))
+    await redis.call('FT.CREATE', name, 'SCHEMA', 'v', 'VECTOR', name, words.length, ...words);
+  for (let from = 0; from < vectors; from += BATCH) {
+    const length = Math.min(BATCH, vectors - from);
+    await Promise.all(Array.from({ length }, (_, i) => redis.hset(`doc:${from + i}`, 'v', next())));
+  }
+}
+
+/** @param {number} pid */
+async function cpuNsWhenIdle(pid) {
+  for (;;) {
+    const before = cpuTimeNs(pid);
+    await sleep(1000);
+    if (cpuTimeNs(pid) - before < IDLE_NS) return before;
+  }
+}
+
+/** @param {Redis} redis @param {number} pid @param {Buffer[]} queries */
+async function compare(redis, pid, queries) {
+  /** @param {string} index @param {string} options @param {Buffer[]} asked */
+  const search = async (index, options, asked = queries) => {
+    const words = [
+      index,
+      `*=>[KNN ${K} @v $q${options}]`,
+      'NOCONTENT',
+      'TIMEOUT',
+      0,
+      'DIALECT',
+      2,
+      'PARAMS',
+      2,
+      'q',
+    ];
+    const before = cpuTimeNs(pid);
+    const found = [];
+    for (const query of asked) {
+      const reply = /** @type {string[]} */ (await redis.call('FT.SEARCH', ...words, query));
+      found.push(reply.slice(1));
+    }
+    return { found, us: (cpuTimeNs(pid) - before) / 1000 / asked.length };
+  };
+  // Not counted: the code is compiled meanwhile.
+  await search('FLAT', '', queries.slice(0, 5));
+  for (let round = 0; round < 5; round++) await search('HNSW', '');
+  const exact = await search('FLAT', '');
+  const rows = [];
+  for (const ef of EF_RUNTIMES) {
+    const { found, us } = await search('HNSW', ` EF_RUNTIME ${ef}`);
+    const hits = found.flatMap((keys, i) => keys.filter((key) => exact.found[i].includes(key)));
+    rows.push({ ef, us, recall: hits.length / (K * queries.length) });
+  }
+  return { scanUs: exact.us, rows };
+}

@@ -1,0 +1,174 @@
+/**
+ * The elements of a vector set: names with a vector and an attribute, and the graph between them. Vectors and links
+ * lie in typed arrays, in rows that new elements use again. Texts are latin1.
+ */
+import { Hnsw } from '../../datastructs/vectors/hnsw.js';
+import type { Space } from '../../datastructs/vectors/layer.js';
+import type { DistanceTo } from '../../datastructs/vectors/nearest.js';
+import { type Cells, Rows } from '../../datastructs/vectors/rows.js';
+import { SortedNames } from '../../datastructs/vectors/sorted-names.js';
+import type { Projection } from './projection.js';
+import { type Quantization, quantize, type StoredVector } from './quantization.js';
+
+export const MAX_DIMENSIONS = 65_536;
+export const M = { least: 4, usual: 16, most: 4096 } as const;
+export const DEFAULT_LINK_EF = 200;
+/** What the objects take on the heap, about. */
+const SET_BYTES = 2500;
+const ELEMENT_BYTES = 150;
+
+/** What the first VADD decides. */
+export interface Shape {
+  /** After the projection. */
+  readonly dimensions: number;
+  readonly quantization: Quantization;
+  readonly m: number;
+  readonly projection: Projection | undefined;
+}
+
+export interface Element {
+  readonly name: string;
+  /** Its row, and its node in the graph. */
+  readonly id: number;
+  /** Its number in dumps. */
+  readonly uid: number;
+  readonly norm: number;
+  /** Empty for none. */
+  attribute: string;
+  /** In `all`. */
+  place: number;
+}
+
+export class Elements implements Space {
+  readonly work: number;
+  readonly graph: Hnsw;
+  readonly all: Element[] = [];
+  readonly byId: (Element | undefined)[] = [];
+  readonly byName = new SortedNames<Element>();
+  attributeCount = 0;
+  lastUid = 0;
+  /** Grows when an element changes or goes. */
+  changes = 0;
+  private readonly vectors: Rows<Cells>;
+  private readonly ranges = new Rows(Float32Array, 1);
+  private readonly freeIds: number[] = [];
+  private textBytes = 0;
+
+  constructor(readonly shape: Shape) {
+    this.work = shape.quantization.cellCount(shape.dimensions);
+    this.vectors = new Rows<Cells>(shape.quantization.Page, this.work);
+    this.graph = new Hnsw(this, shape.m);
+  }
+
+  get size(): number {
+    return this.all.length;
+  }
+
+  get memoryBytes(): number {
+    const rows = this.vectors.memoryBytes + this.ranges.memoryBytes + this.graph.memoryBytes;
+    const matrix = this.shape.projection?.matrix.byteLength ?? 0;
+    return SET_BYTES + rows + matrix + this.size * ELEMENT_BYTES + this.textBytes;
+  }
+
+  /** Adds an element, or gives it another vector. */
+  put(name: string, vector: Float32Array, ef: number): Element {
+    const old = this.byName.get(name);
+    const attribute = old?.attribute ?? '';
+    if (old !== undefined) this.remove(old);
+    const stored = quantize(this.shape.quantization, vector);
+    const element = this.store({ name, attribute, uid: this.lastUid + 1 }, stored);
+    this.graph.insert(element.id, ef);
+    return element;
+  }
+
+  /** Adds a new element. The caller puts it into the graph. */
+  store(
+    { name, attribute, uid }: Pick<Element, 'name' | 'attribute' | 'uid'>,
+    vector: StoredVector,
+  ): Element {
+    const id = this.freeIds.pop() ?? this.size;
+    const element = { name, id, uid, norm: vector.norm, attribute: '', place: this.size };
+    this.vectors.write(id, vector.cells);
+    this.ranges.set(id, vector.range);
+    this.all.push(element);
+    this.byId[id] = element;
+    this.byName.add(element);
+    this.textBytes += name.length;
+    this.lastUid = Math.max(this.lastUid, uid);
+    this.setAttribute(element, attribute);
+    return element;
+  }
+
+  remove(element: Element): void {
+    const last = this.all[this.size - 1];
+    last.place = element.place;
+    this.all[last.place] = last;
+    this.all.pop();
+    this.graph.remove(element.id);
+    this.byId[element.id] = undefined;
+    this.byName.remove(element);
+    this.freeIds.push(element.id);
+    this.textBytes -= element.name.length;
+    this.setAttribute(element, '');
+  }
+
+  setAttribute(element: Element, attribute: string): void {
+    this.attributeCount += Math.sign(attribute.length) - Math.sign(element.attribute.length);
+    this.textBytes += attribute.length - element.attribute.length;
+    this.changes++;
+    element.attribute = attribute;
+  }
+
+  /** Void after a change. */
+  vectorOf({ id, norm }: Element): StoredVector {
+    return { cells: this.vectors.view(id), norm, range: this.ranges.get(id) };
+  }
+
+  /** As near to those that were given as the quantization allows. */
+  coordinatesOf(element: Element): Float32Array {
+    const { dimensions, quantization } = this.shape;
+    const vector = this.vectorOf(element);
+    return new Float32Array(dimensions).map((_, i) => quantization.coordinate(vector, i));
+  }
+
+  distance(a: number, b: number): number {
+    return this.measure(this.vectors.page(a), this.vectors.start(a), this.ranges.get(a), b);
+  }
+
+  distanceFrom(query: Float32Array): DistanceTo {
+    const { cells, range } = quantize(this.shape.quantization, query);
+    return (id) => this.measure(cells, 0, range, id);
+  }
+
+  copy(): Elements {
+    const copy = new Elements(this.shape);
+    copy.lastUid = this.lastUid;
+    for (const element of this.all) {
+      // In the copy, ids are places.
+      const { id } = copy.store(element, this.vectorOf(element));
+      const top = this.graph.levelOf(element.id);
+      copy.graph.place(id, top);
+      for (let level = 0; level <= top; level++) {
+        for (const link of this.graph.layers[level].links(element.id)) {
+          const other = this.byId[link]!.place;
+          if (other < id) copy.graph.layers[level].link(id, other);
+        }
+      }
+    }
+    return copy;
+  }
+
+  private measure(page: Cells, start: number, range: number, id: number): number {
+    const { vectors } = this;
+    const { quantization, dimensions } = this.shape;
+    const compared = quantization.compare(
+      page,
+      start,
+      vectors.page(id),
+      vectors.start(id),
+      vectors.width,
+    );
+    const distance = quantization.distance(compared, range, this.ranges.get(id), dimensions);
+    return Number.isFinite(distance) ? distance : 2;
+  }
+}
