@@ -29,6 +29,8 @@ const ENCODING_LIMITS = {
   'zset-max-listpack-value': 'zsetMaxListpackValue',
   'stream-node-max-bytes': 'streamNodeMaxBytes',
   'stream-node-max-entries': 'streamNodeMaxEntries',
+  'stream-idmp-duration': 'streamIdmpDuration',
+  'stream-idmp-maxsize': 'streamIdmpMaxSize',
 } as const;
 
 /** Keeps the keyspace's limits at what the configuration says. */

@@ -1,6 +1,7 @@
 /** All commands of a server, in the order COMMAND lists them. */
 import type { CommandSpec } from '../server/api/command.js';
 import { acl } from './acl/index.js';
+import { arrayCommands } from './array/index.js';
 import { bitmapCommands } from './bitmap/index.js';
 import { clusterCommands } from './cluster/index.js';
 import { config } from './config.js';
@@ -23,6 +24,7 @@ import { zsetCommands } from './zset/index.js';
 
 export const allCommands: readonly CommandSpec[] = [
   acl,
+  ...arrayCommands,
   ...bitmapCommands,
   ...clusterCommands,
   ...connectionCommands,

@@ -192,6 +192,16 @@ export class Listpack {
     }
   }
 
+  /** All elements, each in a buffer that outlasts changes. */
+  copies(): Buffer[] {
+    const all: Buffer[] = [];
+    for (let p = this.first(); p !== 0; p = this.next(p)) {
+      this.read(p);
+      all.push(Buffer.from(this.buf.subarray(this.off, this.off + this.len)));
+    }
+    return all;
+  }
+
   /** Whether the element is kept as an integer. */
   isInteger(p: number): boolean {
     return isIntegerCode(this.range.buf[this.range.off + p]!);

@@ -55,6 +55,8 @@ const MAX_DOUBLING = 1024 * 1024;
 export class Database {
   /** Whether a key ever had a value that no commands can make anew. */
   hasHadModuleValues = false;
+  /** Whether an object has ever needed Redis 8. Who changes one so that it does says so here. */
+  hasNeededRedis8 = false;
   /** Blocks of this database alone, so that flushing it is throwing them away. */
   arena: Arena;
   dict: Dict;
@@ -779,6 +781,7 @@ export class Database {
   private addObject(object: OwnedObject): number {
     object.accountedBytes = 0;
     if (object instanceof ModuleValue) this.hasHadModuleValues = true;
+    if (object.needsRedis8) this.hasNeededRedis8 = true;
     if (object.ledger !== undefined) object.ledger = this;
     this.settle(object);
     return this.objects.add(object);

@@ -23,4 +23,7 @@ export class EncodingLimits {
   /** Bytes and entries of a stream's node; 0: no limit. */
   streamNodeMaxBytes = 4096;
   streamNodeMaxEntries = 100;
+  /** Seconds for which a stream remembers messages, and how many of each producer. */
+  streamIdmpDuration = 100;
+  streamIdmpMaxSize = 100;
 }

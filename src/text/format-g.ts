@@ -44,7 +44,7 @@ export function formatG(n: number, precision: number): string {
 }
 
 /** From `d.ddde±x`. */
-function layOut(rounded: string, precision: number): string {
+export function layOut(rounded: string, precision: number): string {
   const at = rounded.indexOf('e');
   const exponent = Number(rounded.slice(at + 1));
   const digits = rounded[0] + rounded.slice(2, at).replace(/0+$/, '');

@@ -192,7 +192,7 @@ describe.skipIf(REAL === undefined && !process.env.CI)('as redis-check-rdb', () 
       const path = write(damaged);
       const theirs = comparable(real(path));
       // Types that came later.
-      if (/Invalid object type: (2[0-5]|244)$/m.test(theirs.out)) continue;
+      if (/Invalid object type: (2\d|3[0-2]|24[2-4])$/m.test(theirs.out)) continue;
       // Redis takes the first byte of a string that has no length for a small length.
       const mine = comparable(ours(path));
       if (mine.out.includes(LENGTH_ENCODING)) expect(theirs.code, `run ${i}`).toBe(1);

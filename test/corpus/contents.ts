@@ -222,6 +222,27 @@ export const CONTENTS: readonly Group[] = [
       ['HPERSIST', 'hash:no longer timed', 'FIELDS', 1, 'f1'],
     ],
   },
+  {
+    // Redis 8.8.
+    needs: 'XNACK',
+    requests: [
+      ...range(40).map((n) => ['XADD', 'stream:jobs', `${LATER_MS}-${n}`, 'n', n]),
+      ['XGROUP', 'CREATE', 'stream:jobs', 'g', 0],
+      ['XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 9, 'STREAMS', 'stream:jobs', '>'],
+      ['XNACK', 'stream:jobs', 'g', 'SILENT', 'IDS', 2, `${LATER_MS}-7`, `${LATER_MS}-2`],
+      ['XACKDEL', 'stream:jobs', 'g', 'ACKED', 'IDS', 1, `${LATER_MS}-4`],
+      ['XDELEX', 'stream:jobs', 'DELREF', 'IDS', 1, `${LATER_MS}-5`],
+      ['XACK', 'stream:jobs', 'g', `${LATER_MS}-1`],
+      ['XTRIM', 'stream:jobs', 'MAXLEN', 0, 'ACKED'],
+      ['XADD', 'stream:once', LATER_MS, 'f', 'v'],
+      ['XCFGSET', 'stream:once', 'IDMP-MAXSIZE', 5],
+      ['XADD', 'stream:once', 'IDMP', 'p', 'm', '*', 'f', 'v'],
+      ...range(2).map(() => ['XADD', 'stream:once', 'IDMPAUTO', 'q', '*', 'f', 'v']),
+      ['ARSET', 'array:values', 3, ...ODD, ...INTEGERS, LONG, '1.5', '1.0', '-0.0', '1e+22'],
+      ['ARSET', 'array:values', '18446744073709551614', 'last'],
+      ['ARRING', 'array:ring', 4, ...range(6)],
+    ],
+  },
 ];
 
 /** Leaves the data as they are: the end of a log, behind a snapshot. */

@@ -11,6 +11,7 @@ import type { CreateServerOptions } from '../../src/index.js';
 import { checkAof, checkRdb } from '../support/check-tools.js';
 import { Opened } from '../support/opened.js';
 import { ask, type RespClient, showReply } from '../support/resp-client.js';
+import { UNUSED_STREAM_FACTS } from '../support/stream-facts.js';
 import { type Facts, factsOf, type KeyFacts, type Tree } from './facts.js';
 
 const FILES = fileURLToPath(new URL('./files', import.meta.url));
@@ -19,7 +20,7 @@ const ABOUT_MS = 1000;
 /** An idle time grows between the writing, the asking and the loading. */
 const TEST_SECONDS = 120;
 /** What a log of commands can't tell, or Redis doesn't write to it. */
-const NOT_IN_LOGS = ['seen-time', 'active-time'];
+const NOT_IN_LOGS = ['seen-time', 'active-time', 'iids-duplicates'];
 
 /** Folders with append-only files. */
 const LOGS = ['log', 'preamble', 'rewritten'];
@@ -45,7 +46,9 @@ const sets = readdirSync(FILES).flatMap((writer) => [
 
 describe.each(sets)('what $writer wrote ($set)', ({ writer, set, policy }) => {
   const dir = join(FILES, writer, set);
-  const told = JSON.parse(readFileSync(join(dir, 'facts.json'), 'utf8')) as Facts;
+  const all = JSON.parse(readFileSync(join(dir, 'facts.json'), 'utf8')) as Facts;
+  // Its digest leaves the deadlines of fields out, unlike that of Redis.
+  const told = writer.startsWith('valkey-9') ? { ...all, digest: undefined } : all;
   const logs = LOGS.filter((log) => existsSync(join(dir, log)));
 
   it('is right to respd-check-rdb and respd-check-aof', () => {
@@ -123,7 +126,7 @@ function missing(found: Tree, told: Tree, ignored: readonly string[], at = ''): 
   return Object.entries(told)
     .filter(([name]) => !ignored.includes(name))
     .flatMap(([name, value]) => {
-      const part = (found as { [name: string]: Tree })[name] ?? null;
+      const part = (found as { [name: string]: Tree })[name] ?? UNUSED_STREAM_FACTS[name] ?? null;
       return missing(part, value, ignored, `${at}/${name}`);
     });
 }

@@ -48,8 +48,13 @@ export async function factsOf(client: RespClient): Promise<Facts> {
   }
   await client.send('SELECT', 0);
   const functions = await known(client, 'FUNCTION', 'LIST', 'WITHCODE');
+  // Each server has its own digest of arrays.
+  const hasArrays = Object.keys(keys).some((name) => name.includes(' array:'));
   return {
-    digest: (await isRecent(client)) ? tree(await client.send('DEBUG', 'DIGEST')) : undefined,
+    digest:
+      !hasArrays && (await isRecent(client))
+        ? tree(await client.send('DEBUG', 'DIGEST'))
+        : undefined,
     keys,
     functions: functions === undefined ? undefined : ordered(functions),
   };
@@ -104,11 +109,13 @@ const READING: Readonly<Record<string, (key: Buffer) => Arg[]>> = {
   set: (key) => ['SMEMBERS', key],
   zset: (key) => ['ZRANGE', key, 0, -1, 'WITHSCORES'],
   hash: (key) => ['HGETALL', key],
+  array: (key) => ['ARSCAN', key, 0, '18446744073709551614'],
   stream: (key) => ['XRANGE', key, '-', '+'],
 };
 
 async function contentOf(client: RespClient, key: Buffer, type: string): Promise<string> {
   let content = tree(await client.send(...READING[type]!(key)));
+  if (type === 'array') content = [content, tree(await client.send('ARNEXT', key))];
   if (type === 'set') content = (content as string[]).sort();
   if (type === 'hash') content = pairsOf(content as string[]).sort();
   // Servers write doubles in different ways.

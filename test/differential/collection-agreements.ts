@@ -1,5 +1,7 @@
 /** Ways of comparing what collections answer where it cannot be equal to the byte. */
+
 import { type Reply, showReply } from '../support/resp-client.js';
+import { UNUSED_STREAM_FACTS } from '../support/stream-facts.js';
 import { type Agreement, elementsOf, sameBytes } from './exchange.js';
 
 /** Pairs of field and value in any order, flat or as a map. */
@@ -108,6 +110,7 @@ function withoutOwnFacts(reply: Reply): string {
   }
   return entries
     .filter(([name]) => !OWN_FACTS.has(name))
+    .filter(([name, value]) => showReply(value) !== `:${UNUSED_STREAM_FACTS[name]}`)
     .map(([name, value]) => `${name}=${withoutOwnFacts(value)}`)
     .join(';');
 }

@@ -20,6 +20,7 @@ const READERS: Readonly<Record<string, { words: readonly string[]; inAnyOrder?: 
   hash: { words: ['HGETALL', '*'], inAnyOrder: true },
   set: { words: ['SMEMBERS', '*'], inAnyOrder: true },
   zset: { words: ['ZRANGE', '*', '0', '-1', 'WITHSCORES'] },
+  array: { words: ['ARSCAN', '*', '0', '18446744073709551614'] },
   stream: { words: ['XRANGE', '*', '-', '+'] },
 };
 

@@ -1,6 +1,8 @@
 /** OBJECT: how a value is kept, and when or how often it was used. */
 import { idleSeconds, isIdlePolicy, isLfuPolicy, lfuCounter } from '../../keyspace/access-clock.js';
-import { encodingName, Kind } from '../../keyspace/kinds.js';
+
+import { Kind } from '../../keyspace/kinds.js';
+import { encodingOf } from '../../keyspace/type-of.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -41,7 +43,7 @@ const encoding: CommandSpec = {
   run(call: Call) {
     const e = lookUp(call);
     if (e === 0) call.reply.nil();
-    else call.reply.bulkText(encodingName(call.db.kind(e)));
+    else call.reply.bulkText(encodingOf(call.db, e));
   },
 };
 

@@ -11,13 +11,16 @@ import type {
   KeySpec,
   ModuleName,
 } from '../../server/api/command.js';
+import type { CommandGroup } from '../../server/api/declaration.js';
 import { oneKey } from '../key-specs.js';
 import { parseSyntax } from './syntax.js';
 
 export type Handler = (call: Call) => void;
 
 export interface Family {
-  readonly module: ModuleName;
+  /** None for commands that Redis has in its core, in a group of their own. */
+  readonly module?: ModuleName;
+  readonly group?: CommandGroup;
   /** Of ACL. */
   readonly category: string;
   /** By the names of the commands, in small letters: `json.get`, `ft.cursor|read`. */
@@ -58,9 +61,9 @@ function declare(family: Family, short: ShortDeclaration, prefix: string): Comma
     keys: first === 'key' ? firstKey : undefined,
     ...short,
     name,
-    group: 'module',
+    group: family.group ?? 'module',
     module: family.module,
-    flags: [...flags, 'module'],
+    flags: family.module === undefined ? flags : [...flags, 'module'],
     categories: [family.category, ...(short.categories ?? [])],
     subcommands: subcommands?.map((sub) => declare(family, sub, `${name}|`)),
     run: subcommands === undefined ? run : undefined,

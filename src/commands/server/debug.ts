@@ -6,7 +6,8 @@
  */
 
 import type { Dict } from '../../datastructs/dict.js';
-import { encodingName, isObject } from '../../keyspace/kinds.js';
+import { isObject } from '../../keyspace/kinds.js';
+import { encodingOf } from '../../keyspace/type-of.js';
 import { NO_CONFIG_FILE, NO_SUCH_KEY } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -281,7 +282,7 @@ function object(call: Call): void {
   const address = (db.dict.blockOf(e) >>> 0).toString(16);
   reply.status(
     `Value at:0x${address} refcount:${isShared(call, e) ? SHARED_REFCOUNT : 1} ` +
-      `encoding:${encodingName(db.kind(e))} serializedlength:${serializedLength(call, e)} ` +
+      `encoding:${encodingOf(db, e)} serializedlength:${serializedLength(call, e)} ` +
       `lru:${clock} lru_seconds_idle:${(db.clock - clock) & CLOCK_MASK}` +
       quicklistFacts(db, e),
   );

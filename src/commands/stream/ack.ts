@@ -1,5 +1,3 @@
-/** XACK: has entries no longer be pending. */
-import { NOT_FOUND } from '../../datastructs/rax.js';
 import { ID_KEY_BYTES, StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -35,10 +33,7 @@ export const xack: CommandSpec = {
     let acknowledged = 0;
     for (let i = 3; i < args.count; i++) {
       parseId(args, i, id).writeKey(idKey, 0);
-      const address = group.pending(idKey);
-      if (address === NOT_FOUND) continue;
-      group.drop(idKey, address);
-      acknowledged++;
+      if (group.acknowledge(idKey)) acknowledged++;
     }
     reply.int(acknowledged);
     call.dirty += acknowledged;

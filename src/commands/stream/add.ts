@@ -10,15 +10,18 @@ import { Kind } from '../../keyspace/kinds.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { ENTRY_MAX_BYTES, Stream } from '../../keyspace/stream/stream.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
-import { trimStream } from '../../keyspace/stream/trim.js';
 import type { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
+import type { Message } from './idempotent.js';
+import { answerRepeat, IDMP_ARG, messageAt, remember, takeIdmp } from './idempotent.js';
 import { parseNewId } from './ids.js';
 import { writeStream } from './lookup.js';
+import { mustObey } from './propagate.js';
+import { POLICY_ARG } from './references.js';
 import { replyId } from './reply.js';
 import { TRIM_ARGS, TrimOptions } from './trim-options.js';
 
@@ -28,6 +31,9 @@ const EXHAUSTED = new ReplyError(
 );
 const NOT_ABOVE = new ReplyError(
   'ERR The ID specified in XADD is equal or smaller than the target stream top item',
+);
+const IDMP_WITH_ID = new ReplyError(
+  'ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs',
 );
 const TOO_LARGE = new ReplyError('ERR Elements are too large to be stored');
 
@@ -59,6 +65,8 @@ export const xadd: CommandSpec = {
       optional: true,
       since: '6.2.0',
     },
+    { ...POLICY_ARG, since: '8.2.0' },
+    IDMP_ARG,
     { name: 'trim', type: 'block', optional: true, args: TRIM_ARGS },
     {
       name: 'id-selector',
@@ -87,6 +95,7 @@ export const xadd: CommandSpec = {
   run(call: Call) {
     const { args, db, reply } = call;
     let idAt = 2;
+    let idmpAt = 0;
     let trim: TrimOptions | undefined;
     let creates = true;
     if (!args.is(2, '*')) {
@@ -95,10 +104,16 @@ export const xadd: CommandSpec = {
         const taken = trim.take(idAt);
         if (taken !== 0) idAt = taken;
         else if (args.is(idAt, 'NOMKSTREAM')) creates = false;
-        else break;
+        else {
+          const last = takeIdmp(args, idAt, idmpAt);
+          if (last === 0) break;
+          idmpAt = idAt;
+          idAt = last;
+        }
       }
     }
     const source = idAt < args.count ? parseSource(args, idAt) : FROM_CLOCK;
+    if (idmpAt !== 0 && source !== FROM_CLOCK && !mustObey(call)) throw IDMP_WITH_ID;
     trim?.checkStrategy();
     trim?.checkLimit();
     const first = idAt + 1;
@@ -111,6 +126,9 @@ export const xadd: CommandSpec = {
       reply.nil();
       return;
     }
+    const message = idmpAt === 0 ? undefined : messageAt(args, idmpAt, first);
+    if (message !== undefined && source === FROM_CLOCK && answerRepeat(call, found, message))
+      return;
     makeId(call, found, source);
     checkSize(args, first);
     const stream = found ?? new Stream(db.arena);
@@ -124,13 +142,15 @@ export const xadd: CommandSpec = {
     }
     replyId(reply, newId);
     call.changed(1, EventClass.Stream, 'xadd');
-    const isTrimmed =
-      trim !== undefined && trim.thresholdAt !== 0 && trimStream(stream, trim.target()) > 0;
+    if (message !== undefined) remember(call, stream, message, newId);
+    const trimsApart = trim?.heedsGroups;
+    if (trimsApart) propagate(call, idAt, NOT_TRIMMED, message);
+    const isTrimmed = trim !== undefined && trim.run(stream) > 0;
     if (isTrimmed) call.notify(1, EventClass.Stream, 'xtrim');
     // Else its blocks are the database's, which counts them itself.
     if (stream.home.owned) db.settle(stream);
-    if (source !== GIVEN || idAt > 2)
-      propagate(call, idAt, isTrimmed ? stream.length : NOT_TRIMMED);
+    if (!trimsApart && (source !== GIVEN || idAt > 2))
+      propagate(call, idAt, isTrimmed ? stream.length : NOT_TRIMMED, message);
   },
 };
 
@@ -190,10 +210,21 @@ function checkSize(args: Args, first: number): void {
  * The entry with its ID and, instead of options that Redis 5 does not know, the length that the stream
  * was trimmed to.
  */
-function propagate(call: Call, idAt: number, maxLength: Counter): void {
+function propagate(
+  call: Call,
+  idAt: number,
+  maxLength: Counter,
+  message: Message | undefined,
+): void {
   if (!call.propagating) return;
   const { args } = call;
   const request: (string | Uint8Array)[] = ['XADD', args.bytes(1)];
+  if (message !== undefined)
+    request.push(
+      'IDMP',
+      Buffer.from(message.producer, 'latin1'),
+      Buffer.from(message.name, 'latin1'),
+    );
   if (maxLength !== NOT_TRIMMED) request.push('MAXLEN', String(maxLength));
   request.push(newId.toString());
   for (let i = idAt + 1; i < args.count; i++) request.push(args.bytes(i));

@@ -7,14 +7,8 @@
 import { NOT_FOUND } from '../../datastructs/rax.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
-import { type Counter, plus } from '../../keyspace/stream/counter.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
-import {
-  deliveries,
-  deliveryTime,
-  setDeliveries,
-  setDeliveryTime,
-} from '../../keyspace/stream/pending.js';
+import { countDelivery, deliveryTime, setDeliveries } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { ID_KEY_BYTES, StreamId } from '../../keyspace/stream/stream-id.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
@@ -95,6 +89,8 @@ export const xclaim: CommandSpec = {
       propagateGroupId(call, 1, 2, group);
       call.dirty++;
     }
+    // Who waits with CLAIM may have less long to wait.
+    if (group.queue !== undefined) call.signalReady(1);
     reply.endDeferred(begun, 'array', claimed);
     stream.settleHome();
     call.db.settle(stream);
@@ -208,8 +204,7 @@ class Claim {
 
   /** Claims an entry. @returns whether it now is the consumer's */
   take(id: StreamId): boolean {
-    const { call, group, options, stream } = this;
-    const { arena } = stream.home;
+    const { call, group, options } = this;
     id.writeKey(idKey, 0);
     let address = group.pending(idKey);
     this.exists = this.cursor.begin(id, id).next();
@@ -225,7 +220,7 @@ class Claim {
       address = group.addUnowned(idKey, call.now);
     } else if (this.isTooFresh(address)) return false;
     group.give(idKey, address, this.consumer);
-    setDeliveryTime(arena, address, options.deliveredMs);
+    group.stamp(idKey, address, options.deliveredMs);
     this.count(address);
     this.consumer.activeTime = call.now;
     this.tell(id, address);
@@ -247,16 +242,15 @@ class Claim {
 
   private isTooFresh(address: number): boolean {
     const { minIdleMs } = this.options;
-    if (minIdleMs === 0) return false;
+    if (minIdleMs === 0 || this.group.ownerOf(address) === undefined) return false;
     return this.call.now - deliveryTime(this.stream.home.arena, address) < minIdleMs;
   }
 
   private count(address: number): void {
     const { arena } = this.stream.home;
     const { retryCount, justId } = this.options;
-    let count: Counter | undefined = retryCount;
-    if (count === undefined && !justId) count = plus(deliveries(arena, address), 1);
-    if (count !== undefined) setDeliveries(arena, address, count);
+    if (retryCount !== undefined) setDeliveries(arena, address, retryCount);
+    else if (!justId) countDelivery(arena, address);
   }
 
   private tell(id: StreamId, address: number): void {

@@ -7,13 +7,24 @@
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import { untilNul } from '../../text/c-string.js';
+import type { ArgSpec } from '../../server/api/declaration.js';
+import { parseUint64 } from '../../text/uint64.js';
 
 export const INVALID_ID = new ReplyError(
   'ERR Invalid stream ID specified as stream command argument',
 );
 const INVALID_START = new ReplyError('ERR invalid start ID for the interval');
 const INVALID_END = new ReplyError('ERR invalid end ID for the interval');
+
+export const IDS_ARG: ArgSpec = {
+  name: 'ids',
+  type: 'block',
+  token: 'IDS',
+  args: [
+    { name: 'numids', type: 'integer' },
+    { name: 'id', type: 'string', multiple: true },
+  ],
+};
 
 /** What a missing second part means. */
 export const FIRST_SEQ = 0;
@@ -23,7 +34,6 @@ export const LAST_SEQ = 1;
 const TEXT_MAX = 127;
 /** Digits of a part that a number holds exactly. */
 const EXACT_DIGITS = 15;
-const MAX_PART = 2n ** 64n - 1n;
 const WORD = 0x100000000;
 
 const DASH = 45;
@@ -36,6 +46,10 @@ const ZERO = 48;
 export function parseId(args: Args, i: number, id = new StreamId()): StreamId {
   if (!readId(args.buf, args.off(i), args.len(i), FIRST_SEQ, id)) throw INVALID_ID;
   return id;
+}
+
+export function parseIdList(args: Args, first: number, count: number): StreamId[] {
+  return Array.from({ length: count }, (_, k) => parseId(args, first + k));
 }
 
 /** Whether argument `i` is an ID, and that ID. */
@@ -123,7 +137,7 @@ function readId(
     id.seqHigh = (seq - id.seqLow) / WORD;
     return true;
   }
-  const big = readLong(buf, dash + 1, seqLen);
+  const big = parseUint64(buf, dash + 1, seqLen);
   if (big !== undefined) id.setSeq(big);
   return big !== undefined;
 }
@@ -135,7 +149,7 @@ function readMs(buf: Uint8Array, off: number, len: number, id: StreamId): boolea
     id.msHigh = (ms - id.msLow) / WORD;
     return true;
   }
-  const big = readLong(buf, off, len);
+  const big = parseUint64(buf, off, len);
   if (big !== undefined) id.setMs(big);
   return big !== undefined;
 }
@@ -150,16 +164,4 @@ function readDigits(buf: Uint8Array, off: number, len: number): number {
     value = value * 10 + digit;
   }
   return value;
-}
-
-/** What strtoull makes of a text, if it takes all of it. */
-function readLong(buf: Uint8Array, off: number, len: number): bigint | undefined {
-  const text = untilNul(Buffer.from(buf.subarray(off, off + len)).toString('latin1'));
-  const match = /^[ \t-\r]*([+-]?)(\d+)$/.exec(text);
-  if (match === null) return undefined;
-  // A canonical negative number is refused; one spelled otherwise wraps round, as in C.
-  if (/^-[1-9]/.test(text) && BigInt(text) >= -(2n ** 63n)) return undefined;
-  const magnitude = BigInt(match[2]!);
-  if (magnitude > MAX_PART) return undefined;
-  return match[1] === '-' ? BigInt.asUintN(64, -magnitude) : magnitude;
 }

@@ -2,18 +2,27 @@
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
+import type { Idempotency } from '../../keyspace/stream/idempotency.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import { replyCounter, replyEntry, replyId, replyProgress, replyRange } from './reply.js';
+import type { Call } from '../../server/api/call.js';
+import {
+  replyCounter,
+  replyEntry,
+  replyId,
+  replyOwner,
+  replyProgress,
+  replyRange,
+} from './reply.js';
 
 const FIRST = new StreamId();
 const LAST = StreamId.max();
 
-export function replyStream(reply: ReplyWriter, stream: Stream): void {
-  reply.map(10);
-  replyCommon(reply, stream);
+export function replyStream(call: Call, stream: Stream): void {
+  const { reply } = call;
+  replyCommon(call, stream, 3);
   reply.bulkText('groups');
   reply.int(stream.groups?.size ?? 0);
   const cursor = new EntryCursor().attach(stream);
@@ -24,9 +33,9 @@ export function replyStream(reply: ReplyWriter, stream: Stream): void {
 }
 
 /** @param count at most so many of each: entries, pending entries; 0: all */
-export function replyStreamFull(reply: ReplyWriter, stream: Stream, count: number): void {
-  reply.map(9);
-  replyCommon(reply, stream);
+export function replyStreamFull(call: Call, stream: Stream, count: number): void {
+  const { reply } = call;
+  replyCommon(call, stream, 2);
   reply.bulkText('entries');
   replyRange(reply, stream, FIRST, LAST, count);
   reply.bulkText('groups');
@@ -34,7 +43,14 @@ export function replyStreamFull(reply: ReplyWriter, stream: Stream, count: numbe
   for (const group of stream.groups ?? []) replyGroup(reply, stream, group, count);
 }
 
-function replyCommon(reply: ReplyWriter, stream: Stream): void {
+/**
+ * Begins the map. Clients of Redis 7 count its fields and refuse unknown ones: so those of Redis 8 are there only
+ * where their feature is used.
+ * @param more fields that follow
+ */
+function replyCommon({ now, reply }: Call, stream: Stream, more: number): void {
+  const facts = stream.idempotency === undefined ? [] : idempotencyFacts(stream.idempotency, now);
+  reply.map(7 + facts.length + more);
   reply.bulkText('length');
   reply.int(stream.length);
   reply.bulkText('radix-tree-keys');
@@ -49,6 +65,22 @@ function replyCommon(reply: ReplyWriter, stream: Stream): void {
   replyCounter(reply, stream.entriesAdded);
   reply.bulkText('recorded-first-entry-id');
   replyId(reply, stream.firstId);
+  for (const [name, value] of facts) {
+    reply.bulkText(name);
+    reply.int(value);
+  }
+}
+
+function idempotencyFacts(idempotency: Idempotency, nowMs: number): [string, number][] {
+  const { producers, messages } = idempotency.tracked(nowMs);
+  return [
+    ['idmp-duration', idempotency.durationS],
+    ['idmp-maxsize', idempotency.maxSize],
+    ['pids-tracked', producers],
+    ['iids-tracked', messages],
+    ['iids-added', idempotency.added],
+    ['iids-duplicates', idempotency.duplicates],
+  ];
 }
 
 function replyOne(reply: ReplyWriter, cursor: EntryCursor): void {
@@ -57,7 +89,8 @@ function replyOne(reply: ReplyWriter, cursor: EntryCursor): void {
 }
 
 function replyGroup(reply: ReplyWriter, stream: Stream, group: ConsumerGroup, count: number): void {
-  reply.map(7);
+  const { releasedCount } = group;
+  reply.map(releasedCount > 0 ? 8 : 7);
   reply.bulkText('name');
   reply.bulk(group.name, 0, group.name.length);
   reply.bulkText('last-delivered-id');
@@ -65,6 +98,10 @@ function replyGroup(reply: ReplyWriter, stream: Stream, group: ConsumerGroup, co
   replyProgress(reply, stream, group);
   reply.bulkText('pel-count');
   reply.int(group.pel.size);
+  if (releasedCount > 0) {
+    reply.bulkText('nacked-count');
+    reply.int(releasedCount);
+  }
   reply.bulkText('pending');
   replyPending(reply, stream, group, undefined, count);
   reply.bulkText('consumers');
@@ -112,10 +149,7 @@ function replyPending(
   for (let i = 0; ok && i < n; i++, ok = it.next()) {
     reply.array(consumer === undefined ? 4 : 3);
     replyId(reply, id.readKey(it.key, 0));
-    if (consumer === undefined) {
-      const { name } = group.ownerOf(it.value)!;
-      reply.bulk(name, 0, name.length);
-    }
+    if (consumer === undefined) replyOwner(reply, group.ownerOf(it.value));
     reply.int(deliveryTime(arena, it.value));
     replyCounter(reply, deliveries(arena, it.value));
   }

@@ -86,10 +86,10 @@ const stream: CommandSpec = {
   ],
   reply: { mapOf: 'any' },
   run(call: Call) {
-    const { args, reply } = call;
+    const { args } = call;
     const found = openStream(call);
     if (args.count === 3) {
-      replyStream(reply, found);
+      replyStream(call, found);
       return;
     }
     if ((args.count !== 4 && args.count !== 6) || !args.is(3, 'FULL')) throw badSubcommand(call);
@@ -99,7 +99,7 @@ const stream: CommandSpec = {
       const given = args.int(5);
       if (given >= 0) count = given;
     }
-    replyStreamFull(reply, found, count);
+    replyStreamFull(call, found, count);
   },
 };
 

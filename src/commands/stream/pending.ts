@@ -12,7 +12,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseEnd, parseStart } from './ids.js';
 import { consumerOf, requireGroup } from './lookup.js';
-import { replyCounter, replyId } from './reply.js';
+import { replyCounter, replyId, replyOwner } from './reply.js';
 
 export const xpending: CommandSpec = {
   name: 'xpending',
@@ -131,12 +131,12 @@ function replyPending(
   for (let ok = it.seekGe(key, 0, ID_KEY_BYTES); ok && n < count; ok = it.next()) {
     if (id.readKey(it.key, 0).compare(end) > 0) break;
     const idleMs = now - deliveryTime(arena, it.value);
-    if (minIdleMs !== 0 && idleMs < minIdleMs) continue;
-    const { name } = group.ownerOf(it.value)!;
+    const owner = group.ownerOf(it.value);
+    if (owner !== undefined && minIdleMs !== 0 && idleMs < minIdleMs) continue;
     reply.array(4);
     replyId(reply, id);
-    reply.bulk(name, 0, name.length);
-    reply.int(Math.max(0, idleMs));
+    replyOwner(reply, owner);
+    reply.int(owner === undefined ? -1 : Math.max(0, idleMs));
     replyCounter(reply, deliveries(arena, it.value));
     n++;
   }

@@ -12,6 +12,12 @@ import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import type { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Call } from '../../server/api/call.js';
+import { ClientFlag } from '../../server/api/client.js';
+
+/** Whether the command was propagated to here: by a master, or through the log. */
+export function mustObey(call: Call): boolean {
+  return (call.client.flags & ClientFlag.Master) !== 0;
+}
 
 /** Has nothing propagated but what `propagateAs` is given. */
 export function propagateOnlyEffects(call: Call): void {
@@ -31,11 +37,18 @@ export function propagateClaim(
   if (!call.propagating) return;
   const { args } = call;
   const { arena } = stream.home;
+  const owner = group.ownerOf(address);
+  if (owner === undefined) {
+    // A released entry that is no longer in the stream.
+    call.propagateAs('XACK', args.bytes(key), args.bytes(groupName), id.toString());
+    propagateGroupId(call, key, groupName, group);
+    return;
+  }
   call.propagateAs(
     'XCLAIM',
     args.bytes(key),
     args.bytes(groupName),
-    group.ownerOf(address)!.name,
+    owner.name,
     '0',
     id.toString(),
     'TIME',

@@ -2,16 +2,16 @@
  * XREADGROUP: entries of streams for one consumer of a group. `>` stands for entries that no
  * consumer of the group has got yet: they become this one's and are pending until acknowledged. Any
  * other ID asks for the consumer's own history: what is pending for it, behind that ID.
+ * With CLAIM, `>` first takes over what has been pending for long, for whomever.
  *
  * A consumer that is new is created by reading. What is propagated are the claims that came of it.
  */
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
-import { plus } from '../../keyspace/stream/counter.js';
-import { hasEntryBehind } from '../../keyspace/stream/edges.js';
+import { hasEntry, hasEntryBehind } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import { passEntry } from '../../keyspace/stream/lag.js';
-import { deliveries, setDeliveries, setDeliveryTime } from '../../keyspace/stream/pending.js';
+import { countDelivery, deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { ID_KEY_BYTES, StreamId } from '../../keyspace/stream/stream-id.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -34,6 +34,7 @@ import {
 } from './propagate.js';
 import {
   BLOCK_ARG,
+  CAP_ARGS,
   COUNT_ARG,
   parseReadOptions,
   type ReadOptions,
@@ -42,7 +43,8 @@ import {
   streamKeys,
   waitOrNull,
 } from './read-options.js';
-import { replyEntry, replyId } from './reply.js';
+import { ReadRoom } from './read-room.js';
+import { replyCounter, replyEntry, replyId } from './reply.js';
 
 const DOLLAR = new ReplyError(
   'ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this ' +
@@ -73,7 +75,9 @@ export const xreadgroup: CommandSpec = {
       ],
     },
     COUNT_ARG,
+    ...CAP_ARGS,
     BLOCK_ARG,
+    { name: 'min-idle-time', type: 'integer', token: 'CLAIM', optional: true, since: '8.4.0' },
     { name: 'noack', type: 'pure-token', token: 'NOACK', optional: true },
     STREAMS_ARG,
   ],
@@ -88,14 +92,15 @@ export const xreadgroup: CommandSpec = {
     const { reply } = call;
     let begun = NOT_BEGUN;
     let served = 0;
-    for (let k = 0; k < options.keys; k++) {
+    const room = new ReadRoom(reply, options);
+    for (let k = 0; k < options.keys && !room.isFull; k++) {
       const read = prepare(call, options, k, ids[k]!);
       if (read === undefined) continue;
       if (served++ === 0) begun = reply.beginDeferred();
-      serve(call, read);
+      serve(call, read, room);
     }
     if (served > 0) reply.endDeferred(begun, reply.resp3 ? 'map' : 'array', served);
-    else waitOrNull(call, options, true, undefined);
+    else waitOrNull(call, options, true, undefined, nextClaimInMs(call, options));
   },
 };
 
@@ -155,62 +160,126 @@ function prepare(
     if (!isToldByClaims) propagateConsumer(call, key, options.groupAt, consumer);
   }
   consumer.seenTime = call.now;
-  if (behind === undefined && !hasNews) return undefined;
+  if (behind === undefined && !hasNews) {
+    const { minIdleMs } = options;
+    if (minIdleMs === undefined || longestIdleMs(call, stream, group) < minIdleMs) return undefined;
+  }
   const start = new StreamId().copyFrom(behind ?? group.lastId);
   start.increment();
   return { key, options, stream, group, consumer, start, isHistory: behind !== undefined };
 }
 
-function serve(call: Call, read: GroupRead): void {
-  const { args, reply } = call;
-  if (!reply.resp3) reply.array(2);
-  reply.bulk(args.buf, args.off(read.key), args.len(read.key));
-  if (read.isHistory) serveHistory(call, read);
-  else serveNew(call, read);
+/** The pending entries that are still in the stream, the longest idle first. */
+function* idleEntries(call: Call, stream: Stream, group: ConsumerGroup) {
+  const queue = group.byIdleTime();
+  call.db.settle(stream);
+  for (const key of queue) {
+    const id = new StreamId().readKey(key, 0);
+    if (!hasEntry(stream, id)) continue;
+    const address = group.pending(key);
+    yield {
+      id,
+      key,
+      address,
+      idleMs: Math.max(0, call.now - deliveryTime(stream.home.arena, address)),
+    };
+  }
+}
+
+/** Negative if there is nothing to claim. */
+function longestIdleMs(call: Call, stream: Stream, group: ConsumerGroup): number {
+  return idleEntries(call, stream, group).next().value?.idleMs ?? -1;
+}
+
+/** When the first pending entry will be old enough for a reader who waits. */
+function nextClaimInMs(call: Call, options: ReadOptions): number | undefined {
+  if (options.minIdleMs === undefined || options.deadlineMs === undefined) return undefined;
+  let idleMs = -1;
+  for (let k = 0; k < options.keys; k++) {
+    const stream = streamAt(call, options.keysAt + k);
+    idleMs = Math.max(idleMs, longestIdleMs(call, stream, groupOf(call, stream, options.groupAt)!));
+  }
+  return idleMs < 0 ? undefined : options.minIdleMs - idleMs;
+}
+
+function serve(call: Call, read: GroupRead, room: ReadRoom): void {
+  room.begin(call.args, read.key);
+  if (read.isHistory) serveHistory(call, read, room);
+  else {
+    if (read.options.minIdleMs !== undefined) serveIdle(call, read, room);
+    serveNew(call, read, room);
+  }
+  room.end();
+  read.stream.settleHome();
+  call.db.settle(read.stream);
   call.dirty++;
 }
 
-/** Delivers entries that no consumer of the group has got. */
-function serveNew(call: Call, read: GroupRead): void {
-  const { stream, group, consumer, key, options } = read;
-  const { count, noAck, groupAt } = options;
+/** Takes over entries that have been pending for long enough. */
+function serveIdle(call: Call, read: GroupRead, room: ReadRoom): void {
+  const { stream, group, consumer, options } = read;
+  const { arena } = stream.home;
   const { reply } = call;
-  const begun = reply.beginDeferred();
+  const claimed = [];
+  for (const entry of idleEntries(call, stream, group)) {
+    if (!room.isOpen || entry.idleMs < options.minIdleMs!) break;
+    cursor.attach(stream).begin(entry.id, entry.id).next();
+    replyEntry(reply, cursor, 2);
+    reply.int(entry.idleMs);
+    replyCounter(reply, deliveries(arena, entry.address));
+    room.take();
+    claimed.push(entry);
+  }
+  // Only now: each goes to the end of the queue, and would be met again.
+  for (const { id, key, address } of claimed) {
+    group.give(key, address, consumer);
+    group.stamp(key, address, call.now);
+    countDelivery(arena, address);
+    consumer.activeTime = call.now;
+    propagateClaim(call, read.key, options.groupAt, stream, group, id, address);
+  }
+}
+
+/** Delivers entries that no consumer of the group has got. */
+function serveNew(call: Call, read: GroupRead, room: ReadRoom): void {
+  const { stream, group, consumer, key, options } = read;
+  const { noAck, groupAt } = options;
+  const { reply } = call;
+  if (group.lastId.isMax) return;
+  // With CLAIM: the idle time and the deliveries so far.
+  const zeros = options.minIdleMs === undefined ? 0 : 2;
+  const claimed = room.taken;
   cursor.attach(stream).begin(read.start, LAST);
-  let n = 0;
-  for (; (count === 0 || n < count) && cursor.next(); n++) {
+  for (; room.isOpen && cursor.next(); room.take()) {
     if (cursor.id.compare(group.lastId) > 0) passEntry(stream, group, cursor.id);
-    replyEntry(reply, cursor);
+    replyEntry(reply, cursor, zeros);
+    for (let i = 0; i < zeros; i++) reply.int(0);
     if (noAck) continue;
     cursor.id.writeKey(idKey, 0);
     const address = group.deliver(idKey, consumer, call.now);
     consumer.activeTime = call.now;
     propagateClaim(call, key, groupAt, stream, group, cursor.id, address);
   }
-  reply.endDeferred(begun, 'array', n);
-  if (noAck && n > 0) propagateGroupId(call, key, groupAt, group);
-  stream.settleHome();
-  call.db.settle(stream);
+  if (noAck && room.taken > claimed) propagateGroupId(call, key, groupAt, group);
+  // Who waits with CLAIM has something to wait for now.
+  if (group.queue !== undefined) call.signalReady(key);
 }
 
 /** Delivers entries again that are pending for the consumer. */
-function serveHistory(call: Call, read: GroupRead): void {
-  const { stream, consumer } = read;
-  const { count } = read.options;
+function serveHistory(call: Call, read: GroupRead, room: ReadRoom): void {
+  const { stream, group, consumer } = read;
   const { arena } = stream.home;
   const { reply } = call;
-  const begun = reply.beginDeferred();
   cursor.attach(stream);
   const it = new RaxIterator().attach(consumer.pel);
   read.start.writeKey(idKey, 0);
-  let n = 0;
   let ok = it.seekGe(idKey, 0, ID_KEY_BYTES);
-  for (; ok && (count === 0 || n < count); ok = it.next(), n++) {
+  for (; ok && room.isOpen; ok = it.next(), room.take()) {
     const id = new StreamId().readKey(it.key, 0);
     if (cursor.begin(id, id).next()) {
       replyEntry(reply, cursor);
-      setDeliveryTime(arena, it.value, call.now);
-      setDeliveries(arena, it.value, plus(deliveries(arena, it.value), 1));
+      group.stamp(it.key, it.value, call.now);
+      countDelivery(arena, it.value);
     } else {
       // Deleted from the stream, and still pending.
       reply.array(2);
@@ -218,7 +287,6 @@ function serveHistory(call: Call, read: GroupRead): void {
       reply.nilArray();
     }
   }
-  reply.endDeferred(begun, 'array', n);
 }
 
 // Scratch: what they hold means nothing between calls.

@@ -13,11 +13,22 @@ const GROUP_IN_XREAD = new ReplyError(
 const NOACK_IN_XREAD = new ReplyError(
   'ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.',
 );
+const CLAIM_IN_XREAD = new ReplyError(
+  'ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.',
+);
+const BAD_MIN_IDLE = new ReplyError('ERR min-idle-time is not an integer or out of range');
+const NEGATIVE_MIN_IDLE = new ReplyError('ERR min-idle-time must be a positive integer');
+const BELOW_COUNT = new ReplyError('ERR MAXCOUNT must be greater than or equal to COUNT');
 const NO_GROUP_OPTION = new ReplyError('ERR Missing GROUP option for XREADGROUP');
 
 export interface ReadOptions {
   /** At most so many entries of each stream; 0: all. */
   readonly count: number;
+  /** Of all streams together; 0: no limit. */
+  readonly maxCount: number;
+  readonly maxBytes: number;
+  /** Pending entries that are idle for so long come first; undefined: none do. */
+  readonly minIdleMs: number | undefined;
   readonly noAck: boolean;
   /** Until when to wait, Unix ms; 0: for ever. Undefined: not at all. */
   readonly deadlineMs: number | undefined;
@@ -34,6 +45,10 @@ export const COUNT_ARG: ArgSpec = {
   token: 'COUNT',
   optional: true,
 };
+export const CAP_ARGS: readonly ArgSpec[] = [
+  { name: 'maxcount', type: 'integer', token: 'MAXCOUNT', optional: true, since: '8.10.0' },
+  { name: 'maxsize', type: 'integer', token: 'MAXSIZE', optional: true, since: '8.10.0' },
+];
 export const BLOCK_ARG: ArgSpec = {
   name: 'milliseconds',
   type: 'integer',
@@ -59,11 +74,13 @@ export function streamKeys(from: number): KeySpec {
   };
 }
 
+const WITH_VALUE = ['BLOCK', 'COUNT', 'CLAIM', 'MAXCOUNT', 'MAXSIZE'];
+
 /** The keys where a group or consumer is called STREAMS, too. */
 export function readKeys(args: Args): readonly KeyPosition[] {
   let i = 1;
   for (; i < args.count && !args.is(i, 'STREAMS'); i++) {
-    if (args.is(i, 'BLOCK') || args.is(i, 'COUNT')) i++;
+    if (WITH_VALUE.some((word) => args.is(i, word))) i++;
     else if (args.is(i, 'GROUP')) i += 2;
     else if (!args.is(i, 'NOACK')) return [];
   }
@@ -80,6 +97,9 @@ function notInScripts(name: string): ReplyError {
 export function parseReadOptions(call: Call, isGroup: boolean): ReadOptions {
   const { args } = call;
   let count = 0;
+  let maxCount = 0;
+  let maxBytes = 0;
+  let minIdleMs: number | undefined;
   let noAck = false;
   let deadlineMs: number | undefined;
   let groupAt = 0;
@@ -101,11 +121,27 @@ export function parseReadOptions(call: Call, isGroup: boolean): ReadOptions {
     } else if (args.is(i, 'NOACK')) {
       if (!isGroup) throw NOACK_IN_XREAD;
       noAck = true;
+    } else if (args.is(i, 'CLAIM') && more > 0) {
+      if (!isGroup) throw CLAIM_IN_XREAD;
+      minIdleMs = args.int(++i, BAD_MIN_IDLE);
+      if (minIdleMs < 0) throw NEGATIVE_MIN_IDLE;
+    } else if (args.is(i, 'MAXCOUNT') && more > 0) {
+      maxCount = parseCap(args, ++i, 'MAXCOUNT');
+    } else if (args.is(i, 'MAXSIZE') && more > 0) {
+      maxBytes = parseCap(args, ++i, 'MAXSIZE');
     } else throw SYNTAX_ERROR;
   }
   if (keysAt === 0) throw SYNTAX_ERROR;
   if (isGroup && groupAt === 0) throw NO_GROUP_OPTION;
-  return { count, noAck, deadlineMs, groupAt, keysAt, keys: (args.count - keysAt) / 2 };
+  if (maxCount !== 0 && maxCount < count) throw BELOW_COUNT;
+  const keys = (args.count - keysAt) / 2;
+  return { count, maxCount, maxBytes, minIdleMs, noAck, deadlineMs, groupAt, keysAt, keys };
+}
+
+function parseCap(args: Args, i: number, name: string): number {
+  const cap = args.int(i);
+  if (cap < 1) throw new ReplyError(`ERR ${name} must be a positive integer`);
+  return cap;
 }
 
 /** Has the client wait for one of the streams to get more, or answers that there is nothing. */
@@ -114,6 +150,7 @@ export function waitOrNull(
   options: ReadOptions,
   onDeletion: boolean,
   request: Args | undefined,
+  retryInMs?: number,
 ): void {
   const { deadlineMs, keysAt } = options;
   if (deadlineMs === undefined || !call.canBlock) {
@@ -121,7 +158,7 @@ export function waitOrNull(
     return;
   }
   const keys = Array.from({ length: options.keys }, (_, k) => keysAt + k);
-  const wait = { keys, deadlineMs, nullReply: 'array', onDeletion } as const;
+  const wait = { keys, deadlineMs, nullReply: 'array', onDeletion, retryInMs } as const;
   call.blockOnKeys(request === undefined ? wait : { ...wait, request });
 }
 

@@ -4,6 +4,7 @@
  * Its reply is a map from streams to entries; streams that have nothing new are left out.
  */
 import { hasEntryBehind } from '../../keyspace/stream/edges.js';
+import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -12,6 +13,7 @@ import { parseId } from './ids.js';
 import { readStream, streamAt } from './lookup.js';
 import {
   BLOCK_ARG,
+  CAP_ARGS,
   COUNT_ARG,
   parseReadOptions,
   type ReadOptions,
@@ -21,7 +23,8 @@ import {
   waitOrNull,
   withoutDollars,
 } from './read-options.js';
-import { replyRange } from './reply.js';
+import { ReadRoom } from './read-room.js';
+import { replyEntry, replyRange } from './reply.js';
 
 const NEW_ONLY_IN_GROUP = new ReplyError(
   'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
@@ -37,7 +40,7 @@ export const xread: CommandSpec = {
   arity: -4,
   flags: ['blocking', 'readonly'],
   keys: [streamKeys(1)],
-  args: [COUNT_ARG, BLOCK_ARG, STREAMS_ARG],
+  args: [COUNT_ARG, ...CAP_ARGS, BLOCK_ARG, STREAMS_ARG],
   reply: {
     oneOf: [
       { mapOf: { arrayOf: { tuple: ['bulk', { arrayOf: 'bulk' }] } } },
@@ -54,6 +57,10 @@ export const xread: CommandSpec = {
     for (let k = 0; k < options.keys; k++) {
       const stream = readStream(call, options.keysAt + k);
       if (stream !== undefined && hasEntryBehind(stream, ids[k]!)) served.push(k);
+    }
+    if (served.length > 0 && (options.maxCount !== 0 || options.maxBytes !== 0)) {
+      serveCapped(call, options, served, ids);
+      return;
     }
     if (served.length > 0) {
       if (reply.resp3) reply.map(served.length);
@@ -92,4 +99,23 @@ function serve(call: Call, options: ReadOptions, k: number, id: StreamId): void 
   reply.bulk(args.buf, args.off(key), args.len(key));
   id.increment();
   replyRange(reply, stream, id, LAST, options.count);
+}
+
+/** As `serve`, of all streams that have news, as long as there is room. */
+function serveCapped(call: Call, options: ReadOptions, served: number[], ids: StreamId[]): void {
+  const { args, reply } = call;
+  const room = new ReadRoom(reply, options);
+  const cursor = new EntryCursor();
+  const begun = reply.beginDeferred();
+  let n = 0;
+  for (; n < served.length && !room.isFull; n++) {
+    const key = options.keysAt + served[n]!;
+    const start = ids[served[n]!]!;
+    start.increment();
+    cursor.attach(streamAt(call, key)).begin(start, LAST);
+    for (room.begin(args, key); room.isOpen && cursor.next(); room.take())
+      replyEntry(reply, cursor);
+    room.end();
+  }
+  reply.endDeferred(begun, reply.resp3 ? 'map' : 'array', n);
 }

@@ -1,4 +1,6 @@
 /** Entries, IDs and counters as replies. */
+
+import type { Consumer } from '../../keyspace/stream/consumer-group.js';
 import { type ConsumerGroup, ENTRIES_READ_UNKNOWN } from '../../keyspace/stream/consumer-group.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
@@ -7,10 +9,16 @@ import type { Stream } from '../../keyspace/stream/stream.js';
 import { ID_TEXT_BYTES, type StreamId } from '../../keyspace/stream/stream-id.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 
-/** An entry: its ID, and its fields and values in one array. */
-export function replyEntry(reply: ReplyWriter, at: EntryCursor): void {
+/** The name of a pending entry's consumer; empty if it was released. */
+export function replyOwner(reply: ReplyWriter, owner: Consumer | undefined): void {
+  if (owner === undefined) reply.bulkText('');
+  else reply.bulk(owner.name, 0, owner.name.length);
+}
+
+/** An entry: its ID, and its fields and values in one array. @param more elements that the caller adds */
+export function replyEntry(reply: ReplyWriter, at: EntryCursor, more = 0): void {
   const { lp, fields } = at;
-  reply.array(2);
+  reply.array(2 + more);
   replyId(reply, at.id);
   reply.array(2 * fields);
   for (let i = 0; i < fields; i++) {

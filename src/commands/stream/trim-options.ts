@@ -1,11 +1,15 @@
 /** `MAXLEN | MINID [= | ~] threshold [LIMIT count]`, which XADD and XTRIM take. */
+
+import type { Stream } from '../../keyspace/stream/stream.js';
 import type { StreamId } from '../../keyspace/stream/stream-id.js';
-import type { TrimTarget } from '../../keyspace/stream/trim.js';
+import { trimStream } from '../../keyspace/stream/trim.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { ClientFlag } from '../../server/api/client.js';
 import type { ArgSpec } from '../../server/api/command.js';
 import { parseId } from './ids.js';
+import { mustObey } from './propagate.js';
+import type { Policy } from './references.js';
+import { policyAt, trimByPolicy } from './references.js';
 
 const TWO_STRATEGIES = new ReplyError(
   'ERR syntax error, MAXLEN and MINID options at the same time are not compatible',
@@ -51,6 +55,7 @@ export const TRIM_ARGS: readonly ArgSpec[] = [
 export class TrimOptions {
   /** The argument that holds the threshold; 0: no trimming is asked for. */
   thresholdAt = 0;
+  private policy: Policy | undefined = undefined;
   private maxLength = 0;
   private minId: StreamId | undefined = undefined;
   private isApproximate = false;
@@ -62,7 +67,7 @@ export class TrimOptions {
   /** @returns the number of the last argument taken, 0 if none of these options begins at `i` */
   take(i: number): number {
     const { args } = this.call;
-    if (i + 1 >= args.count) return 0;
+    if (i + 1 >= args.count) return this.takePolicy(i);
     if (args.is(i, 'MAXLEN')) {
       const at = this.takeOperator(i);
       this.maxLength = args.int(at);
@@ -74,7 +79,7 @@ export class TrimOptions {
       this.minId = parseId(args, at);
       return at;
     }
-    if (!args.is(i, 'LIMIT')) return 0;
+    if (!args.is(i, 'LIMIT')) return this.takePolicy(i);
     this.limit = args.int(i + 1);
     if (this.limit < 0) throw NEGATIVE_LIMIT;
     this.hasLimit = true;
@@ -86,15 +91,30 @@ export class TrimOptions {
     if (this.limit !== 0 && this.thresholdAt === 0) throw LIMIT_ALONE;
   }
 
-  /** What to trim to, once all options are known; `checkLimit` before. */
-  target(): TrimTarget {
+  /** Whether groups have a part in it. Then `run` propagates what it does. */
+  get heedsGroups(): boolean {
+    return this.policy === 'DELREF' || this.policy === 'ACKED';
+  }
+
+  /** Trims, once all options are known and checked. @returns how many entries were removed */
+  run(stream: Stream): number {
+    if (this.thresholdAt === 0) return 0;
     const { maxLength, minId, isApproximate } = this;
-    return { maxLength, minId, isApproximate, limit: this.effectiveLimit() };
+    const target = { maxLength, minId, isApproximate, limit: this.effectiveLimit() };
+    return this.heedsGroups
+      ? trimByPolicy(this.call, stream, target, this.policy!)
+      : trimStream(stream, target);
   }
 
   /** Refuses a LIMIT of an exact trim, except from those that must be obeyed. */
   checkLimit(): void {
-    if (this.hasLimit && !this.isApproximate && !this.mustObey) throw LIMIT_OF_EXACT;
+    if (this.hasLimit && !this.isApproximate && !mustObey(this.call)) throw LIMIT_OF_EXACT;
+  }
+
+  private takePolicy(i: number): number {
+    if (this.policy !== undefined) return 0;
+    this.policy = policyAt(this.call.args, i);
+    return this.policy === undefined ? 0 : i;
   }
 
   private takeOperator(i: number): number {
@@ -109,12 +129,8 @@ export class TrimOptions {
     return at;
   }
 
-  private get mustObey(): boolean {
-    return (this.call.client.flags & ClientFlag.Master) !== 0;
-  }
-
   private effectiveLimit(): number {
-    if (this.mustObey || !this.isApproximate) return 0;
+    if (mustObey(this.call) || !this.isApproximate) return 0;
     if (this.hasLimit) return this.limit;
     const limit = DEFAULT_LIMIT_NODES * this.call.keyspace.limits.streamNodeMaxEntries;
     return limit <= 0 ? DEFAULT_LIMIT : Math.min(limit, DEFAULT_LIMIT_MAX);

@@ -4,7 +4,6 @@ import type { Counter } from '../../keyspace/stream/counter.js';
 import { counter } from '../../keyspace/stream/counter.js';
 import { deleteEntry, lastEntryId, updateFirstId } from '../../keyspace/stream/edges.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
-import { trimStream } from '../../keyspace/stream/trim.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -12,6 +11,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseId } from './ids.js';
 import { writeStream } from './lookup.js';
+import { POLICY_ARG } from './references.js';
 import { TRIM_ARGS, TrimOptions } from './trim-options.js';
 
 const NO_STRATEGY = new ReplyError(
@@ -42,7 +42,7 @@ export const xtrim: CommandSpec = {
   keys: [oneKey(['RW', 'delete'])],
   args: [
     { name: 'key', type: 'key', keySpec: 0 },
-    { name: 'trim', type: 'block', args: TRIM_ARGS },
+    { name: 'trim', type: 'block', args: [...TRIM_ARGS, { ...POLICY_ARG, since: '8.2.0' }] },
   ],
   history: [['6.2.0', 'Takes `MINID` and `LIMIT`.']],
   tips: ['nondeterministic_output'],
@@ -58,12 +58,13 @@ export const xtrim: CommandSpec = {
     if (trim.thresholdAt === 0) throw NO_STRATEGY;
     trim.checkLimit();
     const stream = writeStream(call, 1);
-    const removed = stream === undefined ? 0 : trimStream(stream, trim.target());
+    const removed = stream === undefined ? 0 : trim.run(stream);
     reply.int(removed);
     if (stream === undefined || removed === 0) return;
     call.changed(1, EventClass.Stream, 'xtrim');
     call.dirty += removed - 1;
     call.db.settle(stream);
+    if (trim.heedsGroups) return;
     // What was done, not how: Redis 5 knows this form, too.
     call.propagateAs('XTRIM', args.bytes(1), 'MAXLEN', String(stream.length));
   },

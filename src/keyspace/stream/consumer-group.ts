@@ -6,8 +6,8 @@
  *     stream  ... 1-0  2-0  3-0  4-0  5-0 ... │ new: goes to whoever asks first
  *     pending     1-0 -> Alice     4-0 -> Bob ┘ 2-0, 3-0, 5-0 are acknowledged
  *
- * Invariant: an ID is in the group's list if and only if it is in the list of exactly one of its
- * consumers, and both refer to the same block (pending.ts).
+ * Invariant: an ID in a consumer's list is in the group's too, and in no other consumer's; both refer to the same
+ * block (pending.ts). One that is in the group's list alone was released (XNACK), and its delivery time is 0.
  *
  * Source: https://redis.io/docs/latest/develop/data-types/streams/#consumer-groups
  */
@@ -18,6 +18,7 @@ import { RaxIterator } from '../../datastructs/rax-iterator.js';
 import type { Counter } from './counter.js';
 import { evacuateTree } from './evacuate-tree.js';
 import type { StreamHome } from './home.js';
+import { IdleQueue } from './idle-queue.js';
 import { type Named, NameIndex } from './name-index.js';
 import {
   addPending,
@@ -64,6 +65,8 @@ export class ConsumerGroup implements Named {
   readonly lastId = new StreamId();
   /** How many entries the group has passed since the stream began, or ENTRIES_READ_UNKNOWN. */
   entriesRead: Counter = ENTRIES_READ_UNKNOWN;
+  /** From the first `byIdleTime` on. */
+  queue: IdleQueue | undefined = undefined;
 
   constructor(
     readonly name: Uint8Array,
@@ -75,7 +78,7 @@ export class ConsumerGroup implements Named {
 
   /** Bytes of its blocks. */
   get blockBytes(): number {
-    let bytes = this.pel.bytes + this.consumers.rax.bytes;
+    let bytes = this.pel.bytes + this.consumers.rax.bytes + (this.queue?.rax.bytes ?? 0);
     for (const consumer of this.consumers) bytes += consumer.pel.bytes;
     return bytes;
   }
@@ -91,7 +94,10 @@ export class ConsumerGroup implements Named {
   /** Removes a consumer and the entries that are pending for it. */
   removeConsumer(consumer: Consumer): void {
     const it = new RaxIterator().attach(consumer.pel);
-    for (let ok = it.first(); ok; ok = it.next()) this.pel.remove(it.key, 0, it.len);
+    for (let ok = it.first(); ok; ok = it.next()) {
+      this.queue?.remove(it.key, it.value);
+      this.pel.remove(it.key, 0, it.len);
+    }
     this.freeList(consumer.pel);
     this.consumers.remove(consumer);
     this.home.consumers--;
@@ -120,20 +126,22 @@ export class ConsumerGroup implements Named {
     if (before !== NOT_FOUND) {
       freePending(arena, address);
       this.give(key, before, consumer);
-      setDeliveryTime(arena, before, nowMs);
+      this.stamp(key, before, nowMs);
       setDeliveries(arena, before, 1);
       return before;
     }
     this.home.pending++;
+    this.queue?.add(key, address);
     consumer.pel.set(key, 0, ID_KEY_BYTES, address);
     return address;
   }
 
-  /** Makes an entry pending for nobody as yet: `give` must follow. @returns its block */
+  /** Makes an entry pending for nobody as yet: `give` or `release` must follow. @returns its block */
   addUnowned(key: Uint8Array, nowMs: number): number {
     const address = addPending(this.home.arena, NO_CONSUMER, nowMs);
     this.pel.set(key, 0, ID_KEY_BYTES, address);
     this.home.pending++;
+    this.queue?.add(key, address);
     return address;
   }
 
@@ -146,8 +154,57 @@ export class ConsumerGroup implements Named {
     setPendingConsumer(this.home.arena, address, consumer.index);
   }
 
+  /** Says when a pending entry was delivered. */
+  stamp(key: Uint8Array, address: number, ms: number): void {
+    this.queue?.remove(key, address);
+    setDeliveryTime(this.home.arena, address, ms);
+    this.queue?.add(key, address);
+  }
+
+  /** Takes a pending entry from its consumer: anybody may claim it at once. */
+  release(key: Uint8Array, address: number): void {
+    this.byIdleTime();
+    this.ownerOf(address)?.pel.remove(key, 0, ID_KEY_BYTES);
+    setPendingConsumer(this.home.arena, address, NO_CONSUMER);
+    this.stamp(key, address, 0);
+  }
+
+  get releasedCount(): number {
+    if (this.queue === undefined) return 0;
+    let count = this.pel.size;
+    for (const { pel } of this.consumers.inAnyOrder()) count -= pel.size;
+    return count;
+  }
+
+  /** The keys of the released entries, in the order of their release. */
+  *released(): Generator<Uint8Array> {
+    let left = this.releasedCount;
+    for (const key of this.queue ?? []) {
+      if (left === 0) return;
+      if (this.ownerOf(this.pending(key)) !== undefined) continue;
+      left--;
+      yield key;
+    }
+  }
+
+  byIdleTime(): IdleQueue {
+    if (this.queue !== undefined) return this.queue;
+    this.queue = new IdleQueue(this.home);
+    const it = new RaxIterator().attach(this.pel);
+    for (let ok = it.first(); ok; ok = it.next()) this.queue.add(it.key, it.value);
+    return this.queue;
+  }
+
+  /** @returns whether the entry was pending */
+  acknowledge(key: Uint8Array): boolean {
+    const address = this.pending(key);
+    if (address !== NOT_FOUND) this.drop(key, address);
+    return address !== NOT_FOUND;
+  }
+
   /** Has an entry no longer be pending. */
   drop(key: Uint8Array, address: number): void {
+    this.queue?.remove(key, address);
     this.ownerOf(address)?.pel.remove(key, 0, ID_KEY_BYTES);
     this.pel.remove(key, 0, ID_KEY_BYTES);
     freePending(this.home.arena, address);
@@ -156,6 +213,7 @@ export class ConsumerGroup implements Named {
 
   /** Frees all blocks. */
   clear(): void {
+    this.queue?.rax.clear(ignore);
     for (const consumer of this.consumers) consumer.pel.clear(ignore);
     this.home.consumers -= this.consumers.size;
     this.consumers.rax.clear(ignore);
@@ -182,6 +240,7 @@ export class ConsumerGroup implements Named {
     copy.index = this.index;
     copy.lastId.copyFrom(this.lastId);
     copy.entriesRead = this.entriesRead;
+    copy.queue = this.queue?.copy(home);
     home.pending += pel.size;
     home.consumers += consumers.size;
     return copy;
@@ -198,6 +257,7 @@ export class ConsumerGroup implements Named {
       return copy;
     };
     this.pel.rehome(arena, move);
+    this.queue?.rax.rehome(arena, (value) => value);
     this.consumers.rax.rehome(arena, (value) => value);
     for (const consumer of this.consumers) {
       consumer.pel.rehome(arena, (address) => moved.get(address)!);
@@ -209,6 +269,7 @@ export class ConsumerGroup implements Named {
     yield* evacuateTree(this.pel, count, (key, address) => this.moveBlock(key, address));
     for (const { pel } of this.consumers.inAnyOrder()) yield* evacuateTree(pel, count, ignore);
     yield* evacuateTree(this.consumers.rax, count, ignore);
+    if (this.queue !== undefined) yield* evacuateTree(this.queue.rax, count, ignore);
   }
 
   /** Moves a pending entry's block, if its segment is being emptied. */

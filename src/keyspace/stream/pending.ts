@@ -1,13 +1,14 @@
 /**
  * An entry that was delivered and not yet acknowledged (Redis: NACK): a block of six words.
  *
- *     | delivery time, ms: low, high | deliveries: low, high | consumer | unused |
+ *     | delivery time, ms: low, high | deliveries: low, high | consumer | turn |
  *
  * The group's list of pending entries and the consumer's are radix trees from the entry's ID to the
  * address of this block, which both share. The consumer is its number in the group.
  */
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/arena.js';
-import { type Counter, counter } from './counter.js';
+import { INT64_MAX } from '../../text/int64.js';
+import { type Counter, counter, plus } from './counter.js';
 
 export const PENDING_BYTES = blockBytes(24);
 
@@ -15,7 +16,8 @@ const WORD = 0x100000000;
 const TIME = 0;
 const COUNT = 2;
 const CONSUMER = 4;
-/** Consumer number of an entry that nobody owns yet. */
+const TURN = 5;
+/** Consumer number of an entry that nobody owns. */
 export const NO_CONSUMER = -1;
 
 /** A new block: delivered once, now. @returns its address */
@@ -67,6 +69,12 @@ export function setDeliveries(arena: Arena, address: number, count: Counter): vo
   }
 }
 
+/** Counts one delivery more. The greatest number stays: it marks an entry that nobody can process. */
+export function countDelivery(arena: Arena, address: number): void {
+  const count = deliveries(arena, address);
+  if (count !== INT64_MAX) setDeliveries(arena, address, plus(count, 1));
+}
+
 /** The number of the consumer that owns it, or NO_CONSUMER. */
 export function pendingConsumer(arena: Arena, address: number): number {
   return arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + CONSUMER]!;
@@ -74,6 +82,15 @@ export function pendingConsumer(arena: Arena, address: number): number {
 
 export function setPendingConsumer(arena: Arena, address: number, consumer: number): void {
   arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + CONSUMER] = consumer;
+}
+
+/** Its place among those of the same time (idle-queue.ts). */
+export function pendingTurn(arena: Arena, address: number): number {
+  return arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + TURN]!;
+}
+
+export function setPendingTurn(arena: Arena, address: number, turn: number): void {
+  arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + TURN] = turn;
 }
 
 /** A copy of a block in another arena. @returns its address */

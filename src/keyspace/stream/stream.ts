@@ -27,6 +27,7 @@ import { CONSUMER_BYTES, ConsumerGroup, GROUP_BYTES } from './consumer-group.js'
 import { type Counter, plus } from './counter.js';
 import { evacuateTree } from './evacuate-tree.js';
 import { StreamHome } from './home.js';
+import type { Idempotency } from './idempotency.js';
 import {
   changeCounts,
   countIn,
@@ -67,6 +68,7 @@ export class Stream implements OwnedObject, NodeOwner {
   /** Entries that were ever added. */
   entriesAdded: Counter = DOUBLE_FIELD;
   groups: NameIndex<ConsumerGroup> | undefined = undefined;
+  idempotency: Idempotency | undefined = undefined;
 
   /** The last node: its block and the bytes of that, its key. */
   tail = 0;
@@ -196,6 +198,26 @@ export class Stream implements OwnedObject, NodeOwner {
     this.groups!.remove(group);
   }
 
+  get hasReleased(): boolean {
+    for (const group of this.groups?.inAnyOrder() ?? []) if (group.releasedCount > 0) return true;
+    return false;
+  }
+
+  /** Whether every group has passed this ID. */
+  isReadByAll(id: StreamId): boolean {
+    for (const { lastId } of this.groups?.inAnyOrder() ?? [])
+      if (id.compare(lastId) > 0) return false;
+    return true;
+  }
+
+  /** Whether some group has yet to read or to acknowledge this ID. */
+  isNeeded(id: StreamId): boolean {
+    id.writeKey(scratchKey, 0);
+    for (const group of this.groups?.inAnyOrder() ?? [])
+      if (group.pending(scratchKey) !== NOT_FOUND) return true;
+    return !this.isReadByAll(id);
+  }
+
   /** Has the stream move to an arena of its own if it has become too big; after adding to groups. */
   settleHome(): void {
     if (this.home.isCramped) this.moveOut();
@@ -203,9 +225,14 @@ export class Stream implements OwnedObject, NodeOwner {
 
   // ---- as an object of a database
 
+  get needsRedis8(): boolean {
+    return this.idempotency !== undefined || this.hasReleased;
+  }
+
   get memoryBytes(): number {
     let bytes = STREAM_BYTES + this.home.consumers * CONSUMER_BYTES;
     if (this.groups !== undefined) bytes += this.groups.size * GROUP_BYTES;
+    if (this.idempotency !== undefined) bytes += this.idempotency.memoryBytes;
     return this.home.owned ? bytes + this.home.arena.usedBytes : bytes;
   }
 
@@ -231,6 +258,7 @@ export class Stream implements OwnedObject, NodeOwner {
     copy.maxDeletedId.copyFrom(this.maxDeletedId);
     copy.entriesAdded = this.entriesAdded;
     copy.groups = this.groups?.copy(home.arena, (group) => group.copy(home));
+    copy.idempotency = this.idempotency?.copy();
     copy.findTail();
     return copy;
   }

@@ -41,11 +41,51 @@ export function trimStream(stream: Stream, target: TrimTarget): number {
       deleted += live;
       continue;
     }
-    if (!target.isApproximate) deleted += trimNode(stream, target, it.value, it.key);
+    if (!target.isApproximate) deleted += trimNode(stream, dueEntries(stream, target));
     break;
   }
   if (deleted > 0) updateFirstId(stream);
   return deleted;
+}
+
+/**
+ * Trims entry by entry, but for those that are spared. It looks no further than the node in which a plain trim
+ * would end, and is never approximate: a replica of Redis 8 must remove just what its master has removed.
+ * @returns the IDs that were removed
+ */
+export function trimEach(
+  stream: Stream,
+  target: TrimTarget,
+  spared: 'needed' | 'none',
+): StreamId[] {
+  const removed: StreamId[] = [];
+  it.attach(stream.nodes);
+  for (let ok = it.first(); ok && !isReached(stream, target); ok = it.next()) {
+    node.open(stream, it.value, it.key, 0);
+    const live = liveCount(lp);
+    if (target.limit !== 0 && removed.length + live > target.limit) break;
+    const isLast =
+      !isWholeDue(stream, target, live) ||
+      (spared === 'needed' && !stream.isReadByAll(lastIdOfNode()));
+    const flags: number[] = [];
+    cursor.attach(stream).begin(node.id, lastIdOfNode());
+    while (cursor.next() && !isKept(stream, target, flags.length)) {
+      if (spared === 'needed' && stream.isNeeded(cursor.id)) continue;
+      flags.push(cursor.flagsAt);
+      removed.push(new StreamId().copyFrom(cursor.id));
+    }
+    if (flags.length < live) trimNode(stream, flags);
+    else {
+      stream.removeNode(it.value, it.key);
+      stream.length -= live;
+    }
+    if (isLast) break;
+  }
+  if (removed.length > 0) {
+    stream.lastIdIsThere = false;
+    updateFirstId(stream);
+  }
+  return removed;
 }
 
 function isReached(stream: Stream, { minId, maxLength }: TrimTarget): boolean {
@@ -69,10 +109,8 @@ function lastIdOfNode(): StreamId {
   return lastId;
 }
 
-/** Marks a node's first entries as deleted. @returns how many */
-function trimNode(stream: Stream, target: TrimTarget, address: number, key: Uint8Array): number {
-  const flags = dueEntries(stream, target);
-  node.open(stream, address, key, 0);
+/** Marks entries of the open node as deleted. @returns how many */
+function trimNode(stream: Stream, flags: readonly number[]): number {
   // A flag keeps its size when it changes, so all positions stay as they are.
   for (const p of flags) lp.replaceByInteger(p, lp.integer(p) | DELETED);
   changeCounts(lp, -flags.length, flags.length);
@@ -81,18 +119,16 @@ function trimNode(stream: Stream, target: TrimTarget, address: number, key: Uint
 }
 
 /** Positions of the flags of the entries to be marked, which are all in the stream's first node. */
-function dueEntries(stream: Stream, { minId, maxLength }: TrimTarget): number[] {
+function dueEntries(stream: Stream, target: TrimTarget): number[] {
   const flags: number[] = [];
   cursor.attach(stream).begin(MIN, MAX);
-  while (cursor.next()) {
-    const isKept =
-      minId === undefined
-        ? stream.length - flags.length <= maxLength
-        : cursor.id.compare(minId) >= 0;
-    if (isKept) break;
-    flags.push(cursor.flagsAt);
-  }
+  while (cursor.next() && !isKept(stream, target, flags.length)) flags.push(cursor.flagsAt);
   return flags;
+}
+
+/** Whether the entry at the cursor stays. @param going entries before it that are about to go */
+function isKept(stream: Stream, { minId, maxLength }: TrimTarget, going: number): boolean {
+  return minId === undefined ? stream.length - going <= maxLength : cursor.id.compare(minId) >= 0;
 }
 
 const MIN = new StreamId();

@@ -11,6 +11,7 @@
  */
 
 import type { Disk } from '../disk.js';
+import { parseRdbHeader, RDB_HEADER_BYTES } from '../rdb/format.js';
 import { ExecScout } from './exec-scout.js';
 import { hidesCommands } from './hidden-commands.js';
 import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
@@ -44,7 +45,6 @@ export type FileVerdict =
  */
 export type FileStep = 'preamble' | 'ahead' | 'command' | 'end';
 
-const MAGIC = Buffer.from('REDIS');
 /** Of RDB data at a time: so much takes a third of a millisecond. */
 const CHUNK_BYTES = 32 * 1024;
 
@@ -184,6 +184,7 @@ const UNFINISHED: PreambleFault = { reason: 'the data end early', offset: 0, key
 
 /** Whether an open file begins with RDB data. */
 export function beginsWithRdb(files: Disk, fd: number): boolean {
-  const head = Buffer.alloc(MAGIC.length);
-  return files.read(fd, head, 0, head.length, 0) === head.length && head.equals(MAGIC);
+  const head = Buffer.alloc(RDB_HEADER_BYTES);
+  files.read(fd, head, 0, head.length, 0);
+  return parseRdbHeader(head) !== undefined;
 }

@@ -8,6 +8,8 @@
  *     XGROUP SETID key group lastID ENTRIESREAD n                   … if it is known; Redis 6.2 refuses it
  *     XCLAIM key group consumer 0 ID TIME ms RETRYCOUNT n JUSTID FORCE
  *     XGROUP CREATECONSUMER key group consumer                      for those with nothing pending
+ *     XNACK key group FAIL IDS 1 ID RETRYCOUNT n FORCE              for released entries
+ *     XCFGSET key …, XIDMPRECORD key producer message ID            if IDMP was used
  *
  * When consumers were last seen is in none of them and gets lost, as it does with Redis.
  */
@@ -18,6 +20,7 @@ import {
   ENTRIES_READ_UNKNOWN,
 } from '../../keyspace/stream/consumer-group.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
+import type { Idempotency } from '../../keyspace/stream/idempotency.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
@@ -57,6 +60,7 @@ export function* streamCommands(target: CommandTarget, stream: Stream): Steps {
   writer.integer(stream.entriesAdded);
   writer.raw(MAX_DELETED_ID);
   writer.id(stream.maxDeletedId);
+  if (stream.idempotency !== undefined) yield* records(target, stream.idempotency);
   if (stream.groups === undefined) return;
   for (const group of [...stream.groups]) yield* groupCommands(target, stream, group);
 }
@@ -101,6 +105,22 @@ function* groupCommands(target: CommandTarget, stream: Stream, group: ConsumerGr
     writer.raw(ENTRIES_READ);
     writer.integer(group.entriesRead);
   }
+  for (const key of group.released()) {
+    const id = new StreamId().readKey(key, 0);
+    const count = deliveries(stream.home.arena, group.pending(key));
+    yield* command(
+      target,
+      'XNACK',
+      group.name,
+      'FAIL',
+      'IDS',
+      '1',
+      `${id}`,
+      'RETRYCOUNT',
+      `${count}`,
+      'FORCE',
+    );
+  }
   for (const consumer of [...group.consumers]) {
     if (consumer.pel.size > 0) {
       yield* claims(target, stream, group, consumer);
@@ -112,6 +132,23 @@ function* groupCommands(target: CommandTarget, stream: Stream, group: ConsumerGr
     writer.bulk(consumer.name, 0, consumer.name.length);
     if (writer.out.length >= limit.at) yield;
   }
+}
+
+function* records(target: CommandTarget, idempotency: Idempotency): Steps {
+  const { durationS, maxSize } = idempotency;
+  yield* command(target, 'XCFGSET', 'IDMP-DURATION', `${durationS}`, 'IDMP-MAXSIZE', `${maxSize}`);
+  for (const [producer, message, id] of idempotency.records())
+    yield* command(target, 'XIDMPRECORD', producer, message, `${id}`);
+}
+
+/** A command that is rare. @param words behind the key; latin1 */
+function* command(target: CommandTarget, name: string, ...words: (string | Uint8Array)[]): Steps {
+  const { limit, writer } = target;
+  writer.raw(commandHead(2 + words.length, name));
+  target.writeKey();
+  for (const word of words)
+    writer.bulk(typeof word === 'string' ? Buffer.from(word, 'latin1') : word, 0, word.length);
+  if (writer.out.length >= limit.at) yield;
 }
 
 function* claims(

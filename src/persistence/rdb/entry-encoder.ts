@@ -13,6 +13,8 @@
  *              10   Redis 7.0          the listpacks as they are, but for sets, which go member by member
  *              11   Redis 7.2          sets too; when a stream's consumers were last active
  *              12   Redis 7.4          deadlines of a hash's fields
+ *              13   Redis 8.6          messages that a stream knows again
+ *              14   Redis 8.8          arrays; released entries of streams
  *
  * The encoder keeps to its target version, 10 unless told otherwise, so that Redis 7.0 can read what it
  * writes; what can't be said in it is said in the first version that can. `neededVersion` is what a
@@ -22,6 +24,7 @@
 import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
 import { idleSeconds, lfuCounter } from '../../keyspace/access-clock.js';
+import type { SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { Database } from '../../keyspace/database.js';
 import { FIELD_SLOT_BYTES, HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
@@ -33,8 +36,11 @@ import type { LargeString } from '../../keyspace/object-table.js';
 import type { DictSet } from '../../keyspace/set/dict-set.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
+import { ARRAY_TYPE } from '../../keyspace/type-of.js';
 import { ZsetReader } from '../../keyspace/zset/open.js';
 import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
+import { onDemand } from '../../platform/on-demand.js';
+import { writeArray } from './array-value.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { NodeContainer, RDB_VERSION_MIN, RdbOpcode, RdbType, RdbVersion } from './format.js';
 import { PartWriter } from './module-parts.js';
@@ -191,13 +197,17 @@ export class EntryEncoder {
       case Kind.Stream:
         return this.streamForm(db.objectOf(e) as Stream);
       case Kind.Module:
-        return RdbType.Module2;
+        return (db.objectOf(e) as ModuleValue).typeName === ARRAY_TYPE
+          ? RdbType.Array
+          : RdbType.Module2;
       default:
         return RdbType.String;
     }
   }
 
   private streamForm(stream: Stream): number {
+    if (stream.hasReleased) return RdbType.StreamListpacks5;
+    if (stream.idempotency !== undefined) return RdbType.StreamListpacks4;
     if (this.version >= RdbVersion.SetListpacks) return RdbType.StreamListpacks3;
     if (!this.isNamed && hasOwnActiveTimes(stream)) return RdbType.StreamListpacks3;
     const isOld = this.version < RdbVersion.Listpacks;
@@ -248,10 +258,13 @@ export class EntryEncoder {
         this.writeSmallHash(type, db, e);
         return;
       case Kind.Stream:
-        this.rest = writeStream(out, limit, db.objectOf(e) as Stream, type);
+        this.rest = writeStream(out, limit, db.objectOf(e) as Stream, type, db.limits);
         return;
       case Kind.Module:
-        this.rest = this.parts.value(db.objectOf(e) as ModuleValue);
+        this.rest =
+          type === RdbType.Array
+            ? onDemand(writeArray)(out, limit, db.objectOf(e) as SparseArray)
+            : this.parts.value(db.objectOf(e) as ModuleValue);
         return;
       case Kind.StringLarge:
         if (out.compresses === true) this.writeInline(db, e, 0);
@@ -326,6 +339,9 @@ const TYPE_VERSIONS: Readonly<Record<number, number>> = {
   [RdbType.StreamListpacks3]: RdbVersion.SetListpacks,
   [RdbType.HashMetadata]: RdbVersion.FieldExpiry,
   [RdbType.HashListpackEx]: RdbVersion.FieldExpiry,
+  [RdbType.StreamListpacks4]: RdbVersion.Idempotency,
+  [RdbType.StreamListpacks5]: RdbVersion.Arrays,
+  [RdbType.Array]: RdbVersion.Arrays,
 };
 
 /** A hash's listpack without the times, of which it has none. */

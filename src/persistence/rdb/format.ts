@@ -43,9 +43,22 @@ export const RdbType = {
   HashListpackExPreGa: 23,
   HashMetadata: 24,
   HashListpackEx: 25,
+  StreamListpacks4: 26,
+  StreamListpacks5: 27,
+  Array: 28,
+  /** Hashes whose fields are a template's, which stands before the values (DUMP) or is named by its number. */
+  HashTemplateListpack: 29,
+  HashTemplateListpackRef: 30,
+  HashTemplate: 31,
+  HashTemplateRef: 32,
+  /** From here on, Valkey has other types than Redis. */
+  ValkeyHash: 22,
 } as const;
 
 export const RdbOpcode = {
+  HashTemplate: 242,
+  /** In Valkey: slots that are being imported. */
+  KeyMeta: 243,
   SlotInfo: 244,
   Function2: 245,
   FunctionPreGa: 246,
@@ -90,13 +103,42 @@ export const RdbVersion = {
   SetListpacks: 11,
   /** Redis 7.4: deadlines of a hash's fields. */
   FieldExpiry: 12,
+  /** Redis 8.6: messages that a stream knows again. */
+  Idempotency: 13,
+  /** Redis 8.8: arrays, released entries of streams. */
+  Arrays: 14,
+  /** Redis 8.10: templates of hashes. Only read. */
+  Templates: 15,
+  /** Valkey 9: version 11 with its own deadlines of fields. Only read. */
+  Valkey: 80,
 } as const;
 
 export const RDB_VERSION_MIN = RdbVersion.Streams;
-export const RDB_VERSION_MAX = RdbVersion.FieldExpiry;
+export const RDB_VERSION_MAX = RdbVersion.Templates;
 
 export const RDB_MAGIC = 'REDIS';
 export const RDB_HEADER_BYTES = 9;
+
+export interface RdbHeader {
+  /** The version as it is written. */
+  readonly digits: string;
+  readonly version: number;
+  readonly isKnown: boolean;
+}
+
+/** Reads `REDIS0011` or `VALKEY080`. @returns undefined if the bytes begin otherwise */
+export function parseRdbHeader(bytes: Uint8Array): RdbHeader | undefined {
+  const text = Buffer.from(bytes.subarray(0, RDB_HEADER_BYTES)).toString('latin1');
+  const magic = [RDB_MAGIC, 'VALKEY'].find((word) => text.startsWith(word));
+  if (magic === undefined) return undefined;
+  const digits = text.slice(magic.length);
+  const version = Number.parseInt(digits, 10) || 0;
+  const isKnown =
+    magic === RDB_MAGIC
+      ? version >= RdbVersion.First && version <= RDB_VERSION_MAX
+      : version === RdbVersion.Valkey;
+  return { digits, version, isKnown };
+}
 
 /** Names of the types as redis-check-rdb prints them. */
 export const TYPE_NAMES: readonly (string | undefined)[] = [
@@ -126,6 +168,13 @@ export const TYPE_NAMES: readonly (string | undefined)[] = [
   'hash-listpack-ex-pre-release',
   'hash-metadata',
   'hash-listpack-ex',
+  'stream-v4',
+  'stream-v5',
+  'array',
+  'hash-template-listpack',
+  'hash-template-listpack-ref',
+  'hash-template',
+  'hash-template-ref',
 ];
 
 const MODULE_CHARACTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';

@@ -33,7 +33,7 @@ const BAD_HASH = 'Hash listpack integrity check failed.';
 
 /** Whether values of this type are one string. */
 export function isBlob(type: number): boolean {
-  return ((BLOBS >>> type) & 1) !== 0;
+  return type < 32 && ((BLOBS >>> type) & 1) !== 0;
 }
 
 const BLOBS =

@@ -21,6 +21,10 @@ export class LoadContext {
   db!: Database;
   /** Also look for members that are there twice (`sanitize-dump-payload`). */
   isDeep = false;
+  /** Whether types and opcodes are those of Valkey 9. */
+  isValkey = false;
+  /** The fields of the file's templates of hashes, by number. */
+  readonly templates = new Map<number, readonly Buffer[]>();
   /** Told of a value that is kept unread. */
   onUnread: ((type: string, version: number) => void) | undefined = undefined;
   /** Where the parts of a module's value are gathered. */

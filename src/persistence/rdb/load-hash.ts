@@ -2,7 +2,7 @@
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { LooseValue } from '../../keyspace/loose-value.js';
-import { RdbType } from './format.js';
+import { NO_EXPIRY, RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import { type LoadContext, ROOM_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
@@ -14,21 +14,20 @@ const PAIR_BYTES = 2;
 
 export class HashLoader implements ValueLoader {
   /** Fields to come; -1 before their number was read. */
-  private left = -1;
+  protected left = -1;
 
-  constructor(private readonly context: LoadContext) {}
+  constructor(protected readonly context: LoadContext) {}
 
   read(input: RdbInput): void {
     const { db, first, hash, second } = this.context;
     if (this.left < 0) {
-      const count = input.elements(PAIR_BYTES);
+      const count = this.readCount(input);
       hash.begin(db).expect(Math.min(count, ROOM_MAX));
       this.left = count;
     }
     for (; this.left > 0; this.left--) {
       input.mark();
-      input.string(first);
-      input.string(second);
+      this.readPair(input);
       if (!hash.set(first.buf, first.off, first.len, second.buf, second.off, second.len)) {
         throw input.fault('Duplicate hash fields detected');
       }
@@ -43,6 +42,16 @@ export class HashLoader implements ValueLoader {
     const { db, hash } = this.context;
     if (this.left >= 0 && hash.table !== undefined) db.discard(hash.table.dispose());
     hash.begin(db);
+  }
+
+  protected readCount(input: RdbInput): number {
+    return input.elements(PAIR_BYTES);
+  }
+
+  /** Into the context's `first` and `second`. */
+  protected readPair(input: RdbInput): void {
+    input.string(this.context.first);
+    input.string(this.context.second);
   }
 }
 
@@ -75,13 +84,7 @@ export class TimedHashLoader implements ValueLoader {
     const table = this.table!;
     for (; this.left > 0; this.left--) {
       input.mark();
-      const told = input.count();
-      const deadline = told === 0 ? 0 : told + this.base;
-      if (!(deadline >= 0 && deadline <= FIELD_DEADLINE_MAX)) {
-        throw input.fault(`invalid expireAt time: ${deadline}`);
-      }
-      input.string(first);
-      input.string(second);
+      const deadline = this.context.isValkey ? this.readValkeyField(input) : this.readField(input);
       if (table.find(first.buf, first.off, first.len, 0) !== 0) {
         throw input.fault('Duplicate hash fields detected');
       }
@@ -103,6 +106,27 @@ export class TimedHashLoader implements ValueLoader {
 
   drop(): void {
     if (this.table !== undefined) this.context.db.discard(this.table.dispose());
+  }
+
+  /** Field and value go into the context's `first` and `second`. @returns the deadline; 0: none */
+  private readField(input: RdbInput): number {
+    const told = input.count();
+    const deadline = told === 0 ? 0 : told + this.base;
+    if (!(deadline >= 0 && deadline <= FIELD_DEADLINE_MAX)) {
+      throw input.fault(`invalid expireAt time: ${deadline}`);
+    }
+    input.string(this.context.first);
+    input.string(this.context.second);
+    return deadline;
+  }
+
+  /** Valkey takes deadlines beyond the year 10,000: they become the last that there is here. */
+  private readValkeyField(input: RdbInput): number {
+    input.string(this.context.first);
+    input.string(this.context.second);
+    const told = input.int64();
+    if (told < NO_EXPIRY) throw input.fault(`invalid expireAt time: ${told}`);
+    return told === NO_EXPIRY ? 0 : Math.min(Math.max(told, 1), FIELD_DEADLINE_MAX);
   }
 
   private begin(input: RdbInput): void {

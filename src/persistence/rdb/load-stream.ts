@@ -8,6 +8,11 @@ import type { LooseValue } from '../../keyspace/loose-value.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { counter } from '../../keyspace/stream/counter.js';
 import { updateFirstId } from '../../keyspace/stream/edges.js';
+import {
+  IDMP_DURATION_MAX_S,
+  IDMP_SIZE_MAX,
+  Idempotency,
+} from '../../keyspace/stream/idempotency.js';
 import { entriesUpTo } from '../../keyspace/stream/lag.js';
 import { setDeliveries } from '../../keyspace/stream/pending.js';
 import { Stream } from '../../keyspace/stream/stream.js';
@@ -26,7 +31,11 @@ const Stage = {
   Pending: 4,
   Consumer: 5,
   Owned: 6,
-  End: 7,
+  ReleasedCount: 7,
+  Released: 8,
+  IdmpLimits: 9,
+  Idmp: 10,
+  End: 11,
 };
 
 export class StreamLoader implements ValueLoader {
@@ -39,8 +48,13 @@ export class StreamLoader implements ValueLoader {
   private groups = 0;
   private consumers = 0;
   private pending = 0;
-  /** Pending entries of the group that a consumer has taken. */
+  /** Pending entries of the group that a consumer has taken, or that were released. */
   private owned = 0;
+  private readonly released = new Set<number>();
+  /** Producers, and messages of this one, still to come. */
+  private producers = 0;
+  private messages = 0;
+  private producer = '';
   /** The greatest ID of all nodes. */
   private readonly greatest = new StreamId();
   private readonly id = new StreamId();
@@ -79,7 +93,7 @@ export class StreamLoader implements ValueLoader {
         return;
       case Stage.Counters:
         this.readCounters(input);
-        this.stage = this.groups > 0 ? Stage.Group : Stage.End;
+        this.nextGroup();
         return;
       case Stage.Group:
         this.readGroup(input);
@@ -99,6 +113,20 @@ export class StreamLoader implements ValueLoader {
         this.consumers--;
         this.stage = Stage.Owned;
         if (this.pending === 0) this.nextConsumer(input);
+        return;
+      case Stage.ReleasedCount:
+        this.pending = input.elements(ID_KEY_BYTES);
+        this.stage = Stage.Released;
+        return;
+      case Stage.Released:
+        if (this.pending > 0) this.readReleased(input);
+        else this.endGroup(input);
+        return;
+      case Stage.IdmpLimits:
+        this.readIdmpLimits(input);
+        return;
+      case Stage.Idmp:
+        this.readIdmp(input);
         return;
       default:
         this.readOwned(input);
@@ -184,7 +212,7 @@ export class StreamLoader implements ValueLoader {
     const { first } = this.context;
     input.string(first);
     const seen = input.int64();
-    const active = this.type === RdbType.StreamListpacks3 ? input.int64() : seen;
+    const active = this.type >= RdbType.StreamListpacks3 ? input.int64() : seen;
     const pending = input.elements(ID_KEY_BYTES);
     if (group.consumers.find(first.buf, first.off, first.len) !== undefined) {
       throw input.fault('Duplicate stream consumer detected.');
@@ -210,10 +238,72 @@ export class StreamLoader implements ValueLoader {
   private nextConsumer(input: RdbInput): void {
     this.stage = Stage.Consumer;
     if (this.consumers > 0) return;
+    if (this.type >= RdbType.StreamListpacks5) this.stage = Stage.ReleasedCount;
+    else this.endGroup(input);
+  }
+
+  private readReleased(input: RdbInput): void {
+    const { group, key, released } = this;
+    this.readKey(input);
+    const address = group.pending(key);
+    if (address === NOT_FOUND || group.ownerOf(address) !== undefined || released.has(address))
+      throw input.fault('a released entry is not pending, has a consumer, or is there twice');
+    released.add(address);
+    group.release(key, address);
+    this.owned++;
+    this.pending--;
+  }
+
+  private endGroup(input: RdbInput): void {
     if (this.owned !== this.group.pel.size) {
       throw input.fault('Stream CG PEL entry without consumer');
     }
-    this.stage = this.groups > 0 ? Stage.Group : Stage.End;
+    this.nextGroup();
+  }
+
+  private nextGroup(): void {
+    if (this.groups > 0) this.stage = Stage.Group;
+    else this.stage = this.type >= RdbType.StreamListpacks4 ? Stage.IdmpLimits : Stage.End;
+  }
+
+  private readIdmpLimits(input: RdbInput): void {
+    const durationS = input.count();
+    const maxSize = input.count();
+    if (durationS < 1 || durationS > IDMP_DURATION_MAX_S || maxSize < 1 || maxSize > IDMP_SIZE_MAX)
+      throw input.fault('the limits of IDMP are out of range');
+    this.producers = input.elements(2);
+    this.stream.idempotency = new Idempotency(durationS, maxSize);
+    this.stage = Stage.Idmp;
+  }
+
+  /** A message, a producer, or the counters at the end. */
+  private readIdmp(input: RdbInput): void {
+    const idempotency = this.stream.idempotency!;
+    if (this.messages > 0) {
+      const message = this.readName(input);
+      readId(input, this.id);
+      idempotency.add(this.producer, message, this.id);
+      this.messages--;
+    } else if (this.producers > 0) {
+      this.producer = this.readName(input);
+      this.messages = input.elements(3);
+      this.producers--;
+    } else {
+      idempotency.added = Math.min(input.count(), Number.MAX_SAFE_INTEGER);
+      idempotency.duplicates = Math.min(input.count(), Number.MAX_SAFE_INTEGER);
+      // Redis writes this part for every stream. Where it says nothing, the stream can go into older dumps.
+      const { limits } = this.context.db;
+      const { added, durationS, maxSize, producers } = idempotency;
+      const isUsual =
+        durationS === limits.streamIdmpDuration && maxSize === limits.streamIdmpMaxSize;
+      if (isUsual && added === 0 && producers.size === 0) this.stream.idempotency = undefined;
+      this.stage = Stage.End;
+    }
+  }
+
+  private readName(input: RdbInput): string {
+    input.string(this.context.first);
+    return copyOf(this.context.first.view()).toString('latin1');
   }
 
   private readKey(input: RdbInput): void {

@@ -1,5 +1,7 @@
 /** Reads values of any type: chooses who does. */
 import type { LooseValue } from '../../keyspace/loose-value.js';
+import { onDemand } from '../../platform/on-demand.js';
+import { ArrayLoader } from './array-value.js';
 import { RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import { isBlob, loadBlob } from './load-blob.js';
@@ -9,12 +11,14 @@ import { ListLoader } from './load-list.js';
 import { ModuleLoader } from './load-module.js';
 import { SetLoader } from './load-set.js';
 import { StreamLoader } from './load-stream.js';
+import { TemplateHashLoader } from './load-template.js';
 import { ZsetLoader } from './load-zset.js';
 import type { ValueLoader } from './value-loader.js';
 
 /** Whether this byte stands before a value of a key. */
-export function isValueType(type: number): boolean {
-  return type <= RdbType.Module2 || (type >= RdbType.HashZipmap && type <= RdbType.HashListpackEx);
+export function isValueType(type: number, { isValkey }: LoadContext): boolean {
+  const last = isValkey ? RdbType.ValkeyHash : RdbType.HashTemplateRef;
+  return type <= RdbType.Module2 || (type >= RdbType.HashZipmap && type <= last);
 }
 
 /** Reads a value that is one item. @throws SHORT, RdbFault */
@@ -57,7 +61,16 @@ export function loaderOf(type: number, input: RdbInput, context: LoadContext): V
     case RdbType.StreamListpacks:
     case RdbType.StreamListpacks2:
     case RdbType.StreamListpacks3:
+    case RdbType.StreamListpacks4:
+    case RdbType.StreamListpacks5:
       return new StreamLoader(type, context);
+    case RdbType.HashTemplate:
+    case RdbType.HashTemplateRef:
+    case RdbType.HashTemplateListpack:
+    case RdbType.HashTemplateListpackRef:
+      return new TemplateHashLoader(type, context);
+    case RdbType.Array:
+      return new (onDemand(ArrayLoader))(context);
     case RdbType.Module2:
       return new ModuleLoader(context);
     case RdbType.ModulePreGa:
@@ -74,7 +87,7 @@ export function loaderOf(type: number, input: RdbInput, context: LoadContext): V
 export function readValue(input: RdbInput, context: LoadContext, value: LooseValue): void {
   const type = input.byte();
   value.setNothing();
-  if (!isValueType(type)) throw input.fault(`Unknown RDB encoding type ${type}`);
+  if (!isValueType(type, context)) throw input.fault(`Unknown RDB encoding type ${type}`);
   if (isBlob(type)) {
     readBlob(type, input, context, value);
     return;

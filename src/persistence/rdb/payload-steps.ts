@@ -13,12 +13,12 @@ import { LooseValue } from '../../keyspace/loose-value.js';
 import { LargeString } from '../../keyspace/object-table.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { RdbFault, SHORT } from './fault.js';
-import { LENGTH_32BIT, RdbType } from './format.js';
+import { LENGTH_32BIT, RdbType, RdbVersion } from './format.js';
 import { RdbInput } from './input.js';
 import { isBlob } from './load-blob.js';
 import { LoadContext } from './load-context.js';
 import { isValueType, loaderOf, readBlob } from './load-value.js';
-import { FOOTER_BYTES, isPayload } from './payload.js';
+import { FOOTER_BYTES, isPayload, payloadVersion } from './payload.js';
 
 /** Bytes of a step: of items that are read, and of bytes that are only summed or copied. */
 const ITEM_STEP_BYTES = 1024;
@@ -61,9 +61,11 @@ export class PayloadSteps {
     }
     const { context, payload, value } = this;
     const input = RdbInput.of(payload, 0, payload.length - FOOTER_BYTES);
+    context.isValkey = payloadVersion(payload, payload.length) === RdbVersion.Valkey;
     try {
       const type = input.byte();
-      if (!isValueType(type) || !isBlob(type)) yield* this.readItems(type, input);
+      if (!isValueType(type, context)) throw input.fault(`Unknown RDB encoding type ${type}`);
+      if (!isBlob(type)) yield* this.readItems(type, input);
       else if (type === RdbType.String && payload[1] === LENGTH_32BIT)
         yield* this.copyString(input);
       else readBlob(type, input, context, value);

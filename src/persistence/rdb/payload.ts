@@ -11,7 +11,7 @@ import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { EntryEncoder } from './entry-encoder.js';
 import { RdbFault } from './fault.js';
-import { RDB_VERSION_MAX, RDB_VERSION_MIN } from './format.js';
+import { RDB_VERSION_MAX, RDB_VERSION_MIN, RdbVersion } from './format.js';
 import { RdbInput } from './input.js';
 import type { LoadContext } from './load-context.js';
 import { readValue } from './load-value.js';
@@ -71,6 +71,11 @@ export class PayloadWriter {
   }
 }
 
+/** @param end of the payload */
+export function payloadVersion(bytes: Uint8Array, end: number): number {
+  return bytes[end - FOOTER_BYTES]! | (bytes[end - FOOTER_BYTES + 1]! << 8);
+}
+
 /** Whether the payload's footer is right. @param checksSum whether the checksum is looked at */
 export function isPayload(
   bytes: Uint8Array,
@@ -79,8 +84,8 @@ export function isPayload(
   checksSum: boolean,
 ): boolean {
   if (len < FOOTER_BYTES) return false;
-  const footer = off + len - FOOTER_BYTES;
-  if ((bytes[footer]! | (bytes[footer + 1]! << 8)) > RDB_VERSION_MAX) return false;
+  const version = payloadVersion(bytes, off + len);
+  if (version > RDB_VERSION_MAX && version !== RdbVersion.Valkey) return false;
   if (!checksSum) return true;
   const crc = new Crc64();
   crc.update(bytes, off, len - CRC64_BYTES);
@@ -99,6 +104,7 @@ export function readPayload(
   value: LooseValue,
 ): RdbFault | undefined {
   const input = RdbInput.of(bytes, off, len - FOOTER_BYTES);
+  context.isValkey = payloadVersion(bytes, off + len) === RdbVersion.Valkey;
   try {
     readValue(input, context, value);
     return undefined;

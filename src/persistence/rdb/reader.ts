@@ -21,19 +21,19 @@ import { Kind } from '../../keyspace/kinds.js';
 import { LooseValue } from '../../keyspace/loose-value.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { BATCHED_MAX_BYTES, EntryBatch, FRESH_CLOCK } from './entry-batch.js';
-import { RdbFault } from './fault.js';
+import { RdbFault, SHORT } from './fault.js';
 import {
   ModuleOpcode,
   moduleName,
   NO_EXPIRY,
+  parseRdbHeader,
   RDB_HEADER_BYTES,
-  RDB_MAGIC,
-  RDB_VERSION_MAX,
   RdbOpcode,
   RdbVersion,
 } from './format.js';
 import { RdbInput, StringSlot } from './input.js';
 import { ItemReader } from './item-reader.js';
+import { readLateOpcode } from './late-opcodes.js';
 import { isBlob } from './load-blob.js';
 import { LoadContext } from './load-context.js';
 import { skipModulePart } from './load-module.js';
@@ -67,6 +67,8 @@ export interface RdbReaderOptions {
   onUnread?(key: Uint8Array, type: string, version: number): void;
   /** What a module has written besides keys. */
   onModuleData?(data: ModuleData): void;
+  /** The file has things that are not kept; told once. */
+  onLeftOut?(what: string): void;
   /** A library of functions. @returns what is wrong with it, if anything */
   onFunctions?(code: Buffer): string | undefined;
 }
@@ -97,6 +99,7 @@ export class RdbReader extends ItemReader {
   private moduleBytes: ChunkWriter | undefined = undefined;
   /** Small keys that were read and not yet stored. */
   private readonly batch = new EntryBatch();
+  private hasLeftOut = false;
   private db: Database;
 
   /** The key that is being read. */
@@ -159,19 +162,17 @@ export class RdbReader extends ItemReader {
   private readHeader(): void {
     const { input } = this;
     const at = input.take(RDB_HEADER_BYTES);
-    const text = Buffer.from(input.buf.subarray(at, at + RDB_HEADER_BYTES)).toString('latin1');
-    if (!text.startsWith(RDB_MAGIC)) throw new RdbFault('this is no RDB file: it begins otherwise');
-    const version = Number.parseInt(text.slice(RDB_MAGIC.length), 10);
-    if (!(version >= RdbVersion.First && version <= RDB_VERSION_MAX)) {
-      throw new RdbFault(`version ${text.slice(RDB_MAGIC.length)} of RDB is not known`);
-    }
-    this.version = version;
+    const header = parseRdbHeader(input.buf.subarray(at));
+    if (header === undefined) throw new RdbFault('this is no RDB file: it begins otherwise');
+    if (!header.isKnown) throw new RdbFault(`version ${header.digits} of RDB is not known`);
+    this.version = header.version;
+    this.context.isValkey = header.version === RdbVersion.Valkey;
   }
 
   private readOpcode(): void {
     const { input } = this;
     const opcode = input.byte();
-    if (opcode < RdbOpcode.SlotInfo) {
+    if (opcode < RdbOpcode.HashTemplate) {
       this.readKey(opcode);
       return;
     }
@@ -200,6 +201,10 @@ export class RdbReader extends ItemReader {
       case RdbOpcode.SlotInfo:
         for (let i = 0; i < 3; i++) input.words();
         return;
+      case RdbOpcode.HashTemplate:
+      case RdbOpcode.KeyMeta:
+        this.leaveOut(readLateOpcode(opcode, input, this.context));
+        return;
       case RdbOpcode.Aux:
         this.readNote();
         return;
@@ -216,6 +221,24 @@ export class RdbReader extends ItemReader {
         if (this.version >= RdbVersion.Checksummed) this.stage = Stage.Checksum;
         else this.isDone = true;
     }
+  }
+
+  private leaveOut(what: string | undefined): void {
+    if (what === undefined || this.hasLeftOut) return;
+    this.hasLeftOut = true;
+    this.options.onLeftOut?.(what);
+  }
+
+  /** Reads the key too, for the fault to name it. In a damaged file there may be none. */
+  private unknownType(type: number): RdbFault {
+    const fault = this.input.fault(`${type} is neither a type nor an opcode`);
+    try {
+      this.input.string(this.key);
+    } catch (error) {
+      if (error === SHORT || !(error instanceof RdbFault)) throw error;
+      this.key.len = 0;
+    }
+    return fault;
   }
 
   private readExpiry(): void {
@@ -300,7 +323,7 @@ export class RdbReader extends ItemReader {
 
   private readKey(type: number): void {
     const { input, key } = this;
-    if (!isValueType(type)) throw input.fault(`${type} is neither a type nor an opcode`);
+    if (!isValueType(type, this.context)) throw this.unknownType(type);
     input.string(key);
     if (isBlob(type)) {
       readBlob(type, input, this.context, this.value);

@@ -4,14 +4,17 @@
  *
  *     nodes { key, listpack }  length  last ID  [first ID  greatest deleted ID  entries added]
  *     groups { name  last ID  [entries read]  pending { ID  delivery time  deliveries }
- *              consumers { name  seen time  [active time]  pending { ID } } }
+ *              consumers { name  seen time  [active time]  pending { ID } }  [released { ID }] }
+ *     [duration  size  producers { name  messages { name  ID } }  added  duplicates]
  *
- * What is in brackets came with versions 2 and 3 of the format.
+ * What is in brackets came with versions 2 to 5 of the format.
  */
 import type { Arena } from '../../datastructs/arena.js';
 import type { Rax } from '../../datastructs/rax.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import type { EncodingLimits } from '../../keyspace/encoding-limits.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
+import { Idempotency } from '../../keyspace/stream/idempotency.js';
 import { NodeStore } from '../../keyspace/stream/node-store.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
@@ -31,12 +34,13 @@ export function hasOwnActiveTimes(stream: Stream): boolean {
   return false;
 }
 
-/** @param type RdbType.StreamListpacks, StreamListpacks2 or StreamListpacks3 */
+/** @param type RdbType.StreamListpacks to StreamListpacks5 */
 export function* writeStream(
   out: ChunkWriter,
   limit: StepLimit,
   stream: Stream,
   type: number,
+  defaults: EncodingLimits,
 ): Steps {
   yield* writeNodes(out, limit, stream);
   const hasCounters = type !== RdbType.StreamListpacks;
@@ -49,14 +53,41 @@ export function* writeStream(
   }
   const { groups } = stream;
   out.count(groups === undefined ? 0 : groups.size);
-  if (groups === undefined) return;
-  for (const group of [...groups]) {
+  for (const group of [...(groups ?? [])]) {
     out.string(group.name, 0, group.name.length);
     writeId(out, group.lastId);
     if (hasCounters) out.countSigned(group.entriesRead);
     yield* writePending(out, limit, group.pel, stream.home);
-    yield* writeConsumers(out, limit, group, type === RdbType.StreamListpacks3);
+    yield* writeConsumers(out, limit, group, type >= RdbType.StreamListpacks3);
+    if (type >= RdbType.StreamListpacks5) yield* writeReleased(out, limit, group);
   }
+  if (type >= RdbType.StreamListpacks4)
+    yield* writeIdempotency(out, limit, Idempotency.of(stream, defaults));
+}
+
+function* writeReleased(out: ChunkWriter, limit: StepLimit, group: ConsumerGroup): Steps {
+  out.count(group.releasedCount);
+  for (const key of group.released()) {
+    out.bytes(key, 0, ID_KEY_BYTES);
+    if (out.length >= limit.at) yield;
+  }
+}
+
+function* writeIdempotency(out: ChunkWriter, limit: StepLimit, idempotency: Idempotency): Steps {
+  out.count(idempotency.durationS);
+  out.count(idempotency.maxSize);
+  out.count(idempotency.producers.size);
+  for (const [producer, messages] of idempotency.producers) {
+    out.string(Buffer.from(producer, 'latin1'), 0, producer.length);
+    out.count(messages.size);
+    for (const [message, id] of messages) {
+      out.string(Buffer.from(message, 'latin1'), 0, message.length);
+      writeId(out, id);
+      if (out.length >= limit.at) yield;
+    }
+  }
+  out.count(idempotency.added);
+  out.count(idempotency.duplicates);
 }
 
 function* writeNodes(out: ChunkWriter, limit: StepLimit, stream: Stream): Steps {

@@ -7,6 +7,8 @@
  * which sums for itself.
  */
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { OwnedObject } from '../../keyspace/object-table.js';
+import { Stream } from '../../keyspace/stream/stream.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 import { FileWriter } from '../rdb/file-writer.js';
 import { RDB_VERSION_MIN, RdbVersion } from '../rdb/format.js';
@@ -48,6 +50,16 @@ function neededVersion(
   { databases }: Pick<Keyspace, 'databases'>,
   { functions }: RdbFormatSettings,
 ): number {
+  let hasIdempotency = false;
+  for (const { objects } of databases.filter((db) => db.hasNeededRedis8)) {
+    for (let id = 0; id < objects.top; id++) {
+      const object = objects.get(id) as OwnedObject | undefined;
+      if (!object?.needsRedis8) continue;
+      if (!(object instanceof Stream) || object.hasReleased) return RdbVersion.Arrays;
+      hasIdempotency = true;
+    }
+  }
+  if (hasIdempotency) return RdbVersion.Idempotency;
   if (databases.some((db) => db.fieldExpires.size > 0)) return RdbVersion.FieldExpiry;
   return functions.length > 0 ? RdbVersion.Listpacks : RDB_VERSION_MIN;
 }

@@ -8,7 +8,7 @@
  */
 import { dirname, join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
-import { RDB_HEADER_BYTES, RDB_MAGIC, RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
+import { parseRdbHeader, RDB_HEADER_BYTES, RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
 import { systemErrorText } from '../../text/system-error.js';
 
 /** So much is written between two syncs: the last one then doesn't take long. */
@@ -123,15 +123,14 @@ export function receiveFile(
   return new ReceivedFile(disk, temporary, join(dir, dbfilename));
 }
 
-function checkVersion(header: Buffer): void {
-  const text = header.toString('latin1');
-  if (!text.startsWith(RDB_MAGIC)) {
+function checkVersion(bytes: Buffer): void {
+  const header = parseRdbHeader(bytes);
+  if (header === undefined) {
     throw new SnapshotRefusal('What the master sends is no RDB data: it begins otherwise');
   }
-  const version = Number(text.slice(RDB_MAGIC.length));
-  if (version >= 1 && version <= RDB_VERSION_MAX) return;
+  if (header.isKnown) return;
   throw new SnapshotRefusal(
-    `Can't handle RDB format version ${text.slice(RDB_MAGIC.length)}, which the master sends: up to ` +
+    `Can't handle RDB format version ${header.digits}, which the master sends: up to ` +
       `${RDB_VERSION_MAX} can be read`,
   );
 }

@@ -22,6 +22,8 @@ export interface KeyWait {
   readonly onDeletion?: boolean;
   /** What runs again in place of the request, with the keys in the same places. */
   readonly request?: Args;
+  /** The command runs again after so long, though nothing has changed. Each run says it anew. */
+  readonly retryInMs?: number;
 }
 
 /** Whose command waits: what a Call says of it. */

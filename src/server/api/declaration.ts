@@ -7,6 +7,7 @@
 import type { Args } from '../../resp/args.js';
 
 export type CommandGroup =
+  | 'array'
   | 'bitmap'
   | 'cluster'
   | 'connection'

@@ -26,6 +26,7 @@ import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { BlockingApi, KeyWait, WaitingCall } from '../api/blocking.js';
 import { type BlockReason, type Client, ClientFlag } from '../api/client.js';
+import type { TimerHandle } from '../api/clock.js';
 import type { CommandGroup } from '../api/declaration.js';
 import type { ClientImpl } from '../clients/client.js';
 import type { Turn } from '../clients/turn.js';
@@ -74,6 +75,7 @@ class KeyWaiting implements BlockReason, ResumedCommand, Waiting {
   waitsOn = true;
   /** Whether it was not allowed to run again: the client's rights have changed. */
   isRefused = false;
+  retry: TimerHandle | undefined = undefined;
 
   constructor(
     private readonly blocking: Blocking,
@@ -156,12 +158,23 @@ export class Blocking implements BlockingApi {
     command.calls--; // once it is answered, it counts
     if (running !== undefined) {
       running.waitsOn = true;
+      this.retryIn(running, wait.retryInMs);
       return;
     }
     this.parts.stats.commandsProcessed--;
     const waiting = new KeyWaiting(this, client, command, wait.request ?? call.args.copy(), wait);
     this.enter(waiting, call.db, call.args, wait.keys);
     client.block(waiting);
+    this.retryIn(waiting, wait.retryInMs);
+  }
+
+  /** @param ms undefined: never */
+  private retryIn(waiting: KeyWaiting, ms: number | undefined): void {
+    const { clock } = this.parts;
+    if (waiting.retry !== undefined) clock.clearTimer(waiting.retry);
+    const queue = waiting.queues[0]!;
+    waiting.retry =
+      ms === undefined ? undefined : clock.setTimer(() => queue.home.ready(queue), ms);
   }
 
   private enter(waiting: KeyWaiting, db: Database, args: Args, keys: readonly number[]): void {
@@ -184,6 +197,7 @@ export class Blocking implements BlockingApi {
 
   /** Takes a client out of all its queues. */
   leave(waiting: KeyWaiting): void {
+    this.retryIn(waiting, undefined);
     for (const queue of waiting.queues) queue.leave(waiting);
     if (--this.waitingClients === 0) {
       this.parts.gate.set(ServerGate.KeysAwaited, false);

@@ -275,6 +275,7 @@ export const ACL_CATEGORIES = [
   'list',
   'hash',
   'string',
+  'array',
   'bitmap',
   'hyperloglog',
   'geo',

@@ -1,4 +1,6 @@
 /** Up to which size collections keep their compact encodings, and how the tables behave. */
+
+import { IDMP_DURATION_MAX_S, IDMP_SIZE_MAX } from '../../keyspace/stream/idempotency.js';
 import { INT_MAX, INT_MIN, LONG_MAX } from './c-numbers.js';
 import { integer, memory, yesNo } from './kinds-scalar.js';
 
@@ -50,6 +52,12 @@ export const encodingDirectives = {
   }),
   'json-max-write-steps': integer({ min: 0, max: LONG_MAX }, 30_000, {
     about: 'The most steps of a JSON write whose path may match many values. 0 is no limit.',
+  }),
+  'stream-idmp-duration': integer({ min: 1, max: IDMP_DURATION_MAX_S }, 100, {
+    about: 'Seconds for which XADD IDMP knows a message again.',
+  }),
+  'stream-idmp-maxsize': integer({ min: 1, max: IDMP_SIZE_MAX }, 100, {
+    about: 'How many messages of each producer XADD IDMP knows again.',
   }),
   activerehashing: yesNo('yes', {
     about: 'Spend a little time on growing tables even while no command comes.',

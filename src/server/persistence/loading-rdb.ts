@@ -81,6 +81,8 @@ export class RdbIntake {
       onNote: (name, value) => this.note(name, value),
       onEmpty: (key) => this.skipped(key),
       onExpired: options.history && ((db, key) => this.tellExpired(db, key)),
+      onLeftOut: (what) =>
+        parts.log.warning(`Left out of the data, for respd can't use it: ${what}`),
       onUnread: (key, type, version) => this.unread(key, `'${type}' (version ${version})`),
       onModuleData: (data) => void this.moduleData.push(data),
       onFunctions: (code) => parts.loadFunctions(code, options.replaces),

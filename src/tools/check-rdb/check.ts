@@ -11,7 +11,7 @@
  * can read this.
  *
  * Two things are taken as the server takes them, and not as redis-check-rdb does: a collection without
- * members is no error (a load leaves it out), and RDB up to version 12 is known.
+ * members is no error (a load leaves it out), and newer versions of RDB are known.
  *
  * Source: redis-check-rdb.c of Redis 7.2.
  */
@@ -24,15 +24,15 @@ import {
   ModuleOpcode,
   moduleName,
   NO_EXPIRY,
+  parseRdbHeader,
   RDB_HEADER_BYTES,
-  RDB_MAGIC,
-  RDB_VERSION_MAX,
   RdbOpcode,
   RdbType,
   RdbVersion,
 } from '../../persistence/rdb/format.js';
 import { RdbInput, StringSlot } from '../../persistence/rdb/input.js';
 import { ItemReader } from '../../persistence/rdb/item-reader.js';
+import { readLateOpcode } from '../../persistence/rdb/late-opcodes.js';
 import { isBlob } from '../../persistence/rdb/load-blob.js';
 import { LoadContext } from '../../persistence/rdb/load-context.js';
 import { skipModulePart } from '../../persistence/rdb/load-module.js';
@@ -196,15 +196,11 @@ export class RdbCheck extends ItemReader {
   private readHeader(): void {
     const { input } = this;
     const at = input.take(RDB_HEADER_BYTES);
-    const text = Buffer.from(input.buf.subarray(at, at + RDB_HEADER_BYTES)).toString('latin1');
-    if (!text.startsWith(RDB_MAGIC)) {
-      throw this.plain('Wrong signature trying to load DB from file');
-    }
-    const version = Number.parseInt(text.slice(RDB_MAGIC.length), 10) || 0;
-    if (version < RdbVersion.First || version > RDB_VERSION_MAX) {
-      throw this.plain(`Can't handle RDB format version ${version}`);
-    }
-    this.version = version;
+    const header = parseRdbHeader(input.buf.subarray(at));
+    if (header === undefined) throw this.plain('Wrong signature trying to load DB from file');
+    if (!header.isKnown) throw this.plain(`Can't handle RDB format version ${header.version}`);
+    this.version = header.version;
+    this.context.isValkey = header.version === RdbVersion.Valkey;
   }
 
   private readOpcode(): void {
@@ -239,6 +235,11 @@ export class RdbCheck extends ItemReader {
       case RdbOpcode.SlotInfo:
         this.doing = 'read-len';
         for (let i = 0; i < 3; i++) input.words();
+        return;
+      case RdbOpcode.HashTemplate:
+      case RdbOpcode.KeyMeta:
+        this.doing = 'read-aux';
+        readLateOpcode(opcode, input, this.context);
         return;
       case RdbOpcode.Aux:
         this.readNote();
@@ -299,7 +300,7 @@ export class RdbCheck extends ItemReader {
 
   private readKey(type: number, at: number): void {
     const { input, name } = this;
-    if (!isValueType(type)) throw this.plain(`Invalid object type: ${type}`);
+    if (!isValueType(type, this.context)) throw this.plain(`Invalid object type: ${type}`);
     this.beginKey(at);
     this.keyType = type;
     this.doing = 'read-key';

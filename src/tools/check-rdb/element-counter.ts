@@ -1,4 +1,6 @@
 /** Counts what is in a value that was read: stores it, looks at it, and removes it again. */
+
+import type { SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { Kind, typeName } from '../../keyspace/kinds.js';
@@ -39,6 +41,9 @@ export class ElementCounter {
         return this.hash.open(db, e).count;
       case 'stream':
         return (db.objectOf(e) as Stream).length;
+      case 'module':
+        // Values of real modules are passed over unread.
+        return (db.objectOf(e) as SparseArray).count;
       default:
         return 1;
     }

@@ -10,7 +10,7 @@ import type { CheckedKey } from './check.js';
 const NOTES_MAX = 1000;
 const DATABASES_MAX = 100_000;
 
-const TYPES = ['string', 'list', 'set', 'zset', 'hash', 'stream', 'module'] as const;
+const TYPES = ['string', 'list', 'set', 'zset', 'hash', 'stream', 'array', 'module'] as const;
 type Type = (typeof TYPES)[number];
 
 /** The types of values, by how they are kept. */
@@ -30,6 +30,9 @@ const TYPE_OF: Readonly<Record<number, Type>> = {
   [RdbType.StreamListpacks]: 'stream',
   [RdbType.StreamListpacks2]: 'stream',
   [RdbType.StreamListpacks3]: 'stream',
+  [RdbType.StreamListpacks4]: 'stream',
+  [RdbType.StreamListpacks5]: 'stream',
+  [RdbType.Array]: 'array',
   [RdbType.ModulePreGa]: 'module',
   [RdbType.Module2]: 'module',
 };

@@ -26,6 +26,8 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'availability-zone': 'of Valkey 8',
   'log-format': 'logs for machines: Redis 7.2 can only write its own lines',
   'hide-user-data-from-log': 'files of Valkey 8 have it, and it keeps a promise to users',
+  'stream-idmp-duration': 'of Redis 8.6',
+  'stream-idmp-maxsize': 'of Redis 8.6',
   'rdb-version': 'files for an older server, which Redis 7.2 can only write in its own version',
   backupdirname: 'of Redis 8.10',
   'backup-sealed-ttl': 'of Redis 8.10',

@@ -80,7 +80,7 @@ describe('a damaged RDB file', () => {
     const reason = (text: string) =>
       readRdb(emptyKeyspace(), Buffer.from(text, 'latin1')).fault?.reason;
     expect(reason('RESPD0009\xff')).toBe('this is no RDB file: it begins otherwise');
-    expect(reason('REDIS0013\xff')).toBe('version 0013 of RDB is not known');
+    expect(reason('REDIS0016\xff')).toBe('version 0016 of RDB is not known');
     expect(reason('REDIS0000\xff')).toBe('version 0000 of RDB is not known');
     expect(reason('REDIS0009\xf0')).toBe('240 is neither a type nor an opcode');
     expect(reason('REDIS0009\x08\x01k')).toBe('8 is neither a type nor an opcode');

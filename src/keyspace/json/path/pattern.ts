@@ -4,6 +4,7 @@
  */
 import type { RE2JS } from 're2js';
 import { onDemand } from '../../../platform/on-demand.js';
+import { regexSize } from '../../../text/regex-size.js';
 import { STRING } from '../value/item.js';
 import type { Json } from '../value/json.js';
 import { type Budget, JsonError, type Work } from '../value/limits.js';
@@ -18,8 +19,6 @@ const COST_OF_A_STEP = 16;
 /** Steps to compile one unit of a pattern's size. */
 const COMPILE_STEPS = 20;
 const MAX_KEPT = 16;
-const TOKEN =
-  /\\Q.*?(?:\\E|$)|\\[xpP]\{\w*\}|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\[]|\[(?!:\^?\w+:\]))*\]|\{(\d+),?(\d*)\}|./gs;
 
 /** The patterns of each running command. Null: it is none. */
 const COMPILED = new WeakMap<Budget, Map<string, RE2JS | null>>();
@@ -49,7 +48,7 @@ function compiled(source: string, budget: Budget): RE2JS | null {
   const kept = COMPILED.get(budget) ?? new Map<string, RE2JS | null>();
   let regex = kept.get(source);
   if (regex !== undefined) return regex;
-  const size = sizeOf(source);
+  const size = regexSize(source);
   checkSize(size);
   budget.spend(size * COMPILE_STEPS);
   regex = onDemand(compileRegex)(source);
@@ -61,20 +60,4 @@ function compiled(source: string, budget: Budget): RE2JS | null {
 function checkSize(size: number): void {
   if (size > MAX_PATTERN_SIZE)
     throw new JsonError(`ERR the regular expression exceeds the size limit of ${MAX_PATTERN_SIZE}`);
-}
-
-/** Its characters and classes, with each `{n}` written out. */
-function sizeOf(source: string): number {
-  const groups: number[] = [];
-  let size = 0;
-  let last = 0;
-  for (const [token, least, most] of source.matchAll(TOKEN)) {
-    if (token === '(') groups.push(size);
-    if (least !== undefined) size += last * Math.max(Number(most || least) - 1, 0);
-    else {
-      size += token.startsWith('\\Q') ? token.length : 1;
-      last = token === ')' ? size - (groups.pop() ?? 0) : 1;
-    }
-  }
-  return size;
 }

@@ -19,6 +19,11 @@ const EXCEPTIONS = new Map([
   ['xgroup|setid ENTRIESREAD', 'a fact that 6.2 has not; it is told last, and apart from the rest'],
   ['xsetid ENTRIESADDED', 'likewise, and told only if a client has said so'],
   ['xsetid MAXDELETEDID', 'likewise'],
+  ['xnack', 'before 8.8, every pending entry has a consumer'],
+  ['xtrim ACKED', 'only where it leaves a gap'],
+  ...['xadd IDMP', 'xcfgset', 'xidmprecord'].map(
+    (word) => [word, 'since 8.6, streams know messages again'] as const,
+  ),
 ]);
 
 /** Has each of them told once, whatever chance has. */
@@ -29,6 +34,13 @@ const EXCEPTIONAL = [
   'XADD s 1-1 f v',
   'XGROUP CREATE s g 0 ENTRIESREAD 0',
   'XSETID s 2-1 ENTRIESADDED 2 MAXDELETEDID 2-1',
+  'XADD s 3-1 f v',
+  'XGROUP SETID s g $',
+  'XNACK s g FAIL IDS 1 1-1 FORCE',
+  'XTRIM s MAXLEN 0 ACKED',
+  'XADD s IDMPAUTO p * f v',
+  'XCFGSET s IDMP-MAXSIZE 5',
+  'XIDMPRECORD s p m 1-1',
 ].map((line) => line.split(' ').map((word) => Buffer.from(word)));
 
 const SEEDS = [1, 2];
@@ -45,6 +57,8 @@ function newWords(command: readonly Buffer[]): string[] {
   const first = words[0]!.toLowerCase();
   const name = first === 'xgroup' ? `xgroup|${words[1]!.toLowerCase()}` : first;
   if (AROUND.has(name)) return [];
+  // The whole type is new.
+  if (forms.get(name)?.group === 'array') return [];
   const known = KNOWN_TO_62[name];
   if (known === undefined) return [name];
   const [arity, oldWords = ''] = known;

@@ -54,7 +54,9 @@ function factsOf(keyspace: Keyspace): string[] {
   for (const db of keyspace.databases) {
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e) || db.kind(e) !== Kind.Stream) continue;
-      for (const group of (db.objectOf(e) as Stream).groups ?? []) {
+      const { groups = [], idempotency } = db.objectOf(e) as Stream;
+      if (idempotency !== undefined) idempotency.duplicates = 0;
+      for (const group of groups) {
         group.entriesRead = 0;
         for (const consumer of group.consumers) {
           consumer.seenTime = 0;

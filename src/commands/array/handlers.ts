@@ -1,0 +1,8 @@
+/** All that is read when the first command of arrays comes. */
+
+import { arop } from './aggregate.js';
+import { argrep } from './grep.js';
+import { arrayReads } from './read.js';
+import { arrayWrites } from './write.js';
+
+export const arrayHandlers = { ...arrayReads, ...arrayWrites, argrep, arop };

@@ -1,0 +1,64 @@
+/** What the commands of arrays share. */
+
+import type { ArrayElement } from '../../keyspace/array/sparse-array.js';
+import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
+import type { Args } from '../../resp/args.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { ReplyWriter } from '../../resp/reply-writer.js';
+import type { Call } from '../../server/api/call.js';
+import { INT64_MAX, parseInteger } from '../../text/int64.js';
+import { parseUint64 } from '../../text/uint64.js';
+import { valueAt } from '../modules/lookup.js';
+
+const BAD_INDEX = new ReplyError('ERR invalid array index');
+const BAD_LIMIT = new ReplyError('ERR LIMIT must be positive');
+const INDEX_TEXT_MAX = 127;
+
+export function parseIndex(args: Args, i: number, max = INDEX_MAX): bigint {
+  const small = parseInteger(args.buf, args.off(i), args.len(i));
+  if (small >= 0 && Number.isSafeInteger(small)) return BigInt(small);
+  const index =
+    args.len(i) > INDEX_TEXT_MAX ? undefined : parseUint64(args.buf, args.off(i), args.len(i));
+  if (index === undefined || index > max) throw BAD_INDEX;
+  return index;
+}
+
+/** All arguments behind the key, or every second. */
+export function parseIndexes(args: Args, step = 1): bigint[] {
+  const indexes: bigint[] = [];
+  for (let i = 2; i < args.count; i += step) indexes.push(parseIndex(args, i));
+  return indexes;
+}
+
+/** Arguments 2 and 3. */
+export function parseEnds(args: Args): [from: bigint, to: bigint] {
+  return [parseIndex(args, 2), parseIndex(args, 3)];
+}
+
+export function parseLimit(args: Args, i: number): number {
+  const limit = args.int(i);
+  if (limit < 1) throw BAD_LIMIT;
+  return limit;
+}
+
+/** An empty one for a key that is missing. @throws WRONGTYPE */
+export function readArray(call: Call): SparseArray {
+  return valueAt(call, call.read(1), SparseArray) ?? new SparseArray();
+}
+
+/** An integer of the protocol has a sign, so the upper half of the indexes are big numbers. */
+export function replyIndex(reply: ReplyWriter, index: bigint): void {
+  if (index > INT64_MAX) reply.bigNumber(String(index));
+  else reply.int64(index);
+}
+
+export function replyValue(reply: ReplyWriter, value: Uint8Array | undefined): void {
+  if (value === undefined) reply.nil();
+  else reply.bulk(value, 0, value.length);
+}
+
+export function replyElement(reply: ReplyWriter, [index, value]: ArrayElement): void {
+  reply.array(2);
+  replyIndex(reply, index);
+  replyValue(reply, value);
+}

@@ -1,0 +1,105 @@
+/** XDELEX, XACKDEL: remove entries with regard to groups. Both are propagated as XACK and XDEL. */
+
+import { EventClass } from '../../keyspace/events.js';
+import type { ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
+import { deleteEntry, updateFirstId } from '../../keyspace/stream/edges.js';
+import type { Stream } from '../../keyspace/stream/stream.js';
+import type { Args } from '../../resp/args.js';
+import { SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import { oneKey } from '../key-specs.js';
+import { IDS_ARG, parseIdList } from './ids.js';
+import { groupOf, readStream, writeStream } from './lookup.js';
+import type { Policy } from './references.js';
+import { acknowledge, acknowledgeInAll, POLICY_ARG, policyAt } from './references.js';
+
+const BAD_COUNT = new ReplyError('ERR Number of IDs must be a positive integer');
+const TOO_FEW = new ReplyError('ERR The `numids` parameter must match the number of arguments');
+
+const Outcome = { Missing: -1, Deleted: 1, Needed: 2 } as const;
+
+const KEY = { name: 'key', type: 'key', keySpec: 0 } as const;
+const FORM = {
+  since: '8.2.0',
+  group: 'stream',
+  complexity: 'O(G) for each ID, where G is the number of groups.',
+  flags: ['write', 'fast'],
+  reply: { arrayOf: 'integer' },
+} as const;
+
+export const xdelex: CommandSpec = {
+  ...FORM,
+  name: 'xdelex',
+  summary: 'Removes entries from a stream, with regard to its groups.',
+  arity: -5,
+  keys: [oneKey(['RW', 'delete'])],
+  args: [KEY, POLICY_ARG, IDS_ARG],
+  run(call: Call) {
+    remove(call, 2, writeStream(call, 1), undefined);
+  },
+};
+
+export const xackdel: CommandSpec = {
+  ...FORM,
+  name: 'xackdel',
+  summary: 'Acknowledges entries and removes them from their stream.',
+  arity: -6,
+  keys: [oneKey(['RW', 'update', 'delete'])],
+  args: [KEY, { name: 'group', type: 'string' }, POLICY_ARG, IDS_ARG],
+  run(call: Call) {
+    const stream = readStream(call, 1);
+    const group = stream && groupOf(call, stream, 2);
+    remove(call, 3, group && stream, group);
+  },
+};
+
+function parseOptions(args: Args, from: number) {
+  let policy: Policy | undefined;
+  let first = 0;
+  let count = 0;
+  for (let i = from; i < args.count; i++) {
+    if (args.is(i, 'IDS') && i + 1 < args.count) {
+      count = args.int(++i, BAD_COUNT);
+      if (count < 1) throw BAD_COUNT;
+      first = i + 1;
+      i += count;
+      if (i >= args.count) throw TOO_FEW;
+    } else if (policy === undefined && policyAt(args, i) !== undefined) policy = policyAt(args, i);
+    else throw SYNTAX_ERROR;
+  }
+  return { policy, first, count };
+}
+
+/** @param group which acknowledges first: what is not pending in it stays */
+function remove(
+  call: Call,
+  optionsAt: number,
+  stream: Stream | undefined,
+  group: ConsumerGroup | undefined,
+): void {
+  const { args, reply } = call;
+  const { policy, first, count } = parseOptions(args, optionsAt);
+  if (stream === undefined) {
+    reply.array(count);
+    for (let i = 0; i < count; i++) reply.int(Outcome.Missing);
+    return;
+  }
+  const { length } = stream;
+  const outcomes = parseIdList(args, first, count).map((id) => {
+    if (group !== undefined && !acknowledge(call, group, id)) return Outcome.Missing;
+    if (policy === 'ACKED' && stream.isNeeded(id)) return Outcome.Needed;
+    if (policy === 'DELREF') acknowledgeInAll(call, stream, id);
+    if (!deleteEntry(stream, id)) return group === undefined ? Outcome.Missing : Outcome.Deleted;
+    if (call.propagating) call.propagateAs('XDEL', args.bytes(1), id.toString());
+    return Outcome.Deleted;
+  });
+  reply.array(count);
+  for (const outcome of outcomes) reply.int(outcome);
+  call.db.settle(stream);
+  if (stream.length === length) return;
+  updateFirstId(stream);
+  call.changed(1, EventClass.Stream, 'xdel');
+  call.dirty += length - stream.length - 1;
+}

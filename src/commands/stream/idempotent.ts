@@ -1,0 +1,197 @@
+/** Messages that are added only once: XADD's options IDMP and IDMPAUTO; XCFGSET; XIDMPRECORD. */
+
+import { hasEntry } from '../../keyspace/stream/edges.js';
+import {
+  IDMP_DURATION_MAX_S,
+  IDMP_SIZE_MAX,
+  Idempotency,
+} from '../../keyspace/stream/idempotency.js';
+import type { Stream } from '../../keyspace/stream/stream.js';
+import type { StreamId } from '../../keyspace/stream/stream-id.js';
+import { onDemand } from '../../platform/on-demand.js';
+import type { Args } from '../../resp/args.js';
+import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import type { ArgSpec } from '../../server/api/declaration.js';
+import { oneKey } from '../key-specs.js';
+import { contentName } from './content-name.js';
+import { parseId } from './ids.js';
+import { writeStream } from './lookup.js';
+import { mustObey } from './propagate.js';
+import { replyId } from './reply.js';
+
+const TWICE = new ReplyError('ERR syntax error, IDMP/IDMPAUTO specified multiple times');
+const NO_PARAMETER = new ReplyError('ERR At least one parameter must be specified');
+const NO_PRODUCER = new ReplyError('ERR producer ID must be non-empty');
+const NO_NAME = new ReplyError('ERR idempotent ID must be non-empty');
+const NO_ENTRY = new ReplyError('ERR No such message in stream');
+const OTHER_ENTRY = new ReplyError(
+  'ERR IID already exists for this producer with a different stream ID',
+);
+
+const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
+const PID: ArgSpec = { name: 'pid', type: 'string' };
+const IID: ArgSpec = { name: 'iid', type: 'string' };
+
+export const IDMP_ARG: ArgSpec = {
+  name: 'idmp',
+  type: 'oneof',
+  optional: true,
+  since: '8.6.0',
+  args: [
+    { ...PID, token: 'IDMPAUTO' },
+    { name: 'idmp', type: 'block', token: 'IDMP', args: [PID, IID] },
+  ],
+};
+
+export interface Message {
+  readonly producer: string;
+  readonly name: string;
+}
+
+/**
+ * @param earlier where one of the options was found before, or 0
+ * @returns the last argument of the option that begins at `i`; 0 if none does
+ */
+export function takeIdmp(args: Args, i: number, earlier: number): number {
+  const word = args.is(i, 'IDMP') ? 'IDMP' : 'IDMPAUTO';
+  const last = word === 'IDMP' ? i + 2 : i + 1;
+  if (!args.is(i, word) || last >= args.count) return 0;
+  if (earlier !== 0) throw TWICE;
+  if (args.len(i + 1) > 0 && args.len(last) > 0) return last;
+  const empty = args.len(i + 1) === 0 ? 'producer' : 'idempotent';
+  throw new ReplyError(`ERR syntax error, ${word} requires a non-empty ${empty} ID`);
+}
+
+let nameOfContent: ((args: Args, first: number) => string) | undefined;
+
+/** @param i where the option begins @param first the argument with the first field */
+export function messageAt(args: Args, i: number, first: number): Message {
+  const producer = args.text(i + 1);
+  if (args.is(i, 'IDMP')) return { producer, name: args.text(i + 2) };
+  nameOfContent ??= onDemand(contentName);
+  return { producer, name: nameOfContent(args, first) };
+}
+
+/** Answers an XADD with `*` whose message was added before. @returns whether it was */
+export function answerRepeat(
+  call: Call,
+  stream: Stream | undefined,
+  { producer, name }: Message,
+): boolean {
+  if (stream?.idempotency === undefined) return false;
+  // Redis propagates `*` for repeats alone, which they stay however late the log is read.
+  const id = mustObey(call) ? stream.lastId : stream.idempotency.find(producer, name, call.now);
+  if (id === undefined) return false;
+  stream.idempotency.duplicates++;
+  replyId(call.reply, id);
+  return true;
+}
+
+export function remember(
+  call: Call,
+  stream: Stream,
+  { producer, name }: Message,
+  id: StreamId,
+): void {
+  const idempotency = Idempotency.of(stream, call.db.limits);
+  // By the entry's time, so that whoever reads the log later forgets the same.
+  idempotency.sweep(Math.min(call.now, id.ms));
+  idempotency.add(producer, name, id);
+  keep(call, stream, idempotency);
+}
+
+function keep({ db }: Call, stream: Stream, idempotency: Idempotency): void {
+  stream.idempotency = idempotency;
+  db.hasNeededRedis8 = true;
+  db.settle(stream);
+}
+
+const FORM = {
+  group: 'stream',
+  complexity: 'O(1)',
+  keys: [oneKey(['RW', 'update'])],
+  reply: 'OK',
+} as const;
+const SETTINGS = [
+  { token: 'IDMP-DURATION', max: IDMP_DURATION_MAX_S, unit: 'seconds' },
+  { token: 'IDMP-MAXSIZE', max: IDMP_SIZE_MAX, unit: 'entries' },
+];
+
+export const xcfgset: CommandSpec = {
+  ...FORM,
+  name: 'xcfgset',
+  summary: 'Sets how many messages a stream knows again, and for how long.',
+  since: '8.6.0',
+  arity: -2,
+  flags: ['write', 'fast'],
+  args: [
+    KEY,
+    ...SETTINGS.map(
+      ({ token }): ArgSpec => ({
+        name: token.toLowerCase(),
+        type: 'integer',
+        token,
+        optional: true,
+      }),
+    ),
+  ],
+  run(call: Call) {
+    const stream = writeStream(call, 1);
+    if (stream === undefined) throw NO_SUCH_KEY;
+    const before = Idempotency.of(stream, call.db.limits);
+    const [durationS = before.durationS, maxSize = before.maxSize] = parseSettings(call.args);
+    call.reply.ok();
+    if (durationS === before.durationS && maxSize === before.maxSize) return;
+    keep(call, stream, before.withLimits(durationS, maxSize));
+    call.dirty++;
+  },
+};
+
+/** In the order of SETTINGS. */
+function parseSettings(args: Args): (number | undefined)[] {
+  if (args.count === 2) throw NO_PARAMETER;
+  const values: (number | undefined)[] = [];
+  for (let i = 2; i < args.count; i += 2) {
+    const which = SETTINGS.findIndex(({ token }) => args.is(i, token));
+    if (which < 0 || i + 1 === args.count) throw SYNTAX_ERROR;
+    const { token, max, unit } = SETTINGS[which]!;
+    if (values[which] !== undefined) throw new ReplyError(`ERR ${token} specified multiple times`);
+    const value = args.int(i + 1);
+    if (value < 1 || value > max)
+      throw new ReplyError(`ERR ${token} must be between 1 and ${max} ${unit}`);
+    values[which] = value;
+  }
+  return values;
+}
+
+export const xidmprecord: CommandSpec = {
+  ...FORM,
+  name: 'xidmprecord',
+  summary: 'Says which entry a message has become; for append-only files.',
+  since: '8.6.2',
+  arity: 5,
+  flags: ['write', 'denyoom', 'fast'],
+  args: [KEY, PID, IID, { name: 'stream-id', type: 'string' }],
+  run(call: Call) {
+    const { args } = call;
+    const id = parseId(args, 4);
+    const [producer, name] = [args.text(2), args.text(3)];
+    if (producer === '') throw NO_PRODUCER;
+    if (name === '') throw NO_NAME;
+    const stream = writeStream(call, 1);
+    if (stream === undefined) throw NO_SUCH_KEY;
+    const known = stream.idempotency?.producers.get(producer)?.get(name);
+    const isKnown = known?.compare(id) === 0;
+    if (!mustObey(call)) {
+      if (!hasEntry(stream, id)) throw NO_ENTRY;
+      if (known !== undefined && !isKnown) throw OTHER_ENTRY;
+    }
+    call.reply.ok();
+    if (isKnown) return;
+    remember(call, stream, { producer, name }, id);
+    call.dirty++;
+  },
+};

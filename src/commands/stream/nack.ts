@@ -1,0 +1,106 @@
+/** XNACK: a consumer gives entries back. They stay pending, for nobody, and any claim takes them at once. */
+import { NOT_FOUND } from '../../datastructs/rax.js';
+import type { Counter } from '../../keyspace/stream/counter.js';
+import { minus } from '../../keyspace/stream/counter.js';
+import { hasEntry } from '../../keyspace/stream/edges.js';
+import { deliveries, setDeliveries } from '../../keyspace/stream/pending.js';
+import { ID_KEY_BYTES } from '../../keyspace/stream/stream-id.js';
+import type { Args } from '../../resp/args.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { Call } from '../../server/api/call.js';
+import type { CommandSpec } from '../../server/api/command.js';
+import { untilNul } from '../../text/c-string.js';
+import { INT64_MAX } from '../../text/int64.js';
+import { oneKey } from '../key-specs.js';
+import { IDS_ARG, parseIdList } from './ids.js';
+import { requireGroup, writeStream } from './lookup.js';
+
+const BAD_MODE = new ReplyError('ERR mode must be SILENT, FAIL, or FATAL');
+const BAD_COUNT = new ReplyError('ERR numids must be a positive integer');
+const TOO_FEW = new ReplyError("ERR number of IDs doesn't match numids");
+const NO_IDS = new ReplyError('ERR syntax error, expected IDS keyword');
+const BAD_RETRY_COUNT = new ReplyError('ERR Invalid RETRYCOUNT value, must be >= 0');
+
+/** What each mode makes of the number of deliveries. */
+const MODES = new Map<string, (count: Counter) => Counter>([
+  ['SILENT', (count) => (count > 0 ? minus(count, 1) : 0)],
+  ['FAIL', (count) => count],
+  ['FATAL', () => INT64_MAX],
+]);
+
+export const xnack: CommandSpec = {
+  name: 'xnack',
+  summary: 'Gives pending entries back to their group.',
+  since: '8.8.0',
+  group: 'stream',
+  complexity: 'O(1) for each ID.',
+  arity: -7,
+  flags: ['write', 'fast'],
+  keys: [oneKey(['RW', 'update'])],
+  args: [
+    { name: 'key', type: 'key', keySpec: 0 },
+    { name: 'group', type: 'string' },
+    {
+      name: 'mode',
+      type: 'oneof',
+      args: [...MODES.keys()].map((token) => ({
+        name: token.toLowerCase(),
+        type: 'pure-token',
+        token,
+      })),
+    },
+    IDS_ARG,
+    { name: 'count', type: 'integer', token: 'RETRYCOUNT', optional: true },
+    { name: 'force', type: 'pure-token', token: 'FORCE', optional: true },
+  ],
+  reply: 'integer',
+  run(call: Call) {
+    const { stream, group } = requireGroup(call, 1, 2, writeStream);
+    const { ids, force, recount } = parseOptions(call.args);
+    const { arena } = stream.home;
+    const key = new Uint8Array(ID_KEY_BYTES);
+    let released = 0;
+    for (const id of ids) {
+      id.writeKey(key, 0);
+      const found = group.pending(key);
+      const isNew = found === NOT_FOUND;
+      if (isNew && !(force && hasEntry(stream, id))) continue;
+      const address = isNew ? group.addUnowned(key, 0) : found;
+      setDeliveries(arena, address, recount(isNew ? 0 : deliveries(arena, address)));
+      group.release(key, address);
+      released++;
+    }
+    call.reply.int(released);
+    if (released === 0) return;
+    call.dirty += released;
+    call.db.hasNeededRedis8 = true;
+    stream.settleHome();
+    call.db.settle(stream);
+    call.signalReady(1);
+  },
+};
+
+function parseOptions(args: Args) {
+  let recount = [...MODES].find(([word]) => args.is(3, word))?.[1];
+  if (recount === undefined) throw BAD_MODE;
+  let first = 0;
+  let count = 0;
+  let force = false;
+  for (let i = 4; i < args.count; i++) {
+    const more = i + 1 < args.count;
+    if (args.is(i, 'FORCE')) force = true;
+    else if (more && args.is(i, 'IDS')) {
+      count = args.int(++i, BAD_COUNT);
+      if (count < 1) throw BAD_COUNT;
+      first = i + 1;
+      i += count;
+      if (i >= args.count) throw TOO_FEW;
+    } else if (more && args.is(i, 'RETRYCOUNT')) {
+      const given = args.int64(++i);
+      if (given < 0) throw BAD_RETRY_COUNT;
+      recount = () => given;
+    } else throw new ReplyError(`ERR Unrecognized XNACK option '${untilNul(args.text(i))}'`);
+  }
+  if (count === 0) throw NO_IDS;
+  return { ids: parseIdList(args, first, count), force, recount };
+}

@@ -1,0 +1,103 @@
+/** Neighbours in an array: their indexes, which rise, and their values in a listpack. */
+import { HeapBytes } from '../../datastructs/byte-store.js';
+import { Listpack } from '../../datastructs/listpack.js';
+
+export const SLICE_ELEMENTS = 128;
+const SLICE_BYTES = 8192;
+/** On the JavaScript heap, about. */
+const OBJECT_BYTES = 480;
+
+export class Slice {
+  constructor(
+    /** With room behind `count`. */
+    public indexes = new BigUint64Array(2),
+    private values = new HeapBytes(),
+    public count = 0,
+  ) {
+    if (count === 0) Listpack.init(values);
+  }
+
+  get memoryBytes(): number {
+    return OBJECT_BYTES + this.indexes.byteLength + this.values.range.buf.length;
+  }
+
+  get last(): bigint {
+    return this.indexes[this.count - 1]!;
+  }
+
+  hasRoom(elements: number, bytes: number): boolean {
+    return this.count + elements <= SLICE_ELEMENTS && this.values.range.len + bytes <= SLICE_BYTES;
+  }
+
+  /** How many of its elements are below an index. */
+  rank(index: bigint): number {
+    let low = 0;
+    for (let high = this.count; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (this.indexes[middle]! < index) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** Valid until any slice is used again. */
+  valueAt(rank: number): Uint8Array {
+    lp.read(lp.attach(this.values).seek(rank));
+    return lp.buf.subarray(lp.off, lp.off + lp.len);
+  }
+
+  allValues(): Buffer[] {
+    return lp.attach(this.values).copies();
+  }
+
+  set(index: bigint, value: Uint8Array): void {
+    const { count } = this;
+    const rank = this.rank(index);
+    lp.attach(this.values);
+    if (rank < count && this.indexes[rank] === index) {
+      lp.replace(lp.seek(rank), value, 0, value.length);
+      this.dropRoom();
+      return;
+    }
+    if (rank === count) lp.append(value, 0, value.length);
+    else lp.insertBefore(lp.seek(rank), value, 0, value.length);
+    if (count === this.indexes.length) {
+      const longer = new BigUint64Array(2 * count);
+      longer.set(this.indexes);
+      this.indexes = longer;
+    }
+    this.indexes.copyWithin(rank + 1, rank, count)[rank] = index;
+    this.count++;
+  }
+
+  /** By ranks; `to` stays. */
+  remove(from: number, to: number): void {
+    if (from === to) return;
+    lp.attach(this.values).removeRange(from, to - from);
+    this.indexes.copyWithin(from, to, this.count);
+    this.count -= to - from;
+    this.dropRoom();
+  }
+
+  /** @returns its upper half, which it no longer has */
+  split(): Slice {
+    const half = this.count >>> 1;
+    const upper = this.copy();
+    upper.remove(0, half);
+    this.remove(half, this.count);
+    return upper;
+  }
+
+  copy(): Slice {
+    return new Slice(this.indexes.slice(), new HeapBytes(this.values.view()), this.count);
+  }
+
+  private dropRoom(): void {
+    const { buf, len } = this.values.range;
+    if (buf.length > 2 * len + OBJECT_BYTES) this.values = new HeapBytes(this.values.view());
+    if (this.indexes.length > 3 * this.count) this.indexes = this.indexes.slice(0, this.count + 1);
+  }
+}
+
+// Scratch.
+const lp = new Listpack(new HeapBytes());

@@ -1,0 +1,67 @@
+/**
+ * A group's pending entries, the longest idle first: a radix tree whose keys say all.
+ *
+ *     | delivery time: 8 | turn: 4 | ID: 16 |
+ *
+ * An entry leaves it before its time changes. Only groups that use CLAIM or XNACK have one.
+ */
+
+import { copyBytes } from '../../datastructs/move-bytes.js';
+import { Rax } from '../../datastructs/rax.js';
+import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import type { StreamHome } from './home.js';
+import { deliveryTime, pendingTurn, setPendingTurn } from './pending.js';
+import { ID_KEY_BYTES } from './stream-id.js';
+
+const TURN_AT = 8;
+const ID_AT = 12;
+const KEY_BYTES = ID_AT + ID_KEY_BYTES;
+
+export class IdleQueue {
+  constructor(
+    private readonly home: StreamHome,
+    readonly rax = new Rax(home.arena),
+    private turn = 0,
+  ) {}
+
+  add(id: Uint8Array, address: number): void {
+    this.turn = (this.turn + 1) | 0;
+    setPendingTurn(this.home.arena, address, this.turn);
+    this.rax.set(this.keyOf(id, address), 0, KEY_BYTES, 0);
+  }
+
+  remove(id: Uint8Array, address: number): void {
+    this.rax.remove(this.keyOf(id, address), 0, KEY_BYTES);
+  }
+
+  /** The IDs, as keys. Blocks may move between two of them. */
+  *[Symbol.iterator](): Generator<Uint8Array> {
+    const it = new RaxIterator().attach(this.rax);
+    for (let ok = it.first(); ok; ) {
+      const at = it.key.slice(0, KEY_BYTES);
+      yield at.slice(ID_AT);
+      ok = it.attach(this.rax).seekGt(at, 0, KEY_BYTES);
+    }
+  }
+
+  copy(home: StreamHome): IdleQueue {
+    return new IdleQueue(
+      home,
+      this.rax.copy(home.arena, (value) => value),
+      this.turn,
+    );
+  }
+
+  private keyOf(id: Uint8Array, address: number): Uint8Array {
+    const { arena } = this.home;
+    // Doubles from 0 on sort as their bytes do.
+    keyView.setFloat64(0, Math.max(0, deliveryTime(arena, address)));
+    keyView.setInt32(TURN_AT, pendingTurn(arena, address));
+    copyBytes(id, 0, ID_KEY_BYTES, key, ID_AT);
+    return key;
+  }
+}
+
+// Scratch.
+const key = new Uint8Array(KEY_BYTES);
+const keyView = new DataView(key.buffer);

@@ -1,0 +1,82 @@
+/**
+ * Arrays in dumps.
+ *
+ *     count   0 | 1 index of the last insert   { index  tag  value }
+ */
+
+import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
+import { Kind } from '../../keyspace/kinds.js';
+import type { LooseValue } from '../../keyspace/loose-value.js';
+import { formatDouble } from '../../text/double.js';
+import type { ChunkWriter } from './chunk-writer.js';
+import type { RdbInput } from './input.js';
+import type { LoadContext } from './load-context.js';
+import type { ValueLoader } from './value-loader.js';
+import type { StepLimit, Steps } from './walk-collections.js';
+
+const Tag = { String: 0, Integer: 1, Double: 2, Short: 3 } as const;
+/** Bytes of the shortest element. */
+const ELEMENT_BYTES = 3;
+
+export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArray): Steps {
+  out.count(array.count);
+  out.count(array.next === 0n ? 0 : 1);
+  if (array.next > 0n) out.countSigned(array.next - 1n);
+  for (const [index, value] of array.elements()) {
+    out.countSigned(index);
+    out.count(Tag.String);
+    out.string(value, 0, value.length);
+    if (out.length >= limit.at) yield;
+  }
+}
+
+export class ArrayLoader implements ValueLoader {
+  private readonly array = new SparseArray();
+  /** Elements to come; -1 before their number was read. */
+  private left = -1;
+
+  constructor(private readonly context: LoadContext) {}
+
+  read(input: RdbInput): void {
+    const { array } = this;
+    if (this.left < 0) {
+      const count = input.elements(ELEMENT_BYTES);
+      const flag = input.count();
+      if (flag > 1) throw input.fault(`${flag} is no flag of an array`);
+      if (flag === 1) array.next = readIndex(input) + 1n;
+      this.left = count;
+    }
+    for (; this.left > 0; this.left--) {
+      input.mark();
+      const { count } = array;
+      array.set(readIndex(input), this.readValue(input));
+      if (array.count === count) throw input.fault('an index of the array is there twice');
+    }
+  }
+
+  finish(value: LooseValue): void {
+    if (this.array.count === 0) value.setNothing();
+    else value.setObject(Kind.Module, this.array);
+  }
+
+  /** It has no blocks in an arena. */
+  drop(): void {}
+
+  private readValue(input: RdbInput): Uint8Array {
+    const tag = input.count();
+    if (tag === Tag.Integer) return Buffer.from(String(input.int64Exact()));
+    // A whole number was written with a point, or it would be an integer.
+    if (tag === Tag.Double)
+      return Buffer.from(formatDouble(input.double()).replace(/^-?\d+$/, '$&.0'));
+    if (tag !== Tag.String && tag !== Tag.Short)
+      throw input.fault(`${tag} is no tag of an element`);
+    input.string(this.context.first);
+    return this.context.first.view();
+  }
+}
+
+function readIndex(input: RdbInput): bigint {
+  const index = BigInt.asUintN(64, input.signedExact());
+  if (index > INDEX_MAX) throw input.fault('invalid array index');
+  return index;
+}

@@ -1,0 +1,32 @@
+/** The opcodes that came after Redis and Valkey had parted. */
+
+import { RdbOpcode } from './format.js';
+import type { RdbInput } from './input.js';
+import type { LoadContext } from './load-context.js';
+import { skipModulePart } from './load-module.js';
+import { readTemplate } from './load-template.js';
+
+const META_CLASS_BYTES = 4;
+
+/** Reads what follows one. @returns what it was, if it is left out @throws SHORT, RdbFault */
+export function readLateOpcode(
+  opcode: number,
+  input: RdbInput,
+  context: LoadContext,
+): string | undefined {
+  if (opcode === RdbOpcode.HashTemplate) {
+    if (context.isValkey) throw input.fault(`${opcode} is neither a type nor an opcode`);
+    readTemplate(input, context);
+    return undefined;
+  }
+  if (context.isValkey) {
+    input.string(context.first);
+    for (let left = 2 * input.elements(2); left > 0; left--) input.words();
+    return 'the state of an unfinished import of slots (its keys are loaded)';
+  }
+  for (let left = input.elements(META_CLASS_BYTES); left > 0; left--) {
+    input.take(META_CLASS_BYTES);
+    while (skipModulePart(input, context));
+  }
+  return 'what modules have attached to keys (the keys are loaded)';
+}
