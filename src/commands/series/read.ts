@@ -90,25 +90,28 @@ export function follow(call: Call): void {
 
 function wait(call: Call, query: RangeQuery, timeoutMs: number): void {
   if (!call.canBlock) throw CANNOT_BLOCK;
-  const { args, keyspace } = call;
+  const { args, client, command, keyspace, server } = call;
   const { index } = call.db;
   const words = Array.from({ length: args.count }, (_, i) =>
     i === 2 ? `${query.from}` : args.text(i),
   );
+  const request = Args.from(words);
   const onTimeout = (reply: ReplyWriter) => {
     const db = keyspace.databases[index]!;
     const series = seriesAt(db, entryNamed(db, words[1]!));
-    if (series === undefined) return reply.array(0);
+    // The user's rights may have changed meanwhile.
+    if (series === undefined || !server.acl.mayReadKey(client, command, request, request.view(1)))
+      return reply.array(0);
     const few = { ...query, count: Math.min(query.count, MAX_AWAITED) };
     atOnce(replyRows(reply, atOnce(queryRows(new Scan(series.timeline, few), few, new Budget()))));
   };
   call.blockOnKeys({
     keys: [1],
-    deadlineMs: timeoutMs === 0 ? 0 : call.server.clock.monotonicMs + timeoutMs,
+    deadlineMs: timeoutMs === 0 ? 0 : server.clock.monotonicMs + timeoutMs,
     nullReply: 'array',
     onTimeout,
     onDeletion: true,
-    request: Args.from(words),
+    request,
   });
 }
 

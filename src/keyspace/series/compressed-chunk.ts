@@ -139,7 +139,9 @@ export class CompressedChunk extends Chunk {
   }
 
   save(out: ModuleWriter): void {
-    const { bits, count, sizeBytes } = this;
+    const { bits, count } = this;
+    // The room that it can never use is not saved.
+    const sizeBytes = count === MAX_CHUNK_SAMPLES ? 8 * Math.ceil(bits / 64) : this.sizeBytes;
     const [first, last] = new BigInt64Array(
       Float64Array.of(this.firstValue, this.lastValue).buffer,
     );
