@@ -71,10 +71,10 @@ describe('keyspace notifications', () => {
     }
   });
 
-  it('of all classes (A) leave out misses and new keys', () => {
+  it('of all classes (A) leave out misses, new keys and replaced ones', () => {
     notifications.configure('EA');
     const silent = Object.entries(EventClass).filter(([, one]) => happen(one, 'e').length === 0);
-    expect(silent.map(([name]) => name)).toEqual(['KeyMiss', 'New']);
+    expect(silent.map(([name]) => name)).toEqual(['KeyMiss', 'New', 'Overwritten', 'TypeChanged']);
   });
 
   it('are not even made up while nobody listens to any channel', () => {
