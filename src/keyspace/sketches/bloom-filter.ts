@@ -37,6 +37,8 @@ export interface BloomShape {
 
 export class BloomFilter extends LayeredFilter {
   readonly shapes: BloomShape[] = [];
+  /** Four numbers for each layer: the bytes in use, 1 by them, and 2^29 and 2^45 modulo them. */
+  private readonly divisors: number[] = [];
   /** The hashes of the item asked for last. */
   private aHigh = 0;
   private aLow = 0;
@@ -85,6 +87,14 @@ export class BloomFilter extends LayeredFilter {
     this.shapes.push({ capacity, errorRate, hashes, bitsPerItem, bits, log2, items: 0 });
     this.addLayer(layer);
     return true;
+  }
+
+  /** Its shape must be there. */
+  override addLayer(layer: Uint8Array): void {
+    const { log2 } = this.shapes[this.layers.length]!;
+    const bytes = log2 === 0 ? layer.length : 2 ** (log2 - 3);
+    this.divisors.push(bytes, 1 / bytes, 2 ** 29 % bytes, 2 ** 45 % bytes);
+    super.addLayer(layer);
   }
 
   has(src: Uint8Array, off: number, len: number): boolean {
@@ -148,24 +158,29 @@ export class BloomFilter extends LayeredFilter {
   /** ORs `mark` into the item's bits in a layer. @returns whether all are set then */
   private visit(index: number, mark: 0 | 1): boolean {
     const layer = this.layers[index]!;
-    const { bits, hashes, log2 } = this.shapes[index]!;
-    const bytes = log2 === 0 ? bits / 8 : 2 ** (log2 - 3);
-    const { bHigh, bLow } = this;
+    const { hashes } = this.shapes[index]!;
+    const { bHigh, bLow, divisors } = this;
+    const bytes = divisors[4 * index]!;
+    const inverse = divisors[4 * index + 1]!;
+    const at29 = divisors[4 * index + 2]!;
+    const at45 = divisors[4 * index + 3]!;
     let high = this.aHigh;
     let low = this.aLow;
-    for (let left = hashes; left > 0; left--) {
-      // The lowest 3 bits name the bit. The other 61 are divided in two steps, which doubles hold exactly.
-      const upper = (high >>> 0) * 0x10000 + (low >>> 16);
-      const lower = (upper - Math.floor(upper / bytes) * bytes) * 0x2000 + ((low & 0xffff) >>> 3);
-      const at = (lower - Math.floor(lower / bytes) * bytes) | 0;
+    let all = 1;
+    for (let i = 1; i <= hashes; i++) {
+      // The lowest 3 bits name the bit. The other 61 are folded to 49 with the same remainder: exact in a double.
+      const folded = (high >>> 16) * at45 + (high & 0xffff) * at29 + (low >>> 3);
+      const at = (folded - Math.floor((folded + 0.5) * inverse) * bytes) | 0;
       if (mark === 1) layer[at]! |= 1 << (low & 7);
-      else if ((layer[at]! & (1 << (low & 7))) === 0) return false;
+      else all &= layer[at]! >> (low & 7);
+      // One bit is a toss of a coin, which the processor cannot predict. Three are seldom all set.
+      if (i >= 3 && all === 0) return false;
       const sum = (low + bLow) | 0;
       const carry = ((low & bLow) | ((low | bLow) & ~sum)) >>> 31;
       high = (high + bHigh + carry) | 0;
       low = sum;
     }
-    return true;
+    return all === 1;
   }
 }
 
@@ -200,9 +215,9 @@ export const loadBloomFilter: ModuleLoad = (input, version) => {
       log2: input.unsigned(),
       items: 0,
     };
+    filter.shapes.push(shape);
     filter.addLayer(new Uint8Array(input.string().buffer));
     shape.items = input.unsigned();
-    filter.shapes.push(shape);
   }
   if (!filter.isSound) throw input.fault('its sizes do not fit together');
   return filter;

@@ -80,8 +80,11 @@ export function trimmedMean(
   const from = Math.floor(low * total);
   const to = Math.ceil(high * total);
   let sum = 0;
+  let counted = 0;
   for (let i = 0, before = 0; i < means.length && before < to; before += weights[i++]!) {
-    sum += means[i]! * Math.max(0, Math.min(to, before + weights[i]!) - Math.max(from, before));
+    const part = Math.max(0, Math.min(weights[i]!, before + weights[i]! - from, to - before));
+    sum += means[i]! * part;
+    counted += part;
   }
-  return sum / (to - from);
+  return sum / counted;
 }

@@ -41,7 +41,6 @@ export function readBloomHeader(header: Buffer, limitBytes: number): BloomFilter
   for (let at = BLOOM_BYTES; at < header.length; at += BLOOM_LAYER_BYTES) {
     const layer = allocate(read64(header, at), limitBytes - filter.memoryBytes);
     if (layer === undefined) return undefined;
-    filter.addLayer(layer);
     filter.shapes.push({
       capacity: read64(header, at + 44),
       errorRate: header.readDoubleLE(at + 24),
@@ -51,6 +50,7 @@ export function readBloomHeader(header: Buffer, limitBytes: number): BloomFilter
       log2: header[at + 52]!,
       items: read64(header, at + 16),
     });
+    filter.addLayer(layer);
   }
   return filter.isSound ? filter : undefined;
 }
