@@ -5,18 +5,12 @@
  */
 import { readWord } from './words.js';
 
-/** Murmur's multiplier, 0xc6a4a7935bd1e995, and the lower half again in halves. */
+/** Murmur's multiplier, 0xc6a4a7935bd1e995. */
 const M_HIGH = 0xc6a4a793 | 0;
 const M_LOW = 0x5bd1e995;
-const M_LOW_LOW = 0xe995;
-const M_LOW_HIGH = 0x5bd1;
 
 /** The hash made last: its high half, then its low one. */
 export const HASH_64 = new Int32Array(2);
-
-/** Product of the multiplication done last. */
-let high = 0;
-let low = 0;
 
 /** The answer is in HASH_64. */
 export function murmur64(
@@ -27,40 +21,33 @@ export function murmur64(
   seedLow: number,
 ): void {
   const blocksEnd = off + (len & ~7);
-  multiply(0, len | 0);
-  let h = high ^ seedHigh;
-  let l = low ^ seedLow;
-  let at = off;
-  for (; at < blocksEnd; at += 8) {
-    multiply(readWord(src, at + 4), readWord(src, at));
-    multiply(high, low ^ (high >>> 15));
-    multiply(h ^ high, l ^ low);
-    h = high;
-    l = low;
-  }
-  const rest = len & 7;
-  if (rest > 0) {
-    for (let i = 0; i < rest; i++) {
-      const byte = src[at + i]!;
-      if (i < 4) l ^= byte << (8 * i);
-      else h ^= byte << (8 * (i - 4));
+  let high = productHigh(0, len) ^ seedHigh;
+  let low = Math.imul(len, M_LOW) ^ seedLow;
+  for (let at = off; at < off + len; at += 8) {
+    if (at < blocksEnd) {
+      const word = readWord(src, at);
+      const mixedHigh = productHigh(readWord(src, at + 4), word);
+      const mixedLow = Math.imul(word, M_LOW) ^ (mixedHigh >>> 15);
+      high ^= productHigh(mixedHigh, mixedLow);
+      low ^= Math.imul(mixedLow, M_LOW);
+    } else {
+      for (let i = 0; i < (len & 7); i++) {
+        if (i < 4) low ^= src[at + i]! << (8 * i);
+        else high ^= src[at + i]! << (8 * (i - 4));
+      }
     }
-    multiply(h, l);
-    h = high;
-    l = low;
+    high = productHigh(high, low);
+    low = Math.imul(low, M_LOW);
   }
-  multiply(h, l ^ (h >>> 15));
+  low ^= high >>> 15;
+  high = productHigh(high, low);
   HASH_64[0] = high;
-  HASH_64[1] = low ^ (high >>> 15);
+  HASH_64[1] = Math.imul(low, M_LOW) ^ (high >>> 15);
 }
 
-/** Sets `high` and `low` to (h, l) times the multiplier, modulo 2^64. */
-function multiply(h: number, l: number): void {
-  const l0 = l & 0xffff;
-  const l1 = l >>> 16;
-  const first = (Math.imul(l1, M_LOW_LOW) + (Math.imul(l0, M_LOW_LOW) >>> 16)) | 0;
-  const second = (Math.imul(l0, M_LOW_HIGH) + (first & 0xffff)) | 0;
-  const carry = Math.imul(l1, M_LOW_HIGH) + (first >>> 16) + (second >>> 16);
-  high = (carry + Math.imul(h, M_LOW) + Math.imul(l, M_HIGH)) | 0;
-  low = Math.imul(l, M_LOW);
+/** The high half of a number times the multiplier. Short, so that V8 inlines all calls. */
+function productHigh(high: number, low: number): number {
+  // The double is off by less than 2^11; without its low half the true product is a multiple of 2^32.
+  const carry = (((low >>> 0) * M_LOW - (Math.imul(low, M_LOW) >>> 0)) * 2 ** -32 + 0.5) | 0;
+  return (carry + Math.imul(high, M_LOW) + Math.imul(low, M_HIGH)) | 0;
 }
