@@ -30,7 +30,7 @@ import { EncodingLimits } from './encoding-limits.js';
 import { ExpiryTable } from './expiry-table.js';
 import type { KeyWaiters } from './key-waiters.js';
 import { CLOCK_SHIFT, isObject, KIND_MASK, Kind, VOLATILE } from './kinds.js';
-import { ModuleValue } from './module/module-value.js';
+import type { PlacedValue } from './module/placed-value.js';
 import { type FieldOwner, LargeString, ObjectTable, type OwnedObject } from './object-table.js';
 import { SlotIndex } from './slot-index.js';
 import { SpareStrings } from './spare-strings.js';
@@ -359,7 +359,7 @@ export class Database {
     dict.resizeValue(e, skip + REFERENCE_BYTES);
     writeWord(dict.buf, dict.valOff + skip, id);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
-    if (kind === Kind.Module) (object as ModuleValue).stored(this, e);
+    if (kind === Kind.Module) this.tellStored(e);
     if (this.waiters !== undefined) this.tellReplaced(e);
   }
 
@@ -386,7 +386,7 @@ export class Database {
     const id = this.addObject(object);
     const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind));
     writeWord(dict.buf, dict.valOff, id);
-    if (kind === Kind.Module) (object as ModuleValue).stored(this, e);
+    if (kind === Kind.Module) this.tellStored(e);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
   }
@@ -472,7 +472,7 @@ export class Database {
     if (this.cut !== undefined) this.cut.beforeChange(e);
     const kind = this.kind(e);
     if (kind === Kind.Module)
-      (this.objectOf(e) as ModuleValue).beforeMove(
+      (this.objectOf(e) as PlacedValue<Database>).beforeMove(
         this,
         target,
         key.subarray(keyOff, keyOff + keyLen),
@@ -780,7 +780,6 @@ export class Database {
 
   private addObject(object: OwnedObject): number {
     object.accountedBytes = 0;
-    if (object instanceof ModuleValue) this.hasHadModuleValues = true;
     if (object.needsRedis8) this.hasNeededRedis8 = true;
     if (object.ledger !== undefined) object.ledger = this;
     this.settle(object);
@@ -792,7 +791,7 @@ export class Database {
     const object = this.objects.get(id) as OwnedObject;
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
-    if (this.kind(e) === Kind.Module) (object as ModuleValue).removed(this);
+    if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
     if (object instanceof LargeString && this.cut === undefined) this.spareStrings.add(object);
     this.discard(object.dispose());
   }
@@ -803,7 +802,7 @@ export class Database {
     const object = this.objects.get(id) as OwnedObject;
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
-    if (this.kind(e) === Kind.Module) (object as ModuleValue).removed(this);
+    if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
     this.dict.setMeta(e, (this.dict.meta(e) & ~KIND_MASK) | Kind.StringRaw);
     return object;
   }
@@ -824,6 +823,11 @@ export class Database {
     }
     if (isObject(meta & KIND_MASK)) this.freeObject(e);
     return meta;
+  }
+
+  private tellStored(e: number): void {
+    this.hasHadModuleValues = true;
+    (this.objectOf(e) as PlacedValue<Database>).stored(this, e);
   }
 
   private tellReplaced(e: number): void {

@@ -5,7 +5,8 @@
  */
 import type { Arena } from '../../datastructs/arena.js';
 import type { Database } from '../database.js';
-import type { BigArray, OwnedObject } from '../object-table.js';
+import type { BigArray } from '../object-table.js';
+import type { PlacedValue } from './placed-value.js';
 
 export interface ModuleWriter {
   /** Whether the value goes without the other keys: DUMP, MIGRATE. */
@@ -51,7 +52,7 @@ export type ModuleLoad = (
 ) => ModuleValue | undefined;
 
 /** As it is, for a value that has no blocks in an arena. After a change: `db.settle(value)`. */
-export abstract class ModuleValue implements OwnedObject {
+export abstract class ModuleValue implements PlacedValue<Database> {
   accountedBytes = 0;
 
   /** TYPE's answer, and its name in dumps: nine characters. */
@@ -68,13 +69,10 @@ export abstract class ModuleValue implements OwnedObject {
     return this.save(out);
   }
 
-  /** It has become the value of an entry; also in a database that only a snapshot sees. */
   stored(_db: Database, _e: number): void {}
 
-  /** It is no value of that database any more. Not told of a flush: what is in `db.objects.common` goes then too. */
   removed(_db: Database): void {}
 
-  /** RENAME or MOVE is about to give it to another key. */
   beforeMove(_db: Database, _target: Database, _key: Uint8Array): void {}
 
   get sharedBytes(): number {
