@@ -11,6 +11,7 @@
  *     replication  cluster  sentinel             (cluster sees replication)
  *     commands                                   (they see nothing of the server but server/api)
  *     server                                     (its rooms: below)
+ *     search                                     (indexes and queries)
  *     persistence  scripting                     (languages: they know nothing of the server)
  *     keyspace            resp
  *     datastructs         text
@@ -33,6 +34,7 @@
  * can import anything.
  */
 const belowServer = [
+  'search',
   'persistence',
   'scripting',
   'keyspace',
@@ -52,10 +54,11 @@ const MAY_IMPORT = {
   datastructs: ['text', 'platform'],
   resp: ['datastructs', 'text'],
   keyspace: ['datastructs', 'text', 'platform'],
-  commands: ['keyspace', 'datastructs', 'resp', 'text', 'platform', 'server/api'],
+  commands: ['search', 'keyspace', 'datastructs', 'resp', 'text', 'platform', 'server/api'],
   persistence: ['keyspace', 'datastructs', 'resp', 'text', 'platform'],
   tools: ['persistence', 'keyspace', 'datastructs', 'resp', 'text', 'platform'],
   scripting: ['resp', 'datastructs', 'text'],
+  search: ['persistence', 'keyspace', 'datastructs', 'resp', 'text'],
   server: belowServer,
   replication: fromCommands,
   cluster: ['replication', ...fromCommands],

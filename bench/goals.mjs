@@ -18,6 +18,8 @@ export const GOALS = {
   aboveBareUs: 0.5,
   /** The time for a job of BullMQ: added, taken and completed. */
   jobRatio: 1,
+  /** FT.SEARCH by tag and number, as a part of a loop over the hashes. */
+  searchOfLoop: 0.02,
   /** JSON: a field of 1 KB beside that of a hash; resident bytes by those of the text; a change of 10 MB. */
   json: { ofHash: 2, ofText: 1.5, bigChangeUs: 200 },
   /** Commands that work on much data. */

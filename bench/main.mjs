@@ -27,6 +27,7 @@ import { benchPersist } from './persist.mjs';
 import { profile } from './profile.mjs';
 import { benchReplay } from './replay.mjs';
 import { machine } from './report.mjs';
+import { benchSearch } from './search.mjs';
 import { benchSeries } from './series.mjs';
 import { cleanUpAtEnd, compareWith, rivalPrograms } from './servers.mjs';
 import { benchSpeed } from './speed.mjs';
@@ -70,6 +71,7 @@ const MODES = {
   startup: benchStartup,
   idle: benchIdle,
   storm: benchStorm,
+  search: benchSearch,
   threads: benchThreads,
   persist: ({ keys = 2_000_000 }) => benchPersist({ keys }),
   load: ({ keys = 2_000_000 }) => benchLoad({ keys }),

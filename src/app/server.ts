@@ -69,6 +69,7 @@ import { Fork } from './fork.js';
 import { ClientPeaks } from './info/client-peaks.js';
 import type { Info } from './info/info.js';
 import { commandsOf, modeOf } from './mode.js';
+import { SearchPart } from './search-part.js';
 import type { ServerOptions } from './server-options.js';
 import type { Upkeep } from './upkeep.js';
 import {
@@ -97,6 +98,7 @@ export class Server implements ServerApi {
   readonly pauses: Pauses;
   readonly transactions: Transactions;
   readonly longReads: LongReads;
+  readonly searchPart: SearchPart;
   readonly migration: Migrations;
   readonly scripting: Scripting;
   readonly slowLog: SlowLog;
@@ -241,6 +243,8 @@ export class Server implements ServerApi {
       propagation: this.propagation,
       run: (client, command, args) => nested.runQueued(client, command, args),
     });
+    const mustWait = () => this.scripting.isSuspended || this.gate.has(ServerGate.Loading);
+    this.searchPart = new SearchPart(this, () => this.isStopped || mustWait());
     this.storage = makeStorage(this, options);
     this.replication = new Replication({
       blocking: this.blocking,
@@ -282,7 +286,6 @@ export class Server implements ServerApi {
       pauses: this.pauses,
       isScriptSuspended: () => this.scripting.isSuspended,
     });
-    const mustWait = () => this.scripting.isSuspended || this.gate.has(ServerGate.Loading);
     this.longReads = new LongReads({ call, clock, config, resumed, mustWait });
     this.upkeep = makeUpkeep(this);
     config.isLoading = () => this.loading.isActive;
@@ -360,6 +363,7 @@ export class Server implements ServerApi {
       this.cluster ?? this.sentinel ?? {},
       this.scripting,
       this.migration,
+      this.searchPart,
       this.network,
       this.pauses,
       new Notifications(keyspace, this.pubsub),
@@ -399,6 +403,10 @@ export class Server implements ServerApi {
 
   get memory() {
     return this.upkeep.memory;
+  }
+
+  get search() {
+    return this.searchPart.search;
   }
 
   get persistence() {

@@ -50,6 +50,7 @@ import type { Watches } from '../server/transactions/watches.js';
 import type { ServerDebug } from './debug.js';
 import type { ClientPeaks } from './info/client-peaks.js';
 import { Info } from './info/info.js';
+import type { SearchPart } from './search-part.js';
 import type { ServerOptions } from './server-options.js';
 import { Upkeep } from './upkeep.js';
 
@@ -87,6 +88,7 @@ interface WiredServer {
   readonly routes: Routes | undefined;
   readonly runId: string;
   readonly scripting: Scripting;
+  readonly searchPart: SearchPart;
   readonly sentinel: Sentinel | undefined;
   readonly slices: TimeSlices<ClientImpl>;
   readonly startedMs: number;
@@ -188,6 +190,7 @@ export function makeStorage(server: WiredServer, options: ServerOptions): Storag
     launcher: options.workers ?? new ProcessLauncher(),
     log: server.log,
     pauses: server.pauses,
+    search: server.searchPart,
     propagation: server.propagation,
     reply: server.replyWriter,
     turn: server.turn,

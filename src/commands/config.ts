@@ -90,7 +90,7 @@ function sensitiveValues(args: Args): readonly number[] {
 
 type SetResult = Awaited<ReturnType<Config['setLatin1']>>;
 
-function answerSet(reply: ReplyWriter, { error }: SetResult): void {
+export function answerSet(reply: ReplyWriter, { error }: SetResult): void {
   if (error === undefined) reply.ok();
   else reply.error(error);
 }

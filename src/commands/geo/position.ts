@@ -1,4 +1,6 @@
 /** GEOPOS, GEOHASH and GEODIST: where members are, and how far from each other. */
+
+import { distance } from '../../datastructs/globe/distance.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
@@ -7,7 +9,6 @@ import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { reader } from '../zset/scratch.js';
 import { replyCoordinate, unitArgument } from './arguments.js';
-import { distance } from './distance.js';
 import { distanceText } from './format.js';
 import * as geohash from './geohash.js';
 import { COORDINATES, KEY, UNIT } from './specs.js';

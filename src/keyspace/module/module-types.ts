@@ -7,11 +7,13 @@ import { loadCountMin } from '../sketches/count-min.js';
 import { loadCuckooFilter } from '../sketches/cuckoo-filter.js';
 import { loadTDigest } from '../sketches/t-digest.js';
 import { loadTopK } from '../sketches/top-k.js';
+import { loadSuggestions } from '../suggestions/suggestions.js';
 import { loadVectorSet } from '../vectorset/load.js';
 import type { ModuleLoad } from './module-value.js';
 
 export const MODULE_TYPES = new Map<string, () => ModuleLoad>([
   ['vectorset', () => onDemand(loadVectorSet)],
+  ['trietype0', () => onDemand(loadSuggestions)],
   ['ReJSON-RL', () => onDemand(loadJson)],
   ['MBbloom--', () => onDemand(loadBloomFilter)],
   ['MBbloomCF', () => onDemand(loadCuckooFilter)],

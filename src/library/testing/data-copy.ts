@@ -1,5 +1,6 @@
-/** All keys and functions of a server, in memory: to be put back between two tests, or after a restart. */
+/** All keys, indexes and functions of a server, in memory: to be put back between two tests, or after a restart. */
 import type { Database } from '../../keyspace/database.js';
+import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { PayloadWriter } from '../../persistence/rdb/payload.js';
 import { Args } from '../../resp/args.js';
 import type { DirectCommands } from './direct-commands.js';
@@ -13,10 +14,12 @@ export class DataCopy {
   /** By database: `RESTORE key ttl payload` for each key. */
   private readonly requests = new Map<number, Args[]>();
   private readonly functions: Buffer;
+  private readonly indexes: readonly ModuleData[];
 
   constructor(direct: DirectCommands) {
     this.takenMs = Math.floor(direct.server.clock.now());
     this.functions = direct.run(['FUNCTION', 'DUMP']) as Buffer;
+    this.indexes = direct.server.searchPart.save();
     for (const db of usedDatabases(direct)) this.requests.set(db.index, this.copy(db));
   }
 
@@ -35,6 +38,7 @@ export class DataCopy {
   putBack(direct: DirectCommands, passedMs: number): void {
     flush(direct);
     direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
+    direct.server.searchPart.take(this.indexes);
     for (const [db, requests] of this.requests) {
       direct.runAll(requests, db);
       for (const args of passedMs > 0 ? requests : []) {
@@ -52,5 +56,7 @@ export function flush(direct: DirectCommands): void {
 }
 
 function usedDatabases({ server }: DirectCommands): Database[] {
-  return server.keyspace.databases.filter(({ size }) => size > 0);
+  return server.keyspace.databases.filter(
+    ({ index, size }) => size > 0 || (index === 0 && !server.searchPart.isEmpty),
+  );
 }

@@ -307,6 +307,20 @@ export class Acl implements AclApi {
     );
   }
 
+  mayUsePrefixes(
+    client: Client,
+    command: Command,
+    args: Args,
+    prefixes: readonly string[],
+    access: 'read' | 'delete',
+  ): boolean {
+    const { user } = client as AclClient;
+    const needs = access === 'read' ? Permission.Read : Permission.All;
+    return prefixes.every((prefix) =>
+      this.permissions.allowsWithAllKeys(user, command, args, 0, needs, prefix),
+    );
+  }
+
   explainRefusal(name: string, command: Command, args: Args, db: number): string | undefined {
     const { permissions } = this;
     const user = this.users.get(name)!;

@@ -64,6 +64,14 @@ export class KeyPattern extends Pattern {
     super(text);
   }
 
+  /** Whether it surely matches every key with this prefix. */
+  covers(prefix: string): boolean {
+    if (this.text === '*') return true;
+    // It ends in a star that is neither escaped nor in a class.
+    const isOpen = this.text.endsWith('*') && !/[[\\]/.test(this.text);
+    return isOpen && this.matchesText(prefix);
+  }
+
   /** As in a rule. */
   describe(): string {
     if (this.permissions === Permission.All) return `~${this.text}`;

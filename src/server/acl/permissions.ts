@@ -76,12 +76,19 @@ export class Permissions {
     return false;
   }
 
-  /** Whether one selector allows the command, and to do this to all keys there may be. */
-  allowsWithAllKeys(user: User, command: Command, args: Args, db: number, needs: number): boolean {
+  /** Whether one selector allows the command, and to do this to all keys there may be with this prefix. */
+  allowsWithAllKeys(
+    user: User,
+    command: Command,
+    args: Args,
+    db: number,
+    needs: number,
+    prefix = '',
+  ): boolean {
     this.positions = undefined;
     return user.selectors.some(
       (selector) =>
-        this.check(selector, command, args, db) === ALLOWED && selector.hasAllKeys(needs),
+        this.check(selector, command, args, db) === ALLOWED && selector.hasAllKeys(needs, prefix),
     );
   }
 

@@ -94,10 +94,10 @@ export class Selector {
     this.addRule(`${command}|${word}`, true);
   }
 
-  /** Whether it allows this to be done to every key there may be. @param needs bits of Permission */
-  hasAllKeys(needs: number): boolean {
+  /** Whether it allows this to be done to every key with this prefix. @param needs bits of Permission */
+  hasAllKeys(needs: number, prefix = ''): boolean {
     if (this.allKeys) return true;
-    return this.keys.some((key) => (key.permissions & needs) === needs && key.text === '*');
+    return this.keys.some((key) => (key.permissions & needs) === needs && key.covers(prefix));
   }
 
   /** A rule takes the place of older ones on the same, and on subcommands of it. */

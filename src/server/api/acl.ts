@@ -85,6 +85,14 @@ export interface AclApi {
   mayReadAllKeys(client: Client, command: Command, args: Args): boolean;
   /** Whether it may read a key that this command has found and does not name. */
   mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean;
+  /** Whether the client may, with this command, do so to every key that begins with one of these. */
+  mayUsePrefixes(
+    client: Client,
+    command: Command,
+    args: Args,
+    prefixes: readonly string[],
+    access: 'read' | 'delete',
+  ): boolean;
   /**
    * What would be said to a user that runs this command; undefined if it may.
    * @param user a name that `hasUser`

@@ -4,6 +4,7 @@
  */
 
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { Search } from '../../search/search.js';
 import type { AclApi } from './acl.js';
 import type { AppendOnlyApi } from './append-only.js';
 import type { BackupApi } from './backup.js';
@@ -49,6 +50,8 @@ export interface ServerApi {
   readonly memory: MemoryApi;
   readonly blocking: BlockingApi;
   readonly longReads: LongReadsApi;
+  /** Made when it is first asked for. */
+  readonly search: Search;
   readonly pauses: PausesApi;
   readonly transactions: TransactionsApi;
   readonly scripting: ScriptingApi;

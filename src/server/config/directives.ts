@@ -14,6 +14,7 @@ import { networkDirectives } from './directives-network.js';
 import { observeDirectives, scriptingDirectives } from './directives-observe.js';
 import { appendOnlyDirectives, snapshotDirectives } from './directives-persistence.js';
 import { replicationDirectives } from './directives-replication.js';
+import { searchDirectives } from './directives-search.js';
 import { securityDirectives } from './directives-security.js';
 import { seriesDirectives } from './directives-series.js';
 import { sketchDirectives } from './directives-sketches.js';
@@ -48,6 +49,7 @@ export const DIRECTIVE_GROUPS: readonly DirectiveGroup[] = [
   { title: 'Slow log, latency, events', directives: observeDirectives },
   { title: 'Bloom and cuckoo filters', directives: sketchDirectives },
   { title: 'Time series', directives: seriesDirectives },
+  { title: 'Search', directives: searchDirectives },
   { title: 'System', directives: systemDirectives },
 ];
 
@@ -68,6 +70,7 @@ export const DIRECTIVES = {
   ...observeDirectives,
   ...sketchDirectives,
   ...seriesDirectives,
+  ...searchDirectives,
   ...systemDirectives,
 };
 

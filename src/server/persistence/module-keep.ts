@@ -1,6 +1,6 @@
 /**
- * Keeps what modules have written into the data besides keys (persistence/rdb/module-data.ts). There are
- * no modules here, but the data may go back to a server that has them: so each save writes it again.
+ * Keeps what modules have written into the data besides keys (persistence/rdb/module-data.ts). Search
+ * takes what is its own. The rest may go back to a server that has those modules: so each save writes it again.
  *
  * Commands can't make it anew. As long as there is any, the base of an append-only log is RDB data.
  * FLUSHALL removes it, as modules do with theirs: it says something of keys that are gone.
@@ -8,25 +8,40 @@
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import type { Log } from '../api/log.js';
 
-export class ModuleKeep {
-  all: readonly ModuleData[] = [];
+export interface ModuleDataOwner {
+  readonly isEmpty: boolean;
+  save(): ModuleData[];
+  /** Called after each load of keys. @returns what it has not taken */
+  take(loaded: readonly ModuleData[]): ModuleData[];
+}
 
-  constructor(private readonly log: Log) {}
+export class ModuleKeep {
+  private unread: readonly ModuleData[] = [];
+
+  constructor(
+    private readonly log: Log,
+    private readonly owner: ModuleDataOwner,
+  ) {}
+
+  get all(): readonly ModuleData[] {
+    return [...this.unread, ...this.owner.save()];
+  }
 
   get isEmpty(): boolean {
-    return this.all.length === 0;
+    return this.unread.length === 0 && this.owner.isEmpty;
   }
 
   /** Takes what was loaded, in place of what the same modules had written before. */
-  add(loaded: readonly ModuleData[]): void {
+  add(found: readonly ModuleData[]): void {
+    const loaded = this.owner.take(found);
     if (loaded.length === 0) return;
-    const news = loaded.filter(({ id }) => this.all.every((data) => data.id !== id));
-    const others = this.all.filter(({ id }) => loaded.every((data) => data.id !== id));
-    this.all = [...others, ...loaded];
+    const news = loaded.filter(({ id }) => this.unread.every((data) => data.id !== id));
+    const others = this.unread.filter(({ id }) => loaded.every((data) => data.id !== id));
+    this.unread = [...others, ...loaded];
     if (news.length === 0) return;
     const names = [...new Set(news.map(({ module }) => `'${module}'`))].join(', ');
     this.log.warning(
-      `The data have a part that only these modules understand: ${names}. There are no modules in ` +
+      `The data have a part that only these modules understand: ${names}. They are not in ` +
         'respd, so their commands are missing, but nothing is lost: the part is written again with ' +
         'each save.',
     );
@@ -34,8 +49,8 @@ export class ModuleKeep {
 
   /** All keys are gone. */
   flushed(): void {
-    if (this.isEmpty) return;
-    this.all = [];
+    if (this.unread.length === 0) return;
+    this.unread = [];
     this.log.notice('With all keys, what modules had written about them was removed');
   }
 }

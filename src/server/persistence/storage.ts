@@ -38,7 +38,7 @@ import { Loading } from './loading.js';
 import type { ReplayedScripts } from './loading-aof.js';
 import { DataLoader, type DataLoaderParts } from './loading-data.js';
 import type { RdbLoadParts } from './loading-rdb.js';
-import { ModuleKeep } from './module-keep.js';
+import { type ModuleDataOwner, ModuleKeep } from './module-keep.js';
 import { Persistence } from './persistence.js';
 import { RdbSaves } from './rdb-saves.js';
 import { LogReplay } from './replay.js';
@@ -71,6 +71,7 @@ export interface StorageParts {
   readonly launcher: WorkerLauncher;
   readonly log: ServerLog;
   readonly pauses: PausesApi;
+  readonly search: ModuleDataOwner;
   readonly propagation: Propagation;
   readonly reply: ReplyWriter;
   readonly turn: Turn;
@@ -119,7 +120,7 @@ export class Storage {
   constructor(private readonly parts: StorageParts) {
     const { config, gate, log } = parts;
     this.snapshots = this.makeSnapshots();
-    this.moduleKeep = new ModuleKeep(log);
+    this.moduleKeep = new ModuleKeep(log, parts.search);
     const onSaved = () => this.appendOnly.touch();
     this.rdbSaves = new RdbSaves({
       ...this.rdbParts(),

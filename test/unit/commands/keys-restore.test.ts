@@ -14,7 +14,11 @@ function makeRig(options: Record<string, string | number> = {}): HandlerRig {
   server.persistence = new Persistence({
     config: server.config,
     log,
-    moduleKeep: new ModuleKeep(log),
+    moduleKeep: new ModuleKeep(log, {
+      isEmpty: true,
+      save: () => [],
+      take: (loaded) => [...loaded],
+    }),
     rdb: undefined as unknown as RdbSaves,
   });
   Object.assign(rig.call.client, { user: { name: 'default', skipsSanitizing: false } });

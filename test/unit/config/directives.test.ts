@@ -56,6 +56,13 @@ const OUR_OWN: Readonly<Record<string, string>> = {
   'commandlog-large-request-max-len': 'of Valkey 8.1',
   'commandlog-reply-larger-than': 'of Valkey 8.1',
   'commandlog-large-reply-max-len': 'of Valkey 8.1',
+  'search-timeout': 'search, as in Redis 8',
+  'search-on-timeout': 'search, as in Redis 8',
+  'search-default-dialect': 'search, as in Redis 8',
+  'search-min-prefix': 'search, as in Redis 8',
+  'search-max-prefix-expansions': 'search, as in Redis 8',
+  'search-max-search-results': 'search, as in Redis 8',
+  'search-max-aggregate-results': 'search, as in Redis 8',
 };
 /** Where respd's defaults are not Redis's, by name, with the reason. There is none so far. */
 const OTHER_DEFAULTS: Readonly<Record<string, string>> = {};

@@ -13,7 +13,7 @@
  *
  * Source of the method: S. Gal, "An accurate elementary mathematical library", 1991.
  */
-import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { DOUBLE_FIELD } from '../double-field.js';
 
 /** Angles up to a little more than pi. */
 const PER_UNIT = 64;

@@ -1,0 +1,90 @@
+/** Rows flow through a pipeline one by one. Only sorting and grouping keep any. */
+import type { Doc } from '../indexing/doc.js';
+import { best, type Pace, type Work } from '../pace.js';
+import type { Plan } from '../query/plan.js';
+import { bytesOf, sortOrder, type Value } from '../value.js';
+
+/** Yields rows, and `undefined` where a Work would yield. */
+export type Rows = Generator<unknown, void, void>;
+export type SortKeys = { name: string; direction: number }[];
+
+const ROW_BYTES = 200;
+/** A sort for the first few rows throws the others away after so many. */
+const SORTED_AT_ONCE = 4096;
+
+export class Row extends Map<string, Value> {
+  /** The row of a group has no document. @param order decides where a sort does not */
+  constructor(
+    readonly order: number,
+    readonly doc?: Doc,
+    private readonly plan?: Plan,
+  ) {
+    super();
+  }
+
+  get bytes(): number {
+    return ROW_BYTES + bytesOf(this);
+  }
+
+  at(name: string): Value {
+    return this.get(name) ?? null;
+  }
+
+  matchedWords(): string[] {
+    return this.plan?.matchedWords(this.doc!) ?? [];
+  }
+}
+
+export function rowOrder(keys: SortKeys): (a: Row, b: Row) => number {
+  return (a, b) => {
+    for (const { name, direction } of keys) {
+      const order = sortOrder(a.at(name), b.at(name), direction);
+      if (order !== 0) return order;
+    }
+    return (a.order - b.order) * (keys.at(-1)?.direction ?? 1);
+  };
+}
+
+/** The next rows; fewer than `count` at the end. */
+export function* takeRows(rows: Rows, count: number, pace: Pace): Work<Row[]> {
+  const taken: Row[] = [];
+  while (taken.length < count) {
+    const { done, value } = rows.next();
+    if (done) break;
+    if (value instanceof Row) taken.push(value);
+    if (!(value instanceof Row) || pace.hold(value.bytes)) yield;
+  }
+  return taken;
+}
+
+export function* sorted(rows: Rows, keys: SortKeys, count: number, pace: Pace): Rows {
+  let kept: Row[] = [];
+  const batch = Math.max(count, SORTED_AT_ONCE);
+  for (let hasMore = true; hasMore; ) {
+    const more = yield* takeRows(rows, batch, pace);
+    hasMore = more.length === batch;
+    kept = yield* best(kept.concat(more), count, rowOrder(keys), pace);
+    pace.release();
+  }
+  for (const row of kept) {
+    yield row;
+    if (pace.spend(1)) yield;
+  }
+}
+
+/** The rows with the numbers from `start` to before `end`. @param last how many are read */
+export function* paged(rows: Rows, start: number, end: number, last: number): Rows {
+  let seen = 0;
+  for (const row of rows) {
+    if (!(row instanceof Row) || (seen++ >= start && seen <= end)) yield row;
+    if (seen === last) return;
+  }
+}
+
+/** @param visit may change the row; returns whether it stays @param cost steps for a small row */
+export function* visited(rows: Rows, visit: (row: Row) => boolean, cost: number, pace: Pace): Rows {
+  for (const row of rows) {
+    if (!(row instanceof Row) || visit(row)) yield row;
+    if (row instanceof Row && pace.spend((cost * row.bytes) / ROW_BYTES)) yield;
+  }
+}

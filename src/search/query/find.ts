@@ -1,0 +1,130 @@
+/** Runs a query: all documents that match, or the nearest of them. */
+import type { Doc } from '../indexing/doc.js';
+import { checkLimit } from '../limits.js';
+import { best, TIMED_OUT, type Work } from '../pace.js';
+import { DEFAULT_EF_RUNTIME } from '../schema.js';
+import type { Value } from '../value.js';
+import type { Matcher } from './matchers.js';
+import type { Plan } from './plan.js';
+import type { Query, VectorClause } from './tree.js';
+
+export interface Hit {
+  readonly doc: Doc;
+  score: number;
+  sortKey: Value;
+}
+
+/** Up to so many candidates, or this part of all, measuring each is no slower than a walk through the graph. */
+const MEASURED_MAX = 1000;
+const MEASURED_PART = 0.1;
+/** In steps. The walk through a graph does not pause for the tests of a filter. */
+const CHEAP_TEST = 64;
+
+export function byScore(a: Hit, b: Hit): number {
+  return b.score - a.score || a.doc.order - b.doc.order;
+}
+
+/** @returns with KNN the nearest first, else in no order */
+export function* find(plan: Plan, { root, knn }: Query, now: number): Work<Hit[]> {
+  const compiled = yield* plan.compile(root);
+  const matcher = {
+    ...compiled,
+    test(doc: Doc) {
+      const steps = stepsFor(plan, doc);
+      if (steps > CHEAP_TEST) checkLimit('steps to test a document', steps);
+      return compiled.test(doc) && (doc.expiresMs < 0 || doc.expiresMs >= now);
+    },
+  };
+  const hits = yield* knn === undefined
+    ? matches(plan, matcher)
+    : nearest(plan, matcher, knn.clause, knn.k);
+  if (plan.options.scorer === 'BM25STD.NORM') {
+    const top = (yield* best(hits, 1, byScore, plan.pace))[0]?.score || 1;
+    for (const hit of hits) {
+      hit.score /= top;
+      if (plan.pace.spend(1)) yield;
+    }
+  }
+  return hits;
+}
+
+function stepsFor({ cost }: Plan, doc: Doc): number {
+  return cost * (1 + (doc.size >> 3));
+}
+
+function hitOf({ scorer }: Plan, matcher: Matcher, doc: Doc): Hit {
+  return { doc, score: scorer.total(doc, matcher.score(doc)), sortKey: null };
+}
+
+function* matches(plan: Plan, matcher: Matcher): Work<Hit[]> {
+  const { pace, index } = plan;
+  const hits: Hit[] = [];
+  // Testing all costs less than remembering most.
+  const testsAll = matcher.repeats && matcher.estimate > index.all.size / 4;
+  const seen = matcher.repeats && !testsAll ? new Set<Doc>() : undefined;
+  for (const block of testsAll ? index.all.take() : matcher.candidates()) {
+    for (let i = 0; i < block.length && !pace.isLate; i++) {
+      const doc = block[i];
+      if (!seen?.has(doc) && matcher.test(doc)) {
+        seen?.add(doc);
+        hits.push(hitOf(plan, matcher, doc));
+      }
+      if (pace.spend(stepsFor(plan, doc))) yield;
+    }
+  }
+  if (pace.isLate) pace.warnings.add(TIMED_OUT);
+  return hits;
+}
+
+function* nearest(plan: Plan, matcher: Matcher, clause: VectorClause, k: number): Work<Hit[]> {
+  const { field, vector, policy } = clause;
+  const { pace } = plan;
+  const distances = plan.distancesOf(clause);
+  if (k === 0 || field.vectors.size === 0) return [];
+  const isFew = matcher.estimate <= Math.max(k, MEASURED_MAX, field.vectors.size * MEASURED_PART);
+  const measuresAll =
+    plan.cost > CHEAP_TEST || (policy === undefined ? isFew : policy === 'ADHOC_BF');
+  const candidates = yield* measuresAll ? matches(plan, matcher) : walk(plan, matcher, clause, k);
+  const measure = field.vectors.distanceFrom(vector);
+  const measured: { hit: Hit; distance: number }[] = [];
+  for (const hit of candidates) {
+    const ids = field.of(hit.doc).filter((id) => field.owners[id]?.key === hit.doc.key);
+    if (ids.length > 0)
+      measured.push({
+        hit,
+        distance: ids.reduce((least, id) => Math.min(least, measure(id)), Infinity),
+      });
+    if (pace.spend(2 + (ids.length * vector.length) / 64)) yield;
+  }
+  const hits: Hit[] = [];
+  for (const { hit, distance } of yield* best(
+    measured,
+    k,
+    (a, b) => a.distance - b.distance || a.hit.doc.order - b.hit.doc.order,
+    pace,
+  )) {
+    distances.set(hit.doc.key, distance);
+    hits.push(hit);
+    if (pace.spend(2)) yield;
+  }
+  return hits;
+}
+
+/** Asks the index of vectors. */
+function* walk(plan: Plan, matcher: Matcher, clause: VectorClause, k: number): Work<Hit[]> {
+  const { vectors, owners, mostPerDoc, spec } = clause.field;
+  const { efRuntime } = spec.vector!;
+  // Redis's default misses many neighbours: the graph's own is taken for it.
+  const ef = clause.ef ?? (efRuntime === DEFAULT_EF_RUNTIME ? undefined : efRuntime);
+  const accepts = (id: number) => owners[id] !== undefined && matcher.test(owners[id]);
+  const hits = new Map<string, Hit>();
+  const count = Math.min(k * mostPerDoc, vectors.size);
+  for (const { id } of yield* vectors.nearest(clause.vector, count, {
+    ef: ef && Math.min(ef, vectors.size),
+    accepts,
+  })) {
+    if (accepts(id)) hits.set(owners[id]!.key, hitOf(plan, matcher, owners[id]!));
+    if (plan.pace.spend(plan.cost)) yield;
+  }
+  return [...hits.values()];
+}

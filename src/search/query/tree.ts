@@ -1,0 +1,66 @@
+/** A parsed query. Fields are looked up, and parameters put in. */
+import type { Field, GeoField, NumericField, ShapeField, TagField } from '../indexing/fields.js';
+import type { VectorField } from '../indexing/vector-field.js';
+import type { Point, Shape } from '../shapes.js';
+
+export interface Bound {
+  readonly value: number;
+  readonly isOpen: boolean;
+}
+
+export type Pattern =
+  | { kind: 'word'; text: string; isExact?: boolean }
+  | { kind: 'glob'; text: string }
+  | { kind: 'fuzzy'; text: string; edits: number };
+
+export interface VectorClause {
+  readonly field: VectorField;
+  readonly vector: Float32Array;
+  /** Of the property that gets the distance. */
+  name?: string;
+  ef?: number;
+  policy?: string;
+}
+
+export type Node = { weight?: number; slop?: number; inOrder?: boolean; phonetic?: boolean } & (
+  | Pattern
+  | { kind: 'all' | 'none' }
+  | { kind: 'and' | 'or' | 'phrase'; children: Node[] }
+  | { kind: 'not' | 'optional'; child: Node }
+  | { kind: 'in'; fields: Field[]; child: Node }
+  | { kind: 'keys'; keys: string[] }
+  | { kind: 'tags'; field: TagField; children: Pattern[] }
+  | { kind: 'range'; field: NumericField; min: Bound; max: Bound }
+  | { kind: 'circle'; field: GeoField; centre: Point; metres: number }
+  | { kind: 'shape'; field: ShapeField; relation: string; shape: Shape }
+  | { kind: 'missing'; field: Field }
+  | { kind: 'near'; clause: VectorClause; radius: number }
+);
+
+export interface Query {
+  root: Node;
+  knn?: { clause: VectorClause; k: number };
+}
+
+export class QueryOptions {
+  readonly params = new Map<string, string>();
+  isVerbatim = false;
+  keepsStopWords = false;
+  language: string | undefined;
+  slop = -1;
+  inOrder = false;
+  scorer = 'BM25STD';
+  expander = 'DEFAULT';
+  payload: string | undefined;
+
+  constructor(
+    public dialect: number,
+    readonly minPrefix: number,
+    readonly maxExpansions: number,
+  ) {}
+}
+
+export function childrenOf(node: Node): Node[] {
+  if ('child' in node) return [node.child];
+  return 'children' in node ? node.children : [];
+}

@@ -1,0 +1,85 @@
+/**
+ * What FT.CREATE says of an index. Bits, and places in lists, are those of dumps.
+ * Here and in all of search, a string has one character per byte.
+ */
+
+export const FIELD_TYPES = ['TEXT', 'NUMERIC', 'GEO', 'TAG', 'VECTOR', 'GEOSHAPE'] as const;
+export const NUMBER_TYPES = ['FLOAT32', 'FLOAT64', 'BFLOAT16', 'FLOAT16', 'INT8', 'UINT8'] as const;
+export const METRICS = ['L2', 'IP', 'COSINE'] as const;
+export const ALGORITHMS = ['FLAT', 'HNSW', 'SVS-VAMANA'] as const;
+
+/** In the order of FT.INFO. */
+export const FIELD_OPTIONS = {
+  SORTABLE: 0x1,
+  UNF: 0x20,
+  NOSTEM: 0x2,
+  NOINDEX: 0x4,
+  PHONETIC: 0x8,
+  WITHSUFFIXTRIE: 0x40,
+  INDEXEMPTY: 0x100,
+  INDEXMISSING: 0x200,
+} as const;
+/** A dump has the bit of a NO… option when the option is not given. */
+export const INDEX_OPTIONS = {
+  NOFREQS: 0x10,
+  NOFIELDS: 0x2,
+  NOOFFSETS: 0x1,
+  NOHL: 0x40,
+  MAXTEXTFIELDS: 0x80,
+} as const;
+
+export type FieldType = (typeof FIELD_TYPES)[number];
+export type FieldOption = keyof typeof FIELD_OPTIONS;
+export type IndexOption = keyof typeof INDEX_OPTIONS;
+
+export const DEFAULT_EF_RUNTIME = 10;
+
+export class VectorSpec {
+  algorithm: (typeof ALGORITHMS)[number] = 'FLAT';
+  type: (typeof NUMBER_TYPES)[number] = 'FLOAT32';
+  metric: (typeof METRICS)[number] = 'L2';
+  dimensions = 0;
+  m = 16;
+  efConstruction = 200;
+  efRuntime = DEFAULT_EF_RUNTIME;
+  epsilon = 0.01;
+}
+
+export class FieldSpec {
+  options = new Set<FieldOption>();
+  weight = 1;
+  /** Of tags. Empty: a value is one tag. */
+  separator = '';
+  isCaseSensitive = false;
+  isSpherical = true;
+  vector: VectorSpec | undefined;
+
+  /** @param path the field of a hash, or a JSONPath */
+  constructor(
+    readonly name: string,
+    readonly path: string,
+    readonly type: FieldType,
+  ) {}
+}
+
+export class Definition {
+  on: 'HASH' | 'JSON' = 'HASH';
+  prefixes = [''];
+  fields: FieldSpec[] = [];
+  options = new Set<IndexOption>();
+  filter: string | undefined;
+  language = 'english';
+  languageField: string | undefined;
+  score = 1;
+  scoreField: string | undefined;
+  payloadField: string | undefined;
+  /** After so long without use it goes, with its documents. 0: never. */
+  temporaryMs = 0;
+  indexesAll = false;
+  stopWords: Set<string> | undefined;
+  /** The groups of each word. */
+  readonly synonyms = new Map<string, Set<string>>();
+  aliases = new Set<string>();
+
+  constructor(readonly name: string) {}
+}

@@ -1,0 +1,62 @@
+/** HIGHLIGHT and SUMMARIZE: a text with marks around what was found, or only the pieces that have it. */
+import { best, type Pace, type Work } from '../pace.js';
+import { type Word, wordsOf } from './words.js';
+
+export interface Summary {
+  fragments: number;
+  words: number;
+  separator: string;
+}
+
+interface Style {
+  readonly tags: readonly string[] | undefined;
+  readonly summary: Summary | undefined;
+}
+
+export function* excerpt(
+  text: string,
+  found: ReadonlySet<string>,
+  { tags = ['', ''], summary }: Style,
+  pace: Pace,
+): Work<string> {
+  const words: Word[] = [];
+  for (const word of wordsOf(text)) {
+    words.push(word);
+    if (pace.spend(3)) yield;
+  }
+  function* marked(some: Word[], from = some[0].start, to = some.at(-1)!.end): Work<string> {
+    let out = '';
+    let at = from;
+    for (const { word, start, end } of some) {
+      if (pace.spend(1)) yield;
+      if (!found.has(word)) continue;
+      if (pace.hold(tags[0].length + tags[1].length)) yield;
+      out += text.slice(at, start) + tags[0] + text.slice(start, end) + tags[1];
+      at = end;
+    }
+    return out + text.slice(at, to);
+  }
+  if (summary === undefined || words.length === 0) return yield* marked(words, 0, text.length);
+
+  const pieces: { from: number; some: Word[]; hits: number }[] = [];
+  for (let i = 0, end = 0; i < words.length; i = Math.max(i + 1, end)) {
+    if (pace.spend(2)) yield;
+    if (!found.has(words[i].word)) continue;
+    const from = Math.max(end, i - Math.floor(summary.words / 2));
+    end = from + summary.words;
+    const some = words.slice(from, end);
+    pieces.push({ from, some, hits: some.filter(({ word }) => found.has(word)).length });
+  }
+  if (pieces.length === 0) return yield* marked(words.slice(0, summary.words * summary.fragments));
+  let out = '';
+  for (const { some } of yield* best(
+    pieces,
+    summary.fragments,
+    (a, b) => b.hits - a.hits || a.from - b.from,
+    pace,
+  )) {
+    if (pace.hold(summary.separator.length)) yield;
+    out += (yield* marked(some)) + summary.separator;
+  }
+  return out;
+}
