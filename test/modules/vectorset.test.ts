@@ -337,10 +337,9 @@ describe('a bigger vector set', () => {
 });
 
 describe('a filter', () => {
-  test('has limits, but not for its nesting', () => {
-    expect(new Filter(`${'!('.repeat(10_000)}.a${')'.repeat(10_000)}`).accepts('{"a":1}')).toBe(
-      true,
-    );
+  test('may be nested deeply, within its limits', () => {
+    expect(new Filter(`${'!('.repeat(1300)}.a${')'.repeat(1300)}`).accepts('{"a":1}')).toBe(true);
+    expect(() => new Filter(`[${'1,'.repeat(5000)}]`)).toThrow(ReplyError);
     expect(() => new Filter('1'.repeat(70_000))).toThrow(ReplyError);
     expect(() => new Filter('.a').accepts(`{"a":"${'x'.repeat(300_000)}"}`)).toThrow(ReplyError);
   });

@@ -18,8 +18,8 @@ import {
   wrongDimension,
 } from './arguments.js';
 
-/** Each VADD and VSIM goes through the whole matrix. Enough for 4096 dimensions to 1024. */
-const MAX_MATRIX_CELLS = 1 << 22;
+/** Each VADD and VSIM goes through the whole matrix. Enough for 4096 dimensions to 512. */
+const MAX_MATRIX_CELLS = 1 << 21;
 const MATRIX_TOO_BIG = new ReplyError(
   `ERR the projection is too big: the product of both dimensions is limited to ${MAX_MATRIX_CELLS}`,
 );

@@ -5,8 +5,10 @@ import { OPERATORS, type Operator, type Value } from './filter-operators.js';
 export type Step = Operator | { readonly field: string } | { readonly value: Value };
 
 const MAX_EXPRESSION_BYTES = 64 * 1024;
+/** Values, operators and parentheses. */
+const MAX_TOKENS = 4096;
 const TOO_LONG = new ReplyError(
-  `ERR FILTER expression is longer than ${MAX_EXPRESSION_BYTES} bytes`,
+  `ERR FILTER expression is longer than ${MAX_EXPRESSION_BYTES} bytes or ${MAX_TOKENS} tokens`,
 );
 
 const BLANKS = /[ \t-\r]*/y;
@@ -27,6 +29,7 @@ class Parser {
   private readonly steps: Step[] = [];
   private readonly waiting: (Operator | '(')[] = [];
   private at = 0;
+  private tokens = 0;
   /** Values that the steps so far leave; NaN once something was missing. */
   private depth = 0;
   private isAfterValue = false;
@@ -43,6 +46,7 @@ class Parser {
 
   /** @returns whether it ends a value */
   private token(): boolean {
+    if (++this.tokens > MAX_TOKENS) throw TOO_LONG;
     const operand = this.operand();
     if (operand !== undefined) {
       this.steps.push(operand);
@@ -93,6 +97,7 @@ class Parser {
   private tuple(): Value[] {
     const items: Value[] = [];
     for (this.take(BLANKS); !this.skip(']'); this.take(BLANKS)) {
+      if (++this.tokens > MAX_TOKENS) throw TOO_LONG;
       const item = this.scalar();
       if (item === undefined) throw this.error();
       items.push(item);

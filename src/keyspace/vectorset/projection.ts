@@ -1,5 +1,6 @@
 /** REDUCE: a matrix that takes vectors to fewer dimensions. A dump may bring any matrix. */
-import { roundedDot } from './quantization.js';
+
+const { fround } = Math;
 
 export class Projection {
   /** @param matrix row by row */
@@ -11,7 +12,7 @@ export class Projection {
   /** The upper left corner of Sylvester's Hadamard matrix: the same on every server. */
   static hadamard(inputs: number, outputs: number): Projection {
     const matrix = new Float32Array(inputs * outputs);
-    matrix.fill(1 / Math.fround(Math.sqrt(inputs)), 0, inputs);
+    matrix.fill(1 / fround(Math.sqrt(inputs)), 0, inputs);
     for (let row = 1; row < outputs; row++) {
       const bit = row & -row;
       const from = (row - bit) * inputs;
@@ -21,10 +22,26 @@ export class Projection {
     return new Projection(inputs, matrix);
   }
 
+  /** Each sum is rounded step by step, as in Redis. That is slow, so four rows go side by side. */
   apply(vector: Float32Array): Float32Array {
     const { inputs, matrix } = this;
-    return new Float32Array(matrix.length / inputs).map((_, row) =>
-      roundedDot(matrix, row * inputs, vector, 0, inputs),
-    );
+    const outputs = matrix.length / inputs;
+    const result = new Float32Array(outputs + 3);
+    const rowAt = (row: number) => matrix.subarray((row % outputs) * inputs);
+    for (let row = 0; row < outputs; row += 4)
+      result.set(fourDots(vector, rowAt(row), rowAt(row + 1), rowAt(row + 2), rowAt(row + 3)), row);
+    return result.slice(0, outputs);
   }
+}
+
+function fourDots(x: Float32Array, ...[a, b, c, d]: Float32Array[]): Float32Array {
+  const sums = new Float32Array(4);
+  for (let i = 0; i < x.length; i++) {
+    const factor = x[i];
+    sums[0] += fround(a[i] * factor);
+    sums[1] += fround(b[i] * factor);
+    sums[2] += fround(c[i] * factor);
+    sums[3] += fround(d[i] * factor);
+  }
+  return sums;
 }

@@ -103,13 +103,7 @@ export function quantize(quantization: Quantization, vector: Float32Array): Stor
   return { ...quantization.encode(vector.map((x) => x / norm)), norm };
 }
 
-export function roundedDot(
-  a: Float32Array,
-  i: number,
-  b: Float32Array,
-  j: number,
-  n: number,
-): number {
+function roundedDot(a: Float32Array, i: number, b: Float32Array, j: number, n: number): number {
   let sum = 0;
   for (const end = i + n; i < end; ) sum = fround(sum + fround(a[i++] * b[j++]));
   return sum;
