@@ -307,7 +307,11 @@ export class Server implements ServerApi {
       keepsProcess: options.keepsProcess ?? true,
       onConnection: (transport, peer) => clients.add(transport, peer),
       files: this.spareFiles,
-      makeThreads: (parts) => new (onDemand(IoThreads))(parts),
+      makeThreads: (parts) => {
+        // Started later, the launcher of workers would inherit the threads' sockets.
+        this.storage.snapshots.expect(Number.POSITIVE_INFINITY);
+        return new (onDemand(IoThreads))(parts);
+      },
     });
     this.lifecycle = new ServerLifecycle({
       clock,

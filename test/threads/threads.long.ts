@@ -87,6 +87,15 @@ test.each([
   },
 );
 
+test('a client learns that it was killed while a worker saves', async () => {
+  const { admin, client } = await start(['--rdb-key-save-delay', '600000000']);
+  const one = await client();
+  await one.pipeline([['MSET', 'a', 1, 'b', 2], ['BGSAVE']]);
+  await admin.send('CLIENT', 'KILL', 'TYPE', 'normal');
+  await one.closed();
+  expect(await text(admin, 'INFO persistence')).toContain('rdb_bgsave_in_progress:1');
+});
+
 test('who ends its side gets all its replies', async () => {
   const { admin, port } = await start();
   await admin.send('SET', 'big', BIG);

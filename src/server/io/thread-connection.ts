@@ -1,4 +1,6 @@
 /** A connection in an I/O thread: between its socket and the rings. The other half is ring-transport.ts. */
+
+import { setTimeout } from '../../platform/timers.js';
 import type { OutputBudget } from '../clients/output-budget.js';
 import { OutputQueue } from '../clients/output-queue.js';
 import type { Transport, TransportEvents } from '../clients/transport.js';
@@ -8,6 +10,8 @@ import { RECORD_BYTES, ToMain, ToThread, WINDOW_BYTES } from './records.js';
 /** While bytes flow, the main thread is told after so many. */
 const CONFIRM_BYTES = WINDOW_BYTES / 4;
 /** Holds a record's number, during the call only. */
+/** Time for the end of a connection to leave. */
+const SHUTDOWN_MS = 20;
 const NUMBER = Buffer.alloc(4);
 
 export interface ConnectionHost {
@@ -39,7 +43,7 @@ export class ThreadConnection implements TransportEvents {
     const { transport } = this;
     if (kind === ToThread.Data) this.write(bytes, start, end);
     else if (kind === ToThread.End) this.end();
-    else if (kind === ToThread.Destroy) transport.destroy();
+    else if (kind === ToThread.Destroy) this.destroy();
     else if (kind === ToThread.Pause) transport.pauseReading();
     else if (kind === ToThread.Resume) transport.resumeReading();
     else transport.delayPackets();
@@ -81,6 +85,16 @@ export class ThreadConnection implements TransportEvents {
   private end(): void {
     this.isEnding = true;
     if (this.output.bytes === 0) this.transport.end();
+  }
+
+  /**
+   * Node.js lets child processes inherit a socket that was handed to a thread. While one has it, the peer learns
+   * nothing of a close; of a shutdown it does.
+   */
+  private destroy(): void {
+    this.output.clear();
+    this.transport.end();
+    setTimeout(() => this.transport.destroy(), SHUTDOWN_MS).unref();
   }
 
   private confirmIfDue(): void {
