@@ -141,8 +141,8 @@ export const RULES: Readonly<Record<string, Rule>> = {
     because: 'ids, addresses, ages and buffers differ, and 7.2 has more fields',
   },
   hello: {
-    agree: sameWhereShared(['version', 'id']),
-    because: 'tells version and client id',
+    agree: sameWhereShared(['version', 'id', 'modules']),
+    because: 'tells version, client id and modules',
     alone: UNANSWERED_AUTH,
   },
   auth: { alwaysFails: 'no password is set', weight: 0.2, alone: UNANSWERED_AUTH },
@@ -259,6 +259,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   bgrewriteaof: { excluded: 'writes files' },
   waitaof: { excluded: 'waits for the disk' },
   lastsave: { agree: sameInstant(1000), because: 'two clocks' },
+  'module|list': { agree: sameType, because: 'respd has modules built in' },
   'module|load': { alwaysFails: 'is not allowed' },
   'module|loadex': { alwaysFails: 'is not allowed' },
   'module|unload': { alwaysFails: 'is not allowed' },
