@@ -182,6 +182,17 @@ export const DATA_SETS = {
     words: { path: (p) => jsonPath(p.command), value: (p) => p.at, string: () => '"more"' },
     more: ['JSON.GET a $..price', 'JSON.GET a $.list[?(@.id<9)].name'],
   },
+  ft: {
+    fill: (key, numbers) => [
+      ['FT.CREATE', key, 'PREFIX', '1', `${key}:`, 'SCHEMA', 'text', 'TEXT', 'tag', 'TAG'],
+      ...numbers.flatMap((i) => [
+        ['HSET', `${key}:${i}`, 'text', `common w${i}`, 'tag', `${i % 10}`],
+        ['FT.SUGADD', key, member(i), '1'],
+      ]),
+      ['FT.SEARCH', key, 'common'],
+    ],
+    more: ['FT.SEARCH a common', 'FT.AGGREGATE a * GROUPBY 1 @tag REDUCE COUNT 0'],
+  },
   document: {
     fill: (key, numbers) => [['SET', key, JSON.stringify(numbers.map(record))]],
     more: ["cjson: EVAL return(cjson.encode(cjson.decode(redis.call('GET',KEYS[1])))) 1 a"],

@@ -14,6 +14,7 @@ import type { ModuleData } from '../persistence/rdb/module-data.js';
 import { Cursors } from './aggregate/cursors.js';
 import { SearchIndex } from './indexing/search-index.js';
 import { entryOf, textAt } from './indexing/source.js';
+import { SpreadMap } from './indexing/spread-map.js';
 import { checkLimit } from './limits.js';
 import type { Work } from './pace.js';
 import { loadDefinitions, loadDictionaries, saveAll } from './saved.js';
@@ -42,7 +43,7 @@ export class Search implements KeyspaceObserver {
   readonly cursors = new Cursors();
   private readonly noted = new Denque<string>();
   /** Of the last write to each noted key. */
-  private readonly orders = new Map<string, number>();
+  private orders = new SpreadMap<number>();
   private lastOrder = 0;
   /** Keys that have left `noted`. */
   private taken = 0;
@@ -169,7 +170,7 @@ export class Search implements KeyspaceObserver {
     for (const index of this.indexes.values()) this.drop(index);
     this.dictionaries.clear();
     this.noted.clear();
-    this.orders.clear();
+    this.orders = new SpreadMap();
     this.account();
   }
 

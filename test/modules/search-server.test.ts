@@ -191,6 +191,7 @@ test('a long query lets others go on, and ends at its timeout', async () => {
     .toContain('blocked_clients:1');
   for (let i = 1; i <= 3000; i += 7) server.call('HSET', `d:${i}`, 'g', 'changed');
   expect(await answer).toMatch(/^\[:3000\]$/);
+  expect(await ask('FT.SEARCH idx * NOCONTENT SORTBY n LIMIT 1 2')).toBe('[:3000 "d:2" "d:3"]');
   await run('HELLO 3');
   expect(await ask(`${slow} TIMEOUT 1`)).toContain('"warning": ["Timeout limit was reached"]');
   await run('FT.CONFIG SET ON_TIMEOUT fail');

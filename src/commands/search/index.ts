@@ -5,7 +5,7 @@ import { searchHandlers } from './handlers.js';
 
 type Kind = Omit<ShortDeclaration, 'syntax' | 'arity' | 'summary'>;
 
-const complexity = 'O(N) where N is the number of arguments or results.';
+const complexity = 'O(N) where N is the number of arguments, or of items returned.';
 const ADDS: Kind = { flags: ['write', 'denyoom'], reply: 'OK', complexity };
 const REMOVES: Kind = { ...ADDS, flags: ['write'] };
 const READS: Kind = { flags: ['readonly'], reply: 'any', complexity };

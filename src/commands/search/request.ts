@@ -3,7 +3,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { SearchIndex } from '../../search/indexing/search-index.js';
 import { checkLimit } from '../../search/limits.js';
 import { Pace, type Work } from '../../search/pace.js';
-import { find, type Hit } from '../../search/query/find.js';
+import { type Found, find, type Prune } from '../../search/query/find.js';
 import { parseQuery } from '../../search/query/parser.js';
 import { Plan } from '../../search/query/plan.js';
 import { SCORERS } from '../../search/query/scoring.js';
@@ -96,13 +96,13 @@ export class Request {
     return parseQuery(text, this.index, this.options);
   }
 
-  *find(query: Query): Work<{ plan: Plan; hits: Hit[] }> {
+  *find(query: Query, prune?: Prune): Work<Found & { plan: Plan }> {
     const { clock } = this.call.server;
     const begin = clock.micros();
     const plan = new Plan(this.index, this.options, this.pace);
-    const hits = yield* find(plan, query, this.call.now);
-    this.searches.push({ query, found: hits.length, micros: clock.micros() - begin });
-    return { plan, hits };
+    const { hits, total } = yield* find(plan, query, this.call.now, prune);
+    this.searches.push({ query, found: total, micros: clock.micros() - begin });
+    return { plan, hits, total };
   }
 
   /** Opens the index's source on a key. @returns whether it is still there */

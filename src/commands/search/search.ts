@@ -81,8 +81,10 @@ export class SearchCommand {
   *run(): Work<Answer> {
     const { call, pace } = this.request;
     const { shows } = this;
-    const { plan, hits } = yield* this.request.find(this.query);
-    const rows: Answer[] = call.reply.resp3 ? [] : [hits.length];
+    const { plan, hits, total } = yield* this.request.find(this.query, (...some) =>
+      this.first(...some),
+    );
+    const rows: Answer[] = call.reply.resp3 ? [] : [total];
     for (const hit of (yield* this.first(plan, hits)).slice(this.page.offset)) {
       const content = shows.content ? this.content(plan, hit.doc) : undefined;
       if (content && (this.highlight || this.summary)) yield* this.mark(plan, content);
@@ -97,7 +99,7 @@ export class SearchCommand {
       else for (const part of Object.values(row)) if (part !== undefined) rows.push(part);
       if (pace.hold(bytesOf(content))) yield;
     }
-    return call.reply.resp3 ? resultMap(hits.length, rows, pace) : rows;
+    return call.reply.resp3 ? resultMap(total, rows, pace) : rows;
   }
 
   private field<T extends Field>(type: new (...parts: never[]) => T): T {
@@ -140,9 +142,10 @@ export class SearchCommand {
     const field = index.field(name);
     if (!distances && !field) throw notLoaded(name, 'schema');
     for (const hit of hits) {
-      hit.sortKey = (field ? this.sortKey(field, hit.doc) : distances!.get(hit.doc.key)) ?? null;
+      hit.sortKey ??= (field ? this.sortKey(field, hit.doc) : distances!.get(hit.doc.key)) ?? null;
       if (pace.hold(bytesOf(hit.sortKey))) yield;
     }
+    pace.release();
     return yield* best(
       hits,
       count,

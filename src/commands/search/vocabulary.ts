@@ -13,7 +13,13 @@ import { Request } from './request.js';
 import { Tokens } from './tokens.js';
 
 function* inOrder({ server }: Call, words: Iterable<string>): Work<Answer> {
-  return new Unordered(yield* best([...words], Infinity, compareValues, new Pace(server.clock)));
+  const pace = new Pace(server.clock);
+  const all: string[] = [];
+  for (const word of words) {
+    all.push(word);
+    if (pace.spend(1)) yield;
+  }
+  return new Unordered(yield* best(all, Infinity, compareValues, pace));
 }
 
 export function* tagValues(call: Call): Work<Answer> {

@@ -12,6 +12,7 @@ import { Doc } from './doc.js';
 import { type Field, GeoField, NumericField, ShapeField, TagField, TextField } from './fields.js';
 import { SortedDocs } from './sorted-docs.js';
 import { entryOf, HashSource, JsonSource, type Source } from './source.js';
+import { SpreadMap } from './spread-map.js';
 import { Terms } from './terms.js';
 import { VectorField } from './vector-field.js';
 
@@ -23,7 +24,7 @@ const CLASSES = {
   GEOSHAPE: ShapeField,
 };
 /** About what these take in V8's heap. */
-const BYTES = { index: 4096, doc: 230, field: 56, value: 28 };
+const BYTES = { index: 4096, doc: 280, field: 56, value: 28 };
 
 const NO_ROOM = new ReplyError(
   'Indexes take half of the JavaScript heap: raise --max-old-space-size',
@@ -31,7 +32,7 @@ const NO_ROOM = new ReplyError(
 
 export class SearchIndex {
   readonly fields: Field[] = [];
-  readonly docs = new Map<string, Doc>();
+  readonly docs = new SpreadMap<Doc>();
   readonly all = new SortedDocs();
   /** Of all TEXT fields. */
   readonly terms = new Terms();

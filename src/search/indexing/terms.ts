@@ -1,6 +1,7 @@
 /** An inverted index: the documents of each word or tag, and families of words with one stem or sound. */
 import type { Doc } from './doc.js';
 import { SortedDocs } from './sorted-docs.js';
+import { SpreadMap } from './spread-map.js';
 
 const TERM_BYTES = 340;
 const FAMILY_BYTES = 220;
@@ -20,9 +21,9 @@ export class Term extends SortedDocs {
 }
 
 export class Terms {
-  readonly all = new Map<string, Term>();
+  readonly all = new SpreadMap<Term>();
   bytes = 0;
-  private readonly families = new Map<string, Set<Term>>();
+  private readonly families = new SpreadMap<Set<Term>>();
 
   add(doc: Doc, text: string): Term {
     let term = this.all.get(text);

@@ -14,6 +14,16 @@ export interface Hit {
   sortKey: Value;
 }
 
+export interface Found {
+  readonly hits: Hit[];
+  /** With those that were thrown away. */
+  readonly total: number;
+}
+
+/** Keeps the hits that may still be wanted, so that the others die young. */
+export type Prune = (plan: Plan, hits: Hit[]) => Work<Hit[]>;
+
+const PRUNED_FROM = 1024;
 /** Up to so many candidates, or this part of all, measuring each is no slower than a walk through the graph. */
 const MEASURED_MAX = 1000;
 const MEASURED_PART = 0.1;
@@ -25,7 +35,7 @@ export function byScore(a: Hit, b: Hit): number {
 }
 
 /** @returns with KNN the nearest first, else in no order */
-export function* find(plan: Plan, { root, knn }: Query, now: number): Work<Hit[]> {
+export function* find(plan: Plan, { root, knn }: Query, now: number, prune?: Prune): Work<Found> {
   const compiled = yield* plan.compile(root);
   const matcher = {
     ...compiled,
@@ -35,17 +45,18 @@ export function* find(plan: Plan, { root, knn }: Query, now: number): Work<Hit[]
       return compiled.test(doc) && (doc.expiresMs < 0 || doc.expiresMs >= now);
     },
   };
-  const hits = yield* knn === undefined
-    ? matches(plan, matcher)
+  const isNormed = plan.options.scorer === 'BM25STD.NORM';
+  const found = yield* knn === undefined
+    ? matches(plan, matcher, isNormed ? undefined : prune)
     : nearest(plan, matcher, knn.clause, knn.k);
-  if (plan.options.scorer === 'BM25STD.NORM') {
-    const top = (yield* best(hits, 1, byScore, plan.pace))[0]?.score || 1;
-    for (const hit of hits) {
+  if (isNormed) {
+    const top = (yield* best(found.hits, 1, byScore, plan.pace))[0]?.score || 1;
+    for (const hit of found.hits) {
       hit.score /= top;
       if (plan.pace.spend(1)) yield;
     }
   }
-  return hits;
+  return found;
 }
 
 function stepsFor({ cost }: Plan, doc: Doc): number {
@@ -56,9 +67,11 @@ function hitOf({ scorer }: Plan, matcher: Matcher, doc: Doc): Hit {
   return { doc, score: scorer.total(doc, matcher.score(doc)), sortKey: null };
 }
 
-function* matches(plan: Plan, matcher: Matcher): Work<Hit[]> {
+function* matches(plan: Plan, matcher: Matcher, prune?: Prune): Work<Found> {
   const { pace, index } = plan;
-  const hits: Hit[] = [];
+  let hits: Hit[] = [];
+  let total = 0;
+  let kept = 0;
   // Testing all costs less than remembering most.
   const testsAll = matcher.repeats && matcher.estimate > index.all.size / 4;
   const seen = matcher.repeats && !testsAll ? new Set<Doc>() : undefined;
@@ -67,24 +80,30 @@ function* matches(plan: Plan, matcher: Matcher): Work<Hit[]> {
       const doc = block[i];
       if (!seen?.has(doc) && matcher.test(doc)) {
         seen?.add(doc);
+        total++;
         hits.push(hitOf(plan, matcher, doc));
       }
       if (pace.spend(stepsFor(plan, doc))) yield;
     }
+    if (prune === undefined || hits.length < PRUNED_FROM + 2 * kept) continue;
+    hits = yield* prune(plan, hits);
+    kept = hits.length;
   }
   if (pace.isLate) pace.warnings.add(TIMED_OUT);
-  return hits;
+  return { hits, total };
 }
 
-function* nearest(plan: Plan, matcher: Matcher, clause: VectorClause, k: number): Work<Hit[]> {
+function* nearest(plan: Plan, matcher: Matcher, clause: VectorClause, k: number): Work<Found> {
   const { field, vector, policy } = clause;
   const { pace } = plan;
   const distances = plan.distancesOf(clause);
-  if (k === 0 || field.vectors.size === 0) return [];
+  if (k === 0 || field.vectors.size === 0) return { hits: [], total: 0 };
   const isFew = matcher.estimate <= Math.max(k, MEASURED_MAX, field.vectors.size * MEASURED_PART);
   const measuresAll =
     plan.cost > CHEAP_TEST || (policy === undefined ? isFew : policy === 'ADHOC_BF');
-  const candidates = yield* measuresAll ? matches(plan, matcher) : walk(plan, matcher, clause, k);
+  const candidates = measuresAll
+    ? (yield* matches(plan, matcher)).hits
+    : yield* walk(plan, matcher, clause, k);
   const measure = field.vectors.distanceFrom(vector);
   const measured: { hit: Hit; distance: number }[] = [];
   for (const hit of candidates) {
@@ -107,7 +126,7 @@ function* nearest(plan: Plan, matcher: Matcher, clause: VectorClause, k: number)
     hits.push(hit);
     if (pace.spend(2)) yield;
   }
-  return hits;
+  return { hits, total: hits.length };
 }
 
 /** Asks the index of vectors. */
