@@ -150,6 +150,10 @@ export const DATA_SETS = {
     ],
     words: { value: (p) => scattered(p.at), quantile: () => 0.5, low_cut_quantile: () => 0.1 },
   },
+  array: {
+    fill: (key, numbers) => [['ARINSERT', key, ...numbers.map(String)]],
+    words: { index: (p) => p.at, end: (p) => p.last, size: () => 1e9 },
+  },
   stream: {
     fill: (key, numbers) => [
       ...numbers.map((i) => ['XADD', key, streamId(i), 'name', member(i), 'number', `${i}`]),
@@ -163,6 +167,7 @@ export const DATA_SETS = {
       group: (p) => (p.command === 'xgroup|create' ? 'other' : 'group'),
       consumer: () => 'consumer',
       threshold: (p) => p.first,
+      'stream-id': (p) => streamId(p.at),
       'last-id': () => streamId(1e9),
       'min-idle-time': () => 0,
     },

@@ -98,6 +98,31 @@ const STREAM_VALUES = {
 };
 const STREAM: Rule = { values: STREAM_VALUES };
 const STREAM_WAITS: Rule = { ...STREAM, avoid: blocksLong };
+const textAt = (request: Request, i: number) => request[i]?.toString('latin1') ?? '';
+const WITH_GROUP: Rule = {
+  ...STREAM,
+  before: (request) => [
+    'XGROUP',
+    'CREATE',
+    textAt(request, 1),
+    textAt(request, 2),
+    '0',
+    'MKSTREAM',
+  ],
+};
+const WITH_PENDING: Rule = {
+  ...STREAM,
+  before: (request) => [
+    'XREADGROUP',
+    'GROUP',
+    textAt(request, 2),
+    'ann',
+    'STREAMS',
+    textAt(request, 1),
+    '>',
+  ],
+};
+
 function avoidsClaim(request: Request): boolean {
   return hasWord(request, 'TIME') || hasWord(request, 'IDLE');
 }
@@ -195,6 +220,12 @@ export const COLLECTION_RULES: Readonly<Record<string, Rule>> = {
   bzpopmax: WAITS_BEHIND,
   bzmpop: WAITS_FIRST,
 
+  // Arrays. The errors of regular expressions have other words.
+  argrep: {
+    values: { start: ['-', '0', '3'], end: ['+', '1', '99'] },
+    avoid: (request) => hasWord(request, 'RE'),
+  },
+
   // Streams.
   xadd: {
     values: { ...STREAM_VALUES, id: NEW_IDS },
@@ -204,14 +235,13 @@ export const COLLECTION_RULES: Readonly<Record<string, Rule>> = {
   xdel: STREAM,
   xack: STREAM,
   xdelex: STREAM,
-  xackdel: STREAM,
-  xnack: STREAM,
+  xackdel: WITH_PENDING,
+  xnack: WITH_GROUP,
   xrange: STREAM,
   xrevrange: STREAM,
   xtrim: STREAM,
   xread: STREAM_WAITS,
-  // With CLAIM, two clocks tell how long an entry was idle.
-  xreadgroup: { ...STREAM, avoid: (request) => blocksLong(request) || hasWord(request, 'CLAIM') },
+  xreadgroup: STREAM_WAITS,
   xsetid: { values: { ...STREAM_VALUES, 'last-id': [...IDS, ...LATER_IDS] } },
   xclaim: CLAIMS,
   xautoclaim: { ...CLAIMS, avoid: (request) => avoidsClaim(request) || asksForTooMuch(request) },

@@ -21,6 +21,9 @@ const LIMITS = { 'proto-max-bulk-len': '2mb', 'enable-debug-command': 'yes' } as
 
 /** Each with older commands that bring data, or that have new events. */
 const FAMILIES = {
+  'arrays by index': 'arset armset arget armget ardel ardelrange arscan arlen arcount arop argrep',
+  'arrays as rings': 'arinsert arring arseek arnext arlastitems',
+  streams: 'xadd xtrim xdelex xackdel xnack xcfgset xpending xgroup|create',
   strings: 'set digest delex msetex increx get rpush',
   counters: 'increx del persist',
   bitmaps: 'bitop mset get sadd',

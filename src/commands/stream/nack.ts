@@ -90,7 +90,7 @@ function parseOptions(args: Args) {
     const more = i + 1 < args.count;
     if (args.is(i, 'FORCE')) force = true;
     else if (more && args.is(i, 'IDS')) {
-      count = args.int(++i, BAD_COUNT);
+      count = args.int32(++i, BAD_COUNT);
       if (count < 1) throw BAD_COUNT;
       first = i + 1;
       i += count;

@@ -65,7 +65,7 @@ export class ConsumerGroup implements Named {
   readonly lastId = new StreamId();
   /** How many entries the group has passed since the stream began, or ENTRIES_READ_UNKNOWN. */
   entriesRead: Counter = ENTRIES_READ_UNKNOWN;
-  /** From the first `byIdleTime` on. */
+  /** From the first `release` or `byIdleTime` on. */
   queue: IdleQueue | undefined = undefined;
 
   constructor(
@@ -163,7 +163,7 @@ export class ConsumerGroup implements Named {
 
   /** Takes a pending entry from its consumer: anybody may claim it at once. */
   release(key: Uint8Array, address: number): void {
-    this.byIdleTime();
+    this.queue ??= new IdleQueue(this.home);
     this.ownerOf(address)?.pel.remove(key, 0, ID_KEY_BYTES);
     setPendingConsumer(this.home.arena, address, NO_CONSUMER);
     this.stamp(key, address, 0);
@@ -188,11 +188,8 @@ export class ConsumerGroup implements Named {
   }
 
   byIdleTime(): IdleQueue {
-    if (this.queue !== undefined) return this.queue;
-    this.queue = new IdleQueue(this.home);
-    const it = new RaxIterator().attach(this.pel);
-    for (let ok = it.first(); ok; ok = it.next()) this.queue.add(it.key, it.value);
-    return this.queue;
+    this.queue ??= new IdleQueue(this.home);
+    return this.queue.complete(this.pel);
   }
 
   /** @returns whether the entry was pending */

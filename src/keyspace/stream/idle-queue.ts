@@ -10,7 +10,13 @@ import { copyBytes } from '../../datastructs/move-bytes.js';
 import { Rax } from '../../datastructs/rax.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
 import type { StreamHome } from './home.js';
-import { deliveryTime, pendingTurn, setPendingTurn } from './pending.js';
+import {
+  deliveryTime,
+  NO_CONSUMER,
+  pendingConsumer,
+  pendingTurn,
+  setPendingTurn,
+} from './pending.js';
 import { ID_KEY_BYTES } from './stream-id.js';
 
 const TURN_AT = 8;
@@ -22,12 +28,25 @@ export class IdleQueue {
     private readonly home: StreamHome,
     readonly rax = new Rax(home.arena),
     private turn = 0,
+    /** Until the first CLAIM it has the released entries alone. */
+    private hasAll = false,
   ) {}
 
   add(id: Uint8Array, address: number): void {
+    if (!this.hasAll && this.isOwned(address)) return;
     this.turn = (this.turn + 1) | 0;
     setPendingTurn(this.home.arena, address, this.turn);
     this.rax.set(this.keyOf(id, address), 0, KEY_BYTES, 0);
+  }
+
+  /** @param pel all pending entries of the group */
+  complete(pel: Rax): this {
+    if (this.hasAll) return this;
+    this.hasAll = true;
+    const it = new RaxIterator().attach(pel);
+    for (let ok = it.first(); ok; ok = it.next())
+      if (this.isOwned(it.value)) this.add(it.key, it.value);
+    return this;
   }
 
   remove(id: Uint8Array, address: number): void {
@@ -49,7 +68,12 @@ export class IdleQueue {
       home,
       this.rax.copy(home.arena, (value) => value),
       this.turn,
+      this.hasAll,
     );
+  }
+
+  private isOwned(address: number): boolean {
+    return pendingConsumer(this.home.arena, address) !== NO_CONSUMER;
   }
 
   private keyOf(id: Uint8Array, address: number): Uint8Array {
