@@ -82,6 +82,25 @@ test('every kind of write reaches the target while it catches up', async () => {
   expect(await b.ask('DEBUG DIGEST')).toBe(digest);
 });
 
+test('the types of Redis 8 move with their slot', async () => {
+  const [a, b] = await nodes.masters(2);
+  for (const line of [
+    'ARSET {bar}a 5 x',
+    'JSON.SET {bar}j $ [1]',
+    'TS.CREATE {bar}t',
+    'TS.CREATE {bar}sums',
+    'TS.CREATERULE {bar}t {bar}sums AGGREGATION sum 10',
+    'XADD {bar}s IDMP p m MAXLEN 0 * f v',
+  ])
+    expect(await a.ask(line)).not.toMatch(/^-/);
+  const digest = await a.ask('DEBUG DIGEST');
+  await a.ask(`CLUSTER MIGRATESLOTS SLOTSRANGE 5061 5061 NODE ${b.id}`);
+  await nodes.until(a, 'CLUSTER GETSLOTMIGRATIONS', 'state success');
+  expect(await b.ask('DEBUG DIGEST')).toBe(digest);
+  expect(await b.text('TS.INFO {bar}t')).toContain('{bar}sums');
+  expect(await b.text('XINFO STREAM {bar}s')).toContain('iids-tracked :1');
+});
+
 test('a move that is cancelled or refused leaves all at the source', async () => {
   const [a, b] = await nodes.masters(2);
   await a.ask('SET bar 1');

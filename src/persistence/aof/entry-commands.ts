@@ -30,6 +30,7 @@ import type { Stream } from '../../keyspace/stream/stream.js';
 import { ZsetReader } from '../../keyspace/zset/open.js';
 import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
+import { PayloadWriter } from '../rdb/payload.js';
 import type { Steps } from '../rdb/walk-collections.js';
 import type { EntryWriter } from '../snapshot/format.js';
 import {
@@ -50,6 +51,7 @@ const ALL = Number.POSITIVE_INFINITY;
 const NEVER = -1;
 
 const SET = commandHead(3, 'SET');
+const RESTORE = commandHead(4, 'RESTORE');
 const PEXPIREAT = commandHead(3, 'PEXPIREAT');
 
 export class EntryCommands implements EntryWriter {
@@ -60,6 +62,7 @@ export class EntryCommands implements EntryWriter {
   private rest: Steps | undefined = undefined;
   private readonly target: CommandTarget;
 
+  private payloads: PayloadWriter | undefined = undefined;
   private readonly inline = new InlineValue();
   private readonly listpack = new Listpack(this.inline);
   private readonly set = new KeySet();
@@ -125,6 +128,21 @@ export class EntryCommands implements EntryWriter {
     writer.integer(this.expiry);
   }
 
+  /** No other command can make a value of a module's type anew. */
+  private *restore(db: Database, e: number): Steps {
+    const { target, writer } = this;
+    this.payloads ??= new PayloadWriter(undefined, { keepsLinks: true });
+    const pieces: Buffer[] = [];
+    for (const piece of this.payloads.pieces(db, e, false)) {
+      if (pieces.push(piece) > 1 && target.limit.at !== ALL) yield;
+    }
+    const payload = Buffer.concat(pieces);
+    writer.raw(RESTORE);
+    target.writeKey();
+    writer.integer(0);
+    writer.bulk(payload, 0, payload.length);
+  }
+
   private writeValue(db: Database, e: number): void {
     const { target } = this;
     switch (db.kind(e)) {
@@ -160,6 +178,9 @@ export class EntryCommands implements EntryWriter {
         return;
       case Kind.Stream:
         this.rest = streamCommands(target, db.objectOf(e) as Stream);
+        return;
+      case Kind.Module:
+        this.rest = this.restore(db, e);
         return;
       default:
         this.writer.raw(SET);

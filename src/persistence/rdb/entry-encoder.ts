@@ -65,6 +65,8 @@ export interface EncoderSettings {
   readonly usage?: number;
   /** `lfu-decay-time` */
   readonly lfuDecayMinutes?: number;
+  /** Whether a value without its key still names other keys, for those go to the same place. */
+  readonly keepsLinks?: boolean;
 }
 
 const ALL = Number.POSITIVE_INFINITY;
@@ -76,6 +78,7 @@ export class EntryEncoder {
   private readonly version: number;
   /** Whether the version was named: then what it can't say of small things is left out. */
   private readonly isNamed: boolean;
+  private readonly keepsLinks: boolean;
   private readonly usage: number;
   private readonly lfuDecayMinutes: number;
 
@@ -98,6 +101,7 @@ export class EntryEncoder {
     this.parts = new PartWriter(out, this.limit);
     this.isNamed = settings.version !== undefined;
     this.version = settings.version ?? RdbVersion.Listpacks;
+    this.keepsLinks = settings.keepsLinks ?? false;
     this.usage = settings.usage ?? UsageField.None;
     this.lfuDecayMinutes = settings.lfuDecayMinutes ?? 0;
   }
@@ -129,7 +133,7 @@ export class EntryEncoder {
   beginValue(db: Database, e: number): void {
     const type = this.typeOf(db, e);
     this.out.byte(type);
-    this.parts.isAlone = true;
+    this.parts.isAlone = !this.keepsLinks;
     this.writeValue(type, db, e);
   }
 

@@ -9,7 +9,7 @@ import { Kind } from '../../keyspace/kinds.js';
 import type { LooseValue } from '../../keyspace/loose-value.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { ChunkWriter } from './chunk-writer.js';
-import { EntryEncoder } from './entry-encoder.js';
+import { type EncoderSettings, EntryEncoder } from './entry-encoder.js';
 import { RdbFault } from './fault.js';
 import { RDB_VERSION_MAX, RDB_VERSION_MIN, RdbVersion } from './format.js';
 import { RdbInput } from './input.js';
@@ -30,8 +30,8 @@ export class PayloadWriter {
   private readonly sum = new Uint8Array(CRC64_BYTES);
 
   /** @param version to keep to; see EntryEncoder */
-  constructor(version?: number) {
-    this.encoder = new EntryEncoder(this.out, { version });
+  constructor(version?: number, more: Pick<EncoderSettings, 'keepsLinks'> = {}) {
+    this.encoder = new EntryEncoder(this.out, { version, ...more });
   }
 
   /** The value of an entry. @param compresses `rdbcompression` */
