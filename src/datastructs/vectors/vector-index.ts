@@ -133,7 +133,8 @@ export class VectorIndex {
       const id = waiting.at(i);
       if (id !== undefined && this.has(id) && accepts?.(id) !== false) best.add(id, distanceTo(id));
     });
-    const maxVisits = accepts && Math.max(SCAN_SIZE, this.size >> 3);
+    // On top of what a walk takes when nothing is refused.
+    const maxVisits = accepts && ef * this.graph!.room + Math.max(SCAN_SIZE, this.size >> 3);
     let visits = 0;
     const counted: DistanceTo = (id) => {
       visits++;
