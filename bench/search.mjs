@@ -9,7 +9,8 @@ import { drive, Line, Template } from './wire.mjs';
 const TAGS = 100;
 const PRICES = 997;
 const ROUNDS = 5;
-const CREATE = 'FT.CREATE idx SCHEMA tag TAG price NUMERIC text TEXT'.split(' ');
+/** The query waits until all is indexed. */
+const INDEXING = ['FT.CREATE idx SCHEMA tag TAG price NUMERIC text TEXT', 'FT.SEARCH idx nothing'];
 const LOOP = `
   local found = 0
   for i = 0, ARGV[1] - 1 do
@@ -34,9 +35,7 @@ async function fill({ port }, total) {
   ]);
   await drive({ port, connections: 1, depth: 64, total, template });
   const line = await Line.open(port);
-  await line.ask(CREATE);
   await line.ask(['CONFIG', 'SET', 'search-timeout', '0']);
-  await line.ask(['FT.SEARCH', 'idx', 'nothing']);
   return line;
 }
 
@@ -44,6 +43,7 @@ async function fill({ port }, total) {
 async function measureSpeed(keys) {
   const server = await startServer('respd', respdCommand());
   const line = await fill(server, keys);
+  for (const request of INDEXING) await line.ask(request.split(' '));
   /** @param {number} times @param {(tag: string) => string[]} request */
   const cpuUs = async (times, request) => {
     const rounds = [];
@@ -72,9 +72,10 @@ async function measureSpeed(keys) {
 async function measureTurns(keys) {
   const server = await startObserved(GOALS.turnMs);
   const line = await fill(server, keys);
+  await insideSummary(server);
   const rows = [];
-  for (const what of ['filling and indexing', ...LONG_QUERIES]) {
-    if (LONG_QUERIES.includes(what)) await line.ask(what.split(' '));
+  for (const what of [...INDEXING, ...LONG_QUERIES]) {
+    await line.ask(what.split(' '));
     const seen = await insideSummary(server);
     rows.push({
       what,

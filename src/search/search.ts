@@ -33,8 +33,6 @@ const SLICE_MICROS = 1500;
 /** With more noted keys than this a slice goes on: writers are slowed to the pace of indexing. */
 const NOTED_MAX = 250_000;
 const EXPIRED_AT_ONCE = 1000;
-/** Writes: a transaction indexes without slices. */
-const ACCOUNTED_EVERY = 1024;
 const WORD_BYTES = 64;
 
 export class Search implements KeyspaceObserver {
@@ -48,6 +46,7 @@ export class Search implements KeyspaceObserver {
   /** Keys that have left `noted`. */
   private taken = 0;
   private accountedBytes = 0;
+  private accountedMicros = 0;
   private vectorBytes = 0;
   /** A full heap would end the process. */
   private readonly heapMax = getHeapStatistics().heap_size_limit / 2;
@@ -100,6 +99,7 @@ export class Search implements KeyspaceObserver {
     for (const { size } of this.dictionaries.values()) bytes += size * WORD_BYTES;
     keyspace.meter.add(bytes - this.accountedBytes);
     this.accountedBytes = bytes;
+    this.accountedMicros = this.parts.clock.micros();
     if (this.isEmpty) keyspace.removeObserver(this);
     else keyspace.addObserver(this);
   }
@@ -207,7 +207,8 @@ export class Search implements KeyspaceObserver {
       if (!index.covers(key)) continue;
       const begin = clock.micros();
       index.update(this.db, key, order);
-      if (order % ACCOUNTED_EVERY === 0) this.account();
+      // A transaction indexes without slices.
+      if (begin - this.accountedMicros > SLICE_MICROS) this.account();
       index.indexingMicros += clock.micros() - begin;
       if (index.definition.temporaryMs > 0 && index.docs.has(key))
         index.usedMs = clock.monotonicNow();

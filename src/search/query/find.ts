@@ -76,6 +76,8 @@ function* matches(plan: Plan, matcher: Matcher, prune?: Prune): Work<Found> {
   const testsAll = matcher.repeats && matcher.estimate > index.all.size / 4;
   const seen = matcher.repeats && !testsAll ? new Set<Doc>() : undefined;
   for (const block of testsAll ? index.all.take() : matcher.candidates()) {
+    if (pace.isLate) break;
+    plan.prefetch(block);
     for (let i = 0; i < block.length && !pace.isLate; i++) {
       const doc = block[i];
       if (!seen?.has(doc) && matcher.test(doc)) {

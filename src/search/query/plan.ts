@@ -36,6 +36,8 @@ interface Scope {
 
 type Of<Kind> = Node & { kind: Kind };
 
+const PREFETCH_MAX = { fields: 4, docs: 256 };
+
 function testOf(pattern: Pattern): (word: string) => boolean {
   const { text } = pattern;
   checkLimit('bytes in a pattern', text.length);
@@ -52,6 +54,10 @@ export class Plan {
   readonly distances = new Map<string, Map<string, number>>();
   /** Steps for testing a small document. */
   cost = 0;
+  /** Of no use, but that the compiler keeps the reads of `prefetch`. */
+  prefetched = 0;
+  /** Numbers of the fields that are tested. */
+  private readonly tested = new Set<number>();
   private readonly texts: TermField[];
 
   constructor(
@@ -69,6 +75,19 @@ export class Plan {
   compile(root: Node): Work<Matcher> {
     const { slop, inOrder } = this.options;
     return this.part(root, { fields: this.texts, slop, inOrder });
+  }
+
+  /** Brings what the tests will read into the cache: the processor overlaps the loads of a short loop. */
+  prefetch(docs: readonly Doc[]): void {
+    const count = Math.min(docs.length, PREFETCH_MAX.docs);
+    let sum = 0;
+    for (let i = 0; i < count; i++) sum += docs[i].size;
+    for (let i = 0; i < count; i++) sum += docs[i].values.length;
+    for (const field of this.tested) {
+      for (let i = 0; i < count; i++) sum += docs[i].values[field]?.length ?? 0;
+      for (let i = 0; i < count; i++) if (typeof docs[i].values[field]?.[0] === 'number') sum++;
+    }
+    this.prefetched = sum;
   }
 
   /** The words of a document that were looked for. */
@@ -92,6 +111,8 @@ export class Plan {
   private *part(node: Node, outer: Scope): Work<Matcher> {
     const { weight, slop = outer.slop, inOrder = outer.inOrder, phonetic = outer.phonetic } = node;
     this.cost++;
+    if ('field' in node && this.tested.size < PREFETCH_MAX.fields)
+      this.tested.add(node.field.number);
     if (this.pace.spend(30)) yield;
     const matcher = yield* this.unweighted(node, { ...outer, slop, inOrder, phonetic });
     return weight === undefined
@@ -211,7 +232,9 @@ export class Plan {
     const fits = testOf(pattern);
     const found: Term[] = [];
     for (const term of pattern.text === '' ? [] : terms.all.values()) {
-      if (pace.spend(1 + (term.text.length * pattern.text.length) / 16)) yield;
+      const steps = 1 + (term.text.length * pattern.text.length) / 16;
+      checkLimit('steps to test a document', steps);
+      if (pace.spend(steps)) yield;
       if (pace.isLate) break;
       if (!fits(term.text)) continue;
       if (found.length === this.options.maxExpansions) {
