@@ -19,7 +19,7 @@ const MARKS = { debug: '.', verbose: '-', notice: '*', warning: '#' };
 type LineLevel = keyof typeof LEVELS;
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-export type LogFormat = 'redis' | 'json';
+export type LogFormat = 'redis' | 'json' | 'legacy';
 
 export interface LogOptions {
   level: LogLevel;

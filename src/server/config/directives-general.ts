@@ -38,8 +38,8 @@ export const generalDirectives = {
     about: 'File to append the log to. "" is standard output, or nowhere when daemonized.',
     immutable: true,
   }),
-  'log-format': oneOf(['redis', 'json'], 'redis', {
-    about: 'Form of log lines: as Redis writes them, or JSON objects. Redis does not know it.',
+  'log-format': oneOf(['redis', 'json', 'legacy'], 'redis', {
+    about: 'Form of log lines: as Redis writes them, or JSON objects. legacy is the same as redis.',
   }),
   'syslog-enabled': yesNo('no', {
     inert: true,
