@@ -98,6 +98,8 @@ const STREAM_VALUES = {
 };
 const STREAM: Rule = { values: STREAM_VALUES };
 const STREAM_WAITS: Rule = { ...STREAM, avoid: blocksLong };
+/** From Redis 7.4 on, `+` is an ID for XREAD. */
+const asksForLast = (request: Request) => request.some((word) => String(word) === '+');
 const textAt = (request: Request, i: number) => request[i]?.toString('latin1') ?? '';
 const WITH_GROUP: Rule = {
   ...STREAM,
@@ -240,7 +242,7 @@ export const COLLECTION_RULES: Readonly<Record<string, Rule>> = {
   xrange: STREAM,
   xrevrange: STREAM,
   xtrim: STREAM,
-  xread: STREAM_WAITS,
+  xread: { ...STREAM, avoid: (request) => blocksLong(request) || asksForLast(request) },
   xreadgroup: STREAM_WAITS,
   xsetid: { values: { ...STREAM_VALUES, 'last-id': [...IDS, ...LATER_IDS] } },
   xclaim: CLAIMS,

@@ -149,3 +149,10 @@ test.each(['log', 'commands', 'dump'])(
   },
   30_000,
 );
+
+describeReplies('XREAD of the last entry', [
+  ['XREAD STREAMS s +', 'null-array'],
+  ...[1, 2, 3].map((n) => `XADD s ${n} f v`),
+  'XDEL s 3',
+  ['XREAD STREAMS s +', '[["s" [["2-0" ["f" "v"]]]]]', '{"s": [["2-0" ["f" "v"]]]}'],
+]);

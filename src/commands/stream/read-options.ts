@@ -172,7 +172,7 @@ export function withoutDollars(
   let hasDollar = false;
   const request: (string | Uint8Array)[] = [];
   for (let i = 0; i < args.count; i++) {
-    const isDollar = i >= first && args.is(i, '$');
+    const isDollar = i >= first && (args.is(i, '$') || args.is(i, '+'));
     hasDollar ||= isDollar;
     request.push(isDollar ? ids[i - first]!.toString() : args.view(i));
   }

@@ -3,7 +3,7 @@
  *
  * Its reply is a map from streams to entries; streams that have nothing new are left out.
  */
-import { hasEntryBehind } from '../../keyspace/stream/edges.js';
+import { hasEntryBehind, lastEntryId } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -74,14 +74,18 @@ export const xread: CommandSpec = {
   },
 };
 
-/** The ID behind which to read, for each stream. */
+/** The ID behind which to read, for each stream. `+` asks for the last entry. */
 function parseIds(call: Call, options: ReadOptions): StreamId[] {
   const { args } = call;
   const ids: StreamId[] = [];
   for (let k = 0; k < options.keys; k++) {
     const i = options.keysAt + options.keys + k;
     const stream = readStream(call, options.keysAt + k);
-    if (args.is(i, '$')) {
+    if (args.is(i, '+') && stream !== undefined && stream.length > 0) {
+      const id = lastEntryId(stream, new StreamId());
+      id.decrement();
+      ids.push(id);
+    } else if (args.is(i, '$') || args.is(i, '+')) {
       const id = new StreamId();
       ids.push(stream === undefined ? id : id.copyFrom(stream.lastId));
     } else if (args.is(i, '>')) throw NEW_ONLY_IN_GROUP;
