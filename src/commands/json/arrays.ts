@@ -1,8 +1,9 @@
 /** The writes to arrays. */
+import { atOnce } from '../../datastructs/at-once.js';
 import { clampIndex } from '../../keyspace/json/path/evaluate.js';
 import { ARRAY } from '../../keyspace/json/value/item.js';
 import type { Json } from '../../keyspace/json/value/json.js';
-import { atOnce, Budget, MAX_DEPTH } from '../../keyspace/json/value/limits.js';
+import { Budget, MAX_DEPTH } from '../../keyspace/json/value/limits.js';
 import { detach, Rewriter } from '../../keyspace/json/value/rewriter.js';
 import type { Call } from '../../server/api/call.js';
 import { isInt64 } from '../../text/int64.js';

@@ -1,10 +1,10 @@
 /** JSON.DEL and JSON.CLEAR. What lies inside another match is not counted. */
+import { atOnce } from '../../datastructs/at-once.js';
 import { EventClass } from '../../keyspace/events.js';
 import type { JsonDocument } from '../../keyspace/json/document.js';
 import { type Edit, editMatches, outermost } from '../../keyspace/json/edit.js';
 import { findMatches } from '../../keyspace/json/path/evaluate.js';
 import { Json } from '../../keyspace/json/value/json.js';
-import { atOnce } from '../../keyspace/json/value/limits.js';
 import { doubleOf, isNumber, jsonNumber } from '../../keyspace/json/value/scalars.js';
 import type { Call } from '../../server/api/call.js';
 import { checkCount, documentAt, pathAt } from './arguments.js';

@@ -1,11 +1,12 @@
 /** JSON.SET, JSON.MSET and JSON.MERGE: the writes that can make a key or a member. */
+import { atOnce } from '../../datastructs/at-once.js';
 import type { JsonDocument } from '../../keyspace/json/document.js';
 import { editMatches, mergeMatches, outermost } from '../../keyspace/json/edit.js';
 import { findMatches, follow } from '../../keyspace/json/path/evaluate.js';
 import type { JsonPath } from '../../keyspace/json/path/tree.js';
 import { OBJECT } from '../../keyspace/json/value/item.js';
 import type { Json } from '../../keyspace/json/value/json.js';
-import { atOnce, Budget, MAX_DEPTH } from '../../keyspace/json/value/limits.js';
+import { Budget, MAX_DEPTH } from '../../keyspace/json/value/limits.js';
 import { detach, Rewriter } from '../../keyspace/json/value/rewriter.js';
 import {
   FLOAT_KINDS,

@@ -1,11 +1,12 @@
 /** What all writes share. A write makes a new root first, and stores it only if no limit was passed. */
+import { atOnce } from '../../datastructs/at-once.js';
 import { JsonDocument } from '../../keyspace/json/document.js';
 import { editMatches } from '../../keyspace/json/edit.js';
 import { findMatches } from '../../keyspace/json/path/evaluate.js';
 import type { JsonPath } from '../../keyspace/json/path/tree.js';
 import { ARRAY } from '../../keyspace/json/value/item.js';
 import type { Json } from '../../keyspace/json/value/json.js';
-import { atOnce, Budget, MAX_DOCUMENT_BYTES } from '../../keyspace/json/value/limits.js';
+import { Budget, MAX_DOCUMENT_BYTES } from '../../keyspace/json/value/limits.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';

@@ -1,4 +1,5 @@
 /** Carries changes of a series over to the destinations of its rules. Replicas do the same by themselves. */
+import { atOnce } from '../../datastructs/at-once.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Aggregate, bucketStart, needsOf } from '../../keyspace/series/aggregate.js';
 import type { Rule } from '../../keyspace/series/rule.js';
@@ -7,7 +8,6 @@ import type { Timeline } from '../../keyspace/series/timeline.js';
 import type { Call } from '../../server/api/call.js';
 import { liveEntry } from './lookup.js';
 import { Scan } from './scan.js';
-import { atOnce } from './steps.js';
 
 /** The series has a new last sample. */
 export function compactAppended(call: Call, source: Series, time: number, value: number): void {

@@ -1,4 +1,5 @@
 /** Reads series that are named by their keys. */
+import { atOnce } from '../../datastructs/at-once.js';
 import type { Sample } from '../../keyspace/series/aggregate.js';
 import { MAX_TIMESTAMP } from '../../keyspace/series/chunk.js';
 import { entryNamed, Series, seriesAt } from '../../keyspace/series/series.js';
@@ -15,7 +16,7 @@ import { parseRange, type RangeQuery } from './range-options.js';
 import { replyInSteps, replyRows, replySample } from './reply.js';
 import { Budget, type Rows } from './rows.js';
 import { type Direction, Scan } from './scan.js';
-import { atOnce, type Steps } from './steps.js';
+import type { Steps } from './steps.js';
 
 /** Samples in the answer to a timeout, which is made in one step. */
 const MAX_AWAITED = 1_000_000;

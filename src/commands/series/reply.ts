@@ -1,10 +1,11 @@
 /** Samples and labels in replies. */
+import { atOnce } from '../../datastructs/at-once.js';
 import type { Sample } from '../../keyspace/series/aggregate.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import { DOUBLE_TEXT_BYTES, writeDouble } from '../../text/double.js';
 import type { Rows } from './rows.js';
-import { atOnce, STEP, type Steps } from './steps.js';
+import { STEP, type Steps } from './steps.js';
 
 export type ShownLabel = readonly [name: string, value: string | undefined];
 

@@ -5,13 +5,6 @@ export type Steps<Result = void> = Generator<void, Result, void>;
 /** Rows, keys and the like between two yields. */
 export const STEP = 256;
 
-export function atOnce<Result>(steps: Steps<Result>): Result {
-  for (;;) {
-    const step = steps.next();
-    if (step.done) return step.value;
-  }
-}
-
 /** Visits the items of sorted runs by their rank; of equal ones, that of the earlier run first. */
 export function* merge<Rank extends number | string>(
   lengths: readonly number[],

@@ -1,5 +1,7 @@
 /** What a value of a module's type adds to a digest: a hash of the parts that it writes. */
+
 import { createHash } from 'node:crypto';
+import { atOnce } from '../../datastructs/at-once.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 
 export function moduleHash(value: ModuleValue): Buffer {
@@ -18,6 +20,6 @@ export function moduleHash(value: ModuleValue): Buffer {
     isAlone: true,
     isFull: false,
   });
-  while (!steps.next().done);
+  atOnce(steps);
   return hash.digest();
 }

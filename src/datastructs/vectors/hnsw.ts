@@ -9,11 +9,11 @@
  * the dumps of Redis's vector sets demand. So a node knows who points to it, and can really be removed.
  * The same changes give the same graph: levels come from a counter.
  */
+import { atOnce } from '../at-once.js';
 import { Layer, type Space } from './layer.js';
 import { Linker } from './linking.js';
 import {
   type Accepts,
-  atOnce,
   type DistanceTo,
   Nearest,
   type Neighbour,

@@ -99,11 +99,3 @@ export function* scan(end: number, work: number, visit: (n: number) => void): Ge
     for (let n = from, to = Math.min(end, from + step); n < to; n++) visit(n);
   }
 }
-
-/** Runs a search without a pause. */
-export function atOnce<Result>(search: Generator<void, Result>): Result {
-  for (;;) {
-    const step = search.next();
-    if (step.done) return step.value;
-  }
-}

@@ -1,8 +1,9 @@
 /** Paths for those who want only the texts of their matches: the indexes of search. */
+import { atOnce } from '../../datastructs/at-once.js';
 import type { JsonDocument } from './document.js';
 import { findMatches } from './path/evaluate.js';
 import type { JsonPath } from './path/tree.js';
-import { atOnce, Budget } from './value/limits.js';
+import { Budget } from './value/limits.js';
 import { Printer } from './value/print.js';
 
 export { compileJsonPath } from './path/compile.js';

@@ -38,10 +38,3 @@ export class Budget {
     return true;
   }
 }
-
-export function atOnce<Result>(work: Work<Result>): Result {
-  for (;;) {
-    const step = work.next();
-    if (step.done) return step.value;
-  }
-}
