@@ -27,8 +27,8 @@ const embeddings = {
   embedDocuments: async (texts: string[]) => texts.map(embed),
 };
 const documents = [
-  { pageContent: 'banana', metadata: { kind: 'fruit', price: 1 } },
-  { pageContent: 'orange', metadata: { kind: 'fruit', price: 3 } },
+  { pageContent: 'banana', metadata: { kind: 'fruit', price: 1, note: 'sweet' } },
+  { pageContent: 'orange', metadata: { kind: 'fruit', price: 3, note: 'sweet' } },
   { pageContent: 'tomato', metadata: { kind: 'salad', price: 2, note: 'a red one' } },
 ];
 
@@ -53,6 +53,7 @@ test("LangChain's vector store filters by tags and numbers", async () => {
     customSchema: [
       { name: 'kind', type: 'tag' },
       { name: 'price', type: 'numeric' },
+      { name: 'note', type: 'text' },
     ],
   });
   await store.addDocuments(documents);
