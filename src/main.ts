@@ -9,7 +9,7 @@
 import './cli/preload.js';
 import { basename } from 'node:path';
 import { runCommandLine } from './cli/run.js';
-import { REDIS_VERSION } from './server/api/version.js';
+import { REDIS_VERSION } from './platform/version.js';
 
 const programName = process.argv[1] ?? 'respd';
 const tool = /^redis-(check-(?:aof|rdb))/.exec(basename(programName))?.[1];

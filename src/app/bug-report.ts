@@ -9,11 +9,11 @@
  * It is written by a process that may be broken: a part that fails is left out.
  */
 import os from 'node:os';
+import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import type { Args } from '../resp/args.js';
 import type { Client, ClientRegistry } from '../server/api/client.js';
 import type { Log } from '../server/api/log.js';
 import type { CrashCause, InfoApi } from '../server/api/server.js';
-import { REDIS_VERSION, RESPD_VERSION } from '../server/api/version.js';
 import { quoteBytes } from '../text/quote.js';
 
 /** Longest part of an argument that is shown, in bytes. */

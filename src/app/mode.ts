@@ -1,6 +1,6 @@
 /** What a server is (alone, a node of a cluster, a Sentinel), and the commands that it has as such. */
 
-import { allCommands } from '../commands/index.js';
+import { coreCommands } from '../commands/index.js';
 import { moduleCommands } from '../commands/modules/index.js';
 import { onDemand } from '../platform/on-demand.js';
 import { sentinelCommands } from '../sentinel/commands/index.js';
@@ -16,5 +16,5 @@ export function modeOf({ config, isFork, isSentinel }: ServerOptions): ServerMod
 export function commandsOf({
   isSentinel,
 }: Pick<ServerOptions, 'isSentinel'>): readonly CommandSpec[] {
-  return isSentinel ? onDemand(sentinelCommands)() : [...allCommands, ...moduleCommands];
+  return isSentinel ? onDemand(sentinelCommands)() : [...coreCommands, ...moduleCommands];
 }

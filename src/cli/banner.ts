@@ -1,7 +1,7 @@
 /** What the log says at the start: versions, where the configuration came from, the logo, and what to do next. */
 import { resolve } from 'node:path';
+import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import type { ServerApi } from '../server/api/server.js';
-import { REDIS_VERSION, RESPD_VERSION } from '../server/api/version.js';
 import type { RunRequest } from '../server/config/command-line.js';
 import { valueText } from '../server/config/hints.js';
 import { reachableAt } from '../server/network/listeners.js';

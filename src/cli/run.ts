@@ -10,9 +10,9 @@
 import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
+import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { AclStartError } from '../server/acl/acl.js';
 import { userLineCheck } from '../server/acl/user-lines.js';
-import { REDIS_VERSION, RESPD_VERSION } from '../server/api/version.js';
 import { RealClock } from '../server/clock.js';
 import { HELP_TEXT, parseCommandLine, type RunRequest } from '../server/config/command-line.js';
 import { Config } from '../server/config/config.js';

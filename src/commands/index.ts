@@ -1,4 +1,4 @@
-/** All commands of a server, in the order COMMAND lists them. */
+/** The commands of a server, in the order COMMAND lists them. Those of modules (modules/index.ts) follow. */
 import type { CommandSpec } from '../server/api/command.js';
 import { acl } from './acl/index.js';
 import { arrayCommands } from './array/index.js';
@@ -22,7 +22,7 @@ import { stringCommands } from './string/index.js';
 import { transactionCommands } from './transactions/index.js';
 import { zsetCommands } from './zset/index.js';
 
-export const allCommands: readonly CommandSpec[] = [
+export const coreCommands: readonly CommandSpec[] = [
   acl,
   ...arrayCommands,
   ...bitmapCommands,

@@ -206,7 +206,13 @@ export class Search implements KeyspaceObserver {
     for (const index of indexes) {
       if (!index.covers(key)) continue;
       const begin = clock.micros();
-      index.update(this.db, key, order);
+      try {
+        index.update(this.db, key, order);
+      } catch (error) {
+        // No memory for a vector, say. No command runs that could fail, and the process must go on.
+        index.failures++;
+        index.lastFailure = { reason: String(error), key };
+      }
       // A transaction indexes without slices.
       if (begin - this.accountedMicros > SLICE_MICROS) this.account();
       index.indexingMicros += clock.micros() - begin;

@@ -10,7 +10,7 @@
  * DIFF_SEED chooses other users; REDIS_SERVER names another redis-server.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import {
   describeWithRedis,
@@ -74,7 +74,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
     for (const category of categories) {
       for (const name of await namesIn(theirs, 'ACL', 'CAT', category)) known.add(name);
     }
-    forms = formsOf(allCommands).filter(({ name }) => known.has(name));
+    forms = formsOf(coreCommands).filter(({ name }) => known.has(name));
     commandWords = [...forms.map(({ name }) => name), ...categories.map((name) => `@${name}`)];
   });
 

@@ -6,7 +6,7 @@
  * Redis 7.0 tells otherwise of commands that it has stands in OLD_FACTS.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import {
   describeWithRedis,
@@ -39,7 +39,7 @@ describeWithRedis('The command table', () => {
   const version = redisVersion() ?? '';
   const isOld = !isSince(version, '7.2');
   /** Names of commands that the other server is old enough to have. */
-  const shared = formsOf(allCommands)
+  const shared = formsOf(coreCommands)
     .filter(({ spec }) => isSince(version, spec.since))
     .map(({ name }) => name)
     .sort();

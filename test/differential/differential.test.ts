@@ -16,7 +16,7 @@
  *     report.ts                the report of a difference, shrunk
  *
  * A new command needs nothing here, if its spec declares its arguments well: it is sent from the
- * day it is in `allCommands`. Only these want a line elsewhere:
+ * day it is in `coreCommands`. Only these want a line elsewhere:
  *
  *     a reply that cannot be equal to the byte (an order, a clock, chance)    RULES in rules.ts
  *     a command that must not be sent, or not often                          RULES in rules.ts
@@ -33,7 +33,7 @@
  * names another redis-server; beside a 7.2 nothing is excused by version.
  */
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import {
   describeWithRedis,
@@ -65,7 +65,7 @@ const AS_A_PROCESS = { 'repl-diskless-load': 'disabled', 'repl-diskless-sync-del
 const LIMITS = { 'proto-max-bulk-len': '2mb', 'enable-debug-command': 'yes' } as const;
 
 describeWithRedis('respd beside a real redis-server', () => {
-  const forms = formsOf(allCommands);
+  const forms = formsOf(coreCommands);
   const version = redisVersion() ?? '';
   const tallies = new Map<string, Tally>();
 
@@ -154,7 +154,7 @@ describeWithRedis('respd beside a real redis-server', () => {
 
 describe('the tables of the differential test', () => {
   it('name commands that there are', () => {
-    const known = new Set(formsOf(allCommands).map((form) => form.name));
+    const known = new Set(formsOf(coreCommands).map((form) => form.name));
     const named = [...Object.keys(RULES), ...VERSION_DIFFERENCES.map((one) => one.command)];
     expect(named.filter((name) => name !== '*' && !known.has(name))).toEqual([]);
   });

@@ -13,7 +13,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { readCommands } from '../support/aof-file.js';
 import {
@@ -278,7 +278,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
         oursPort: respd.port,
         theirsPort: redis.port,
         version: redisVersion()!,
-        forms: formsOf(allCommands),
+        forms: formsOf(coreCommands),
         sends,
         config: ['maxmemory', '1', 'maxmemory-policy', 'noeviction'],
       });

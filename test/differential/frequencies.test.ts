@@ -5,7 +5,7 @@
  * FREQ_SEED and FREQ_COUNT choose another stream.
  */
 import { afterEach, beforeEach, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import {
   describeWithRedis,
@@ -46,7 +46,7 @@ describeWithRedis('how often keys are used, beside a real redis-server', () => {
     async (seed) => {
       const ports = { oursPort: respd.port, theirsPort: redis.port };
       const version = redisVersion()!;
-      const forms = formsOf(allCommands);
+      const forms = formsOf(coreCommands);
       await runStream({ seed, count: COUNT, ...ports, version, forms, sends, frequencies: true });
     },
     TIMEOUT_MS,

@@ -3,7 +3,7 @@
  * and data. REDIS_8_SERVER names the program; without it the test is skipped.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { Opened } from '../support/opened.js';
 import { redisVersion, startRealRedis } from '../support/real-redis.js';
 import { showReply } from '../support/resp-client.js';
@@ -48,7 +48,7 @@ describe.skipIf(!PROGRAM)('respd beside a real Redis 8.8 (needs REDIS_8_SERVER)'
         oursPort: respd.port,
         theirsPort: redis.port,
         version: redisVersion()!,
-        forms: formsOf(allCommands),
+        forms: formsOf(coreCommands),
         sends: ({ name }) => name === 'watch' || names.includes(name),
         config: seed % 2 === 0 ? LOW_THRESHOLDS : [],
         events: true,

@@ -21,7 +21,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { readCommands } from '../support/aof-file.js';
 import {
@@ -57,7 +57,7 @@ const INSTANT = /^\d{13,19}$/;
 const GIVEN_ID = /^\d{13}-\d+$/;
 
 describeWithRedis('the append-only file beside that of a real redis-server', () => {
-  const forms = formsOf(allCommands);
+  const forms = formsOf(coreCommands);
   const sends = ({ name, spec }: Form) =>
     OTHERS.has(name) || (spec.flags.includes('write') && spec.group !== 'scripting');
   let dir: string;

@@ -8,7 +8,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { parseInteger } from '../../src/text/int64.js';
 import { splitArgs } from '../../src/text/quote.js';
@@ -25,7 +25,7 @@ import { latin1 } from './pools.js';
 import { versionDifference } from './versions.js';
 
 describeWithRedis('respd answers as Redis does', () => {
-  const forms = new FormTable(formsOf(allCommands));
+  const forms = new FormTable(formsOf(coreCommands));
   const version = redisVersion() ?? '';
   let respd: RespdServer;
   let redis: RealRedis;

@@ -1,6 +1,6 @@
 /** The differential test's own tools: a test that cannot fail proves nothing. */
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import type { ReplySchema } from '../../src/server/api/declaration.js';
 import { ReplyDecoder } from '../support/resp-client.js';
 import { type Step, step } from './duel.js';
@@ -26,7 +26,7 @@ describe('random numbers', () => {
 });
 
 describe('generated requests', () => {
-  const forms = formsOf(allCommands);
+  const forms = formsOf(coreCommands);
 
   function stream(seed: number, count: number): Buffer[][] {
     const random = new Random(seed);
@@ -55,7 +55,7 @@ describe('generated requests', () => {
 });
 
 describe('a transaction that is followed', () => {
-  const table = new FormTable(formsOf(allCommands));
+  const table = new FormTable(formsOf(coreCommands));
 
   function follow(...lines: [request: string, reply: string][]): Exchange[] {
     const transaction = new Transaction();
@@ -134,7 +134,7 @@ describe('reply schemas', () => {
 });
 
 describe('answers that are not compared to the byte', () => {
-  const forms = new FormTable(formsOf(allCommands));
+  const forms = new FormTable(formsOf(coreCommands));
 
   function exchange(request: string, ours: string, theirs: string): Exchange {
     const words = request.split(' ').map((word) => Buffer.from(word));

@@ -5,11 +5,11 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { moduleCommands } from '../../src/commands/modules/index.js';
+import { RESPD_VERSION } from '../../src/platform/version.js';
 import { sentinelCommands } from '../../src/sentinel/commands/index.js';
 import type { CommandSpec } from '../../src/server/api/command.js';
-import { RESPD_VERSION } from '../../src/server/api/version.js';
 
 const PAGE = new URL('../../docs/commands.md', import.meta.url);
 const SECTION = /(<!-- commands -->\n)[\s\S]*?(<!-- \/commands -->)/;
@@ -17,7 +17,7 @@ const SECTION = /(<!-- commands -->\n)[\s\S]*?(<!-- \/commands -->)/;
 test('commands.md lists every command', () => {
   const text = readFileSync(PAGE, 'utf8');
   const specs = [
-    ...allCommands,
+    ...coreCommands,
     ...moduleCommands,
     ...sentinelCommands().filter(({ group }) => group === 'sentinel'),
   ];

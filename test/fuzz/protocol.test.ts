@@ -4,7 +4,7 @@
  * FUZZ_SEED has other streams sent, FUZZ_STREAMS says how many of each kind.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import type { CommandSpec } from '../../src/server/api/command.js';
 import { Random } from '../differential/random.js';
@@ -130,7 +130,7 @@ describe('a server under fuzzed bytes', () => {
   });
 
   it('answers every command with any arguments, and in order', async () => {
-    const specs = fuzzable(allCommands);
+    const specs = fuzzable(coreCommands);
     expect(specs.length).toBeGreaterThan(10);
     await forEachStream(STREAMS, async (random, n) => {
       const parts: Buffer[] = [];

@@ -7,7 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { valueDigest } from '../../src/commands/server/debug-digest.js';
 import { LooseValue } from '../../src/keyspace/loose-value.js';
 import { LoadContext } from '../../src/persistence/rdb/load-context.js';
@@ -34,7 +34,7 @@ describeWithRedis('RDB between respd and redis-server', () => {
   beforeAll(async () => {
     redis = await startRealRedis(DEBUG);
     client = await redis.connect();
-    rig = new HandlerRig(allCommands);
+    rig = new HandlerRig(coreCommands);
     for (const request of everything()) {
       await client.send(...request);
       runHere(rig, request);
@@ -49,7 +49,7 @@ describeWithRedis('RDB between respd and redis-server', () => {
   it('a file that Redis wrote gives the same keys here', async () => {
     expect(await ask(client, 'SAVE')).toMatch(/OK/);
     const file = await readFile(join(redis.dir, 'dump.rdb'));
-    const loaded = new HandlerRig(allCommands);
+    const loaded = new HandlerRig(coreCommands);
     expect(readRdb(loaded.keyspace, file, { isDeep: true }).fault).toBeUndefined();
     expect(digests(loaded)).toEqual(digests(rig));
     const stream = 'XINFO STREAM stream:big FULL COUNT 0';

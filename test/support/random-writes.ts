@@ -1,10 +1,10 @@
 /**
- * Random requests of all commands that write, as `allCommands` declares them: a command that is new comes up
+ * Random requests of all commands that write, as `coreCommands` declares them: a command that is new comes up
  * by itself. Most requests are right, and many meet on the same keys.
  *
  * A command that may wait is sent in a transaction, where it never does; others are at times, too.
  */
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
 import { PayloadWriter } from '../../src/persistence/rdb/payload.js';
 import { type Form, formsOf } from '../differential/forms.js';
@@ -50,7 +50,7 @@ export class RandomWrites {
   constructor({ seed, sends = () => true, values, keysPerGroup = 5 }: RandomWritesOptions) {
     const random = new Random(seed);
     this.random = random;
-    const all = formsOf(allCommands);
+    const all = formsOf(coreCommands);
     const groups = [...new Set(all.filter(hasKeys).map(({ spec }) => spec.group))];
     const own = groups.filter(hasKeysOfItsOwn);
     const source = values?.(random) ?? new Values(random, own, keysPerGroup, 20);

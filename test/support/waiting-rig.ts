@@ -16,7 +16,7 @@ import type { Duplex } from 'node:stream';
 import { Server } from '../../src/app/server.js';
 import type { ServerOptions } from '../../src/app/server-options.js';
 import { parseTimeout } from '../../src/commands/block-timeout.js';
-import { allCommands } from '../../src/commands/index.js';
+import { coreCommands } from '../../src/commands/index.js';
 import { Kind, KindSet } from '../../src/keyspace/kinds.js';
 import { ReplyError } from '../../src/resp/reply-error.js';
 import type { Call } from '../../src/server/api/call.js';
@@ -45,7 +45,7 @@ export class WaitingRig {
       config.initialize(name as 'databases', value as number);
     }
     const { clock } = this;
-    const commands = [...allCommands, ...waitingCommands];
+    const commands = [...coreCommands, ...waitingCommands];
     this.server = new Server({
       config,
       clock,

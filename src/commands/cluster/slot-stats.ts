@@ -45,7 +45,7 @@ export function* replySlotStats(call: Call): Generator<void, void, void> {
 
 function metricsOf({ db, server }: Call): Map<string, Metric> {
   const isOn = (what: string) =>
-    ['yes', what].includes(server.config.values['cluster-slot-stats-enabled']);
+    ['yes', what].some((word) => server.config.values['cluster-slot-stats-enabled'].includes(word));
   const counters = server.traffic.slots!;
   const metrics = new Map<string, Metric>([['key-count', (slot) => db.slotIndex.count(slot)]]);
   if (isOn('mem')) metrics.set('memory-bytes', (slot) => memoryBytes(db, slot));

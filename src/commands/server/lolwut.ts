@@ -5,10 +5,11 @@
  * order from top to bottom; 6 lets one of Wolfram's elementary automata grow from a random row.
  * Without a version (or with another), the version line is all there is, as in Redis 7.2.
  */
+
+import { REDIS_VERSION } from '../../platform/version.js';
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import { REDIS_VERSION } from '../../server/api/version.js';
 
 const VERSION_LINE = `Redis ver. ${REDIS_VERSION}\n`;
 const MAX_COLUMNS = 1000;

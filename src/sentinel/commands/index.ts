@@ -1,5 +1,5 @@
 /** The commands of a Sentinel: SENTINEL, and those of a server that are flagged for it. It has no keys. */
-import { allCommands } from '../../commands/index.js';
+import { coreCommands } from '../../commands/index.js';
 import { helpCommand } from '../../commands/server/help.js';
 import { describeSubcommands } from '../../commands/usage.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -38,7 +38,7 @@ export function sentinelCommands(): CommandSpec[] {
     reply: 'any',
     subcommands: [...subcommands, { ...help, group: 'sentinel' }],
   };
-  const shared = allCommands.filter(isForSentinels).map((spec) => ({
+  const shared = coreCommands.filter(isForSentinels).map((spec) => ({
     ...spec,
     run: OWN_HANDLERS[spec.name] ?? spec.run,
     subcommands: spec.subcommands?.filter(isForSentinels),

@@ -1,6 +1,7 @@
 /** Cluster mode: the nodes' ports, names and time limits, and what happens when some fail. */
 import { INT_MAX, LONG_MAX } from './c-numbers.js';
 import { ANY_SIZE, integer, memory, oneOf, optionalText, text, yesNo } from './kinds-scalar.js';
+import { someOf } from './kinds-words.js';
 import { checkHostName, checkNodeName } from './value-checks.js';
 
 const COUNT = { min: 0, max: INT_MAX };
@@ -81,7 +82,7 @@ export const clusterDirectives = {
       'All nodes are on this host: a client is sent to the others at the address by which it has ' +
       'reached this one.',
   }),
-  'cluster-slot-stats-enabled': oneOf(['no', 'yes', 'cpu', 'net', 'mem'], 'no', {
+  'cluster-slot-stats-enabled': someOf(['no', 'yes', 'cpu', 'net', 'mem'], 'no', {
     about: 'What CLUSTER SLOT-STATS tells besides keys: time, traffic, memory, or all three (yes).',
   }),
   'cluster-preferred-endpoint-type': oneOf(['ip', 'hostname', 'unknown-endpoint'], 'ip', {

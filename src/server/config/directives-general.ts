@@ -1,5 +1,5 @@
 /** How the process starts, stops, is supervised, and where it writes its log. */
-import { REDIS_VERSION } from '../api/version.js';
+import { REDIS_VERSION } from '../../platform/version.js';
 import { INT_MAX } from './c-numbers.js';
 import { shutdownWords } from './kinds-list.js';
 import { integer, oneOf, optionalText, text, yesNo } from './kinds-scalar.js';

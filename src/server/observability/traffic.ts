@@ -56,8 +56,8 @@ export class Traffic implements TrafficApi, CommandMeter {
         const ofSlots = routes === undefined ? 'no' : values['cluster-slot-stats-enabled'];
         this.largeRequestBytes = request < 0 ? NEVER : request;
         this.largeReplyBytes = reply < 0 ? NEVER : reply;
-        this.needsTime = ofSlots === 'yes' || ofSlots === 'cpu';
-        const counts = this.needsTime || ofSlots === 'net';
+        this.needsTime = /yes|cpu/.test(ofSlots);
+        const counts = this.needsTime || ofSlots.includes('net');
         this.slots = counts ? (this.slots ?? newCounters()) : undefined;
         gate.set(ServerGate.Measured, counts || request >= 0 || reply >= 0);
       },

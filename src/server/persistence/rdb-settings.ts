@@ -6,10 +6,10 @@ import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import type { SaveSettings } from '../../persistence/rdb/save-file.js';
 import { RdbFormat } from '../../persistence/snapshot/rdb-format.js';
 import { StreamedRdb } from '../../persistence/snapshot/streamed-rdb.js';
+import { REDIS_VERSION } from '../../platform/version.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { StreamPosition } from '../api/replication.js';
-import { REDIS_VERSION } from '../api/version.js';
 
 export interface RdbSettingsParts {
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 /** The same requests to a cluster of respd and to one of redis-server: they are served and refused alike. */
 import { expect, test } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { formsOf } from '../../differential/forms.js';
 import { Random } from '../../differential/random.js';
 import { RequestGenerator } from '../../differential/requests.js';
@@ -54,7 +54,7 @@ describeWithRedis('A node of a cluster', () => {
     const theirs = await startCluster(opened, ['redis', 'redis', 'redis']);
     const version = redisVersion()!;
     const random = new Random(25);
-    const forms = formsOf(allCommands).filter(
+    const forms = formsOf(coreCommands).filter(
       (form) =>
         form.spec.keys !== undefined &&
         form.name !== 'watch' &&

@@ -1,5 +1,5 @@
 /** Changes data of all types at random, as the commands' specs have it. */
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { type Form, formsOf } from '../../differential/forms.js';
 import { latin1 } from '../../differential/pools.js';
 import type { Random } from '../../differential/random.js';
@@ -35,7 +35,7 @@ export class RandomWrites {
     private readonly options: WriteOptions,
   ) {
     const { keys, members, version } = options;
-    const forms = formsOf(allCommands).filter(
+    const forms = formsOf(coreCommands).filter(
       (form) =>
         ruleOf(form).excluded === undefined &&
         existsIn(version, form.spec) &&

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { createServer, type RespdServer } from '../../../src/index.js';
-import { REDIS_VERSION, RESPD_VERSION } from '../../../src/server/api/version.js';
+import { REDIS_VERSION, RESPD_VERSION } from '../../../src/platform/version.js';
 import { RespClient, showReply } from '../../support/resp-client.js';
 
 let server: RespdServer;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { Crc64 } from '../../../src/persistence/crc64.js';
 import type { ServerApi } from '../../../src/server/api/server.js';
 import { ModuleKeep } from '../../../src/server/persistence/module-keep.js';
@@ -8,7 +8,7 @@ import type { RdbSaves } from '../../../src/server/persistence/rdb-saves.js';
 import { HandlerRig, RIG_START_MS } from '../../support/handler-rig.js';
 
 function makeRig(options: Record<string, string | number> = {}): HandlerRig {
-  const rig = new HandlerRig(allCommands, options as object);
+  const rig = new HandlerRig(coreCommands, options as object);
   const server = rig.call.server as { -readonly [K in keyof ServerApi]: ServerApi[K] };
   const log = { verbose: () => {} } as unknown as ServerApi['log'];
   server.persistence = new Persistence({

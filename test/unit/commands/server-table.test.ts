@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { Args } from '../../../src/resp/args.js';
 import type { Call } from '../../../src/server/api/call.js';
 import type { CommandSpec, KeySpec } from '../../../src/server/api/command.js';
@@ -72,7 +72,7 @@ describe('a name table', () => {
 });
 
 describe('the command table', () => {
-  const table = new CommandTableImpl(allCommands);
+  const table = new CommandTableImpl(coreCommands);
 
   it('finds every command and subcommand by its name', () => {
     for (const command of table.all) {
@@ -88,7 +88,7 @@ describe('the command table', () => {
   });
 
   it('renames a command, which keeps its own name in reports', () => {
-    const renamed = new CommandTableImpl(allCommands);
+    const renamed = new CommandTableImpl(coreCommands);
     expect(renamed.rename('CONFIG', 'secret')).toBeUndefined();
     expect(renamed.byName('config')).toBeUndefined();
     expect(renamed.byName('SECRET')?.fullName).toBe('config');
@@ -111,7 +111,7 @@ describe('the command table', () => {
   });
 
   it('forgets its counters on resetStats', () => {
-    const get = new CommandTableImpl(allCommands).byName('get')!;
+    const get = new CommandTableImpl(coreCommands).byName('get')!;
     get.calls = 3;
     get.recordLatency(5, 1);
     get.resetStats();

@@ -4,7 +4,7 @@
  * Here every segment is being emptied all the time, so that all blocks move.
  */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { Arena } from '../../../src/datastructs/arena.js';
 import { isObject } from '../../../src/keyspace/kinds.js';
 import type { OwnedObject } from '../../../src/keyspace/object-table.js';
@@ -20,7 +20,7 @@ const MANY = 6000;
 let rig: HandlerRig;
 
 beforeEach(() => {
-  rig = new HandlerRig(allCommands);
+  rig = new HandlerRig(coreCommands);
 });
 
 afterEach(() => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 import { readRdb, writeRdb } from '../../support/rdb-file.js';
 import { digestOf, emptyKeyspace, facts, fullRig } from './rdb-support.js';
@@ -35,7 +35,7 @@ describe('an RDB file', () => {
   });
 
   it('is read the same in chunks of any size', () => {
-    const small = new HandlerRig(allCommands);
+    const small = new HandlerRig(coreCommands);
     for (const [i, size] of [3, 200, 600].entries()) {
       const members = Array.from({ length: size }, (_, n) => `member ${n}`);
       small.run(['RPUSH', `list:${i}`, ...members]);
@@ -57,14 +57,14 @@ describe('an RDB file', () => {
 
   it('keeps groups, consumers and what is pending', () => {
     const answers = (from: HandlerRig) => from.run('XINFO STREAM stream:big FULL COUNT 0');
-    const other = new HandlerRig(allCommands);
+    const other = new HandlerRig(coreCommands);
     readRdb(other.keyspace, written);
     expect(answers(other)).toBe(answers(rig));
     expect(other.run('XPENDING stream:big readers')).toBe(rig.run('XPENDING stream:big readers'));
   });
 
   it('keeps the deadlines of fields, and names the version that has them', () => {
-    const timed = new HandlerRig(allCommands);
+    const timed = new HandlerRig(coreCommands);
     timed.run('HSET small a 1 b 2 c 3');
     timed.run('HPEXPIREAT small 1800000000000 FIELDS 1 b');
     timed.run('HPEXPIREAT small 1700000500000 FIELDS 1 c');
@@ -76,7 +76,7 @@ describe('an RDB file', () => {
     timed.run('HPERSIST cleared FIELDS 1 a');
     const bytes = writeRdb(timed.keyspace);
     expect(bytes.toString('latin1', 5, 9)).toBe('0012');
-    const other = new HandlerRig(allCommands);
+    const other = new HandlerRig(coreCommands);
     expect(readRdb(other.keyspace, bytes, { isDeep: true }).fault).toBeUndefined();
     for (const request of [
       'HPEXPIRETIME small FIELDS 3 a b c',
@@ -91,7 +91,7 @@ describe('an RDB file', () => {
 
   it('needs version 10 for what Redis 7.0 has, and 11 only for what it has not', () => {
     const version = (...requests: string[]) => {
-      const one = new HandlerRig(allCommands);
+      const one = new HandlerRig(coreCommands);
       for (const request of requests) one.run(request);
       return Number(writeRdb(one.keyspace).toString('latin1', 5, 9));
     };
@@ -104,7 +104,7 @@ describe('an RDB file', () => {
   });
 
   it('leaves out keys that are due, unless they are wanted', () => {
-    const one = new HandlerRig(allCommands);
+    const one = new HandlerRig(coreCommands);
     one.run('SET due x PXAT 1700000000001');
     one.run('RPUSH due:list x');
     one.run('PEXPIREAT due:list 1700000000001');
@@ -118,7 +118,7 @@ describe('an RDB file', () => {
   });
 
   it('says when keys were used, by time or by count', () => {
-    const one = new HandlerRig(allCommands);
+    const one = new HandlerRig(coreCommands);
     one.run('SET key x');
     const db = one.keyspace.databases[0]!;
     db.clock = 1_700_000_000 & 0xffffff;
@@ -181,13 +181,13 @@ describe('an RDB file', () => {
   });
 
   it('follows the limits of encodings at the time of loading', () => {
-    const one = new HandlerRig(allCommands);
+    const one = new HandlerRig(coreCommands);
     one.run('HSET hash a 1 b 2 c 3');
     one.run('ZADD zset 1 a 2 b 3 c');
     one.run('SADD ints 1 2 3');
     one.run('SADD set a b c');
     one.run('RPUSH list a b c');
-    const strict = new HandlerRig(allCommands, {
+    const strict = new HandlerRig(coreCommands, {
       'hash-max-listpack-entries': 2,
       'zset-max-listpack-entries': 2,
       'set-max-intset-entries': 2,
@@ -213,7 +213,7 @@ describe('an RDB file', () => {
         }),
         fc.integer({ min: 9, max: 12 }),
         (pairs, version) => {
-          const one = new HandlerRig(allCommands);
+          const one = new HandlerRig(coreCommands);
           for (const [key, value] of pairs) {
             one.run(['SET', key, value]);
             one.run(['RPUSH', Buffer.concat([Buffer.from('l'), key]), value, key]);

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { StreamedRdb } from '../../../src/persistence/snapshot/streamed-rdb.js';
 import { checkRdb } from '../../support/check-tools.js';
 import { HandlerRig } from '../../support/handler-rig.js';
@@ -33,7 +33,7 @@ const packed = (...all: number[]) => [
 ];
 
 function made(lines: string) {
-  const rig = new HandlerRig(allCommands);
+  const rig = new HandlerRig(coreCommands);
   for (const line of lines.split('; ')) rig.run(line);
   return rig.keyspace;
 }

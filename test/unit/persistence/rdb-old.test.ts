@@ -1,6 +1,6 @@
 /** Files as old servers wrote them, made by hand from the formats' descriptions. */
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 import { readRdb } from '../../support/rdb-file.js';
 
@@ -43,7 +43,7 @@ const forms = [
 
 /** Loads one key `k` of a type, and answers a command about it. */
 function load(version: number, type: number, value: Buffer, before: Buffer = bytes()): HandlerRig {
-  const rig = new HandlerRig(allCommands);
+  const rig = new HandlerRig(coreCommands);
   const file = bytes(`REDIS000${version}`, 0xfe, 0, before, type, text('k'), value, 0xff);
   const end = version >= 5 ? Buffer.alloc(8) : bytes();
   const { fault } = readRdb(rig.keyspace, bytes(file, end), { isDeep: true });
@@ -209,7 +209,7 @@ describe('files of Redis 1 to 6', () => {
   it('a hash that Redis 6.2 has compressed, numbers and all', () => {
     const file =
       '524544495330303034fe000d0175c31f1e1d1e0000001800000004000002696404c0393004046e616d650603616e6effff';
-    const rig = new HandlerRig(allCommands);
+    const rig = new HandlerRig(coreCommands);
     expect(readRdb(rig.keyspace, Buffer.from(file, 'hex'), { isDeep: true }).fault).toBeUndefined();
     expect(words(rig.run('HGETALL u'))).toEqual(['id', '12345', 'name', 'ann']);
   });

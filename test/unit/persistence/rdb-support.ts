@@ -1,5 +1,5 @@
 /** Keyspaces with every encoding, made with the real commands, and what they hold as text. */
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { datasetDigest, valueDigest } from '../../../src/commands/server/debug-digest.js';
 import type { Database } from '../../../src/keyspace/database.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
@@ -9,7 +9,7 @@ import { HandlerRig } from '../../support/handler-rig.js';
 
 /** A rig with one of everything, made by the commands that the interchange tests use. */
 export function fullRig(): HandlerRig {
-  const rig = new HandlerRig(allCommands);
+  const rig = new HandlerRig(coreCommands);
   for (const request of everything()) {
     const name = String(request[0]);
     if (name === 'SELECT') continue;
@@ -24,7 +24,7 @@ export function fullRig(): HandlerRig {
 
 /** One key of every encoding, as short as they can be. */
 export function smallRig(): HandlerRig {
-  const rig = new HandlerRig(allCommands, {
+  const rig = new HandlerRig(coreCommands, {
     'hash-max-listpack-value': 30,
     'zset-max-listpack-value': 30,
     'set-max-listpack-value': 30,

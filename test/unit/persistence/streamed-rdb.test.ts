@@ -1,6 +1,6 @@
 /** RDB whose first bytes come first: its version is named before anything is encoded. */
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { datasetDigest } from '../../../src/commands/server/debug-digest.js';
 import type { ChunkWriter } from '../../../src/persistence/rdb/chunk-writer.js';
 import type { RdbFormatSettings } from '../../../src/persistence/snapshot/rdb-format.js';
@@ -27,7 +27,7 @@ function streamed(rig: HandlerRig, settings: Partial<RdbFormatSettings> = {}) {
 }
 
 function rigWith(...requests: string[]): HandlerRig {
-  const rig = new HandlerRig(allCommands);
+  const rig = new HandlerRig(coreCommands);
   for (const request of requests) expect(rig.run(request)).not.toMatch(/^-/);
   return rig;
 }
@@ -52,7 +52,7 @@ describe('RDB whose first bytes come first', () => {
     const rig = rigWith(...SMALL, ...more);
     const { bytes } = streamed(rig, settings);
     expect(bytes.toString('latin1', 0, 9)).toBe(`REDIS${version}`);
-    const there = new HandlerRig(allCommands);
+    const there = new HandlerRig(coreCommands);
     const reader = readRdb(there.keyspace, bytes, { isDeep: true, onFunctions: () => undefined });
     expect(reader.fault).toBeUndefined();
     expect(datasetDigest(there.keyspace.databases)).toBe(datasetDigest(rig.keyspace.databases));
@@ -64,7 +64,7 @@ describe('RDB whose first bytes come first', () => {
     rig.run(['RPUSH', 'long', ...words]);
     const { bytes, chunks } = streamed(rig);
     expect(Math.max(...chunks.map((chunk) => chunk.length))).toBeLessThan(100_000);
-    const there = new HandlerRig(allCommands);
+    const there = new HandlerRig(coreCommands);
     expect(readRdb(there.keyspace, bytes).fault).toBeUndefined();
     expect(datasetDigest(there.keyspace.databases)).toBe(datasetDigest(rig.keyspace.databases));
   });

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { datasetDigest } from '../../../src/commands/server/debug-digest.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 import { readRdb } from '../../support/rdb-file.js';
@@ -37,7 +37,7 @@ async function until(isSo: () => boolean): Promise<void> {
 }
 
 function digestOf(rdb: string): string {
-  const there = new HandlerRig(allCommands);
+  const there = new HandlerRig(coreCommands);
   const options = { onFunctions: () => undefined, keepsExpired: true };
   expect(readRdb(there.keyspace, Buffer.from(rdb, 'latin1'), options).fault).toBeUndefined();
   return datasetDigest(there.keyspace.databases);

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { WaitingRig, waitingCommands } from '../../support/waiting-rig.js';
 
 /** Has AWAIT key, which works until there is such a string. */
@@ -15,7 +15,7 @@ function start() {
   }
   const run = (call) => call.server.longReads.run(work(call));
   const spec = { ...waitingCommands[0], name: 'await', arity: 2, flags: [], run };
-  const rig = new WaitingRig({ 'busy-reply-threshold': 5 }, { commands: [...allCommands, spec] });
+  const rig = new WaitingRig({ 'busy-reply-threshold': 5 }, { commands: [...coreCommands, spec] });
   onTestFinished(() => rig.close());
   return { rig, ended, one: rig.connect(), other: rig.connect() };
 }

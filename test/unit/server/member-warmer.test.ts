@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { WARM_MAX } from '../../../src/datastructs/dict.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { Kind } from '../../../src/keyspace/kinds.js';
@@ -10,7 +10,7 @@ import { MemberWarmer } from '../../../src/server/execution/member-warmer.js';
 
 const keyspace = new Keyspace({ databases: 1, random: () => 0.5, debugArena: true });
 const db = keyspace.databases[0]!;
-const commands = new CommandTableImpl(allCommands);
+const commands = new CommandTableImpl(coreCommands);
 const warmer = new MemberWarmer();
 
 /** Members 0 … 9 in a hashtable. */

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { Duplex } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Server } from '../../../src/app/server.js';
-import { allCommands } from '../../../src/commands/index.js';
+import { coreCommands } from '../../../src/commands/index.js';
 import { encodingName, isObject } from '../../../src/keyspace/kinds.js';
 import type { OwnedObject } from '../../../src/keyspace/object-table.js';
 import { Stream } from '../../../src/keyspace/stream/stream.js';
@@ -131,7 +131,7 @@ class Storm {
   private readonly known: FormTable;
 
   constructor() {
-    const forms = formsOf(allCommands);
+    const forms = formsOf(coreCommands);
     this.known = new FormTable(forms);
     this.forms = forms.filter((form) => weightOf(form) > 0 && !LEFT_OUT.has(form.name));
     const groups = new Set(

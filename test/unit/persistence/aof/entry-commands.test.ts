@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../../src/commands/index.js';
+import { coreCommands } from '../../../../src/commands/index.js';
 import { CommandFormat } from '../../../../src/persistence/aof/command-format.js';
 import { EntryCommands } from '../../../../src/persistence/aof/entry-commands.js';
 import { ChunkWriter } from '../../../../src/persistence/rdb/chunk-writer.js';
@@ -11,7 +11,7 @@ import { digestOf, facts, fullRig } from '../rdb-support.js';
 function replay(file: Uint8Array): HandlerRig {
   const { commands, verdict } = readCommands(file);
   expect(verdict).toEqual({ kind: 'whole' });
-  const rig = new HandlerRig(allCommands);
+  const rig = new HandlerRig(coreCommands);
   for (const command of commands) {
     if (command[0]!.toString() === 'SELECT') continue;
     const reply = rig.run(command);
@@ -27,7 +27,7 @@ function texts(rig: HandlerRig): string[] {
 }
 
 function rigOf(...requests: string[]): HandlerRig {
-  const rig = new HandlerRig(allCommands);
+  const rig = new HandlerRig(coreCommands);
   for (const request of requests) rig.run(request);
   return rig;
 }

@@ -1,7 +1,7 @@
 /** Whether a user may run a command: commands, keys, channels, and the reason told if not. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../../src/commands/index.js';
+import { coreCommands } from '../../../../src/commands/index.js';
 import { Args } from '../../../../src/resp/args.js';
 import { AclLog } from '../../../../src/server/acl/acl-log.js';
 import { CommandIndex } from '../../../../src/server/acl/command-index.js';
@@ -12,7 +12,7 @@ import { User } from '../../../../src/server/acl/user.js';
 import { CommandTableImpl } from '../../../../src/server/command-table/command-table.js';
 import { globMatchText } from '../../../../src/text/glob.js';
 
-const table = new CommandTableImpl(allCommands);
+const table = new CommandTableImpl(coreCommands);
 const context = {
   commands: new CommandIndex(table),
   channelsByDefault: () => false,

@@ -1,7 +1,7 @@
 /** The language of ACL rules: what each word does to a user, and that what is shown makes the user. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../../src/commands/index.js';
+import { coreCommands } from '../../../../src/commands/index.js';
 import { readAclFile } from '../../../../src/server/acl/acl-file.js';
 import { CommandIndex } from '../../../../src/server/acl/command-index.js';
 import {
@@ -13,7 +13,7 @@ import {
 import { mayLogIn, User } from '../../../../src/server/acl/user.js';
 import { CommandTableImpl } from '../../../../src/server/command-table/command-table.js';
 
-const commands = new CommandIndex(new CommandTableImpl(allCommands));
+const commands = new CommandIndex(new CommandTableImpl(coreCommands));
 const warnings: string[] = [];
 const context = {
   commands,

@@ -2,7 +2,7 @@
 import { tmpdir } from 'node:os';
 import { afterEach, describe, expect, test } from 'vitest';
 import { Server } from '../../../../src/app/server.js';
-import { allCommands } from '../../../../src/commands/index.js';
+import { coreCommands } from '../../../../src/commands/index.js';
 import type { CommandSpec } from '../../../../src/server/api/command.js';
 import { RealClock } from '../../../../src/server/clock.js';
 import { Config } from '../../../../src/server/config/config.js';
@@ -36,7 +36,7 @@ afterEach(() => server.stop());
 async function slowOf(thresholdUsec: number, ...requests: string[]): Promise<string[]> {
   const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
   config.initialize('slowlog-log-slower-than', thresholdUsec);
-  const commands = [...allCommands, nap];
+  const commands = [...coreCommands, nap];
   server = new Server({ config, clock: new RealClock(), log: silentLog, commands });
   const [mine, its] = pair();
   server.attach(its);

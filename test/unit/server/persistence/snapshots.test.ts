@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../../src/commands/index.js';
+import { coreCommands } from '../../../../src/commands/index.js';
 import { nodeDisk } from '../../../../src/persistence/disk.js';
 import { ManualClock } from '../../../../src/server/clock.js';
 import { rdbFormat } from '../../../../src/server/persistence/rdb-settings.js';
@@ -13,7 +13,7 @@ const VALUE = Buffer.alloc(100_000, 'x');
 
 describe('The walk', () => {
   it('has one slice per turn, however fast the worker reads', async () => {
-    const rig = new HandlerRig(allCommands);
+    const rig = new HandlerRig(coreCommands);
     for (let i = 0; i < KEYS; i++) rig.run(['SET', `key:${i}`, VALUE]);
     const { keyspace } = rig;
     const { config } = rig.call.server;

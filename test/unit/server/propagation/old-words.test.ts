@@ -3,7 +3,7 @@
  * are sent, and what is told of them is held against what 6.2 knows.
  */
 import { describe, expect, it } from 'vitest';
-import { allCommands } from '../../../../src/commands/index.js';
+import { coreCommands } from '../../../../src/commands/index.js';
 import type { ArgSpec } from '../../../../src/server/api/declaration.js';
 import { formsOf } from '../../../differential/forms.js';
 import { Opened } from '../../../support/opened.js';
@@ -48,7 +48,7 @@ const BATCHES = 50;
 const BATCH = 30;
 const AROUND = new Set(['multi', 'exec', 'select']);
 
-const forms = new Map(formsOf(allCommands).map((form) => [form.name, form.spec]));
+const forms = new Map(formsOf(coreCommands).map((form) => [form.name, form.spec]));
 const opened = new Opened();
 
 /** What of a command 6.2 doesn't know. */
@@ -110,7 +110,7 @@ describe('What is told of commands', () => {
     const unexpected = [...found].filter(([word]) => !EXCEPTIONS.has(word));
     expect(unexpected).toEqual([]);
     expect([...found.keys()].sort()).toEqual([...EXCEPTIONS.keys()].sort());
-    const writers = allCommands.filter(
+    const writers = coreCommands.filter(
       ({ flags, group }) => flags.includes('write') && group !== 'scripting',
     );
     const neverSent = writers.map(({ name }) => name).filter((name) => !sent.has(name));
