@@ -1,5 +1,5 @@
 /** Directives whose value is several words of a list. */
-import { type Directive, type DirectiveFacts, itself } from './directive.js';
+import type { Directive, DirectiveFacts } from './directive.js';
 import { wordsOf } from './kinds-list.js';
 import { notOneOf } from './kinds-scalar.js';
 
@@ -18,10 +18,10 @@ export function someOf(
         return notOneOf(known);
       return known.filter((word) => given.includes(word)).join(' ');
     },
-    format: itself,
+    format: String,
     rewrite: (text) => [{ text, isNeeded: text !== fallback }],
     equal: Object.is,
-    toValue: itself,
+    toValue: String,
     argumentsOf: wordsOf,
   };
   return { kind, default: fallback, ...facts };
