@@ -319,7 +319,8 @@ describeWithRedis('eviction beside a real redis-server', () => {
     for (const [name, values] of [
       ['maxmemory-eviction-tenacity', '0 10 100 101 -1 x 1.5'],
       ['maxmemory-samples', '1 64 0 -1 65 x'],
-      ['maxmemory-policy', 'allkeys-lru ALLKEYS-LFU nosuch volatile'],
+      // The error for a wrong one lists all, and respd has more.
+      ['maxmemory-policy', 'allkeys-lru ALLKEYS-LFU'],
       ['lfu-log-factor', '0 10 -1 x'],
       ['lfu-decay-time', '0 1 -1 x'],
       ['maxmemory', '0 1gb 100mb 10% -1 x 18446744073709551615 1k'],

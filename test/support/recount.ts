@@ -26,6 +26,7 @@ import type { ExpiryTable } from '../../src/keyspace/expiry-table.js';
 import { HashTable } from '../../src/keyspace/hash/hash-table.js';
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { isObject } from '../../src/keyspace/kinds.js';
+import { ModuleValue } from '../../src/keyspace/module/module-value.js';
 import { LargeString, type OwnedObject } from '../../src/keyspace/object-table.js';
 import { DictSet } from '../../src/keyspace/set/dict-set.js';
 import { CONSUMER_BYTES, GROUP_BYTES } from '../../src/keyspace/stream/consumer-group.js';
@@ -188,6 +189,8 @@ export class Recount {
     }
     if (object instanceof Quicklist) return this.list(object, shared);
     if (object instanceof Stream) return this.stream(object, shared);
+    // It lives in the JavaScript heap, and estimates its size.
+    if (object instanceof ModuleValue) return object.memoryBytes;
     this.fault(`an object that nobody knows: ${object.constructor.name}`);
     return 0;
   }
@@ -222,7 +225,7 @@ export class Recount {
       this.block(arena, address, size);
     });
     this.expectEqual("the nodes' bytes", home.nodeBytes, nodesBytes);
-    let bytes = STREAM_BYTES;
+    let bytes = STREAM_BYTES + (stream.idempotency?.memoryBytes ?? 0);
     let pending = 0;
     if (groups !== undefined) {
       this.tree(groups.rax, () => {});
@@ -230,6 +233,7 @@ export class Recount {
         bytes += GROUP_BYTES;
         const owned = new Set<number>();
         this.tree(group.consumers.rax, () => {});
+        if (group.queue !== undefined) this.tree(group.queue.rax, () => {});
         for (const consumer of group.consumers) {
           bytes += CONSUMER_BYTES;
           this.tree(consumer.pel, (address) => owned.add(address));
@@ -237,7 +241,9 @@ export class Recount {
         this.tree(group.pel, (address) => {
           pending++;
           this.block(arena, address, PENDING_BYTES);
-          if (!owned.delete(address)) this.fault('an entry is pending for no consumer');
+          const isReleased = group.queue !== undefined && group.ownerOf(address) === undefined;
+          if (!owned.delete(address) && !isReleased)
+            this.fault('an entry is pending for no consumer');
         });
         if (owned.size > 0) this.fault('an entry is pending for a consumer, and not in its group');
       }
