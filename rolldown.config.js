@@ -70,6 +70,7 @@ const server = {
   },
   external: isPackage,
   platform: 'node',
+  checks: { pluginTimings: false },
   plugins: [onDemand, constantImports, pageFiles, asciiOnly, cachedCode],
   output: {
     dir: 'dist',

@@ -30,7 +30,7 @@ export class ScoreTable {
   }
 
   /** The member's number, to be used for its score; -1 if it isn't there. */
-  find(buf: Uint8Array, off: number, len: number, hash: number): number {
+  find(buf: Uint8Array, off: number, len: number, hash = this.hash(buf, off, len)): number {
     const e = this.dict.find(buf, off, len, hash);
     return e === 0 ? -1 : this.dict.meta(e);
   }

@@ -91,16 +91,19 @@ describe('QUIT and RESET', () => {
 describe('HELLO', () => {
   const facts = (proto: number) =>
     `"server" "redis" "version" "${REDIS_VERSION}" "proto" :${proto} "id" :N "mode" "standalone" ` +
-    '"role" "master" "modules" []';
-  const shown = (text: string) => text.replace(/"id" :\d+/, '"id" :N');
+    '"role" "master" "modules" […]';
+  const shown = (text: string) =>
+    text.replace(/"id" :\d+/, '"id" :N').replace(/\[\["name".*\]\]\]\]/, '[…]]');
 
   it('tells of the server, as an array in RESP2 and a map in RESP3', async () => {
     expect(shown((await one('HELLO'))!)).toBe(`[${facts(2)}]`);
     expect(shown((await one('HELLO 2'))!)).toBe(`[${facts(2)}]`);
-    const map = (await one('HELLO 3'))!.replace(/"id": :\d+/, '"id": :N');
+    const map = (await one('HELLO 3'))!
+      .replace(/"id": :\d+/, '"id": :N')
+      .replace(/\[\{"name".*\}\]/, '[…]');
     expect(map).toBe(
       `{"server": "redis", "version": "${REDIS_VERSION}", "proto": :3, "id": :N, ` +
-        '"mode": "standalone", "role": "master", "modules": []}',
+        '"mode": "standalone", "role": "master", "modules": […]}',
     );
     expect(await one('HELLO')).toBe(await one('HELLO 3'));
   });

@@ -60,13 +60,14 @@ describe('COMMAND', () => {
     expect(docs).toContain('"doc_flags" [+deprecated] "deprecated_since" "6.2.0" "replaced_by"');
   });
 
-  it('LIST selects by category, by pattern in any case, or by a module (there are none)', async () => {
-    expect(await ask('COMMAND LIST FILTERBY PATTERN MSET*')).toBe('["mset" "msetnx"]');
+  it('LIST selects by category, by pattern in any case, or by a module', async () => {
+    expect(await ask('COMMAND LIST FILTERBY PATTERN MSET*')).toBe('["mset" "msetex" "msetnx"]');
     expect(await ask('COMMAND LIST FILTERBY PATTERN memory|*s')).toBe(
       '["memory|malloc-stats" "memory|stats"]',
     );
     expect(await ask('COMMAND LIST filterby aclcat STRING')).toContain('"getdel"');
     expect(await ask('COMMAND LIST FILTERBY ACLCAT nosuch')).toBe('[]');
+    expect(await ask('COMMAND LIST FILTERBY MODULE ReJSON')).toContain('"json.get"');
     expect(await ask('COMMAND LIST FILTERBY MODULE any')).toBe('[]');
     expect(await ask('COMMAND LIST FILTERBY PATTERN')).toBe('-ERR syntax error');
     expect(await ask('COMMAND LIST FILTERBY COLOUR red')).toBe('-ERR syntax error');

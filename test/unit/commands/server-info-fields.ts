@@ -60,6 +60,17 @@ export const INFO_FIELDS: Readonly<Record<string, string>> = {
   CPU:
     'used_cpu_sys used_cpu_user used_cpu_sys_children used_cpu_user_children ' +
     'used_cpu_sys_main_thread used_cpu_user_main_thread',
-  Modules: '',
+  Modules: 'module module module module module',
   Cluster: 'cluster_enabled',
 };
+
+/** Of later versions. They stand between the others. */
+export const NEWER_FIELDS = [
+  'pubsub_clients',
+  'watching_clients',
+  'total_watched_keys',
+  'used_memory_peak_time',
+  'backup_in_progress',
+  'evicted_scripts',
+  'acl_access_denied_db',
+];

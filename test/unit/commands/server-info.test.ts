@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { INFO_FIELDS } from './server-info-fields.js';
+import { INFO_FIELDS, NEWER_FIELDS } from './server-info-fields.js';
 import { serverRig } from './server-rig.js';
 
 const rig = serverRig({ clock: 'manual', 'latency-tracking-info-percentiles': [50, 99.9] });
@@ -43,17 +43,23 @@ describe('INFO', () => {
   });
 
   it('parts sections by an empty line and ends every line with CRLF', async () => {
-    const text = await info('cluster', 'modules');
-    expect(text).toBe('# Modules\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n');
+    const text = await info('cluster', 'errorstats');
+    expect(text).toBe('# Errorstats\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n');
     expect((await info('all')).replaceAll('\r\n', '')).not.toMatch(/[\r\n]/);
   });
 
   it.each(Object.entries(INFO_FIELDS))('has the fields of Redis in %s', async (section, fields) => {
     const text = await info(section.toLowerCase());
-    expect([...text.matchAll(/^(\w+):/gm)].map((match) => match[1]).join(' ')).toBe(fields);
+    expect(
+      [...text.matchAll(/^(\w+):/gm)]
+        .map((match) => match[1])
+        .filter((name) => !NEWER_FIELDS.includes(name))
+        .join(' '),
+    ).toBe(fields);
   });
 
   it('tells the port, the process and how long the server has been running', async () => {
+    await rig.ask('CONFIG SET hz 1');
     rig.server.advance(86_400_000 + 1500);
     const text = await info('server');
     expect(field(text, 'tcp_port')).toBe(String(rig.server.port));

@@ -85,7 +85,9 @@ describe('a damaged RDB file', () => {
     expect(reason('REDIS0009\xf0')).toBe('240 is neither a type nor an opcode');
     expect(reason('REDIS0009\x08\x01k')).toBe('8 is neither a type nor an opcode');
     expect(reason('REDIS0009\xfe\x10')).toMatch(/database 16, and there are only 16/);
-    expect(reason('REDIS0009\x07\x01k\x81\0\0\0\0\0\0\x04\x01')).toMatch(/module type 'AAAAAAAAB'/);
+    expect(reason('REDIS0009\x07\x01k\x81\0\0\0\0\0\0\x04\x01\x09')).toMatch(
+      /nothing that a module writes/,
+    );
   });
 });
 

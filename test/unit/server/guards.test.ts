@@ -187,11 +187,13 @@ describe('the cross-protocol guard', () => {
 });
 
 describe('MODULE', () => {
-  test('answers as a server that has no modules and can load none', async () => {
+  test('names those that are built in, and can load none', async () => {
     const one = await opened.client(await start({ 'enable-module-command': 'local' }));
-    expect(showReply(await one.send('MODULE', 'LIST'))).toBe(
-      showReply({ kind: 'array', items: [] }),
-    );
+    expect(
+      showReply(await one.send('MODULE', 'LIST'))
+        .match(/(?<="name" ")\w+/g)
+        .sort(),
+    ).toEqual(['ReJSON', 'bf', 'search', 'timeseries', 'vectorset']);
     const failed = 'ERR Error loading the extension. Please check the server logs.';
     expect(await ask(one, 'MODULE', 'LOAD', '/x.so')).toContain(failed);
     expect(await ask(one, 'MODULE', 'LOADEX', '/x.so', 'ARGS', 'a')).toContain(failed);

@@ -9,7 +9,7 @@ import type { Command } from '../../../../src/server/api/command-table.js';
 import type { ServerApi } from '../../../../src/server/api/server.js';
 
 /** What concerns all commands, not the one that runs. */
-const SHARED = ['dirty', 'keyspace', 'lfu', 'propagating', 'rewritten', 'server'];
+const SHARED = ['accessRule', 'dirty', 'keyspace', 'propagating', 'rewritten', 'server'];
 
 test.each(['is done', 'fails'])('whatever a nested command sets is as before when it %s', (end) => {
   const keyspace = new Keyspace({ databases: 2, random: () => 0.5 });
