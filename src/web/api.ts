@@ -216,6 +216,16 @@ const VALUES: Readonly<Record<string, ReadValue>> = {
     return { length: length as number, rows: [[shown(value as Buffer, isCut)]], next: '' };
   },
 
+  async 'ReJSON-RL'(link, key, _cursor, isLong) {
+    const text = ((await link.command('JSON.GET', key)) ?? Buffer.alloc(0)) as Buffer;
+    const bytes = isLong ? STRING_SHOWN_MAX : STRING_SHOWN;
+    return {
+      length: text.length,
+      rows: [[shown(text.subarray(0, bytes), text.length > bytes)]],
+      next: '',
+    };
+  },
+
   async list(link, key, cursor) {
     const from = Number(cursor);
     const [length, members] = await Promise.all([

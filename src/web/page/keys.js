@@ -3,7 +3,7 @@ import { ask, bar, databaseField, el, input } from './dom.js';
 import { keyTree } from './key-tree.js';
 import { showValue } from './value.js';
 
-const TYPES = ['', 'string', 'list', 'set', 'hash', 'zset', 'stream'];
+const TYPES = ['', 'string', 'list', 'set', 'hash', 'zset', 'stream', 'ReJSON-RL'];
 /** A search goes on by itself until it has found so many more, or has seen all. */
 const ENOUGH = 1000;
 

@@ -21,7 +21,7 @@ export async function showValue(detail, chosen, cursor = '0') {
   try {
     const value = await ask('key', { db, key, cursor, long: 1 });
     const { groups = [], name, next, rows = [], type } = value;
-    const text = type === 'string' ? rows[0][0] : undefined;
+    const text = type === 'string' || type === 'ReJSON-RL' ? rows[0][0] : undefined;
     const isCut = text !== undefined && bytesOf(text) < value.length;
     const columns = (COLUMNS[type] ?? []).map((title) => /** @type {const} */ ([title, '']));
     const parts = [
@@ -35,7 +35,7 @@ export async function showValue(detail, chosen, cursor = '0') {
         ? table(
             columns,
             rows.map((/** @type {any[]} */ row) => row.map(cell)),
-            'Nothing on this page.',
+            type in COLUMNS ? 'Nothing on this page.' : 'Values of this type are not shown here.',
           )
         : el('pre', { tabIndex: 0 }, bytesElement(format.json(text) ?? text)),
       isCut && el('p', { class: 'note' }, `These are the first ${format.bytes(bytesOf(text))}.`),
@@ -46,7 +46,9 @@ export async function showValue(detail, chosen, cursor = '0') {
           'Next members',
         ),
       mayWrite &&
-        keyChanges(chosen, type, isCut ? undefined : text, () => showValue(detail, chosen)),
+        keyChanges(chosen, type, isCut || type !== 'string' ? undefined : text, () =>
+          showValue(detail, chosen),
+        ),
     ];
     detail.replaceChildren(...parts.filter(Boolean));
   } catch (error) {
