@@ -12,11 +12,13 @@ const ALONE = [
   'test/unit/server/observability/slow-commands.test.ts',
 ];
 
-/** These start many processes, of respd and of other servers: the second suite has them. */
+/** These start many servers, of respd and others, or a browser: the second suite has them. */
 export const LONG = [
   'test/interchange/**/*.test.ts',
   'test/crash/{damage,no-room,snapshot-worker,take-away}.test.ts',
   'test/docs/operations.test.ts',
+  'test/simulation/simulation.test.ts',
+  'test/web/page.test.ts',
 ];
 
 export default defineConfig({
