@@ -132,7 +132,8 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
     command: 'config|set',
     since: '8.6',
     what: 'The error lists two more policies of eviction.',
-    explains: ({ ours, theirs }) => isError(theirs) && errorText(ours).replace(/ \w+-lrm,/g, '') === errorText(theirs),
+    explains: ({ ours, theirs }) =>
+      isError(theirs) && errorText(ours).replace(/ \w+-lrm,/g, '') === errorText(theirs),
   },
   ...['zunion', 'zinter', 'zunionstore', 'zinterstore'].map((command) => ({
     command,
