@@ -30,6 +30,13 @@ describeScenario(clusterStates, 5000);
 describeScenario(clusterServers, 20);
 describeScenario(sentinels, 5000);
 
+it.each([
+  [95_045, 'a master learns from third nodes of a slot that went without a new epoch'],
+  [319_158, 'a new master judges whom it had suspected as a replica'],
+])('Seed %i: %s', async (seed) => {
+  expect((await runSeeds(clusterStates, seed, seed)).failure).toBeUndefined();
+});
+
 it('In a cluster of 100 the bus takes each node at most 2 % of a core', () => {
   expect(busCost(15_000).corePercent).toBeLessThan(2);
 });

@@ -7,7 +7,7 @@ import type { BusLink, ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
 import { reviewOpenSlots } from './open-slots.js';
 import type { Roles } from './roles.js';
-import { hasSlot, isSameMap, slotRanges, toSlots } from './slot-map.js';
+import { flipRange, hasSlot, isSameMap, slotRanges, toSlots } from './slot-map.js';
 import type { Holding } from './slot-table.js';
 import type { ClusterView } from './view.js';
 
@@ -18,10 +18,22 @@ export class Claims {
     private readonly messages: Messages,
   ) {}
 
-  /** A third node tells of a master's claim. Only a newer one than is known counts. */
+  /** A third node tells of a master's claim. An older one than is known does not count. */
   hearOf(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
-    if (claimant === this.view.myself || epoch <= claimant.configEpoch) return;
-    if (slotRanges(claimed).length > 0) this.apply(claimant, epoch, claimed);
+    if (claimant === this.view.myself || epoch < claimant.configEpoch) return;
+    if (epoch === claimant.configEpoch) this.hearOfArrival(claimant, claimed);
+    else if (slotRanges(claimed).length > 0) this.apply(claimant, epoch, claimed);
+  }
+
+  /** Who has the greatest epoch takes no new one for a slot. So its claim to slots of this node may be news. */
+  private hearOfArrival(claimant: ClusterNode, claimed: Uint8Array): void {
+    const { myself, slots } = this.view;
+    if (!claimant.isMaster || claimant.configEpoch <= myself.configEpoch) return;
+    const lost = slots.holdings(slotRanges(claimed)).filter(({ owner }) => owner === myself);
+    if (lost.length === 0) return;
+    const all = slots.claimedBy(claimant).slice();
+    for (const range of lost) flipRange(all, range);
+    this.apply(claimant, claimant.configEpoch, all);
   }
 
   /** Another node is a master, and claims these slots and no others. @param epoch under which it does */

@@ -21,7 +21,11 @@ export class Failures {
 
   /** A node has been silent for longer than its timeout. */
   suspect(node: ClusterNode): void {
-    if (!node.isWorking) return;
+    if (!node.isWorking) {
+      // Whose word counts may have changed since, and no further report may come.
+      this.judge(node);
+      return;
+    }
     const { view } = this;
     node.flags |= NodeFlag.MaybeFailed;
     view.log('verbose', `Node ${node} does not answer.`);

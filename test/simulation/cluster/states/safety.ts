@@ -128,7 +128,9 @@ export class Safety implements Watcher {
       if (owner !== undefined && owner.configEpoch > (isUpdated ? epochBefore : before.configEpoch))
         return;
       if (before !== view.myself && (!before.isMaster || !view.nodes.has(before.id))) return;
-      if (packet?.header.sender === before.id && !hasSlot(packet.header.slots, slot)) return;
+      // A replica's header has its master's slots.
+      const speaksFor = packet?.header.master || packet?.header.sender;
+      if (speaksFor === before.id && !hasSlot(packet!.header.slots, slot)) return;
       const text = `slot ${slot} passes from ${before} (${before.configEpoch}) to ${owner} (${owner?.configEpoch})`;
       throw new Violation(`C4: on ${host.name} ${this.group.layout.named(text)}`);
     });

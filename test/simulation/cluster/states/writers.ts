@@ -39,6 +39,8 @@ export class Writers {
     const { configEpoch, id } = machine.view.myself;
     const knowsBetter = (other: Machine, slot: number) => {
       if (!other.host.isUp || other.view.isSaveOwed) return false;
+      // What its owner claims no more is nobody's.
+      if (other.view.slots.unclaimed.has(slot)) return false;
       const owner = other.view.slots.ownerOf(slot);
       return owner !== undefined && owner.id !== id && owner.configEpoch > configEpoch;
     };
