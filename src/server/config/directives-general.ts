@@ -24,6 +24,7 @@ export const generalDirectives = {
       about:
         'The version that INFO, HELLO and scripts tell. Some clients choose their commands by it.',
       immutable: true,
+      hidden: true,
     },
     { check: checkVersion },
   ),

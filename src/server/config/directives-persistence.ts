@@ -86,7 +86,7 @@ export const appendOnlyDirectives = {
   ),
   backupdirname: text(
     'backupdir',
-    { about: 'Directory of the files of BACKUP, in dir.', immutable: true },
+    { about: 'Directory of the files of BACKUP, in dir.', immutable: true, hidden: true },
     { check: checkDirName('backupdirname') },
   ),
   'backup-sealed-ttl': integer({ min: 0, max: INT_MAX }, 0, {
