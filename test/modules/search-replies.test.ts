@@ -384,6 +384,9 @@ describeReplies('aggregation', [
   'FT.AGGREGATE idx * WITHCURSOR COUNT 1',
   ['FT.CURSOR DEL idx 2', '+OK'],
   ['FT.CURSOR READ idx 2', /not found/],
+  ...anew('SCHEMA n NUMERIC g TAG', 'a n inf', 'b n -inf', 'c g x'),
+  gives('* GROUPBY 1 @n', [{ n: 'inf' }, { n: '-inf' }, { n: 'null-bulk' }]),
+  gives('* GROUPBY 0 REDUCE COUNT_DISTINCT 1 @n AS r', [{ r: 2 }]),
 ]);
 
 describeModuleType({

@@ -21,9 +21,13 @@ function itemsOf(value: Value): Value[] {
 
 /** The same for equal values. */
 function identity(value: Value): string {
-  return typeof value === 'string'
-    ? `"${value}`
-    : JSON.stringify(value, (_, part) => (part instanceof Map ? [...part] : part));
+  return typeof value === 'string' ? `"${value}` : JSON.stringify(value, forJson);
+}
+
+/** JSON has no maps, and would write null for inf, -inf and nan. */
+function forJson(_name: string, part: Value): unknown {
+  if (part instanceof Map) return [...part];
+  return typeof part === 'number' && !Number.isFinite(part) ? { number: String(part) } : part;
 }
 
 /** Welford's way to a variance without the loss of digits. */
