@@ -59,10 +59,15 @@ export class VectorIndex {
     return (this.flags.get(id) & PRESENT) !== 0;
   }
 
-  /** Copies the vector. The same one again costs no linking. */
+  /** Whether the id has this vector already. */
+  holds(id: number, vector: Float32Array): boolean {
+    const cells = this.prepare(vector);
+    return this.has(id) && this.vectors.view(id).every((x, i) => x === cells[i]);
+  }
+
+  /** Copies the vector. */
   set(id: number, vector: Float32Array): void {
     const cells = this.prepare(vector);
-    if (this.has(id) && this.vectors.view(id).every((x, i) => x === cells[i])) return;
     this.delete(id);
     this.vectors.write(id, cells);
     if (this.graph !== undefined && this.flags.get(id) !== WAITING) this.waiting.push(id);
@@ -112,12 +117,8 @@ export class VectorIndex {
   }
 
   /** Exact. @returns nearest first */
-  within(
-    query: Float32Array,
-    radius: number,
-    { accepts }: { accepts?: Accepts } = {},
-  ): Generator<void, Neighbour[]> {
-    return this.scanAll(this.distanceFrom(query), Infinity, Math.fround(radius), accepts);
+  within(query: Float32Array, radius: number): Generator<void, Neighbour[]> {
+    return this.scanAll(this.distanceFrom(query), Infinity, Math.fround(radius));
   }
 
   /** @returns nothing where the filter refuses so many that a scan is better */

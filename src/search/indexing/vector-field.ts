@@ -1,5 +1,4 @@
 /** The vectors of a field. Whatever their type, they are kept as 32-bit floats. */
-import { createHash } from 'node:crypto';
 import { VectorIndex } from '../../datastructs/vectors/vector-index.js';
 import { checkLimit } from '../limits.js';
 import type { FieldSpec, VectorSpec } from '../schema.js';
@@ -17,9 +16,9 @@ const READERS: Record<VectorSpec['type'], (bytes: ArrayBuffer) => Float32Array> 
   INT8: (bytes) => new Float32Array(new Int8Array(bytes)),
   UINT8: (bytes) => new Float32Array(new Uint8Array(bytes)),
 };
-const OWNER_BYTES = 64;
-/** A graph is built with no more than these, so that linking one vector is a short step. */
-const GRAPH_MAX = { m: 128, efConstruction: 1024 };
+const OWNER_BYTES = 8;
+/** A graph is built with no more than this, so that linking one vector is a short step. */
+const EF_CONSTRUCTION_MAX = 1024;
 
 function halfFloat(bits: number): number {
   const exponent = (bits >> 10) & 31;
@@ -43,18 +42,13 @@ export class VectorField extends Field<Float32Array, number> {
   /** By the id of a vector. */
   readonly owners: (Doc | undefined)[] = [];
   mostPerDoc = 1;
-  /** They tell that a write has left a vector as it was: linking it anew would cost far more. */
-  private readonly digests: string[] = [];
   private readonly freeIds: number[] = [];
 
   constructor(spec: FieldSpec, number: number) {
     super(spec, number);
     const { algorithm, dimensions, metric, m, efConstruction } = spec.vector!;
     checkLimit('dimensions', dimensions);
-    const graph = {
-      m: Math.max(2, Math.min(m, GRAPH_MAX.m)),
-      efConstruction: Math.min(efConstruction, GRAPH_MAX.efConstruction),
-    };
+    const graph = { m, efConstruction: Math.min(efConstruction, EF_CONSTRUCTION_MAX) };
     this.vectors = new VectorIndex({
       dimensions,
       metric: METRIC_NAMES[metric],
@@ -91,11 +85,10 @@ export class VectorField extends Field<Float32Array, number> {
   add(doc: Doc, vectors: Float32Array[], _language: string, old: Doc | undefined) {
     this.mostPerDoc = Math.max(this.mostPerDoc, vectors.length);
     return vectors.map((vector, i) => {
-      const digest = createHash('sha256').update(vector).digest('binary');
+      // A vector that a write has left as it was keeps its id: linking it anew would cost far more.
       let id = old && this.of(old)[i];
-      if (id === undefined || this.digests[id] !== digest) {
+      if (id === undefined || !this.vectors.holds(id, vector)) {
         id = this.freeIds.pop() ?? this.owners.length;
-        this.digests[id] = digest;
         this.vectors.set(id, vector);
       }
       this.owners[id] = doc;
@@ -108,7 +101,6 @@ export class VectorField extends Field<Float32Array, number> {
       if (this.owners[id] !== doc) continue;
       this.vectors.delete(id);
       this.owners[id] = undefined;
-      this.digests[id] = '';
       this.freeIds.push(id);
     }
   }

@@ -297,7 +297,7 @@ export class Plan {
     const distances = this.distancesOf(clause);
     const measure = vectors.distanceFrom(clause.vector);
     const docs: Doc[] = [];
-    for (const { id } of this.pace.isLate ? [] : yield* vectors.within(clause.vector, radius, {})) {
+    for (const { id } of this.pace.isLate ? [] : yield* vectors.within(clause.vector, radius)) {
       if (this.pace.hold(64 + clause.vector.length / 4)) yield;
       const doc = owners[id];
       if (doc === undefined || distances.has(doc.key)) continue;
