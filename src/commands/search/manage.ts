@@ -1,4 +1,5 @@
 /** Commands that make, change and drop indexes, their aliases and their synonyms. */
+import { atOnce } from '../../datastructs/at-once.js';
 import { EventClass } from '../../keyspace/events.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { SearchIndex } from '../../search/indexing/search-index.js';
@@ -74,7 +75,7 @@ export function dropIndex(call: Call): void {
 function documentsOf(call: Call, index: SearchIndex): Iterable<string> {
   checkAccess(call, index.definition, 'delete');
   if (call.db.index !== 0) throw new ReplyError('Cannot delete documents from db != 0');
-  for (const work = call.server.search.catchUp(index); !work.next().done; );
+  atOnce(call.server.search.catchUp(index));
   return index.docs.keys();
 }
 

@@ -1,4 +1,5 @@
 /** How well a document fits: what each word that was found gives, and what is made of the sum. */
+import { popCount } from '../../text/lcs.js';
 import type { Doc } from '../indexing/doc.js';
 import { TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
@@ -53,9 +54,7 @@ function topFrequency({ fields }: SearchIndex, doc: Doc): number {
 function hamming(a = '', b = ''): number {
   if (a === '' || a.length !== b.length) return 0;
   let distance = 0;
-  for (let i = 0; i < a.length; i++) {
-    for (let bits = a.charCodeAt(i) ^ b.charCodeAt(i); bits !== 0; bits &= bits - 1) distance++;
-  }
+  for (let i = 0; i < a.length; i++) distance += popCount(a.charCodeAt(i) ^ b.charCodeAt(i));
   return 1 / (1 + distance);
 }
 
