@@ -34,7 +34,7 @@ export interface LongDouble {
 }
 
 /** Longest text that Redis takes for a float, in bytes. */
-export const MAX_LONG_DOUBLE_TEXT_LENGTH = 5 * 1024 - 1;
+const MAX_LONG_DOUBLE_TEXT_LENGTH = 5 * 1024 - 1;
 
 /** The x87 extended format: 64 bits, subnormals down to 2^-16445, below 2^16384. */
 const EXTENDED: BinaryFormat = { bits: 64, minExponent: -16445, maxExponent: 16320 };
@@ -113,6 +113,16 @@ export function addLongDouble(a: LongDouble, b: LongDouble): LongDouble {
   }
   const negative = sum < 0n;
   return finite(negative, roundToFormat(negative ? -sum : sum, exponent, EXTENDED));
+}
+
+export function subtractLongDouble(a: LongDouble, b: LongDouble): LongDouble {
+  return addLongDouble(a, { ...b, negative: !b.negative });
+}
+
+/** Whether a < b, where neither is NaN. */
+export function isBelow(a: LongDouble, b: LongDouble): boolean {
+  const { kind, negative, significand } = subtractLongDouble(a, b);
+  return negative && (kind === 'infinite' || significand !== 0n);
 }
 
 /** The number as a multiple of 2^exponent, which must not be above its own exponent. */

@@ -7,11 +7,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import { layOut } from '../../text/format-g.js';
 import type { LongDouble } from '../../text/longdouble.js';
-import {
-  addLongDouble,
-  MAX_LONG_DOUBLE_TEXT_LENGTH,
-  parseLongDouble,
-} from '../../text/longdouble.js';
+import { addLongDouble, isBelow, readLongDouble } from '../../text/longdouble.js';
 import { parseEnds, readArray } from './lookup.js';
 
 const UNKNOWN = new ReplyError('ERR unknown operation');
@@ -85,9 +81,7 @@ function bitwise(join: (a: bigint, b: bigint) => bigint): Aggregate {
 }
 
 function numberOf(value: Buffer): LongDouble | undefined {
-  return value.length > MAX_LONG_DOUBLE_TEXT_LENGTH
-    ? undefined
-    : parseLongDouble(value.toString('latin1'));
+  return readLongDouble(value, 0, value.length);
 }
 
 function wholePartOf(value: Buffer): bigint | undefined {
@@ -95,11 +89,6 @@ function wholePartOf(value: Buffer): bigint | undefined {
   if (n?.kind !== 'finite') return undefined;
   const whole = (n.significand << BigInt(n.exponent)) * (n.negative ? -1n : 1n);
   return whole === BigInt.asIntN(64, whole) ? whole : undefined;
-}
-
-function isBelow(a: LongDouble, b: LongDouble): boolean {
-  const { kind, negative, significand } = addLongDouble(a, { ...b, negative: !b.negative });
-  return negative && (kind === 'infinite' || significand > 0n);
 }
 
 function replyNumber(reply: ReplyWriter, n: LongDouble): void {

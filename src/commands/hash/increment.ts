@@ -22,8 +22,7 @@ import {
   formatLongDouble,
   isFiniteLongDouble,
   type LongDouble,
-  MAX_LONG_DOUBLE_TEXT_LENGTH,
-  parseLongDouble,
+  readLongDouble,
 } from '../../text/longdouble.js';
 import { oneKey } from '../key-specs.js';
 import { FIELD, FIELDS, findLive, KEY, keep, noteField, ONE_FIELD, openOrBegin } from './access.js';
@@ -127,9 +126,7 @@ function propagateResult(call: Call, text: Uint8Array): void {
 
 /** @throws ReplyError when the bytes are no number */
 function read(buf: Uint8Array, off: number, len: number, error: ReplyError): LongDouble {
-  if (len > MAX_LONG_DOUBLE_TEXT_LENGTH) throw error;
-  const text = Buffer.from(buf.buffer, buf.byteOffset + off, len).toString('latin1');
-  const value = parseLongDouble(text);
+  const value = readLongDouble(buf, off, len);
   if (value === undefined) throw error;
   return value;
 }

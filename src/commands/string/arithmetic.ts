@@ -7,10 +7,12 @@ import { INT64_MAX, INT64_MIN, parseInt64 } from '../../text/int64.js';
 import {
   addLongDouble,
   formatLongDouble,
+  isBelow,
   isFiniteLongDouble,
   LONG_DOUBLE_MAX,
   type LongDouble,
   readLongDouble,
+  subtractLongDouble,
 } from '../../text/longdouble.js';
 import { replyDecimal } from '../reply-decimal.js';
 
@@ -61,11 +63,8 @@ export const FLOATS: Arithmetic<LongDouble> = {
   max: LONG_DOUBLE_MAX,
   parse: readLongDouble,
   add: addLongDouble,
-  subtract: (a, b) => addLongDouble(a, { ...b, negative: !b.negative }),
-  isLess(a, b) {
-    const { kind, negative, significand } = this.subtract(a, b);
-    return negative && (kind === 'infinite' || significand !== 0n);
-  },
+  subtract: subtractLongDouble,
+  isLess: isBelow,
   fits: isFiniteLongDouble,
   format: formatLongDouble,
   kind: (length) => (length <= EMBSTR_MAX ? Kind.StringEmbstr : Kind.StringRaw),
