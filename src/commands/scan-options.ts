@@ -9,12 +9,12 @@ import type { ArgSpec } from '../server/api/command.js';
 import { untilNul } from '../text/c-string.js';
 import { globMatch } from '../text/glob.js';
 import { parseInteger } from '../text/int64.js';
+import { UINT64_MAX } from '../text/uint64.js';
 
 const INVALID_CURSOR = new ReplyError('ERR invalid cursor');
 const DEFAULT_COUNT = 10;
 /** Buckets that one call looks at, per entry that COUNT asks for. */
 const BUCKETS_PER_COUNT = 10;
-const UINT64_MAX = 2n ** 64n - 1n;
 const STAR = 42;
 
 /** The options that all of them take. */
