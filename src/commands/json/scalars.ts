@@ -12,9 +12,9 @@ import {
   jsonBoolean,
   jsonNumber,
   numberOf,
-  UINT64_MAX,
 } from '../../keyspace/json/value/scalars.js';
 import type { Call } from '../../server/api/call.js';
+import { UINT64_MAX } from '../../text/uint64.js';
 import { checkCount, parserAt, pathAt } from './arguments.js';
 import { BAD_NUMBER, NO_BOOLEAN, NO_NUMBER, NOT_FINITE, OVERFLOW, wrongValue } from './errors.js';
 import { replyEach, resize, update } from './write.js';

@@ -2,11 +2,12 @@
 import { isUtf8 } from 'node:buffer';
 import { INT64_MIN } from '../../../text/int64.js';
 import { latin1Text } from '../../../text/latin1.js';
+import { UINT64_MAX } from '../../../text/uint64.js';
 import { ARRAY, DOUBLE, INTEGER, OBJECT, STRING } from './item.js';
 import { Json } from './json.js';
 import { JsonError, MAX_DEPTH } from './limits.js';
 import { Packer } from './packer.js';
-import { doubleText, JSON_FALSE, JSON_NULL, JSON_TRUE, jsonString, UINT64_MAX } from './scalars.js';
+import { doubleText, JSON_FALSE, JSON_NULL, JSON_TRUE, jsonString } from './scalars.js';
 
 export const NOT_UTF8_TEXT = "Couldn't parse as UTF-8 string";
 

@@ -4,8 +4,6 @@ import { INT64_MAX, INT64_MIN } from '../../../text/int64.js';
 import { BOOLEAN, DOUBLE, INTEGER, NULL, type Span, STRING, viewOf } from './item.js';
 import { Json } from './json.js';
 
-export const UINT64_MAX = 2n ** 64n - 1n;
-
 export function fitsInt64(n: bigint): boolean {
   return n >= INT64_MIN && n <= INT64_MAX;
 }
