@@ -144,6 +144,16 @@ test.each([
   expect(await answer).toBe(reply);
 });
 
+test('the log keeps the default rule of a series with the most labels', async () => {
+  const options = { dir: opened.folder(), appendonly: true, 'ts-compaction-policy': 'max:1s:1d' };
+  const first = await start(options);
+  const add = `TS.ADD k 1 5 LABELS${' a b'.repeat(10_000)}`;
+  expect(await say(first, `${add} a b`)).toContain('10000 labels at most');
+  await run(first, add);
+  await first.server.close();
+  expect(await run(await start(options), 'TS.GET k_MAX_1000 LATEST')).toBe('[:0 +5]');
+});
+
 test('long results come whole and in order', async () => {
   const client = await start();
   const keys = Array.from({ length: 600 }, (_, i) => `"k${i}"`);

@@ -35,7 +35,7 @@ export function create(call: Call): void {
 }
 
 export function alter(call: Call): void {
-  const labels = parseLabels(call.args, 2);
+  const labels = parseLabels(call, 2);
   const changes = parseSettings(call.args, 2);
   const series = existing(call, call.write(1));
   Object.assign(series.timeline.settings, changes);
@@ -153,7 +153,7 @@ function defaults({ server }: Call): Settings {
 
 function parseSeries(call: Call, first: number): Series {
   const { args } = call;
-  const labels = parseLabels(args, first) ?? [];
+  const labels = parseLabels(call, first) ?? [];
   const settings = Object.assign(defaults(call), parseSettings(args, first));
   Object.assign(settings, { encoding: parseEncoding(args, first) ?? settings.encoding });
   return new Series(new Timeline(settings), labels);
@@ -197,10 +197,11 @@ export function parsePolicy(args: Args, word: string, first: number): DuplicateP
   return wordAt(args, at, DUPLICATE_POLICIES, 'Unknown DUPLICATE_POLICY');
 }
 
-function parseLabels(args: Args, first: number): Label[] | undefined {
+function parseLabels({ args, keepsDue }: Call, first: number): Label[] | undefined {
   const at = behind(args, 'LABELS', first);
   if (at === 0) return undefined;
-  if (args.count - at > 2 * MAX_LABELS)
+  // What is replayed has happened already. A default rule's series has two labels more than its source.
+  if (args.count - at > 2 * MAX_LABELS && !keepsDue)
     throw failure(`a series can have ${MAX_LABELS} labels at most`);
   const labels: Label[] = [];
   for (let i = at; i + 1 < args.count; i += 2) {
