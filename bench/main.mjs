@@ -45,7 +45,6 @@ import { benchUpkeep } from './upkeep.mjs';
  * @property {number} seconds how long one run should take
  * @property {number | undefined} requests instead of `seconds`
  * @property {number | undefined} keys
- * @property {boolean} quick
  * @property {string[]} rivals the programs to compare with
  */
 /** @typedef {{ name: string, broken: string[] }} Result with the goals that were missed */
@@ -172,7 +171,6 @@ async function main() {
     seconds: positive('seconds', values.seconds ?? (quick ? '0.15' : '0.5')),
     requests: values.requests === undefined ? undefined : positive('requests', values.requests),
     keys: values.keys === undefined ? undefined : positive('keys', values.keys),
-    quick,
     rivals: rivalPrograms(values.against),
   };
   if (values.profile !== undefined) return profile(values.profile, options);

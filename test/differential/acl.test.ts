@@ -91,8 +91,9 @@ describeWithRedis('users of respd and of a real redis-server', () => {
 
   it('finds the same commands in each category', async () => {
     const shared = new Set(forms.map(({ name }) => name));
+    const newer = 'array json search bloom cuckoo cms topk tdigest timeseries vectorset'.split(' ');
     expect((await namesIn(ours, 'ACL', 'CAT')).sort()).toEqual(
-      expect.arrayContaining(await namesIn(theirs, 'ACL', 'CAT')),
+      [...new Set([...(await namesIn(theirs, 'ACL', 'CAT')), ...newer])].sort(),
     );
     for (const category of await namesIn(theirs, 'ACL', 'CAT')) {
       const [mine, other] = await both('ACL', 'CAT', category);

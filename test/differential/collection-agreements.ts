@@ -38,7 +38,10 @@ const OWN_FACTS = new Set([
 
 /** XINFO STREAM and CONSUMERS: the same facts by name, but for those of clocks and trees. */
 export const sameStreamFacts: Agreement = ({ ours, theirs }) =>
-  withoutOwnFacts(ours.reply) === withoutOwnFacts(theirs.reply);
+  withoutOwnFacts(ours.reply) === withoutOwnFacts(theirs.reply) &&
+  Object.keys(UNUSED_STREAM_FACTS).every(
+    (name) => theirs.raw.includes(name) || !ours.raw.includes(name),
+  );
 
 /** Equal but for the texts of doubles, which mean the same. */
 export const sameButDoubles: Agreement = ({ ours, theirs }) =>

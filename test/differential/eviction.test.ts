@@ -22,7 +22,7 @@ import {
   redisVersion,
   startRealRedis,
 } from '../support/real-redis.js';
-import { RespClient, run, showReply } from '../support/resp-client.js';
+import { type Reply, RespClient, run, showReply } from '../support/resp-client.js';
 import { THREADS } from '../support/threads.js';
 import { type Form, formsOf } from './forms.js';
 import { Random } from './random.js';
@@ -69,7 +69,10 @@ async function connect(port: number): Promise<Side> {
 /** Sends the same to both. @returns their answers, which must be the same */
 async function both(...words: (string | Buffer)[]): Promise<string> {
   const [ours, theirs] = await Promise.all(sides.map(({ client }) => client.send(...words)));
-  expect(`${words[0]}: ${showReply(ours!)}`).toBe(`${words[0]}: ${showReply(theirs!)}`);
+  // The error for a wrong policy lists all, and two came with Redis 8.6.
+  const shown = (reply: Reply) =>
+    `${words[0]}: ${showReply(reply).replace(/ (volatile|allkeys)-lrm,/g, '')}`;
+  expect(shown(ours!)).toBe(shown(theirs!));
   return showReply(ours!);
 }
 
@@ -319,8 +322,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
     for (const [name, values] of [
       ['maxmemory-eviction-tenacity', '0 10 100 101 -1 x 1.5'],
       ['maxmemory-samples', '1 64 0 -1 65 x'],
-      // The error for a wrong one lists all, and respd has more.
-      ['maxmemory-policy', 'allkeys-lru ALLKEYS-LFU'],
+      ['maxmemory-policy', 'allkeys-lru ALLKEYS-LFU nosuch volatile'],
       ['lfu-log-factor', '0 10 -1 x'],
       ['lfu-decay-time', '0 1 -1 x'],
       ['maxmemory', '0 1gb 100mb 10% -1 x 18446744073709551615 1k'],

@@ -6,7 +6,9 @@
  * A command that is not in the table is sent with arguments from its spec, and must answer to the
  * byte as Redis does. Errors are always compared to the byte, but for what versions.ts excuses.
  */
+
 import type { CommandGroup } from '../../src/server/api/declaration.js';
+import { IO_THREADS } from '../support/threads.js';
 import { COLLECTION_RULES } from './collection-rules.js';
 import {
   type Agreement,
@@ -95,7 +97,8 @@ const DIRECTIVES = [
   ...CHANGED_DIRECTIVES,
   'hash-max-ziplist-entries',
   'databases',
-  'io-threads-do-reads',
+  // Only respd is given threads.
+  IO_THREADS > 1 ? 'io-threads-do-reads' : 'io-threads',
   'nosuchdirective',
   'MAXMEMORY-SAMPLES',
 ];

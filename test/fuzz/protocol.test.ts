@@ -5,6 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
+import { moduleCommands } from '../../src/commands/modules/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
 import type { CommandSpec } from '../../src/server/api/command.js';
 import { Random } from '../differential/random.js';
@@ -130,7 +131,7 @@ describe('a server under fuzzed bytes', () => {
   });
 
   it('answers every command with any arguments, and in order', async () => {
-    const specs = fuzzable(coreCommands);
+    const specs = fuzzable([...coreCommands, ...moduleCommands]);
     expect(specs.length).toBeGreaterThan(10);
     await forEachStream(STREAMS, async (random, n) => {
       const parts: Buffer[] = [];

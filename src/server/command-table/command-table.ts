@@ -289,7 +289,6 @@ export const ACL_CATEGORIES = [
   'connection',
   'transaction',
   'scripting',
-  'array',
   'json',
   'search',
   'bloom',

@@ -9,9 +9,9 @@ import { RECORD_BYTES, ToMain, ToThread, WINDOW_BYTES } from './records.js';
 
 /** While bytes flow, the main thread is told after so many. */
 const CONFIRM_BYTES = WINDOW_BYTES / 4;
-/** Holds a record's number, during the call only. */
 /** Time for the end of a connection to leave. */
 const SHUTDOWN_MS = 20;
+/** Holds a record's number, during the call only. */
 const NUMBER = Buffer.alloc(4);
 
 export interface ConnectionHost {

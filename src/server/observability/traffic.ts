@@ -4,6 +4,7 @@
  */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
+import { integerLength } from '../../text/int64.js';
 import type { Client } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import { type Command, CommandBit } from '../api/command-table.js';
@@ -123,7 +124,5 @@ function encodedBytes(args: Args): number {
 
 /** Of `$12\r\n`. */
 function headerBytes(count: number): number {
-  let bytes = 4;
-  for (let power = 10; power <= count; power *= 10) bytes++;
-  return bytes;
+  return integerLength(count) + 3;
 }

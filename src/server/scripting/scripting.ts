@@ -563,11 +563,11 @@ export class Scripting implements ScriptingApi, ScriptGate {
     this.calls.allowsAll = allowed;
   }
 
-  /** What INFO tells. */
   resetStats(): void {
     this.cache.evicted = 0;
   }
 
+  /** What INFO tells. */
   get counts() {
     return this.runnables.counts;
   }

@@ -89,21 +89,31 @@ describe('QUIT and RESET', () => {
 });
 
 describe('HELLO', () => {
+  const modules = Object.entries({
+    vectorset: 1,
+    ReJSON: 81000,
+    search: 80400,
+    bf: 80800,
+    timeseries: 81000,
+  });
+  const asArrays = modules.map(
+    ([name, ver]) => `["name" "${name}" "ver" :${ver} "path" "" "args" []]`,
+  );
+  const asMaps = modules.map(
+    ([name, ver]) => `{"name": "${name}", "ver": :${ver}, "path": "", "args": []}`,
+  );
   const facts = (proto: number) =>
     `"server" "redis" "version" "${REDIS_VERSION}" "proto" :${proto} "id" :N "mode" "standalone" ` +
-    '"role" "master" "modules" […]';
-  const shown = (text: string) =>
-    text.replace(/"id" :\d+/, '"id" :N').replace(/\[\["name".*\]\]\]\]/, '[…]]');
+    `"role" "master" "modules" [${asArrays.join(' ')}]`;
+  const shown = (text: string) => text.replace(/"id" :\d+/, '"id" :N');
 
   it('tells of the server, as an array in RESP2 and a map in RESP3', async () => {
     expect(shown((await one('HELLO'))!)).toBe(`[${facts(2)}]`);
     expect(shown((await one('HELLO 2'))!)).toBe(`[${facts(2)}]`);
-    const map = (await one('HELLO 3'))!
-      .replace(/"id": :\d+/, '"id": :N')
-      .replace(/\[\{"name".*\}\]/, '[…]');
+    const map = (await one('HELLO 3'))!.replace(/"id": :\d+/, '"id": :N');
     expect(map).toBe(
       `{"server": "redis", "version": "${REDIS_VERSION}", "proto": :3, "id": :N, ` +
-        '"mode": "standalone", "role": "master", "modules": […]}',
+        `"mode": "standalone", "role": "master", "modules": [${asMaps.join(' ')}]}`,
     );
     expect(await one('HELLO')).toBe(await one('HELLO 3'));
   });

@@ -7,11 +7,11 @@ export const INFO_FIELDS: Readonly<Record<string, string>> = {
     'lru_clock executable config_file io_threads_active listener0',
   Clients:
     'connected_clients cluster_connections maxclients client_recent_max_input_buffer ' +
-    'client_recent_max_output_buffer blocked_clients tracking_clients ' +
-    'clients_in_timeout_table total_blocking_keys total_blocking_keys_on_nokey',
+    'client_recent_max_output_buffer blocked_clients tracking_clients pubsub_clients watching_clients ' +
+    'clients_in_timeout_table total_watched_keys total_blocking_keys total_blocking_keys_on_nokey',
   Memory:
     'used_memory used_memory_human used_memory_rss used_memory_rss_human used_memory_peak ' +
-    'used_memory_peak_human used_memory_peak_perc used_memory_overhead used_memory_startup ' +
+    'used_memory_peak_human used_memory_peak_time used_memory_peak_perc used_memory_overhead used_memory_startup ' +
     'used_memory_dataset used_memory_dataset_perc allocator_allocated allocator_active ' +
     'allocator_resident total_system_memory total_system_memory_human used_memory_lua ' +
     'used_memory_vm_eval used_memory_lua_human used_memory_scripts_eval ' +
@@ -29,7 +29,7 @@ export const INFO_FIELDS: Readonly<Record<string, string>> = {
     'current_fork_perc current_save_keys_processed current_save_keys_total ' +
     'rdb_changes_since_last_save rdb_bgsave_in_progress rdb_last_save_time ' +
     'rdb_last_bgsave_status rdb_last_bgsave_time_sec rdb_current_bgsave_time_sec rdb_saves ' +
-    'rdb_last_cow_size rdb_last_load_keys_expired rdb_last_load_keys_loaded aof_enabled ' +
+    'rdb_last_cow_size rdb_last_load_keys_expired rdb_last_load_keys_loaded backup_in_progress aof_enabled ' +
     'aof_rewrite_in_progress aof_rewrite_scheduled aof_last_rewrite_time_sec ' +
     'aof_current_rewrite_time_sec aof_last_bgrewrite_status aof_rewrites ' +
     'aof_rewrites_consecutive_failures aof_last_write_status aof_last_cow_size ' +
@@ -41,7 +41,7 @@ export const INFO_FIELDS: Readonly<Record<string, string>> = {
     'instantaneous_input_repl_kbps instantaneous_output_repl_kbps rejected_connections ' +
     'sync_full sync_partial_ok sync_partial_err expired_keys expired_stale_perc ' +
     'expired_time_cap_reached_count expire_cycle_cpu_milliseconds evicted_keys ' +
-    'evicted_clients total_eviction_exceeded_time current_eviction_exceeded_time ' +
+    'evicted_clients evicted_scripts total_eviction_exceeded_time current_eviction_exceeded_time ' +
     'keyspace_hits keyspace_misses pubsub_channels pubsub_patterns pubsubshard_channels ' +
     'latest_fork_usec total_forks migrate_cached_sockets slave_expires_tracked_keys ' +
     'active_defrag_hits active_defrag_misses active_defrag_key_hits active_defrag_key_misses ' +
@@ -52,7 +52,7 @@ export const INFO_FIELDS: Readonly<Record<string, string>> = {
     'reply_buffer_shrinks reply_buffer_expands eventloop_cycles eventloop_duration_sum ' +
     'eventloop_duration_cmd_sum instantaneous_eventloop_cycles_per_sec ' +
     'instantaneous_eventloop_duration_usec acl_access_denied_auth acl_access_denied_cmd ' +
-    'acl_access_denied_key acl_access_denied_channel',
+    'acl_access_denied_key acl_access_denied_channel acl_access_denied_db',
   Replication:
     'role connected_slaves master_failover_state master_replid master_replid2 ' +
     'master_repl_offset second_repl_offset repl_backlog_active repl_backlog_size ' +
@@ -63,14 +63,3 @@ export const INFO_FIELDS: Readonly<Record<string, string>> = {
   Modules: 'module module module module module',
   Cluster: 'cluster_enabled',
 };
-
-/** Of later versions. They stand between the others. */
-export const NEWER_FIELDS = [
-  'pubsub_clients',
-  'watching_clients',
-  'total_watched_keys',
-  'used_memory_peak_time',
-  'backup_in_progress',
-  'evicted_scripts',
-  'acl_access_denied_db',
-];

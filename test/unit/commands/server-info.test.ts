@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { INFO_FIELDS, NEWER_FIELDS } from './server-info-fields.js';
+import { INFO_FIELDS } from './server-info-fields.js';
 import { serverRig } from './server-rig.js';
 
 const rig = serverRig({ clock: 'manual', 'latency-tracking-info-percentiles': [50, 99.9] });
@@ -50,12 +50,7 @@ describe('INFO', () => {
 
   it.each(Object.entries(INFO_FIELDS))('has the fields of Redis in %s', async (section, fields) => {
     const text = await info(section.toLowerCase());
-    expect(
-      [...text.matchAll(/^(\w+):/gm)]
-        .map((match) => match[1])
-        .filter((name) => !NEWER_FIELDS.includes(name))
-        .join(' '),
-    ).toBe(fields);
+    expect([...text.matchAll(/^(\w+):/gm)].map((match) => match[1]).join(' ')).toBe(fields);
   });
 
   it('tells the port, the process and how long the server has been running', async () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
+import { moduleCommands } from '../../../src/commands/modules/index.js';
 import { Args } from '../../../src/resp/args.js';
 import type { Call } from '../../../src/server/api/call.js';
 import type { CommandSpec, KeySpec } from '../../../src/server/api/command.js';
@@ -72,7 +73,7 @@ describe('a name table', () => {
 });
 
 describe('the command table', () => {
-  const table = new CommandTableImpl(coreCommands);
+  const table = new CommandTableImpl([...coreCommands, ...moduleCommands]);
 
   it('finds every command and subcommand by its name', () => {
     for (const command of table.all) {

@@ -11,7 +11,10 @@ import {
   RuleError,
 } from '../../../../src/server/acl/rules.js';
 import { mayLogIn, User } from '../../../../src/server/acl/user.js';
-import { CommandTableImpl } from '../../../../src/server/command-table/command-table.js';
+import {
+  ACL_CATEGORIES,
+  CommandTableImpl,
+} from '../../../../src/server/command-table/command-table.js';
 
 const commands = new CommandIndex(new CommandTableImpl(coreCommands));
 const warnings: string[] = [];
@@ -229,5 +232,11 @@ describe('an ACL file', () => {
     expect(read(`user b on +get${nbsp}nonsense`)).toContain(
       'There is a non-breaking space (U+00A0) in it, as copied text may have: write a space there.',
     );
+  });
+});
+
+describe('categories', () => {
+  it('are listed once each', () => {
+    expect(ACL_CATEGORIES).toEqual([...new Set(ACL_CATEGORIES)]);
   });
 });
