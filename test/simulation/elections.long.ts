@@ -32,7 +32,10 @@ describeScenario(sentinels, 5000);
 
 it.each([
   [95_045, 'a master learns from third nodes of a slot that went without a new epoch'],
+  [127_042, 'a replica that slept learns of the last slot of its dead master'],
+  [155_968, 'so does one whose disk was full'],
   [319_158, 'a new master judges whom it had suspected as a replica'],
+  [348_696, 'gossip does not replace the ping that clears a failure'],
 ])('Seed %i: %s', async (seed) => {
   expect((await runSeeds(clusterStates, seed, seed)).failure).toBeUndefined();
 });

@@ -25,14 +25,20 @@ export class Claims {
     else if (slotRanges(claimed).length > 0) this.apply(claimant, epoch, claimed);
   }
 
-  /** Who has the greatest epoch takes no new one for a slot. So its claim to slots of this node may be news. */
+  /**
+   * Who has the greatest epoch takes no new one for a slot. So its claim may be news to the slot's old owner,
+   * and to its own replicas.
+   */
   private hearOfArrival(claimant: ClusterNode, claimed: Uint8Array): void {
     const { myself, slots } = this.view;
-    if (!claimant.isMaster || claimant.configEpoch <= myself.configEpoch) return;
-    const lost = slots.holdings(slotRanges(claimed)).filter(({ owner }) => owner === myself);
-    if (lost.length === 0) return;
+    if (!claimant.isMaster) return;
+    const arrived = slots
+      .holdings(slotRanges(claimed))
+      .filter(({ owner }) => owner === myself || myself.master === claimant)
+      .filter(({ owner }) => owner !== undefined && owner.configEpoch < claimant.configEpoch);
+    if (arrived.length === 0) return;
     const all = slots.claimedBy(claimant).slice();
-    for (const range of lost) flipRange(all, range);
+    for (const range of arrived) flipRange(all, range);
     this.apply(claimant, claimant.configEpoch, all);
   }
 
@@ -92,6 +98,13 @@ export class Claims {
     const epoch = header.configEpoch - (sender.isMaster ? 1 : 0);
     const owners = new Set(this.newerThan(epoch, header.slots).map(({ owner }) => owner!));
     for (const owner of owners) if (owner !== sender) this.messages.update(link, owner);
+  }
+
+  /** A replica may have missed its master's last slots. If that can't tell it any more, the voters do. */
+  remindHeir({ master }: ClusterNode, header: Header, link: BusLink): void {
+    const { myself, slots } = this.view;
+    if (master === undefined || master.isWorking || !master.isVoter || !myself.isVoter) return;
+    if (!isSameMap(slots.claimedBy(master), header.slots)) this.messages.update(link, master);
   }
 
   /** Those of some slots that are claimed under a greater epoch. */

@@ -29,8 +29,9 @@ interface Attempt {
   rank: number;
   /** 0: they were not asked for yet. */
   epoch: number;
-  /** The master's epoch that the request has named. */
+  /** What the request has named: the master's epoch, and so many slots. */
   masterEpoch: number;
+  slotCount: number;
   readonly voters: Set<ClusterNode>;
 }
 
@@ -101,12 +102,13 @@ export class Election {
   }
 
   /** Whether it is of no use to wait: the request was outdated, or its epoch is another's. */
-  private isLost({ epoch, masterEpoch, voters }: Attempt): boolean {
+  private isLost({ epoch, masterEpoch, slotCount, voters }: Attempt): boolean {
     const { all, head } = this.view;
     if (epoch === 0) return false;
     // A master that was replaced and its successor would be two votes of one shard.
     for (const voter of voters) if (!voter.isVoter) return true;
-    return head.configEpoch > masterEpoch || all.some((node) => node.configEpoch === epoch);
+    if (head.configEpoch > masterEpoch || head.slotCount > slotCount) return true;
+    return all.some((node) => node.configEpoch === epoch);
   }
 
   private hasFreshData(): boolean {
@@ -123,7 +125,14 @@ export class Election {
     const { isPending } = this.manual;
     const rank = isPending ? 0 : this.rank();
     const delayMs = isPending ? 0 : this.delay(rank);
-    this.attempt = { startMs: nowMs + delayMs, rank, epoch: 0, masterEpoch: 0, voters: new Set() };
+    this.attempt = {
+      startMs: nowMs + delayMs,
+      rank,
+      epoch: 0,
+      masterEpoch: 0,
+      slotCount: 0,
+      voters: new Set(),
+    };
     this.view.log(
       'warning',
       `Start of election delayed for ${delayMs} milliseconds (rank #${rank}, offset ${facts.offset}).`,
@@ -199,6 +208,7 @@ export class Election {
     const { head } = view;
     attempt.epoch = view.currentEpoch;
     attempt.masterEpoch = head.configEpoch;
+    attempt.slotCount = head.slotCount;
     view.log('warning', `Starting a failover election for epoch ${attempt.epoch}.`);
     // Who has not heard yet that the master has failed would refuse its vote.
     const isNews = view.nowMs - head.failedMs < view.settings.nodeTimeoutMs;

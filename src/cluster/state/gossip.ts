@@ -41,6 +41,8 @@ export class Gossip {
     const { facts, myself, nowMs } = this.view;
     // A master serves only while it reaches most masters itself.
     if (myself.isMaster && node.isMaster) return;
+    // Only its own answer clears a failure.
+    if (!node.isWorking) return;
     if (node.pingSentMs !== 0 || this.failures.countReports(node) > 0) return;
     const pongMs = pongReceived * 1000 - (facts.unixMs(nowMs) - nowMs);
     if (pongMs <= nowMs + CLOCK_TOLERANCE_MS && pongMs > node.pongReceivedMs) {

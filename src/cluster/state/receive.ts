@@ -133,6 +133,7 @@ export class Receiver {
         return;
       }
       case 'auth-req':
+        claims.remindHeir(sender, packet.header, link);
         votes.requested(sender, packet.header, link);
         return;
       case 'auth-ack':
@@ -156,7 +157,7 @@ export class Receiver {
   // ---- PING, PONG, MEET
 
   private greeted(packet: PingPacket, sender: ClusterNode, link: BusLink): void {
-    const { failures, gossip, view } = this.parts;
+    const { claims, failures, gossip, view } = this.parts;
     const { extensions, header, type } = packet;
     if (type === 'pong' && !link.isInbound) {
       sender.pongReceivedMs = view.nowMs;
@@ -166,6 +167,7 @@ export class Receiver {
     this.takeNames(sender, extensions);
     this.takeBans(sender, extensions);
     gossip.hear(packet, sender);
+    claims.remindHeir(sender, header, link);
     if (header.master !== '' || header.configEpoch !== sender.configEpoch) return;
     const { openSlots, shardId } = extensions;
     if (shardId !== undefined) this.takeShard(sender, shardId);
