@@ -8,6 +8,7 @@
  */
 import { Args } from '../resp/args.js';
 import { formatDouble } from '../text/double.js';
+import { writeLatin1 } from '../text/latin1.js';
 
 const START_BYTES = 4096;
 const START_COUNT = 32;
@@ -15,8 +16,6 @@ const START_COUNT = 32;
 const KEEP_BYTES = 1024 * 1024;
 /** Offsets are 32-bit integers. */
 const MAX_BYTES = 0x7fffffff;
-/** A text from this length on is written by native code, which costs some 50 ns to call. */
-const NATIVE_WRITE = 32;
 
 export class RequestBuffer {
   readonly args: Args;
@@ -69,9 +68,7 @@ export class RequestBuffer {
     args.offs[n] = at;
     args.lens[n] = length;
     args.hashes[n] = 0;
-    const { buf } = args;
-    if (length < NATIVE_WRITE) for (let i = 0; i < length; i++) buf[at + i] = text.charCodeAt(i);
-    else buf.write(text, at, length, 'latin1');
+    writeLatin1(args.buf, at, text);
     this.end = at + length;
     if (n === 0) this.name = text;
     return true;

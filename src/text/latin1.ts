@@ -14,3 +14,13 @@ export function latin1Text(buf: Buffer, at: number, length: number): string {
   for (let i = 0; i < length; i++) codes[i] = buf[at + i]!;
   return String.fromCharCode(...codes);
 }
+
+/** From this length on, V8 keeps a text that was joined or cut as a tree, which a loop reads slowly. */
+const NATIVE_WRITE = 13;
+
+/** Writes a text at buf[at..], where there must be room. */
+export function writeLatin1(buf: Buffer, at: number, text: string): void {
+  const { length } = text;
+  if (length < NATIVE_WRITE) for (let i = 0; i < length; i++) buf[at + i] = text.charCodeAt(i);
+  else buf.write(text, at, length, 'latin1');
+}

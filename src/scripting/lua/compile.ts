@@ -2,7 +2,7 @@
  * Source of Lua to a function: parses it, finds out what can be known of its variables, writes
  * JavaScript and has V8 compile that.
  */
-import { BAIL, NO_VALUES, TailCall } from './call.js';
+import { BAIL, NO_VALUES, Segment, TailCall } from './call.js';
 import { enterFrame, leaveByTail } from './frames.js';
 import type { ChunkOptions } from './generate/expressions.js';
 import { findNumbers } from './generate/numbers.js';
@@ -121,6 +121,7 @@ const HELPERS = {
   $B: BAIL,
   $N: NO_VALUES,
   $P: PAUSE,
+  $Segment: Segment,
   $TailCall: TailCall,
   $fn: makeFunction,
   $enter: enterFrame,

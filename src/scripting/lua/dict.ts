@@ -11,7 +11,7 @@
  * all have to have theirs, too.
  */
 import { KeyIndex } from './key-index.js';
-import { ceilLog2, Nodes } from './nodes.js';
+import { ceilLog2, Nodes, zeroCounts } from './nodes.js';
 
 /** Keys that move when one is added. */
 const MOVES = 8;
@@ -23,7 +23,7 @@ export class Dict {
   readonly hashes: number[] = [];
   readonly free: number[] = [];
   /** How many keys there are that an array could have, by their power of two; and in all. */
-  readonly counts: number[] = new Array<number>(32).fill(0);
+  readonly counts: number[] = zeroCounts();
   integers = 0;
   private growth: Growth | undefined = undefined;
 

@@ -16,26 +16,39 @@ export function ceilLog2(x: number): number {
 /** Added to the hashes of numbers and objects, which are taken modulo an odd number. */
 export const ODD_MODULUS = 2 ** 32;
 
+type Numbers = Int32Array | number[];
+
+/** Up to this length, a plain array is made much faster than a typed one. */
+const ZEROS: readonly number[] = Array.from({ length: 64 }, () => 0);
+
+function zeros(length: number): Numbers {
+  return length <= ZEROS.length ? ZEROS.slice(0, length) : new Int32Array(length);
+}
+
+/** A count for each power of two. */
+export function zeroCounts(): number[] {
+  return ZEROS.slice(0, 32);
+}
+
 export class Nodes {
   /** Slots and nodes plus one, 0 for none: so that a large table's memory is taken as it is used. */
-  private readonly slots: Int32Array;
-  private readonly next: Int32Array;
+  private readonly slots: Numbers;
+  private readonly next: Numbers;
   /** No node from here on is free. */
   private free: number;
 
-  /** @param size a power of two, or 0 */
-  constructor(readonly size: number) {
-    this.slots = new Int32Array(size);
-    this.next = new Int32Array(size);
-    this.free = size;
+  /** @param size a power of two, or 0 @param from of that size: whose copy these are */
+  constructor(
+    readonly size: number,
+    from?: Nodes,
+  ) {
+    this.slots = from?.slots.slice() ?? zeros(size);
+    this.next = from?.next.slice() ?? zeros(size);
+    this.free = from?.free ?? size;
   }
 
   copy(): Nodes {
-    const copy = new Nodes(this.size);
-    copy.slots.set(this.slots);
-    copy.next.set(this.next);
-    copy.free = this.free;
-    return copy;
+    return new Nodes(this.size, this);
   }
 
   /** @param hash as key-hash.ts makes it */

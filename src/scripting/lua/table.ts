@@ -17,7 +17,7 @@
  */
 import { countInteger, Dict } from './dict.js';
 import { hashOf } from './key-hash.js';
-import { ceilLog2, NO_NODES, Nodes } from './nodes.js';
+import { ceilLog2, NO_NODES, Nodes, zeroCounts } from './nodes.js';
 import { EMPTY_SHAPE, NO_SHAPE, type Shape } from './shape.js';
 
 /** A hash part with so many nodes grows by and by. */
@@ -332,7 +332,7 @@ export class Table<V> {
       return;
     }
     if (this.dict !== undefined && this.growsByAndBy(this.dict, key)) return;
-    const counts = new Array<number>(32).fill(0);
+    const counts = zeroCounts();
     let integers = this.countArray(counts);
     let total = integers;
     if (this.dict !== undefined) {

@@ -47,6 +47,8 @@ export interface ChunkOptions {
 export abstract class ExpressionWriter {
   private temps = 0;
   maxTemps = 0;
+  /** Loops around what is being written. */
+  protected loops = 0;
 
   constructor(
     protected readonly out: Output,
@@ -78,6 +80,20 @@ export abstract class ExpressionWriter {
   protected otherwise(test: string, meta: string, site: number): void {
     if (this.plain !== undefined) this.out.line(`if (${test}) return $B;`, site);
     else this.out.line(`if (${test}) ${meta};`, site);
+  }
+
+  /**
+   * Whether this code runs once at most in a run of its script. Then its rare ways are short rather than fast:
+   * a `yield*` is 250 bytes of bytecode, and V8 optimizes no function of more than 60 KiB.
+   */
+  private get runsOnce(): boolean {
+    return this.options.isReply && this.node.parent === undefined && this.loops === 0;
+  }
+
+  /** The code for `object[key]` by a function in __index. */
+  private indexMeta(object: string, key: string, site: number): string {
+    const steps = `$indexMeta($rt, ${object}, ${key}, $S[${site}])`;
+    return this.runsOnce ? `yield new $Segment(${steps}, $S[${site}])` : `yield* ${steps}`;
   }
 
   // --- values --------------------------------------------------------------------------------------
@@ -171,11 +187,7 @@ export abstract class ExpressionWriter {
     const site = this.out.site(line);
     const cache = this.out.globalCache(name);
     const test = `(${variable} = $field($rt, $E.env, ${cache}, $S[${site}])) === $B`;
-    this.otherwise(
-      test,
-      `${variable} = yield* $indexMeta($rt, $E.env, ${text(name)}, $S[${site}])`,
-      site,
-    );
+    this.otherwise(test, `${variable} = ${this.indexMeta('$E.env', text(name), site)}`, site);
     return variable;
   }
 
@@ -188,11 +200,7 @@ export abstract class ExpressionWriter {
     // The variable may be one of the operands.
     const result = variable === object || variable === key ? this.temp() : variable;
     const test = `(${result} = $index($rt, ${object}, ${key}, $S[${site}])) === $B`;
-    this.otherwise(
-      test,
-      `${result} = yield* $indexMeta($rt, ${object}, ${key}, $S[${site}])`,
-      site,
-    );
+    this.otherwise(test, `${result} = ${this.indexMeta(object, key, site)}`, site);
     if (result !== variable) this.out.line(`${variable} = ${result};`);
     return variable;
   }
@@ -201,7 +209,7 @@ export abstract class ExpressionWriter {
     const variable = target ?? this.temp();
     const result = variable === object ? this.temp() : variable;
     const test = `(${result} = $field($rt, ${object}, ${this.out.cache(name)}, $S[${site}])) === $B`;
-    const meta = `${result} = yield* $indexMeta($rt, ${object}, ${text(name)}, $S[${site}])`;
+    const meta = `${result} = ${this.indexMeta(object, text(name), site)}`;
     this.otherwise(test, meta, site);
     if (result !== variable) this.out.line(`${variable} = ${result};`);
     return variable;
@@ -563,8 +571,9 @@ export abstract class ExpressionWriter {
       return;
     }
     this.emitFast(callee, args, site);
-    if (!Array.isArray(args)) {
-      this.out.line(`$r = yield* $rt.enterDeep(${callee}, ${args}, $S[${site}]);`, site);
+    if (!Array.isArray(args) || this.runsOnce) {
+      const list = Array.isArray(args) ? `[${spread}]` : args;
+      this.out.line(`$r = yield* $rt.enterDeep(${callee}, ${list}, $S[${site}]);`, site);
       return;
     }
     this.out.line('{', site);

@@ -19,6 +19,7 @@ import { isNumber } from './numbers.js';
 import { type Output, text } from './output.js';
 import { findPlainForm, type PlainForm } from './plain-forms.js';
 
+const LOOPS: readonly Statement['kind'][] = ['while', 'repeat', 'numericfor', 'genericfor'];
 /** Turns of loops between two looks at the budget. */
 const TURNS = 200;
 
@@ -166,7 +167,12 @@ class StatementWriter extends ExpressionWriter {
 
   private block(body: readonly Statement[]): void {
     const before = this.visible.length;
-    for (const statement of body) this.scoped(() => this.statement(statement));
+    const { loops } = this;
+    for (const statement of body) {
+      if (LOOPS.includes(statement.kind)) this.loops++;
+      this.scoped(() => this.statement(statement));
+      this.loops = loops;
+    }
     this.visible.length = before;
   }
 
