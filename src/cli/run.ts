@@ -31,6 +31,7 @@ import { lowerAscii } from '../text/ascii-case.js';
 import { WebFace } from '../web/web-face.js';
 import { logFirstSteps, logStart } from './banner.js';
 import { collectAlone } from './collector.js';
+import { inlineMore } from './compiler.js';
 import { ConfigInput } from './config-input.js';
 import { endBySignal, Failures } from './crash.js';
 import { daemonize, filesOfParent, isDaemonChild, tellParent } from './daemon.js';
@@ -79,6 +80,7 @@ export async function runCommandLine(args: readonly string[], programName: strin
 async function runServer(request: RunRequest): Promise<void> {
   keepDebuggerClosed();
   collectAlone();
+  inlineMore();
   const workingDirectory = process.cwd();
   const input = new ConfigInput(nodeFiles(), isDaemonChild() ? await filesOfParent() : undefined);
   const { config, extras } = readConfig(request, input);

@@ -27,11 +27,8 @@ const DEPTH = 64;
 /** When it begins, after those who waited for the start have had their answer; when it ends. */
 const DELAY_MS = 50;
 const LIMIT_MS = 800;
-/** Time for its memory to be given back. */
-const FREEING_MS = 200;
 /** Values of this size make the arena open its second segment, which is code of its own. */
-const BIG_VALUE = 'x'.repeat(4000);
-const BIG_PER_PIPELINE = 4;
+const BIG_VALUE = 'x'.repeat(2000);
 /** So many different keys. */
 const KEYS = 1000;
 /** A snapshot is begun every so many pipelines. */
@@ -75,7 +72,7 @@ function run(workingDirectory: string, done: () => void): void {
     if (sent === PIPELINES || performance.now() > end) {
       // Compiled code keeps this server from the garbage collector.
       stream.push(request(['FLUSHDB']));
-      setTimeout(() => void server.stop().then(done), FREEING_MS).unref();
+      setImmediate(() => free(server, done));
       startThread();
       return;
     }
@@ -84,6 +81,12 @@ function run(workingDirectory: string, done: () => void): void {
     setImmediate(next);
   };
   setImmediate(next);
+}
+
+/** Gives its memory back, a piece in each turn. */
+function free(server: Server, done: () => void): void {
+  if (server.keyspace.databases[0]!.trim()) setImmediate(() => free(server, done));
+  else void server.stop().then(done);
 }
 
 /** It ends as soon as it has come up. */
@@ -95,9 +98,7 @@ function startThread(): void {
 
 function pipeline(round: number): Buffer {
   let text = round % SNAPSHOT_EVERY === 0 ? request(['BGSAVE']) : '';
-  for (let i = 0; i < BIG_PER_PIPELINE; i++) {
-    text += request(['SET', `big:${round * BIG_PER_PIPELINE + i}`, BIG_VALUE]);
-  }
+  text += request(['SET', `big:${round}`, BIG_VALUE]);
   for (let i = 0; i < DEPTH; i++) {
     const key = `key:${String((round * 31 + i * 17) % KEYS).padStart(12, '0')}`;
     const value = `value:${round}`;
