@@ -23,6 +23,7 @@
 import { DOUBLE_FIELD } from './double-field.js';
 import type { MemoryMeter } from './memory-meter.js';
 import { type BigArray, RELEASE_MIN, release } from './release.js';
+import { withView } from './views.js';
 
 /**
  * Units of 8 bytes in a segment, as a shift: 2^22 units are 32 MiB. C libraries keep what is
@@ -513,7 +514,7 @@ export class Arena {
   private addSegment(size: number): number {
     const segment = this.emptySegments.at(-1) ?? this.bytes.length;
     if (segment >= MAX_SEGMENTS) throw new ArenaFullError();
-    const bytes = new Uint8Array(size);
+    const bytes = withView(new Uint8Array(size));
     this.emptySegments.pop();
     this.setSegment(segment, bytes);
     this.capacityBytes += size;

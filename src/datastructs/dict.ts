@@ -38,7 +38,7 @@ import type { MemoryMeter } from './memory-meter.js';
 import { copyBytes, sameBytes } from './move-bytes.js';
 import { type BigArray, release } from './release.js';
 import { nextCursor } from './scan-cursor.js';
-import { beginsSlab, lengthened, segmentAfter } from './slab.js';
+import { beginsSlab, lengthened, segmentAfter, zeroWords } from './slab.js';
 
 /** Entries of a segment, as a shift: 2^18 entries of 16 bytes are 4 MiB. */
 const ENTRY_SHIFT = 18;
@@ -788,7 +788,7 @@ export class Dict {
     let buckets = this.minBuckets;
     while (buckets < count && buckets < MAX_BUCKETS) buckets *= 2;
     if (buckets === this.table.length) return;
-    this.table1 = new Int32Array(buckets);
+    this.table1 = zeroWords(buckets);
     this.mask1 = buckets - 1;
     this.fetchedTo = 0;
     this.rehashAt = 0;

@@ -360,6 +360,14 @@ export class Listpack {
     this.writeLength();
   }
 
+  /** Puts the elements from position `p` on before all others. */
+  moveToFront(p: number): void {
+    const { buf, len, off } = this.range;
+    const moved = Buffer.from(buf.subarray(off + p, off + len - 1));
+    moveBytes(buf, off + HEADER_BYTES + moved.length, off + HEADER_BYTES, off + p);
+    buf.set(moved, off + HEADER_BYTES);
+  }
+
   /** Replaces the element by an integer. */
   replaceByInteger(p: number, n: number): void {
     const { buf, off } = this.range;

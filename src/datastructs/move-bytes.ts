@@ -15,7 +15,9 @@ export function copyBytes(
   at: number,
 ): void {
   if (len >= NATIVE_COPY) {
-    to.set(from.subarray(off, off + len), at);
+    if (from === to) to.copyWithin(at, off, off + len);
+    // A Buffer's `subarray` costs a third more.
+    else to.set(new Uint8Array(from.buffer, from.byteOffset + off, len), at);
     return;
   }
   const end = off + len;

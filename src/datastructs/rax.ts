@@ -468,7 +468,16 @@ export class Rax {
       return;
     }
     const { header } = view;
-    const shrunk = this.allocate(header - (1 << COUNT_SHIFT));
+    const fewer = header - (1 << COUNT_SHIFT);
+    if (sameClass(nodeBytes(header), nodeBytes(fewer))) {
+      const { bytes, chars, slots, words } = view;
+      // The bytes follow the slots: those before the gap move with them.
+      moveBytes(bytes, (slots + index) << 2, (slots + index + 1) << 2, chars + index);
+      moveBytes(bytes, chars - 4 + index, chars + index + 1, chars + n);
+      words[(node & SEGMENT_MASK) << 1] = fewer;
+      return;
+    }
+    const shrunk = this.allocate(fewer);
     old.open(this.arena, node);
     view.open(this.arena, shrunk);
     copyOwn(old, view);

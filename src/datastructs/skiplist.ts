@@ -36,7 +36,7 @@
  *
  * Hot: search, insert and remove allocate nothing; guarded by `npm run bench` (zadd, zpopmin).
  */
-import { type Dict, WARM_MAX } from './dict.js';
+import { type Dict, WARM_MAX, WARM_SIZE } from './dict.js';
 import { DOUBLE_FIELD } from './double-field.js';
 import { compareBytes } from './move-bytes.js';
 import { beginsSlab, lengthened, segmentAfter } from './slab.js';
@@ -66,6 +66,12 @@ const HEAD_UNITS = UNITS[MAX_HEIGHT]!;
 /** Units that a node takes on average. */
 const MEAN_UNITS = 4.6;
 const FIRST_MEMBERS = 16;
+/**
+ * In a big list, nodes of this height and more are made in runs of one height. Then the upper levels, which
+ * each search passes, lie on few pages of memory: to find a page costs as much as to load from it.
+ */
+const TALL = 3;
+const RUN_UNITS = 1024;
 
 /** What a search leaves: per level the last node before the place, and that node's rank (1 …). */
 const BEFORE = new Int32Array(MAX_HEIGHT);
@@ -526,11 +532,8 @@ export class SkipList {
   }
 
   private free(node: number, height: number): void {
-    const words = this.words[node >>> SEGMENT_SHIFT]!;
-    const at = (node & SEGMENT_MASK) << 1;
-    words[at + FORWARD] = this.freed[height]!;
-    this.freed[height] = node;
-    this.dict.remove(words[at + ENTRY]!);
+    this.keep(node, height);
+    this.dict.remove(this.entry(node));
   }
 
   /** @param node 0: the end of the list */
@@ -572,6 +575,22 @@ export class SkipList {
       return freed;
     }
     const units = UNITS[height]!;
+    if (height < TALL || this.size < WARM_SIZE) return this.cut(units);
+    const count = Math.floor(RUN_UNITS / units);
+    const first = this.cut(count * units);
+    for (let i = count - 1; i > 0; i--) this.keep(first + i * units, height);
+    return first;
+  }
+
+  /** Chains a node that is not in use. */
+  private keep(node: number, height: number): void {
+    this.words[node >>> SEGMENT_SHIFT]![((node & SEGMENT_MASK) << 1) + FORWARD] =
+      this.freed[height]!;
+    this.freed[height] = node;
+  }
+
+  /** Units that were never used. */
+  private cut(units: number): number {
     let node = this.top;
     // A node lies within one segment: the few units before its end may stay unused.
     if ((node & SEGMENT_MASK) + units > SEGMENT_UNITS) node = (node | SEGMENT_MASK) + 1;

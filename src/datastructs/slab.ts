@@ -18,6 +18,21 @@ import { SEGMENT_BYTES } from './arena.js';
 /** A first segment of more bytes than this is not copied again. */
 const COPIED_MAX_BYTES = 512 * 1024;
 
+/** So many bytes take about a millisecond to clear. */
+const CLEARED_MAX_BYTES = 1024 * 1024;
+
+/**
+ * A table of zeros. What comes from the C library's heap is cleared at once: 12 ms for 8 MiB.
+ * A mapping of its own is cleared by the system, page by page as it is used, and goes back to it when freed.
+ */
+export function zeroWords(words: number): Int32Array<ArrayBuffer> {
+  return words * 4 > CLEARED_MAX_BYTES ? newSlab(words) : new Int32Array(words);
+}
+
+function newSlab(words: number): Int32Array<ArrayBuffer> {
+  return new Int32Array(new ArrayBuffer(Math.max(SEGMENT_BYTES, words * 4)), 0, words);
+}
+
 /**
  * A table's first segment with more words; the one given can't be used any more. While it is small it
  * is copied. Then it gets a buffer of its full size, and grows within that: so no copy takes long, and
@@ -41,7 +56,7 @@ export function segmentAfter(previous: Int32Array, words: number): Int32Array<Ar
   const buffer = previous.buffer as ArrayBuffer;
   const end = previous.byteOffset + previous.byteLength;
   if (end + words * 4 <= buffer.byteLength) return new Int32Array(buffer, end, words);
-  return new Int32Array(new ArrayBuffer(Math.max(SEGMENT_BYTES, words * 4)), 0, words);
+  return newSlab(words);
 }
 
 /**

@@ -485,8 +485,8 @@ export class Database {
       if (target !== this) object.moveTo(target.arena);
       added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
     } else {
-      const value = this.rawValue(e);
-      added = target.addRaw(key, keyOff, keyLen, 0, kind, value, 0, value.length);
+      this.open(e);
+      added = target.addRaw(key, keyOff, keyLen, 0, kind, this.buf, this.off, this.len);
     }
     if (fieldsDue !== Number.POSITIVE_INFINITY) target.setFieldExpiry(added, fieldsDue);
     if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
@@ -506,8 +506,8 @@ export class Database {
           : source.copy(target.arena);
       added = target.addObjectKey(key, keyOff, keyLen, 0, kind, object);
     } else {
-      const value = this.rawValue(e);
-      added = target.addRaw(key, keyOff, keyLen, 0, kind, value, 0, value.length);
+      this.open(e);
+      added = target.addRaw(key, keyOff, keyLen, 0, kind, this.buf, this.off, this.len);
     }
     if (kind >= Kind.HashListpackEx) {
       const fieldsDue = this.fieldExpiry(e);
@@ -792,7 +792,7 @@ export class Database {
     this.accountObjects(-object.accountedBytes);
     this.objects.remove(id);
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
-    if (object instanceof LargeString && this.cut === undefined) this.spareStrings.add(object);
+    if (object instanceof LargeString && this.cut === undefined) this.spareStrings.add(object.buf);
     this.discard(object.dispose());
   }
 
@@ -844,8 +844,8 @@ export class Database {
 
   private growLarge(large: LargeString, length: number): void {
     if (length > large.buf.length) {
-      const bigger = Buffer.alloc(withRoom(length));
-      bigger.set(large.buf.subarray(0, large.length));
+      const bigger = this.spareStrings.extended(large, Math.max(length, withRoom(large.length)));
+      if (this.cut === undefined) this.spareStrings.add(large.buf);
       large.buf = bigger;
       this.settle(large);
     }

@@ -102,6 +102,11 @@ export interface FieldOwner extends OwnedObject {
   expirySlot: number;
 }
 
+/** Whether so many bytes fit into a buffer, and leave no more than an eighth unused. */
+export function fitsWell(bytes: number, { length }: Buffer): boolean {
+  return bytes <= length && length - bytes <= length / 8;
+}
+
 /** A string with a buffer of its own, which may be longer than the string (room to append). */
 export class LargeString implements OwnedObject {
   readonly sharedBytes = 0;
@@ -117,10 +122,10 @@ export class LargeString implements OwnedObject {
     return this.buf.length;
   }
 
-  /** Takes other bytes, if they fit and leave no more than an eighth unused. @returns whether they do */
+  /** Takes other bytes, if they fit well. @returns whether they do */
   overwrite(value: Uint8Array, off: number, len: number): boolean {
     const { buf } = this;
-    if (len > buf.length || buf.length - len > buf.length / 8) return false;
+    if (!fitsWell(len, buf)) return false;
     buf.set(value.subarray(off, off + len));
     if (len < this.length) buf.fill(0, len, this.length);
     this.length = len;

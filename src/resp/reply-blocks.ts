@@ -7,6 +7,7 @@
  * page, and the garbage collector runs more often. A block that does not come back is just garbage.
  * Free blocks are held weakly, so a server that sends no more long replies loses them, too.
  */
+import { withView } from '../datastructs/views.js';
 
 /** Many turns' replies fit, and it stays in the L2 cache. */
 export const REPLY_BLOCK_BYTES = 256 * 1024;
@@ -19,7 +20,7 @@ export class ReplyBlocks {
 
   /** A block with any bytes in it. */
   take(): Buffer {
-    return this.free?.deref()?.pop() ?? Buffer.allocUnsafeSlow(REPLY_BLOCK_BYTES);
+    return this.free?.deref()?.pop() ?? withView(Buffer.allocUnsafeSlow(REPLY_BLOCK_BYTES));
   }
 
   /** The first bytes of a block, as a chunk for one reader. */

@@ -14,8 +14,10 @@
  * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
 import { copyBytes } from '../datastructs/move-bytes.js';
+import { copyWords, LastView } from '../datastructs/views.js';
 import { DOUBLE_TEXT_BYTES, writeDouble } from '../text/double.js';
 import { integerLength, writeInteger } from '../text/int64.js';
+import { writeLatin1 } from '../text/latin1.js';
 import { WRONG_TYPE } from './errors.js';
 import { REPLY_BLOCK_BYTES, ReplyBlocks } from './reply-blocks.js';
 import { errorCode, type ReplyError } from './reply-error.js';
@@ -26,9 +28,12 @@ const LONG_BYTES = 16 * 1024;
 const TOLD_BYTES = 64 * 1024;
 /** Fewer bytes than these do not keep a whole block while they wait. */
 const LENT_MIN_BYTES = REPLY_BLOCK_BYTES / 2;
-/** From here on, a native write of a text is faster than a loop. */
-const NATIVE_WRITE = 32;
+/** Strings of these lengths are copied by words, where that can be done. */
+const WORDS_MIN = 8;
+const WORDS_MAX = 128;
 
+const SOURCE = new LastView();
+const TARGET = new LastView();
 const LINE_BREAK = /[\r\n]/;
 
 /** Told of every error reply, for INFO's errorstats. */
@@ -217,7 +222,9 @@ export class ReplyWriter {
     buf[pos] = 13;
     buf[pos + 1] = 10;
     pos += 2;
-    copyBytes(src, off, len, buf, pos);
+    if (len >= WORDS_MIN && len <= WORDS_MAX && SOURCE.finds(src) && TARGET.finds(buf)) {
+      copyWords(SOURCE.view, off, len, TARGET.view, pos);
+    } else copyBytes(src, off, len, buf, pos);
     pos += len;
     buf[pos] = 13;
     buf[pos + 1] = 10;
@@ -406,11 +413,8 @@ export class ReplyWriter {
   }
 
   private latin1(text: string): void {
-    const { buf, pos } = this;
-    const length = text.length;
-    if (length < NATIVE_WRITE) for (let i = 0; i < length; i++) buf[pos + i] = text.charCodeAt(i);
-    else buf.write(text, pos, length, 'latin1');
-    this.pos = pos + length;
+    writeLatin1(this.buf, this.pos, text);
+    this.pos += text.length;
   }
 
   private crlf(): void {

@@ -88,8 +88,8 @@ function push(call: Call, end: ListEnd, e: number): void {
   let bytes = 0;
   for (let i = 2; i < count; i++) bytes += args.len(i);
   list.reserve(bytes, count - 2);
-  const packed = count - 2 >= MANY && end === ListEnd.Tail ? list.packed : undefined;
-  if (packed !== undefined) appendAll(packed, args, bytes);
+  const packed = count - 2 >= MANY ? list.packed : undefined;
+  if (packed !== undefined) pushAll(packed, end, args, bytes);
   else for (let i = 2; i < count; i++) list.push(end, buf, args.off(i), args.len(i));
   call.signalReady(1);
   call.changed(1, EventClass.List, pushEvent(end));
@@ -102,8 +102,13 @@ const MANY = 4;
 /** … by their bytes and at most so many more for each. */
 const ELEMENT_OVERHEAD = 10;
 
-function appendAll(listpack: Listpack, args: Args, bytes: number): void {
+function pushAll(listpack: Listpack, end: ListEnd, args: Args, bytes: number): void {
+  const first = listpack.byteLength - 1;
   listpack.beginAppend(bytes + ELEMENT_OVERHEAD * (args.count - 2));
-  for (let i = 2; i < args.count; i++) listpack.put(args.buf, args.off(i), args.len(i));
+  for (let n = 2; n < args.count; n++) {
+    const i = end === ListEnd.Tail ? n : args.count + 1 - n;
+    listpack.put(args.buf, args.off(i), args.len(i));
+  }
   listpack.endAppend();
+  if (end === ListEnd.Head) listpack.moveToFront(first);
 }

@@ -6,7 +6,7 @@ import type { Counter } from '../../keyspace/stream/counter.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import { groupLag } from '../../keyspace/stream/lag.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
-import { ID_TEXT_BYTES, type StreamId } from '../../keyspace/stream/stream-id.js';
+import { ID_TEXT, type StreamId } from '../../keyspace/stream/stream-id.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 
 /** The name of a pending entry's consumer; empty if it was released. */
@@ -73,7 +73,7 @@ function replyFound(reply: ReplyWriter, stream: Stream, isWhole: boolean, count:
 }
 
 export function replyId(reply: ReplyWriter, id: StreamId): void {
-  reply.bulk(text, 0, id.writeText(text, 0));
+  reply.bulk(ID_TEXT, 0, id.writeText());
 }
 
 export function replyCounter(reply: ReplyWriter, n: Counter): void {
@@ -92,6 +92,5 @@ export function replyProgress(reply: ReplyWriter, stream: Stream, group: Consume
   else replyCounter(reply, lag);
 }
 
-// Scratch: what they hold means nothing between calls.
+// Scratch: what it holds means nothing between calls.
 const cursor = new EntryCursor();
-const text = new Uint8Array(ID_TEXT_BYTES);

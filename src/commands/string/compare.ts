@@ -2,7 +2,6 @@
  * Conditions on a key's string, by its bytes or by its digest, as SET takes them; DIGEST; and DELEX and Valkey's
  * DELIFEQ, which delete on such a condition and are propagated as DEL.
  */
-import { sameBytes } from '../../datastructs/move-bytes.js';
 import { xxh3 } from '../../datastructs/xxh3.js';
 import type { Database } from '../../keyspace/database.js';
 import { isString } from '../../keyspace/kinds.js';
@@ -94,7 +93,9 @@ export function isComparisonMet({ args, db }: Call, e: number, bits: number, i: 
     return wantsEqual === (digestOf(db, e) === args.text(i).toLowerCase());
   }
   db.open(e);
-  return wantsEqual === (db.len === len && sameBytes(db.buf, db.off, args.buf, args.off(i), len));
+  return (
+    wantsEqual === (db.len === len && args.view(i).compare(db.buf, db.off, db.off + len) === 0)
+  );
 }
 
 /** DELEX's entry; 0 if there is none that meets the condition. @throws ReplyError */

@@ -10,13 +10,12 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { copyBytes } from '../../datastructs/move-bytes.js';
 import { writeInteger } from '../../text/int64.js';
 
 /** Bytes of an ID as a key. */
 export const ID_KEY_BYTES = 16;
 /** Bytes of the longest ID's text. */
-export const ID_TEXT_BYTES = 41;
+const ID_TEXT_BYTES = 41;
 
 const WORD = 0x100000000;
 const WORD_MAX = 0xffffffff;
@@ -224,13 +223,11 @@ export class StreamId {
     return this;
   }
 
-  /** Writes the ID as text. @param bytes with room for ID_TEXT_BYTES @returns where it ends */
-  writeText(bytes: Uint8Array, at: number): number {
+  /** Writes the ID into ID_TEXT. @returns its length */
+  writeText(): number {
     const { msHigh, msLow } = this;
     if (msLow !== msText.low || msHigh !== msText.high) msText.set(msHigh, msLow);
-    const { bytes: digits, length } = msText;
-    copyBytes(digits, 0, length, bytes, at);
-    return writePart(bytes, at + length, this.seqHigh, this.seqLow);
+    return writePart(ID_TEXT, msText.length, this.seqHigh, this.seqLow);
   }
 
   toString(): string {
@@ -240,11 +237,13 @@ export class StreamId {
 
 const SAFE = SAFE_HIGH * WORD;
 
-/** The text of a millisecond with its dash: IDs that follow each other mostly have the same. */
+/** The text of the ID that was written last. Nobody else may write here. */
+export const ID_TEXT = new Uint8Array(ID_TEXT_BYTES);
+
+/** The millisecond that ID_TEXT begins with, and its dash: IDs that follow each other mostly have the same. */
 class MsText {
   high = DOUBLE_FIELD;
   low = DOUBLE_FIELD;
-  readonly bytes = new Uint8Array(ID_TEXT_BYTES);
   length = 0;
 
   constructor() {
@@ -254,8 +253,8 @@ class MsText {
   set(high: number, low: number): void {
     this.high = high;
     this.low = low;
-    this.length = writePart(this.bytes, 0, high, low);
-    this.bytes[this.length++] = DASH;
+    this.length = writePart(ID_TEXT, 0, high, low);
+    ID_TEXT[this.length++] = DASH;
   }
 }
 

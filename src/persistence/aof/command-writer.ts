@@ -10,7 +10,7 @@
  */
 import { copyBytes } from '../../datastructs/move-bytes.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
-import { ID_TEXT_BYTES, type StreamId } from '../../keyspace/stream/stream-id.js';
+import { ID_TEXT, type StreamId } from '../../keyspace/stream/stream-id.js';
 import { integerLength, writeInteger } from '../../text/int64.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 
@@ -36,8 +36,6 @@ function bulkOf(word: string): string {
 }
 
 export class CommandWriter {
-  private readonly text = new Uint8Array(ID_TEXT_BYTES);
-
   constructor(readonly out: ChunkWriter) {}
 
   /** Bytes that are ready. */
@@ -85,7 +83,7 @@ export class CommandWriter {
   }
 
   id(id: StreamId): void {
-    this.bulk(this.text, 0, id.writeText(this.text, 0));
+    this.bulk(ID_TEXT, 0, id.writeText());
   }
 }
 

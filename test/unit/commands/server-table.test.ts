@@ -89,7 +89,7 @@ describe('the command table', () => {
   });
 
   it('renames a command, which keeps its own name in reports', () => {
-    const renamed = new CommandTableImpl(coreCommands);
+    const renamed = new CommandTableImpl([...coreCommands, ...moduleCommands]);
     expect(renamed.rename('CONFIG', 'secret')).toBeUndefined();
     expect(renamed.byName('config')).toBeUndefined();
     expect(renamed.byName('SECRET')?.fullName).toBe('config');

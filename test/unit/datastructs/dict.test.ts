@@ -515,6 +515,9 @@ describe('a dict', () => {
       key.writeInt32LE(i);
       dict.insert(key, 0, 4, hasher.hash(key, 0, 4), 0, i);
     }
+    // Buckets from its growth.
+    while (dict.rehashAt >= 0) dict.rehashStep();
+    discarded.length = 0;
     const slabs = () => discarded.filter((array) => array.buffer.byteLength === SEGMENT_BYTES);
     while (dict.size > 0) dict.removeDense(1);
     // A segment is kept in reserve, and with it the buffer of both.

@@ -244,7 +244,7 @@ describe('a database', () => {
     model.set(0, 'a', 'x'.repeat(10_000), false);
     expect(db.objectBytes).toBe(10_000);
     db.resizeString(model.find(0, 'a'), 12_000);
-    expect(db.objectBytes).toBe(24_000);
+    expect(db.objectBytes).toBe(20_000);
     model.set(0, 'a', 'y'.repeat(5000), false);
     expect(db.objectBytes).toBe(5000);
     model.set(0, 'a', 'small', false);

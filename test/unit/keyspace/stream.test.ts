@@ -10,7 +10,7 @@ import { EntryCursor } from '../../../src/keyspace/stream/entry-cursor.js';
 import type { EntrySource } from '../../../src/keyspace/stream/macro-node.js';
 import { deliveries, setDeliveries } from '../../../src/keyspace/stream/pending.js';
 import { Stream } from '../../../src/keyspace/stream/stream.js';
-import { ID_KEY_BYTES, StreamId } from '../../../src/keyspace/stream/stream-id.js';
+import { ID_KEY_BYTES, ID_TEXT, StreamId } from '../../../src/keyspace/stream/stream-id.js';
 import { trimStream } from '../../../src/keyspace/stream/trim.js';
 
 interface Entry {
@@ -274,8 +274,7 @@ describe('an ID', () => {
         expect(up.toString()).toBe(idOf(a === MAX ? 0n : a + 1n).toString());
         expect(down.decrement()).toBe(a !== 0n);
         expect(down.toString()).toBe(idOf(a === 0n ? MAX : a - 1n).toString());
-        const text = Buffer.alloc(50);
-        expect(text.toString('latin1', 0, idOf(a).writeText(text, 0))).toBe(
+        expect(String.fromCharCode(...ID_TEXT.subarray(0, idOf(a).writeText()))).toBe(
           `${a >> 64n}-${a & (2n ** 64n - 1n)}`,
         );
       }),
