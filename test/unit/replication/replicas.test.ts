@@ -104,7 +104,8 @@ describe('a replica that comes back', () => {
     await other.ask(replica, 'PSYNC ? -1');
     await other.ask(replica, 'GET a');
     other.close();
-    expect(warnings).toEqual([
+    // The worker that saved for it is killed, and may have ended by now.
+    expect(warnings.filter((line) => !line.startsWith('Background saving terminated'))).toEqual([
       expect.stringMatching(/^Replica \S+ asks for synchronization but with a wrong offset$/),
       "== CRITICAL == This master is sending an error to its replica: 'ERR Replica can't interact with the " +
         "keyspace' after processing the command 'get'",
