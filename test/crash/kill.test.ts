@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, it } from 'vitest';
+import { childrenOf } from '../support/children.js';
 import type { Arg, RespClient } from '../support/resp-client.js';
 import { ask, showReply } from '../support/resp-client.js';
 import { seeded } from '../support/seeded.js';
@@ -210,16 +211,6 @@ it('every acknowledged write is there after a kill', async () => {
   console.log(`${KILLS} kills, ${written} commands acknowledged and found`);
   expect(written).toBeGreaterThan(KILLS * WRITERS);
 }, 1_200_000);
-
-/** Processes that a process has started. */
-function childrenOf(pid: number): number[] {
-  const own = `/proc/${pid}/task/${pid}/children`;
-  try {
-    return readFileSync(own, 'utf8').trim().split(' ').filter(Boolean).map(Number);
-  } catch {
-    return [];
-  }
-}
 
 /** Resolves when a worker has noticed that it is alone, and has ended. */
 async function isGone(pid: number): Promise<void> {

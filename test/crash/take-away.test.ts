@@ -5,15 +5,17 @@
  * The disk is taken by a limit on the size of files, descriptors by one on their number. prlimit sets
  * both for a process that runs, as any user.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { childrenOf } from '../support/children.js';
 import { Opened } from '../support/opened.js';
 import { findProgram, freePort } from '../support/programs.js';
 import { ask, type RespClient } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
+import { IO_THREADS } from '../support/threads.js';
 
 const PATIENCE = { timeout: 15_000, interval: 20 };
 const REFUSED = /^-MISCONF/;
@@ -104,7 +106,14 @@ class Rig {
 
   /** Sets a limit of the running server. */
   limit(what: 'nofile' | 'fsize', value: string): void {
-    execFileSync('prlimit', ['--pid', String(this.server.pid), `--${what}=${value}:`]);
+    const { pid } = this.server;
+    const words = (each: number) => ['--pid', String(each), `--${what}=${value}:`];
+    execFileSync('prlimit', words(pid));
+    if (IO_THREADS === 1) return;
+    // With threads, a shell has the next worker waiting from the start. Either may just be ending.
+    for (const shell of childrenOf(pid)) {
+      for (const each of [shell, ...childrenOf(shell)]) spawnSync('prlimit', words(each));
+    }
   }
 
   /** Whether a new client is served. */

@@ -86,7 +86,9 @@ describeWithRedis('respd beside a real redis-server', () => {
         debugArena: true,
         log,
       });
-      redis = await startRealRedis(Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]));
+      redis = await startRealRedis(
+        Object.entries({ ...LIMITS, ...THREADS }).flatMap(([k, v]) => [`--${k}`, `${v}`]),
+      );
     });
 
     afterEach(async () => {

@@ -8,7 +8,6 @@
  */
 
 import type { CommandGroup } from '../../src/server/api/declaration.js';
-import { IO_THREADS } from '../support/threads.js';
 import { COLLECTION_RULES } from './collection-rules.js';
 import {
   type Agreement,
@@ -97,8 +96,7 @@ const DIRECTIVES = [
   ...CHANGED_DIRECTIVES,
   'hash-max-ziplist-entries',
   'databases',
-  // Only respd is given threads.
-  IO_THREADS > 1 ? 'io-threads-do-reads' : 'io-threads',
+  'io-threads',
   'nosuchdirective',
   'MAXMEMORY-SAMPLES',
 ];
