@@ -7,13 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { defineConfig } from 'rolldown';
-import {
-  chunkFrom,
-  constantImports,
-  fromCommonJs,
-  onDemand,
-  requiredBuiltins,
-} from './scripts/bundle-plugins.mjs';
+import { chunkFrom, constantImports, fromCommonJs, onDemand } from './scripts/bundle-plugins.mjs';
 
 const isPackage = (id) => !id.startsWith('.') && !isAbsolute(id);
 const PAGE = new URL('./src/web/page/', import.meta.url);
@@ -95,7 +89,7 @@ const entry = (name, source, fileOf = () => 'index.cjs') => ({
   input: { [name]: `build/${source}` },
   external: isPackage,
   platform: 'node',
-  plugins: [fromCommonJs(fileOf), requiredBuiltins, executable],
+  plugins: [fromCommonJs(fileOf), executable],
   output: { dir: 'dist', format: 'esm', cleanDir: false, comments: false },
 });
 

@@ -20,7 +20,9 @@ const REQUESTS = 40_000;
 const RUNS_PER_ROUND = 20;
 const DEPTH = 16;
 const NODES = 100;
-const BUS_SECONDS = 20;
+const SETTLE_SECONDS = 20;
+/** In 20 seconds, one collection of garbage or the compiler changes the figure by half. */
+const BUS_SECONDS = 80;
 
 /** @typedef {[what: string, figure: number, limit?: number]} Row */
 
@@ -116,7 +118,7 @@ async function bus() {
   const nodes = [await startNode(respdCommand())];
   while (nodes.length < NODES) nodes.push(await startNode(redisCommand()));
   await formCluster(nodes, NODES);
-  await sleep(BUS_SECONDS * 1000);
+  await sleep(SETTLE_SECONDS * 1000);
   const before = nodes.map(({ pid }) => cpuTimeNs(pid));
   await sleep(BUS_SECONDS * 1000);
   const [own, ...others] = nodes.map(

@@ -102,16 +102,6 @@ export function fromCommonJs(fileOf) {
   };
 }
 
-/** To `import` a part of Node.js asks for all its exports, and so loads what they need: Web Crypto, promises of files. */
-export const requiredBuiltins = {
-  name: 'required-builtins',
-  renderChunk: (code) =>
-    code.replace(
-      /^import (\{[\w, ]+\}) from "(node:(?!module)\w+)";$/gm,
-      'const $1 = createRequire(import.meta.url)("$2");',
-    ),
-};
-
 function chunksOf(bundle) {
   return Object.values(bundle).filter(({ type }) => type === 'chunk');
 }
