@@ -10,7 +10,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { Script } from 'node:vm';
-import { release } from '../datastructs/release.js';
 
 const HEAD = '(function (exports, require, module, __filename, __dirname) {';
 const DIGEST_BYTES = 20;
@@ -30,8 +29,6 @@ export function loadCached(file: string): boolean {
   const bytecode = cache.subarray(DIGEST_BYTES);
   const fits = digestOf(source, bytecode).equals(cache.subarray(0, DIGEST_BYTES));
   if (fits) load(file, source, bytecode);
-  release(cache);
-  release(source);
   return fits;
 }
 
@@ -51,7 +48,6 @@ function load(filename: string, source: Buffer, cachedData: Buffer | undefined):
   // Joined as bytes: as strings, it would be in memory twice.
   const code = Buffer.concat([Buffer.from(HEAD), source, Buffer.from('\n})')]);
   const script = new Script(code.toString('latin1'), { filename, cachedData });
-  release(code);
   const require = createRequire(filename);
   const module = new Module(filename);
   require.cache[filename] = module;

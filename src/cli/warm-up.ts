@@ -6,13 +6,11 @@
  * the event loop of 10 ms and more. Here a second server, without sockets or data of note, is sent
  * the common commands through a stream in memory, a pipeline per turn, has keys expire and snapshots
  * taken that go nowhere, until the shared code is compiled. Clients that come meanwhile wait a
- * millisecond at most, and three once: the first thread that is started loads parts of Node.js.
- * Otherwise they would wait for that when the first big collection is deleted (release-thread.ts).
+ * millisecond at most.
  */
 import { Duplex, Writable } from 'node:stream';
 import { Server } from '../app/server.js';
-import { RELEASE_MIN, release } from '../datastructs/release.js';
-import { ReleaseThread } from '../datastructs/release-thread.js';
+import { beginCollection } from '../datastructs/collector-release.js';
 import { FrameKind } from '../persistence/snapshot/frames.js';
 import type { WorkerEvents, WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { setImmediate, setTimeout } from '../platform/timers.js';
@@ -58,7 +56,6 @@ export function warmUp(workingDirectory: string): Promise<void> {
 }
 
 function run(workingDirectory: string, done: () => void): void {
-  release(new Int32Array(RELEASE_MIN)); // its first call loads parts of Node
   // A configuration of its own: a CONFIG SET is for the real server alone.
   const config = new Config({ workingDirectory, directories: nodeFiles() });
   // Its folder is the real server's: it must never save by itself.
@@ -72,8 +69,7 @@ function run(workingDirectory: string, done: () => void): void {
     if (sent === PIPELINES || performance.now() > end) {
       // Compiled code keeps this server from the garbage collector.
       stream.push(request(['FLUSHDB']));
-      setImmediate(() => free(server, done));
-      startThread();
+      setImmediate(() => void free(server).then(done));
       return;
     }
     stream.push(pipeline(sent++));
@@ -83,17 +79,11 @@ function run(workingDirectory: string, done: () => void): void {
   setImmediate(next);
 }
 
-/** Gives its memory back, a piece in each turn. */
-function free(server: Server, done: () => void): void {
-  if (server.keyspace.databases[0]!.trim()) setImmediate(() => free(server, done));
-  else void server.stop().then(done);
-}
-
-/** It ends as soon as it has come up. */
-function startThread(): void {
-  const thread = new ReleaseThread();
-  thread.start();
-  thread.stop();
+/** Leaves its memory to the collector. */
+async function free(server: Server): Promise<void> {
+  while (server.keyspace.databases[0]!.trim(() => {}));
+  await server.stop();
+  beginCollection();
 }
 
 function pipeline(round: number): Buffer {

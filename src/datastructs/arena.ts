@@ -342,6 +342,7 @@ export class Arena {
 
   /** All memory, for whoever throws the arena away as a whole; it can't be used after that. */
   takeMemory(): Uint8Array[] {
+    this.words.length = 0;
     return this.bytes.splice(0);
   }
 

@@ -537,7 +537,12 @@ export class Dict {
 
   /** Its tables, for whoever throws the dict away as a whole; it can't be used after that. */
   takeMemory(): Int32Array[] {
-    return [this.table, this.table1, ...this.entries.splice(0).filter(beginsSlab)];
+    const memory = [this.table, this.table1, ...this.entries.splice(0).filter(beginsSlab)];
+    // Who still refers to the dict must not keep them from the collector.
+    this.table = NO_TABLE;
+    this.table1 = NO_TABLE;
+    this.buf = NO_BYTES;
+    return memory;
   }
 
   /** Has all blocks moved to another arena, and freed in the one they were in. */

@@ -12,10 +12,8 @@
  *     (now of length 0)
  *
  * A thread of Node.js takes 30 ms to start, of which the event loop pays about 1 ms, 3 ms the first
- * time, and 7 MiB. So who owns one starts it while there is much that may have to go at once, before it
- * does (see keyspace/maintenance.ts); and the first long array that comes without one starts it, and
- * waits until it is up. Short ones are released on the spot meanwhile; where the system lets no thread
- * start, all are.
+ * time, and 7 MiB. So the first long array starts it, and waits until it is up. Short ones are released
+ * on the spot meanwhile; where the system lets no thread start, all are.
  */
 import { Worker } from 'node:worker_threads';
 import { IS_NODE } from '../platform/runtime.js';
@@ -107,8 +105,6 @@ export class ReleaseThread {
   private setUp(worker: Worker): void {
     if (worker !== this.worker) return;
     this.isUp = true;
-    // The first time takes longer.
-    this.handOver(new ArrayBuffer(RELEASE_MIN));
     for (const array of this.waiting.splice(0)) this.release(array);
   }
 

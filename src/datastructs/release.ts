@@ -9,6 +9,8 @@
  * JavaScript has no way to say "free this", but it has one to give an ArrayBuffer away: the
  * transfer list of `postMessage`. The receiver here is a port that is closed, so the message, and
  * the memory that now belongs to it, ends within the call. The array is detached: its length is 0.
+ *
+ * The first call slows all code down for good: see collector-release.ts.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 

@@ -681,6 +681,7 @@ export class Database {
   trim(give: (array: BigArray) => void = release): boolean {
     const piece = this.discarded.pop();
     if (piece !== undefined) {
+      this.buf = EMPTY; // it may be this one, and would keep it from the collector
       give(piece);
       return true;
     }

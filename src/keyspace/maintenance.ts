@@ -4,13 +4,13 @@
  *  - bucket tables that are mostly empty begin to shrink;
  *  - a table that is growing or shrinking is moved on, so that an idle database does not keep two
  *    (Redis: activerehashing, 1 ms of every 100);
- *  - memory that flushing, deleting or expiring has left goes back to the operating system: through
- *    a thread, or directly what is too little to hold the event loop up. The thread is started while
- *    there is much data, or when it is needed.
+ *  - memory that flushing, deleting or expiring has left goes back to the operating system: by the
+ *    garbage collector, or, once that was too much, through a thread that is started when it is needed.
  *
  * No call takes much longer than its limit. Databases have their turns one after the
  * other.
  */
+import { CollectorRelease } from '../datastructs/collector-release.js';
 import type { BigArray } from '../datastructs/release.js';
 import { ReleaseThread } from '../datastructs/release-thread.js';
 import type { Keyspace } from './keyspace.js';
@@ -18,9 +18,7 @@ import type { Keyspace } from './keyspace.js';
 const MAX_MICROS = 1000;
 /** Of these, for giving back: some pieces handed to the thread, or one of 8 MiB at most. */
 const TRIM_MICROS = 250;
-/** From so many bytes of data on there is a thread in any case: 7 MiB more are little then … */
-const THREAD_FROM_BYTES = 128 * 1024 * 1024;
-/** … and it goes when there are fewer than these and it has had nothing to do for so many calls. */
+/** The thread goes when there are fewer bytes of data, and it has had nothing to do for so many calls. */
 const THREAD_UNTIL_BYTES = 64 * 1024 * 1024;
 const THREAD_IDLE_CALLS = 100;
 /** Databases looked at per call for shrinking and trimming (Redis: CRON_DBS_PER_CALL). */
@@ -36,7 +34,9 @@ export interface MaintenanceOptions {
 export class Maintenance {
   private at = 0;
   private rehashAt = 0;
-  private readonly give = (array: BigArray) => this.thread.release(array);
+  private readonly give = (array: BigArray) => {
+    if (!this.collector.takes(array)) this.thread.release(array);
+  };
   /** Calls since there was much data, or something to give back. */
   private idleCalls = 0;
 
@@ -44,6 +44,7 @@ export class Maintenance {
     private readonly keyspace: Keyspace,
     private readonly options: MaintenanceOptions,
     private readonly thread = new ReleaseThread(),
+    private readonly collector = new CollectorRelease(),
   ) {}
 
   /** To be called by the cron. */
@@ -51,6 +52,7 @@ export class Maintenance {
     const { databases } = this.keyspace;
     const count = Math.min(DATABASES_PER_CALL, databases.length);
     this.tendThread();
+    this.collector.tick();
     const start = this.options.micros();
     const end = start + TRIM_MICROS;
     let isLate = false;
@@ -71,11 +73,8 @@ export class Maintenance {
   }
 
   private tendThread(): void {
-    const { thread } = this;
-    const bytes = this.keyspace.capacityBytes;
-    if (bytes >= THREAD_FROM_BYTES) thread.start();
-    if (bytes >= THREAD_UNTIL_BYTES) this.idleCalls = 0;
-    else if (++this.idleCalls > THREAD_IDLE_CALLS) thread.stop();
+    if (this.keyspace.capacityBytes >= THREAD_UNTIL_BYTES) this.idleCalls = 0;
+    else if (++this.idleCalls > THREAD_IDLE_CALLS) this.thread.stop();
   }
 
   /** Moves one database's table on: the first that needs it. @param end when to stop, in microseconds */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ALLOWANCE_BYTES, CollectorRelease } from '../../../src/datastructs/collector-release.js';
 import { type BigArray, release } from '../../../src/datastructs/release.js';
 import { ReleaseThread } from '../../../src/datastructs/release-thread.js';
 import type { Database } from '../../../src/keyspace/database.js';
@@ -26,15 +27,10 @@ const MIB = 1024 * 1024;
 
 /** A thread that only notes what it is told. */
 class NotingThread extends ReleaseThread {
-  starts = 0;
   stops = 0;
   released = 0;
   /** Whether it has yet to come up, as a test would have it. */
   starting = false;
-
-  override start(): void {
-    this.starts++;
-  }
 
   override stop(): void {
     this.stops++;
@@ -50,12 +46,15 @@ class NotingThread extends ReleaseThread {
   }
 }
 
+/** The collector has had its share: all goes to the thread. */
 function setup(databases = 2, rehashes = true) {
   const keyspace = new Keyspace({ databases, random: Math.random });
   let micros = 0;
   const thread = new NotingThread();
   const options = { micros: () => (micros += 10), rehashes: () => rehashes };
-  return { keyspace, maintenance: new Maintenance(keyspace, options, thread), thread };
+  const collector = new CollectorRelease();
+  collector.takes(new Uint8Array(ALLOWANCE_BYTES + 1));
+  return { keyspace, maintenance: new Maintenance(keyspace, options, thread, collector), thread };
 }
 
 describe('maintenance', () => {
@@ -173,20 +172,16 @@ describe('maintenance', () => {
     expect(db.discardedPieces).toBe(0);
   });
 
-  it('has a thread that gives memory back while there is much of it', () => {
+  it('keeps its thread while there is much data, and for a while after', () => {
     const { keyspace, maintenance, thread } = setup();
     const db = keyspace.databases[0]!;
     const value = new Uint8Array(4 * MIB);
     for (let i = 0; i < 40; i++) {
       const key = Buffer.from(`key:${i}`);
-      if (i === 20) {
-        maintenance.run();
-        expect(thread.starts).toBe(0);
-      }
       db.addString(key, 0, key.length, 0, value, 0, value.length);
     }
-    maintenance.run();
-    expect(thread.starts).toBe(1);
+    for (let i = 0; i < 200; i++) maintenance.run();
+    expect(thread.stops).toBe(0);
     removeAll(db, 0, 40);
     for (let i = 0; i < 50; i++) maintenance.run();
     expect(thread.released).toBe(40);
