@@ -43,7 +43,7 @@ export interface AdviceParts {
 
 export class ConfigAdvice {
   /** What was said last of who may come in: it is not said again. */
-  private saidOfAccess: string | undefined;
+  private saidOfAccess: string | undefined = undefined;
 
   constructor(private readonly parts: AdviceParts) {
     const { config } = parts;

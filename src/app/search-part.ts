@@ -15,7 +15,7 @@ type Parts = Pick<ServerApi, 'clock' | 'keyspace' | 'log'> & { readonly propagat
 const MODULES = ['ft_index0', 'scdtype00'];
 
 export class SearchPart implements ServerPart, ModuleDataOwner {
-  private made: Search | undefined;
+  private made: Search | undefined = undefined;
 
   constructor(
     private readonly parts: Parts,

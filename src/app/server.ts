@@ -141,7 +141,7 @@ export class Server implements ServerApi {
   private readonly onStopped: (exitCode: number) => void;
   /** What the server is made of, in the order in which the cron looks after it. */
   private readonly parts: readonly ServerPart[];
-  private stopping: Promise<void> | undefined;
+  private stopping: Promise<void> | undefined = undefined;
 
   constructor(options: ServerOptions) {
     const { config, clock, log } = options;

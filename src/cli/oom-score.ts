@@ -17,7 +17,7 @@ const WORKER = 2;
 
 export class OomScore {
   /** The process's own value; undefined while it is in force. */
-  private own: number | undefined;
+  private own: number | undefined = undefined;
 
   constructor(
     private readonly config: Config,

@@ -46,9 +46,9 @@ export class Cluster implements ClusterApi, ServerPart {
   private readonly role: NodeRole;
   private readonly store: NodesStore;
   private readonly explainer: Explainer;
-  private firstSync: FirstSync | undefined;
+  private firstSync: FirstSync | undefined = undefined;
   /** Of the next tick; undefined: it has not begun, or has stopped. */
-  private timer: TimerHandle | undefined;
+  private timer: TimerHandle | undefined = undefined;
   /** Whether clients may wait here for what is elsewhere by now. */
   private hasNewRoutes = false;
   /** Whether an admin is about to be answered: what was changed has to be on the disk first. */

@@ -10,11 +10,11 @@ import type { ServerFacts } from './state/outside.js';
 const DATE_TOLERANCE_MS = 100;
 
 export class NodeRole implements ServerFacts {
-  private master: ClusterNode | undefined;
+  private master: ClusterNode | undefined = undefined;
   /** Since when it follows that master, by the monotonic clock. */
   private followedMs = 0;
   /** When it last heard from an earlier master of the same shard, or from this one at another address. */
-  private seenBeforeMs: number | undefined;
+  private seenBeforeMs: number | undefined = undefined;
   /** The shard that the data are of. */
   private dataShard = '';
   /** The date minus the monotonic clock. */

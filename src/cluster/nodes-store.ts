@@ -24,7 +24,7 @@ const MYSELF = /^\s*\S+\s+\S+\s+\S*myself/m;
 
 export class NodesStore {
   /** Why the last write has failed; undefined: it has not. */
-  failure: string | undefined;
+  failure: string | undefined = undefined;
   private isStale = false;
   private hasLock = false;
   private readonly path: string;

@@ -22,7 +22,7 @@ export class Routes implements SlotRoutes {
   readonly router: SlotRouter;
   validUntilMs = Number.POSITIVE_INFINITY;
   /** Given by `update` before any command runs: what runs commands is made before the cluster. */
-  private view!: ClusterView;
+  private view: ClusterView = undefined!;
   /** By who has asked for it. */
   private readonly held = new Map<object, Hold>();
 

@@ -489,7 +489,7 @@ const EMPTY = new Uint8Array(0);
  */
 export class NodeView implements ByteStore {
   readonly range = new ByteRange();
-  private nodes!: QuicklistNodes;
+  private nodes: QuicklistNodes = undefined!;
   private node = 0;
   private unpacked = EMPTY;
 

@@ -36,7 +36,7 @@ export class RaxIterator {
   private version = 0;
   private readonly view = new NodeView();
 
-  private rax!: Rax;
+  private rax: Rax = undefined!;
 
   /** Looks at a tree, and stands nowhere in it as yet. */
   attach(rax: Rax): this {

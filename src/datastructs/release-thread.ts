@@ -45,7 +45,7 @@ const LIMITS = { maxYoungGenerationSizeMb: 1, maxOldGenerationSizeMb: 8 };
 export class ReleaseThread {
   /** Whether arrays go to it: some time after its start. */
   isUp = false;
-  private worker: Worker | undefined;
+  private worker: Worker | undefined = undefined;
   /** What it does rests on the insides of Node.js. */
   private hasFailed = !IS_NODE;
   /** Arrays that came before it was up. */

@@ -8,7 +8,7 @@ import type { Database } from './database.js';
 
 export class InlineValue implements ByteStore {
   readonly range = new ByteRange();
-  private db!: Database;
+  private db: Database = undefined!;
   private entry = 0;
   private skip = 0;
 

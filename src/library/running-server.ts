@@ -35,7 +35,7 @@ const PATIENCE_MS = 4000;
 export class RunningServer implements RespdServer {
   private readonly server: Server;
   private readonly interception: Interception;
-  private ownDirect: DirectCommands | undefined;
+  private ownDirect: DirectCommands | undefined = undefined;
 
   constructor(private readonly open: OpenServer) {
     this.server = open.server;

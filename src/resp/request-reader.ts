@@ -85,7 +85,7 @@ export class RequestReader {
   /** … and how many the unfinished request will take at least; 0: unknown. */
   room = 0;
   /** Set when the bytes at `consumed` break the protocol: the text of the error reply. */
-  error: string | undefined;
+  error: string | undefined = undefined;
   /** What the last parse read from: the caller's buffer, or a copy for quoted inline words. */
   buf: Buffer = Buffer.alloc(0);
 

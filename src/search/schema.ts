@@ -52,7 +52,7 @@ export class FieldSpec {
   separator = '';
   isCaseSensitive = false;
   isSpherical = true;
-  vector: VectorSpec | undefined;
+  vector: VectorSpec | undefined = undefined;
 
   /** @param path the field of a hash, or a JSONPath */
   constructor(
@@ -67,16 +67,16 @@ export class Definition {
   prefixes = [''];
   fields: FieldSpec[] = [];
   options = new Set<IndexOption>();
-  filter: string | undefined;
+  filter: string | undefined = undefined;
   language = 'english';
-  languageField: string | undefined;
+  languageField: string | undefined = undefined;
   score = 1;
-  scoreField: string | undefined;
-  payloadField: string | undefined;
+  scoreField: string | undefined = undefined;
+  payloadField: string | undefined = undefined;
   /** After so long without use it goes, with its documents. 0: never. */
   temporaryMs = 0;
   indexesAll = false;
-  stopWords: Set<string> | undefined;
+  stopWords: Set<string> | undefined = undefined;
   /** The groups of each word. */
   readonly synonyms = new Map<string, Set<string>>();
   aliases = new Set<string>();

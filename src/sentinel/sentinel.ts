@@ -34,7 +34,7 @@ export class Sentinel implements ServerPart {
   readonly state: SentinelState;
   readonly scripts: ScriptQueue;
   readonly store: ConfigStore;
-  private timer: TimerHandle | undefined;
+  private timer: TimerHandle | undefined = undefined;
   private isStopped = false;
 
   constructor(private readonly parts: SentinelParts) {

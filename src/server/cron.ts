@@ -21,7 +21,7 @@ export class Cron {
   /** Runs so far. */
   runs = 0;
   private readonly tasks: Task[] = [];
-  private timer: TimerHandle | undefined;
+  private timer: TimerHandle | undefined = undefined;
 
   /**
    * @param stats where the time that it takes is counted

@@ -3,9 +3,9 @@ import { Duplex } from 'node:stream';
 
 class End extends Duplex {
   /** The other end. */
-  peer!: End;
+  peer: End = undefined!;
   /** Called once the other end takes more. */
-  private onDrained: (() => void) | undefined;
+  private onDrained: (() => void) | undefined = undefined;
 
   override _read(): void {
     const { onDrained } = this;

@@ -52,8 +52,8 @@ export interface HistoryParts {
 
 export class History {
   private readonly moments: Moment[] = [];
-  private before: Totals | undefined;
-  private timer: NodeJS.Timeout | undefined;
+  private before: Totals | undefined = undefined;
+  private timer: NodeJS.Timeout | undefined = undefined;
 
   constructor(private readonly parts: HistoryParts) {}
 

@@ -14,7 +14,7 @@ export interface WebFaceOptions {
 }
 
 export class WebFace {
-  private web: WebServer | undefined;
+  private web: WebServer | undefined = undefined;
 
   constructor(
     private readonly server: Server,

@@ -15,7 +15,7 @@ const REDIRECTION = /^(MOVED|ASK) \d+ (.*):(\d+)$/;
 const MAX_REDIRECTIONS = 16;
 
 export class Session {
-  private link: Link | undefined;
+  private link: Link | undefined = undefined;
   private isInTransaction = false;
   /** What a new connection is sent first, by the command's name. */
   private readonly greetings = new Map<string, readonly Argument[]>();

@@ -24,8 +24,8 @@ export class BusConnection implements BusLink {
   /** When its last whole packet came, by the monotonic clock. */
   heardMs: number;
   /** What this node has dialled. */
-  dialled: Duplex | undefined;
-  private transport: Transport | undefined;
+  dialled: Duplex | undefined = undefined;
+  private transport: Transport | undefined = undefined;
   private readonly reader = new PacketReader();
 
   constructor(

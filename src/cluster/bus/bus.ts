@@ -41,7 +41,7 @@ export class Bus implements ConnectionEvents {
   /** Connections that were ended since too much waited to be sent. */
   overLimit = 0;
   /** DEBUG DROP-CLUSTER-PACKET-FILTER: packets of this type are lost. */
-  dropped: PacketType | undefined;
+  dropped: PacketType | undefined = undefined;
   private readonly rare = new RareLine();
   /** A packet that goes to all is encoded once. */
   private readonly encoded = new WeakMap<Packet, Buffer>();

@@ -6,7 +6,7 @@ import { slotsText } from './slots-text.js';
 
 export class ImportRequest extends Move {
   readonly operation = 'IMPORT';
-  private link: RespClient | undefined;
+  private link: RespClient | undefined = undefined;
 
   start(): void {
     const { name, source, target } = this.plan;

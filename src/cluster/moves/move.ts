@@ -31,7 +31,7 @@ export abstract class Move {
   private readonly createdMs: number;
   private updatedMs: number;
   /** When commands for the slots began to wait, Unix ms. */
-  private pausedAtMs: number | undefined;
+  private pausedAtMs: number | undefined = undefined;
   private readonly dict: Dict;
 
   constructor(

@@ -28,12 +28,12 @@ const WINDOW_BYTES = 256 * 1024;
 
 export class SlotExport extends Move {
   readonly operation = 'EXPORT';
-  private link: RespClient | undefined;
+  private link: RespClient | undefined = undefined;
   private readonly stream = new SlotStream(this.parts, this.slots, () => this.runSoon());
   /** What the target echoes when it has come to a question; no key holds it. */
   private readonly token = Buffer.from(this.parts.randomHex(20));
   /** Takes the answer to the question that is under way. */
-  private onAnswer: ((reply: Reply) => void) | undefined;
+  private onAnswer: ((reply: Reply) => void) | undefined = undefined;
   private lastReply: Reply = null;
   private targetHasReplicas = false;
   private isScheduled = false;

@@ -23,7 +23,7 @@ const STEP_BYTES = 16 * 1024;
 export class SlotStream implements PropagationSink {
   readonly target = PropagateTo.Replicas;
   /** The slot of which a part is copied: it must not change. */
-  halfCopied: number | undefined;
+  halfCopied: number | undefined = undefined;
   private readonly out = new ChunkWriter(false);
   /** Other commands stand apart until a slot is whole: a slice may end in the middle of a command. */
   private readonly others = new ChunkWriter(false);

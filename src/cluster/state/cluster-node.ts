@@ -31,7 +31,7 @@ export class ClusterNode {
   hostname = '';
   nodeName = '';
   /** A replica's master, once it is known. */
-  master: ClusterNode | undefined;
+  master: ClusterNode | undefined = undefined;
   readonly replicas = new Set<ClusterNode>();
   /** Its own; a replica's is its master's. */
   configEpoch = 0;
@@ -52,12 +52,12 @@ export class ClusterNode {
   /** This node's last vote for one of its replicas, and its epoch at that time. */
   vote:
     | { readonly candidate: ClusterNode; readonly atMs: number; readonly epoch: number }
-    | undefined;
+    | undefined = undefined;
   /** Since when it is a master without working replicas that used to have one. */
   orphanedMs = 0;
   /** The link to it, and the one that it has opened. */
-  link: BusLink | undefined;
-  inbound: BusLink | undefined;
+  link: BusLink | undefined = undefined;
+  inbound: BusLink | undefined = undefined;
   /** Whether the last link was begun to its host name, and when one was. */
   isDialedByName = false;
   nameDialedMs = 0;

@@ -36,7 +36,7 @@ interface Attempt {
 }
 
 export class Election {
-  private attempt: Attempt | undefined;
+  private attempt: Attempt | undefined = undefined;
   private reason = '';
   private reasonMs = 0;
 

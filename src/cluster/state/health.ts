@@ -18,10 +18,10 @@ const OUT_OF_TOUCH = 1.25;
 const UNANSWERED = 0.25;
 
 export class Health {
-  private firstLookMs: number | undefined;
+  private firstLookMs: number | undefined = undefined;
   private minorityMs = Number.NEGATIVE_INFINITY;
   /** Since when this master waits for most masters to answer again. */
-  private doubtedMs: number | undefined;
+  private doubtedMs: number | undefined = undefined;
 
   constructor(private readonly view: ClusterView) {}
 

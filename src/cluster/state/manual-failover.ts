@@ -17,9 +17,9 @@ export class ManualFailover {
   /** When it is given up; 0: there is none. */
   private endMs = 0;
   /** As a master: the replica that takes over. */
-  private successor: ClusterNode | undefined;
+  private successor: ClusterNode | undefined = undefined;
   /** As a replica: how far the master had come when its clients were paused. */
-  private masterOffset: number | undefined;
+  private masterOffset: number | undefined = undefined;
   /** … and whether this replica has come as far. */
   private isReady = false;
   private areWritesPaused = false;

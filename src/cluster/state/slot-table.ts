@@ -29,7 +29,7 @@ export class SlotTable {
   private holders: readonly ClusterNode[] = [];
   /** Their slots as ranges, until they change: each save names them. */
   private readonly ranges = new Map<ClusterNode, readonly SlotRange[]>();
-  private index: (ClusterNode | undefined)[] | undefined;
+  private index: (ClusterNode | undefined)[] | undefined = undefined;
 
   /** The owner of each slot, for who asks at each request. It is made at the first use, and kept up. */
   get owners(): readonly (ClusterNode | undefined)[] {

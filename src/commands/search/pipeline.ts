@@ -45,11 +45,11 @@ export class Pipeline {
   /** Whether `total` must be right even where a page ends early. */
   countsAll = false;
   /** Rows that have reached the last arrangement, if that is the last step that drops any. */
-  total: { rows: number } | undefined;
+  total: { rows: number } | undefined = undefined;
   private readonly steps: (() => void)[] = [];
-  private arrangement: Arrangement | undefined;
+  private arrangement: Arrangement | undefined = undefined;
   // While it is put together.
-  private rows!: Rows;
+  private rows: Rows = undefined!;
   private known = new Set<string>();
   private isGrouped = false;
   private hasAllFields = false;

@@ -24,10 +24,10 @@ export class SearchCommand {
     payloads: false,
     sortKeys: false,
   };
-  private wanted: Wanted[] | undefined;
-  private sortBy: { name: string; direction: number } | undefined;
-  private highlight: { fields?: string[]; tags: string[] } | undefined;
-  private summary: (Summary & { fields?: string[] }) | undefined;
+  private wanted: Wanted[] | undefined = undefined;
+  private sortBy: { name: string; direction: number } | undefined = undefined;
+  private highlight: { fields?: string[]; tags: string[] } | undefined = undefined;
+  private summary: (Summary & { fields?: string[] }) | undefined = undefined;
 
   constructor(private readonly request: Request) {
     const { tokens, index } = request;

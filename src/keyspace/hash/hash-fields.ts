@@ -64,7 +64,7 @@ export class HashFields {
 
   /** Of the encodings, the table; undefined: a listpack. */
   table: HashTable | undefined = undefined;
-  db!: Database;
+  db: Database = undefined!;
   /** The key's entry; 0 for a hash that has none yet. */
   entry = 0;
   kind: number = Kind.None;

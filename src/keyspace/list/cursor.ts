@@ -51,7 +51,7 @@ export class ListCursor {
   /** Elements from the one at hand to the node's end, right after `seek` or `nextNode`. */
   run = 0;
 
-  private db!: Database;
+  private db: Database = undefined!;
   private quicklist: Quicklist | undefined = undefined;
   private node = 0;
   /** The node that was changed, until it is left. */

@@ -22,7 +22,7 @@ export { ListEnd } from '../../datastructs/quicklist.js';
 export class List {
   /** Set while the list is a quicklist. */
   quicklist: Quicklist | undefined = undefined;
-  db!: Database;
+  db: Database = undefined!;
   entry = 0;
 
   // The element that `peek` found.

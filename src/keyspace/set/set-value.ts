@@ -36,7 +36,7 @@ export abstract class SetValue {
   /** Its hash, 0 if it is not known. */
   hash = 0;
 
-  protected db!: Database;
+  protected db: Database = undefined!;
   protected readonly intset: Intset;
   protected readonly listpack: Listpack;
   /** Index, position or entry of the current member; before the first: 0 (intset: -1). */

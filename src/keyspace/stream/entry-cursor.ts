@@ -51,7 +51,7 @@ export class EntryCursor {
   /** Going down: position of the lp-count of the entry before. */
   private before = 0;
 
-  private stream!: Stream;
+  private stream: Stream = undefined!;
 
   constructor() {
     this.lp = new Listpack(this.node);

@@ -34,7 +34,7 @@ export class NodeStore implements ByteStore {
   /** The node's key: the ID that its entries' IDs are relative to. */
   id: StreamId;
   private readonly ownId = new StreamId();
-  private stream!: NodeOwner;
+  private stream: NodeOwner = undefined!;
 
   constructor() {
     this.id = this.ownId;

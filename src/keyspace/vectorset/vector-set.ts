@@ -21,7 +21,7 @@ export class VectorSet extends ModuleValue {
   readonly typeName = 'vectorset';
   readonly version = 0;
   /** Tells it from other sets, in VINFO. Drawn when it is first asked for. */
-  uid: number | undefined;
+  uid: number | undefined = undefined;
 
   constructor(readonly elements: Elements) {
     super();

@@ -35,7 +35,7 @@ export class ZsetWriter {
   /** What is being changed. */
   zset: Zset;
 
-  private db!: Database;
+  private db: Database = undefined!;
   /** 0 while building. */
   private entry = 0;
   private readonly inline = new InlineValue();

@@ -16,14 +16,14 @@ export class Member implements RespdNode {
   port = 0;
   /** All ports at which others reach it; 0: it has none of that kind. */
   ports = { port: 0, tlsPort: 0, busPort: 0 };
-  server!: RunningServer;
+  server: RunningServer = undefined!;
   /** Holds its clients while it is paused. */
-  pause: Fault | undefined;
+  pause: Fault | undefined = undefined;
   /** The nodes that it is cut off from. */
   readonly unreachable = new Set<Member>();
-  private open!: OpenServer;
+  private open: OpenServer = undefined!;
   /** Of a master that was killed. A replica gets its master's. */
-  private data: DataCopy | undefined;
+  private data: DataCopy | undefined = undefined;
 
   constructor(
     private options: StartOptions,

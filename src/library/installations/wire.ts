@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
 export class Wire extends Duplex {
-  private socket: Duplex | undefined;
+  private socket: Duplex | undefined = undefined;
   /** What has happened at one end, and not reached the other. */
   private readonly held: (() => void)[] = [];
 

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 /** @param connect undefined: the server has ended */
 export function connectorTo(connect: () => Duplex | undefined): new () => object {
   return class {
-    private stream: Duplex | undefined;
+    private stream: Duplex | undefined = undefined;
 
     async connect(): Promise<Duplex> {
       this.stream = connect();

@@ -23,7 +23,7 @@ const GREETINGS =
 
 export class Interception {
   private readonly rules = new Set<Rule>();
-  private recorded: string[][] | undefined;
+  private recorded: string[][] | undefined = undefined;
 
   constructor(private readonly server: Server) {}
 

@@ -18,7 +18,7 @@ const KEPT_BYTES = 256 * 1024;
 
 export class LoadContext {
   /** The database that values are made for. */
-  db!: Database;
+  db: Database = undefined!;
   /** Also look for members that are there twice (`sanitize-dump-payload`). */
   isDeep = false;
   /** Whether types and opcodes are those of Valkey 9. */

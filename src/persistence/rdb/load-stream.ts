@@ -41,8 +41,8 @@ const Stage = {
 export class StreamLoader implements ValueLoader {
   private stage = Stage.Begin;
   private readonly stream: Stream;
-  private group!: ConsumerGroup;
-  private consumer!: Consumer;
+  private group: ConsumerGroup = undefined!;
+  private consumer: Consumer = undefined!;
   /** Nodes, groups, consumers, pending entries still to come. */
   private nodes = 0;
   private groups = 0;

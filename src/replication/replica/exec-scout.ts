@@ -11,7 +11,7 @@ import { RequestProgress, RequestReader } from '../../resp/request-reader.js';
 
 export class ExecScout {
   /** What is wrong with the bytes behind the MULTI, if anything is. */
-  error: string | undefined;
+  error: string | undefined = undefined;
 
   private readonly reader = new RequestReader();
   private readonly progress = new RequestProgress();

@@ -31,8 +31,8 @@ export class LuaExecution implements Execution, Run {
   private result: LuaValue = undefined;
   private run: LuaRun | undefined = undefined;
   private isBegun = false;
-  private fn!: LuaFunction;
-  private args!: LuaValue[];
+  private fn: LuaFunction = undefined!;
+  private args: LuaValue[] = undefined!;
 
   constructor(
     private readonly lua: Lua,

@@ -53,7 +53,7 @@ class Open {
 
 export class ReplyMaker {
   private readonly open: Open[] = [];
-  private reply!: ReplyWriter;
+  private reply: ReplyWriter = undefined!;
   /** Whether the script has chosen RESP3. */
   private resp3 = false;
 

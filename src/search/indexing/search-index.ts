@@ -39,7 +39,7 @@ export class SearchIndex {
   readonly stopWords: ReadonlySet<string>;
   readonly source: Source;
   /** The walk over the keys that were there before; undefined when it is done. */
-  scan: { cursor: number; seen: number } | undefined;
+  scan: { cursor: number; seen: number } | undefined = undefined;
   // Sums over the documents.
   length = 0;
   records = 0;
@@ -52,7 +52,7 @@ export class SearchIndex {
   uses = 0;
   readonly dialects = new Set<number>();
   private readonly byName = new Map<string, Field>();
-  private readonly filter: Expression | undefined;
+  private readonly filter: Expression | undefined = undefined;
 
   /** @param usedMs by the monotonic clock @param hasRoom whether the heap can take another document */
   constructor(

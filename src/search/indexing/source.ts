@@ -86,7 +86,7 @@ export function jsonPathOf(path: string): JsonPath | undefined {
 
 export class JsonSource implements Source {
   private readonly pathOf = remembered(jsonPathOf);
-  private document!: JsonDocument;
+  private document: JsonDocument = undefined!;
 
   open(db: Database, e: number): boolean {
     const value = db.kind(e) === Kind.Module ? db.objectOf(e) : undefined;

@@ -46,12 +46,12 @@ export class QueryOptions {
   readonly params = new Map<string, string>();
   isVerbatim = false;
   keepsStopWords = false;
-  language: string | undefined;
+  language: string | undefined = undefined;
   slop = -1;
   inOrder = false;
   scorer = 'BM25STD';
   expander = 'DEFAULT';
-  payload: string | undefined;
+  payload: string | undefined = undefined;
 
   constructor(
     public dialect: number,

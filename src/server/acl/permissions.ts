@@ -56,7 +56,7 @@ export class Permissions {
   deniedArg = 0;
   private readonly plans: (KeyPlan | undefined)[] = [];
   /** Keys that were found the general way for the command that is being checked. */
-  private positions: readonly KeyPosition[] | undefined;
+  private positions: readonly KeyPosition[] | undefined = undefined;
 
   /** Whether the user may run this in database `db`. Else `reason` and `deniedArg` say why not. */
   allows(user: User, command: Command, args: Args, db: number): boolean {

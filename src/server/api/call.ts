@@ -33,11 +33,11 @@ import { type Command, CommandBit } from './command-table.js';
 import type { ServerApi } from './server.js';
 
 export class Call {
-  args!: Args;
-  client!: Client;
-  command!: Command;
+  args: Args = undefined!;
+  client: Client = undefined!;
+  command: Command = undefined!;
   /** The client's selected database. */
-  db!: Database;
+  db: Database = undefined!;
   /** Unix ms, the same for the whole command. */
   now = DOUBLE_FIELD;
   /**
@@ -56,7 +56,7 @@ export class Call {
   /** Whether what is due stays: a log is replayed, and its own deletions follow. */
   keepsDue = false;
   /** What to propagate instead of the request itself; undefined: the request. */
-  rewritten: (string | Uint8Array)[][] | undefined;
+  rewritten: (string | Uint8Array)[][] | undefined = undefined;
 
   constructor(
     readonly server: ServerApi,

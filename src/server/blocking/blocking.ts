@@ -125,7 +125,7 @@ export class Blocking implements BlockingApi {
   private readonly paused = new Set<Queue>();
   private isServing = false;
   /** Whose command is being run again. */
-  private running: KeyWaiting | undefined;
+  private running: KeyWaiting | undefined = undefined;
   private readonly onReady = (queue: Queue) => {
     this.ready.push(queue);
     this.parts.turn.schedule();

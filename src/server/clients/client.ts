@@ -132,7 +132,7 @@ export class ClientImpl implements Client {
   totalBytesIn = DOUBLE_FIELD;
   totalBytesOut = DOUBLE_FIELD;
   totalRequests = DOUBLE_FIELD;
-  blockedBy: BlockReason | undefined;
+  blockedBy: BlockReason | undefined = undefined;
   prepared: Client['prepared'] = undefined;
   subscriptions: ClientSubscriptions | undefined = undefined;
   /** Set by CLIENT TRACKING. */
@@ -177,7 +177,7 @@ export class ClientImpl implements Client {
    */
   private replyPeak = 0;
   private replyPeakMs = 0;
-  private deadline: Deadline | undefined;
+  private deadline: Deadline | undefined = undefined;
 
   constructor(
     readonly transport: Transport,

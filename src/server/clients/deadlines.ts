@@ -26,7 +26,7 @@ export class Deadline {
 
 export class Deadlines {
   private readonly heap: Deadline[] = [];
-  private timer: TimerHandle | undefined;
+  private timer: TimerHandle | undefined = undefined;
   /** What the timer is set to. */
   private timerMs = Number.POSITIVE_INFINITY;
   private nextOrder = 0;

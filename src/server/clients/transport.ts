@@ -80,7 +80,7 @@ interface Handle {
 export class StreamTransport implements Transport {
   private readonly stream: Duplex;
   private readonly fd: number;
-  private events: TransportEvents | undefined;
+  private events: TransportEvents | undefined = undefined;
   /** While the stream holds more than this, `write` takes nothing: bytes must not overtake others. */
   private readonly streamRoom: number;
   private readonly onWritten = () => this.events?.onDrain();

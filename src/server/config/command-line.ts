@@ -111,7 +111,7 @@ function testMemory(count: number): CommandLine {
 /** Gathers arguments into lines. */
 class OptionLines {
   text = '';
-  wantsTls: true | undefined;
+  wantsTls: true | undefined = undefined;
   /** Whether the option at hand has a value, so that `--` begins the next one. */
   private hasValue = true;
 

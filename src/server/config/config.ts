@@ -80,7 +80,7 @@ export class Config {
   /** Every directive's value by its first name. */
   readonly values: Readonly<DirectiveValues>;
   /** Writes the values into the config file; undefined when the server runs without one. */
-  rewriter: ConfigRewriter | undefined;
+  rewriter: ConfigRewriter | undefined = undefined;
   /** Whether a data set is being loaded, when some directives must stay as they are. */
   isLoading: () => boolean = () => false;
   private readonly stored: Record<string, unknown> = {};
@@ -88,7 +88,7 @@ export class Config {
   /** Directives that were mentioned at startup. */
   private readonly mentioned = new Set<DirectiveName>();
   /** The CONFIG SET that is not done yet. */
-  private running: Promise<SetResult> | undefined;
+  private running: Promise<SetResult> | undefined = undefined;
 
   constructor(private readonly host: ConfigHost) {
     const values: Record<string, unknown> = {};

@@ -29,7 +29,7 @@ export function handsOverSockets(version: string): boolean {
 export class IoThreads implements SocketThreads {
   private readonly threads = new Set<IoThread>();
   private starting: Promise<unknown> = Promise.resolve();
-  private tls: TlsSettings | undefined;
+  private tls: TlsSettings | undefined = undefined;
   private deathsMs: number[] = [];
   private isStopped = false;
 

@@ -8,7 +8,7 @@ import { UNIX_PATH_ROOM } from '../network/listeners.js';
 
 export class WakeListener {
   private readonly server = createServer({ pauseOnConnect: true });
-  private folder: string | undefined;
+  private folder: string | undefined = undefined;
 
   /** @returns the socket's path; undefined: there is no place for one, as on a disk that is read-only */
   async open(onSocket: (socket: Socket) => void): Promise<string | undefined> {

@@ -32,7 +32,7 @@ export class Link {
     reject(error: Error): void;
   }>();
   /** Why it has ended; its code is CLOSED. */
-  private end: CommandError | undefined;
+  private end: CommandError | undefined = undefined;
 
   /** @param stream connected, or about to be */
   constructor(stream: Duplex) {

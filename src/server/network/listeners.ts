@@ -146,7 +146,7 @@ export const UNIX_PATH_ROOM = process.platform === 'linux' ? 108 : 104;
 export class UnixListener {
   /** The socket's path, undefined while it doesn't listen. */
   path: string | undefined = undefined;
-  private server: Server | undefined;
+  private server: Server | undefined = undefined;
 
   constructor(private readonly accept: AcceptOptions) {}
 

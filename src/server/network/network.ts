@@ -92,15 +92,15 @@ export class Network {
   private readonly tcp: PortListener;
   private readonly tls: PortListener;
   private readonly unix: UnixListener;
-  private acceptor: TlsAcceptor | undefined;
+  private acceptor: TlsAcceptor | undefined = undefined;
   /** What the certificates' files have said; undefined: they are read before the next use. */
-  private tlsOptions: TlsOptions | undefined;
+  private tlsOptions: TlsOptions | undefined = undefined;
   private readonly arrivals = new Arrivals<TcpHandle>(
     (handle) => this.openHandle(handle),
     (go) => this.parts.clock.defer(go),
   );
-  private queue: AcceptQueueWatch | undefined;
-  private threads: SocketThreads | undefined;
+  private queue: AcceptQueueWatch | undefined = undefined;
+  private threads: SocketThreads | undefined = undefined;
   private readonly certificates = new CertificateFiles();
   /** Shared by all connections whose bytes come by their descriptor. */
   private readonly readBuffer = newReadBuffer();

@@ -46,7 +46,7 @@ class Series implements LatencySeries {
 export class LatencyMonitor implements LatencyApi {
   private thresholdMs = 0;
   private readonly events = new Map<string, Series>();
-  private collector: PerformanceObserver | undefined;
+  private collector: PerformanceObserver | undefined = undefined;
 
   constructor(private readonly clock: Pick<Clock, 'now' | 'monotonicNow'>) {}
 

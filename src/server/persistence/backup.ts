@@ -49,8 +49,8 @@ export class Backup implements BackupApi {
   sealedMs = 0;
   private readonly manifest: Manifest;
   private store: ManifestStore;
-  private job: BaseJob | undefined;
-  private increment: Increment | undefined;
+  private job: BaseJob | undefined = undefined;
+  private increment: Increment | undefined = undefined;
 
   constructor(private readonly parts: BackupParts) {
     this.store = this.currentStore();

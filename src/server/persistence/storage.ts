@@ -115,7 +115,7 @@ export class Storage {
   /** What becomes of the data when the server ends. */
   readonly keeper: DataKeeper;
   /** Undefined until somebody asks for it. */
-  private usedBackup: Backup | undefined;
+  private usedBackup: Backup | undefined = undefined;
 
   constructor(private readonly parts: StorageParts) {
     const { config, gate, log } = parts;

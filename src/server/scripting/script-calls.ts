@@ -69,7 +69,7 @@ export class ScriptCalls implements ScriptHost {
   resp = 2;
 
   /** Whose script runs. */
-  client!: ClientImpl;
+  client: ClientImpl = undefined!;
   /** Full name of the command that it has sent. */
   sent = '';
   /** Whether it may not write. */

@@ -21,8 +21,8 @@ const CRLF = Buffer.from('\r\n');
 
 /** Keys that have changed, or all. */
 export class Invalidation {
-  private resp2: Buffer | undefined;
-  private resp3: Buffer | undefined;
+  private resp2: Buffer | undefined = undefined;
+  private resp3: Buffer | undefined = undefined;
 
   /** @param keys an array of keys as RESP; undefined: all keys */
   private constructor(private readonly keys: Buffer | undefined) {}

@@ -49,7 +49,7 @@ interface Unfinished {
 }
 
 export class Transactions implements TransactionsApi {
-  private unfinished: Unfinished | undefined;
+  private unfinished: Unfinished | undefined = undefined;
   private readonly spare: ArgsStore[] = [];
 
   constructor(private readonly parts: TransactionsParts) {}

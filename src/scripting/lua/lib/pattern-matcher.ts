@@ -48,7 +48,7 @@ export class Matcher {
   left = 0;
 
   private source = '';
-  private pattern: Pattern | undefined;
+  private pattern: Pattern | undefined = undefined;
   private readonly captureStart = new Int32Array(MAX_CAPTURES);
   private readonly captureLength = new Int32Array(MAX_CAPTURES);
   private stack = new Int32Array(FRAME_SIZE * 32);

@@ -52,7 +52,7 @@ interface Handshake {
 }
 
 export class TlsAcceptor {
-  private server: Server | undefined;
+  private server: Server | undefined = undefined;
   private readonly handshakes = new Map<Socket, Handshake>();
 
   constructor(private readonly parts: AcceptorParts) {}
