@@ -17,7 +17,7 @@ import { redisCommand, respdCommand, startServer } from './servers.mjs';
 const JOBS = 5000;
 const AT_ONCE = 50;
 /** V8 has compiled the scripts after so many rounds. */
-const WARM_ROUNDS = 4;
+const WARM_ROUNDS = 10;
 
 /** @param {import('./main.mjs').Options} options */
 export async function benchJobs({ rounds, requests = JOBS }) {

@@ -1,6 +1,6 @@
 /** Bytes as strings of one character each. */
 
-/** Up to here, putting a string together costs less than a call of native code. */
+/** Up to here, a loop over the characters costs less than a call of native code. */
 const SHORT = 32;
 /** Codes of the string that is being made, by its length. They mean nothing between calls. */
 const CODES: readonly number[][] = Array.from({ length: SHORT + 1 }, (_, length) =>
@@ -15,12 +15,9 @@ export function latin1Text(buf: Buffer, at: number, length: number): string {
   return String.fromCharCode(...codes);
 }
 
-/** From this length on, V8 keeps a text that was joined or cut as a tree, which a loop reads slowly. */
-const NATIVE_WRITE = 13;
-
 /** Writes a text at buf[at..], where there must be room. */
 export function writeLatin1(buf: Buffer, at: number, text: string): void {
   const { length } = text;
-  if (length < NATIVE_WRITE) for (let i = 0; i < length; i++) buf[at + i] = text.charCodeAt(i);
+  if (length <= SHORT) for (let i = 0; i < length; i++) buf[at + i] = text.charCodeAt(i);
   else buf.write(text, at, length, 'latin1');
 }

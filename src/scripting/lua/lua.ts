@@ -208,8 +208,11 @@ export class Lua implements Interpreter {
       return yield* this.enterOnce(this.callHandler(callee, site), [callee, ...args], site);
     }
     if (!callee.isStepped) return (callee.body as PlainBody)(...args);
-    const results = this.tryPlain(callee, args);
-    return results === BAIL ? yield* this.enterStepped(callee, args, site) : results;
+    let results = this.tryPlain(callee, args);
+    if (results !== BAIL) return results;
+    results = yield* this.beginStepped(callee, args, site);
+    this.depth--;
+    return results;
   }
 
   /** The metamethod __call of a value. @throws LuaError if it has none */
@@ -221,26 +224,25 @@ export class Lua implements Interpreter {
       : callError(site, callee);
   }
 
-  /** A generator's body; at a multiple of SEGMENT in depth, or with many arguments, by the driver. */
-  *enterStepped(callee: LuaFunction, args: LuaValue[], site: Site | undefined): Steps {
+  /**
+   * A generator's body; at a multiple of SEGMENT in depth, or with many arguments, by the driver.
+   * It counts in `depth`: who has run it takes that back.
+   */
+  private beginStepped(callee: LuaFunction, args: LuaValue[], site: Site | undefined): Steps {
     const depth = ++this.depth;
-    let results: Results;
-    if (depth % SEGMENT === 0 || args.length > 100) {
-      if (depth >= MAX_DEPTH) throw errorAt(site, 'stack overflow');
-      results = (yield new Segment((callee.body as SteppedBody)(...args), site)) as Results;
-    } else {
-      results = yield* (callee.body as SteppedBody)(...args);
-    }
-    this.depth--;
-    return results;
+    const isNested = depth % SEGMENT !== 0 && args.length <= 100;
+    if (!isNested && depth >= MAX_DEPTH) throw errorAt(site, 'stack overflow');
+    const steps = (callee.body as SteppedBody)(...args);
+    return isNested ? steps : byDriver(new Segment(steps, site));
   }
 
   /** As enter, from generated code that has not found a shorter way. */
   *enterDeep(callee: LuaValue, args: LuaValue[], site: Site): Steps {
-    const results =
-      callee instanceof LuaFunction && callee.isStepped
-        ? yield* this.enterStepped(callee, args, site)
-        : yield* this.enterOnce(callee, args, site);
+    let results: Results;
+    if (callee instanceof LuaFunction && callee.isStepped) {
+      results = yield* this.beginStepped(callee, args, site);
+      this.depth--;
+    } else results = yield* this.enterOnce(callee, args, site);
     return results instanceof TailCall ? yield* this.finishTail(results) : results;
   }
 
@@ -528,4 +530,8 @@ export class Lua implements Interpreter {
     const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
     return new LuaError(`internal error: ${text}`, true);
   }
+}
+
+function* byDriver(segment: Segment): Steps {
+  return (yield segment) as Results;
 }

@@ -17,13 +17,20 @@ const MAX_NAMES = 64;
 const MAX_STEPS = 64;
 const MAX_SHAPES = 20_000;
 
+/** Of a shape with more names, a number has too few bits to say which are nil. */
+export const MAX_NIL_NAMES = 30;
+
 /** What adding a name to a table of a shape leads to. */
-interface Step {
+export interface Step {
+  readonly key: string;
+  /** … where no value is nil. */
   readonly shape: Shape;
-  /** Slot at the new name's main position; if its value is nil, the table needs a dict. -1: none. */
+  /** Slot at the new name's main position: if its value is nil, the name takes it. -1: none. */
   readonly mainSlot: number;
   /** Whether the hash part is full, so that the table would have to be measured. */
   readonly isRehash: boolean;
+  /** See `stepOverNils`. */
+  overNils: Map<number, Shape> | undefined;
 }
 
 /** The steps and roots there are, and how many: the part of a tree that is thrown away as one. */
@@ -69,35 +76,59 @@ export class Shape {
     if (this === NO_SHAPE || steps.size >= MAX_STEPS || this.keys.length >= MAX_NAMES) {
       return undefined;
     }
-    if (++this.tree.count > MAX_SHAPES) this.forest.tree = new Tree();
     const step = this.makeStep(key);
     steps.set(key, step);
     return step;
   }
 
+  /**
+   * What a step leads to where values are nil. If that of its main slot is, the name takes that slot.
+   * Else it must be a rehash: that leaves their names out, and the other slots close up.
+   * @param nils a bit for each such slot
+   */
+  stepOverNils(step: Step, nils: number): Shape {
+    const { key, mainSlot } = step;
+    step.overNils ??= new Map();
+    let shape = step.overNils.get(nils);
+    if (shape !== undefined) return shape;
+    if (mainSlot >= 0 && ((nils >> mainSlot) & 1) === 1) {
+      const hashes = this.hashes.with(mainSlot, hashOfString(key));
+      shape = this.make(this.keys.with(mainSlot, key), hashes, this.nodes);
+    } else shape = this.rehashed(key, (slot) => ((nils >> slot) & 1) === 0);
+    if (step.overNils.size < MAX_STEPS) step.overNils.set(nils, shape);
+    return shape;
+  }
+
   private makeStep(key: string): Step {
-    const hash = hashOfString(key);
-    const keys = [...this.keys, key];
-    const hashes = [...this.hashes, hash];
+    const hashes = [...this.hashes, hashOfString(key)];
     const slot = this.keys.length;
-    if (this.nodes.size > 0) {
-      const nodes = this.nodes.copy();
-      const main = nodes.mainPosition(hash);
-      const mainSlot = nodes.slotAt(main);
-      if (nodes.place(slot, main, hashes)) {
-        return { shape: this.make(keys, hashes, nodes), mainSlot, isRehash: false };
-      }
-    }
+    const nodes = this.nodes.copy();
+    const main = nodes.mainPosition(hashes[slot]);
+    const mainSlot = nodes.size > 0 ? nodes.slotAt(main) : -1;
+    const isRehash = !nodes.place(slot, main, hashes);
+    const shape = isRehash
+      ? this.rehashed(key, () => true)
+      : this.make([...this.keys, key], hashes, nodes);
+    return { key, shape, mainSlot, isRehash, overNils: undefined };
+  }
+
+  /** The names of the slots that stay, and a new one, in a hash part that is made for them. */
+  private rehashed(key: string, stays: (slot: number) => boolean): Shape {
+    const slots = [...this.keys.keys()].filter(stays);
+    const keys = [...slots.map((slot) => this.keys[slot]), key];
+    const hashes = [...slots.map((slot) => this.hashes[slot]), hashOfString(key)];
     const nodes = new Nodes(2 ** ceilLog2(keys.length));
+    const place = (slot: number) => nodes.place(slot, nodes.mainPosition(hashes[slot]), hashes);
     for (let node = this.nodes.size - 1; node >= 0; node--) {
-      const moved = this.nodes.slotAt(node);
-      if (moved >= 0) nodes.place(moved, nodes.mainPosition(hashes[moved]), hashes);
+      const moved = slots.indexOf(this.nodes.slotAt(node));
+      if (moved >= 0) place(moved);
     }
-    nodes.place(slot, nodes.mainPosition(hash), hashes);
-    return { shape: this.make(keys, hashes, nodes), mainSlot: -1, isRehash: true };
+    place(slots.length);
+    return this.make(keys, hashes, nodes);
   }
 
   private make(keys: string[], hashes: number[], nodes: Nodes): Shape {
+    if (++this.forest.tree.count > MAX_SHAPES) this.forest.tree = new Tree();
     return new Shape(this.forest, this.forest.tree, keys, hashes, nodes);
   }
 }

@@ -8,8 +8,8 @@
  *     {10, 20, x = 1}    array: [10, 20]    shape: x -> 0    slots: [1]
  *
  * A table begins with a shape, so that code can remember "x is slot 0 of this shape" and look no key
- * up at all. It gets a dict when a key comes that is no string, when there are many, or when a key
- * is reused that was set to nil. Both keep Nodes (nodes.ts): the places that PUC's hash part
+ * up at all. It gets a dict when a key comes that is no string, or when there are many.
+ * Both keep Nodes (nodes.ts): the places that PUC's hash part
  * would give to the keys. They say when the hash part is full, which is when the array part is
  * measured anew, and so what # says of arrays with holes.
  *
@@ -18,7 +18,7 @@
 import { countInteger, Dict } from './dict.js';
 import { hashOf } from './key-hash.js';
 import { ceilLog2, NO_NODES, Nodes, zeroCounts } from './nodes.js';
-import { EMPTY_SHAPE, NO_SHAPE, type Shape } from './shape.js';
+import { EMPTY_SHAPE, MAX_NIL_NAMES, NO_SHAPE, type Shape, type Step } from './shape.js';
 
 /** A hash part with so many nodes grows by and by. */
 const LARGE = 1 << 13;
@@ -241,16 +241,36 @@ export class Table<V> {
     const step = this.shape.step(key);
     if (step === undefined) return false;
     const slots = this.slots;
+    if (step.mainSlot >= 0 && slots[step.mainSlot] === undefined) {
+      if (slots.length > MAX_NIL_NAMES) return false;
+      this.shape = this.shape.stepOverNils(step, 1 << step.mainSlot);
+      slots[step.mainSlot] = value;
+      return true;
+    }
     if (step.isRehash) {
       if (this.arraySize !== 0) return false;
-      for (let i = 0; i < slots.length; i++) if (slots[i] === undefined) return false;
       this.version++;
-    } else if (step.mainSlot >= 0 && slots[step.mainSlot] === undefined) {
-      return false;
+      if (slots.includes(undefined as V)) return this.dropNils(step, value);
     }
     this.shape = step.shape;
     if (slots === (NOTHING as V[])) this.slots = elements();
     this.slots.push(value);
+    return true;
+  }
+
+  /** As `addToShape`, where the hash part is full and some of its values are nil. */
+  private dropNils(step: Step, value: V): boolean {
+    const { slots } = this;
+    if (slots.length > MAX_NIL_NAMES) return false;
+    let nils = 0;
+    let kept = 0;
+    for (let i = 0; i < slots.length; i++) {
+      if (slots[i] === undefined) nils |= 1 << i;
+      else slots[kept++] = slots[i];
+    }
+    slots[kept++] = value;
+    while (slots.length > kept) slots.pop();
+    this.shape = this.shape.stepOverNils(step, nils);
     return true;
   }
 
@@ -328,7 +348,7 @@ export class Table<V> {
     const isFull = next > this.arraySize && !this.mayHaveHoles;
     if (key === next && isFull && this.dict === undefined && this.slots.length === 0) {
       // Nothing but an array to which one more is added: what is below would come to the same.
-      this.resize(2 ** ceilLog2(next), 0);
+      this.resize(1 << ceilLog2(next), 0);
       return;
     }
     if (this.dict !== undefined && this.growsByAndBy(this.dict, key)) return;
@@ -397,7 +417,7 @@ export class Table<V> {
       this.shape = hashSize === 0 ? EMPTY_SHAPE : EMPTY_SHAPE.root(ceilLog2(hashSize));
       return;
     }
-    const nodes = hashSize === 0 ? NO_NODES : new Nodes(2 ** ceilLog2(hashSize));
+    const nodes = hashSize === 0 ? NO_NODES : new Nodes(1 << ceilLog2(hashSize));
     const dict = this.dict ?? this.makeDict();
     const old = dict.nodes;
     dict.nodes = nodes;

@@ -11,6 +11,7 @@
  * A sink belongs to one library of one interpreter and is used again; `begin` forgets what a writer
  * that failed or was killed has left.
  */
+import { writeLatin1 } from '../../../text/latin1.js';
 import type { LuaRuntime } from '../runtime.js';
 
 const FIRST_BYTES = 512;
@@ -19,8 +20,6 @@ const MAX_BYTES = 64 * 1024;
 
 /** The most that `reserve` gives. */
 export const MAX_RESERVED = MAX_BYTES / 2;
-/** Strings from here on are faster copied by Node than byte by byte. */
-const COPY_FROM = 64;
 
 export class ByteSink {
   buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
@@ -71,9 +70,8 @@ export class ByteSink {
       return;
     }
     this.reserve(length);
-    const { buffer } = this;
-    if (length >= COPY_FROM) this.n += buffer.write(text, this.n, 'latin1');
-    else for (let i = 0; i < length; i++) buffer[this.n++] = text.charCodeAt(i);
+    writeLatin1(this.buffer, this.n, text);
+    this.n += length;
   }
 
   /** All that was written since `begin`. */

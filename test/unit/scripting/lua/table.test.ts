@@ -66,6 +66,24 @@ describe('A table of Lua', () => {
     );
   });
 
+  it('has its names in the same order by a shape as by a dict, whichever of them are nil', () => {
+    const name = fc.nat({ max: 40 }).map((n) => `k${n}`);
+    const value = fc.option(fc.nat(), { nil: undefined, freq: 3 });
+    const changes = fc.array(fc.tuple(name, value), { maxLength: 120, size: 'max' });
+    fc.assert(
+      fc.property(changes, fc.integer({ min: 1, max: 20 }), (list, room) => {
+        const tables = [new Table<Value>(), new Table<Value>()];
+        for (const table of tables) table.presize(0, room);
+        (tables[1] as unknown as { makeDict(): void }).makeDict();
+        for (const [k, v] of list) {
+          for (const table of tables) table.set(k, v);
+          expect(pairsOf(tables[0])).toEqual(pairsOf(tables[1]));
+        }
+      }),
+      { seed: 1 },
+    );
+  });
+
   it('keeps the order of keys that got their places with others in between', () => {
     const table = new Table<Value>();
     for (const k of ['x', 'y', 'z']) table.set(k, 1);
