@@ -2,7 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { residentBytes } from './process-stats.mjs';
 import { machine, machineLine, table } from './report.mjs';
-import { bareCommand, redisCommand, respdCommand, SETTLE_MS, startServer } from './servers.mjs';
+import {
+  bareCommand,
+  bringIntoUse,
+  redisCommand,
+  respdCommand,
+  SETTLE_MS,
+  startServer,
+} from './servers.mjs';
 import { INDEX_FILE, runScript } from './startup.mjs';
 
 const SERVERS = 50;
@@ -30,6 +37,10 @@ export async function benchIdle() {
     const server = await startServer(what, command);
     await sleep(2 * SETTLE_MS);
     rows.push({ what, bytes: residentBytes(server.pid) });
+    if (what === 'respd') {
+      await bringIntoUse(server);
+      rows.push({ what: 'the same after real use', bytes: residentBytes(server.pid) });
+    }
     await server.stop();
   }
   const names = ['library and first server', `each of ${SERVERS} more`, 'of that, live objects'];

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GOALS } from './goals.mjs';
 import { residentBytes } from './process-stats.mjs';
 import { machine, machineLine, table, thousands } from './report.mjs';
-import { redisCommand, respdCommand, SETTLE_MS, startServer } from './servers.mjs';
+import { bringIntoUse, redisCommand, respdCommand, startServer } from './servers.mjs';
 import { drive, Template } from './wire.mjs';
 
 const KEY = 'key:#############';
@@ -131,7 +131,7 @@ export async function measure(name, command, keys, args = ['SET', KEY, VALUE]) {
   const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --max-semi-space-size=1`;
   const server = await startServer(name, command, { env: { ...process.env, NODE_OPTIONS } });
   try {
-    if (name === 'respd') await sleep(SETTLE_MS);
+    if (name === 'respd') await bringIntoUse(server);
     const before = await settledBytes(server.pid);
     const template = new Template(args, [(index) => index + 1]);
     await drive({ port: server.port, connections: 1, depth: 500, total: keys, template });

@@ -14,7 +14,7 @@ import { insideSummary, startObserved } from './observed.mjs';
 import { startProbe } from './probe.mjs';
 import { residentBytes } from './process-stats.mjs';
 import { machine, machineLine, marked, table, thousands } from './report.mjs';
-import { redisCommand, startServer } from './servers.mjs';
+import { redisCommand, SETTLE_MS, startServer } from './servers.mjs';
 import { ask, drive, Template } from './wire.mjs';
 
 const CONNECTIONS = 50;
@@ -23,6 +23,8 @@ const KEY = 'key:#############';
 const VALUE = 'xxxxxxx#############';
 /** Reads, and members of each collection, as a part of the keys. */
 const SHARE = 0.2;
+/** Requests that find respd's code not yet compiled. */
+const FIRST_REQUESTS = 20_000;
 const POLL_MS = 50;
 const WATCH_AFTER_FLUSH_SECONDS = 3;
 /** All keys with a time to live expire within this span, the first once all are loaded. */
@@ -106,6 +108,10 @@ async function runPhases(server, probe, keys) {
   await insideSummary(server);
   await probe.summary();
   await phase('idle', () => sleep(1000, 0));
+  await phase('first requests', () =>
+    drive({ ...load, total: FIRST_REQUESTS, template: new Template(['GET', KEY]) }).then(sentOf),
+  );
+  await phase('warm-up', () => sleep(SETTLE_MS, 0));
   const set = new Template(['SET', KEY, VALUE]);
   const loadSeconds = await phase('load', () => drive({ ...load, template: set }).then(sentOf));
   const anyKey = () => Math.floor(Math.random() * keys);

@@ -12,12 +12,14 @@ import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { ask } from './wire.mjs';
+import { ask, drive, Template } from './wire.mjs';
 
 const START_TIMEOUT_MS = 30_000;
 const STOP_TIMEOUT_MS = 20_000;
-/** So long after its start, a server has nothing more to do by itself. */
+/** So long after its start or its first requests, a server has nothing more to do by itself. */
 export const SETTLE_MS = 1500;
+/** After so many, respd has V8 compile its code. */
+const FIRST_REQUESTS = 2000;
 const POLL_MS = 5;
 const MAX_KEPT_OUTPUT_CHARS = 16 * 1024;
 const MAIN_FILE = fileURLToPath(new URL('../dist/main.js', import.meta.url));
@@ -144,6 +146,13 @@ export async function startServer(name, command, options = {}) {
       cleanup();
     },
   };
+}
+
+/** Waits until a server has done what it does once, when it comes into use. @param {BenchServer} server */
+export async function bringIntoUse({ port }) {
+  const template = new Template(['PING']);
+  await drive({ port, connections: 1, depth: 100, total: FIRST_REQUESTS, template });
+  await sleep(SETTLE_MS);
 }
 
 /** @param {import('node:child_process').ChildProcess} child */

@@ -5,7 +5,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GOALS } from './goals.mjs';
 import { cpuTimeNs, residentBytes } from './process-stats.mjs';
 import { machine, machineLine, median, misses, table, thousands } from './report.mjs';
-import { bareCommand, redisCommand, respdCommand, SETTLE_MS, startServer } from './servers.mjs';
+import {
+  bareCommand,
+  bringIntoUse,
+  redisCommand,
+  respdCommand,
+  SETTLE_MS,
+  startServer,
+} from './servers.mjs';
 
 const CLIENTS = 2000;
 /** For the memory of idle connections, so many storms stay connected: the heap grows in large steps. */
@@ -54,8 +61,9 @@ export async function benchStorm({ rounds }) {
 
 /** @param {string} name @param {string[]} command @param {boolean} withMemory */
 async function measure(name, command, withMemory) {
-  const { pid, port, stop } = await startServer(name, command);
-  await sleep(SETTLE_MS);
+  const server = await startServer(name, command);
+  const { pid, port, stop } = server;
+  await (name === 'respd' ? bringIntoUse(server) : sleep(SETTLE_MS));
   const [beforeNs, beforeBytes] = [cpuTimeNs(pid), residentBytes(pid)];
   const { sockets, connectMs, replyMs } = await storm(port);
   const cpuUs = (cpuTimeNs(pid) - beforeNs) / 1000 / CLIENTS;

@@ -160,7 +160,7 @@ async function runServer(request: RunRequest): Promise<void> {
     log.notice(`Ready to accept connections ${kind}`);
   }
   supervisor.ready();
-  if (!request.isSentinel) void warmUp(values.dir);
+  if (!request.isSentinel) void warmUp(server);
 }
 
 /** @returns whether the server is still wanted */

@@ -1,5 +1,5 @@
 /**
- * Warming the just-in-time compiler up, once the server is ready and before it is busy.
+ * Warming the just-in-time compiler up, once the server is in real use.
  *
  * V8 interprets a function the first thousands of times and compiles it only then: a request costs
  * 20 µs at first and under 1 µs later, so the first pipelines of a busy client would make turns of
@@ -7,13 +7,15 @@
  * the common commands through a stream in memory, a pipeline per turn, has keys expire and snapshots
  * taken that go nowhere, until the shared code is compiled. Clients that come meanwhile wait a
  * millisecond at most.
+ *
+ * It takes a second of CPU time and 20 MiB that stay. A server that has little to do does not pay for that.
  */
 import { Duplex, Writable } from 'node:stream';
 import { Server } from '../app/server.js';
 import { beginCollection } from '../datastructs/collector-release.js';
 import { FrameKind } from '../persistence/snapshot/frames.js';
 import type { WorkerEvents, WorkerLauncher } from '../persistence/snapshot/worker-process.js';
-import { setImmediate, setTimeout } from '../platform/timers.js';
+import { setImmediate } from '../platform/timers.js';
 import { RealClock } from '../server/clock.js';
 import { Config } from '../server/config/config.js';
 import { nodeFiles } from '../server/config/node-files.js';
@@ -22,8 +24,10 @@ import { silentLog } from '../server/silent-log.js';
 /** Pipelines sent, and requests of each. */
 const PIPELINES = 300;
 const DEPTH = 64;
-/** When it begins, after those who waited for the start have had their answer; when it ends. */
-const DELAY_MS = 50;
+/** It begins when the server has run so many commands, or has so much data. */
+export const USED_COMMANDS = 1000;
+const USED_BYTES = 1024 * 1024;
+/** It ends after this time at the latest. */
 const LIMIT_MS = 800;
 /** Values of this size make the arena open its second segment, which is code of its own. */
 const BIG_VALUE = 'x'.repeat(2000);
@@ -50,9 +54,16 @@ const NOWHERE: WorkerLauncher = {
   stop() {},
 };
 
-/** Begins by itself a little later, and resolves when it is over. */
-export function warmUp(workingDirectory: string): Promise<void> {
-  return new Promise((done) => setTimeout(() => run(workingDirectory, done), DELAY_MS).unref());
+/** Begins when this server is in real use, and resolves when it is over. */
+export function warmUp({ config, cron, keyspace, stats }: Server): Promise<void> {
+  let isBegun = false;
+  return new Promise((done) => {
+    cron.every(0, () => {
+      if (isBegun) return;
+      isBegun = stats.commandsProcessed >= USED_COMMANDS || keyspace.usedBytes >= USED_BYTES;
+      if (isBegun) setImmediate(() => run(config.values.dir, done));
+    });
+  });
 }
 
 function run(workingDirectory: string, done: () => void): void {

@@ -1,12 +1,31 @@
 import { readdirSync } from 'node:fs';
-import { expect, test } from 'vitest';
-import { warmUp } from '../../src/cli/warm-up.js';
+import { expect, test, vi } from 'vitest';
+import { Server } from '../../src/app/server.js';
+import { USED_COMMANDS, warmUp } from '../../src/cli/warm-up.js';
+import { RealClock } from '../../src/server/clock.js';
+import { Config } from '../../src/server/config/config.js';
+import { nodeFiles } from '../../src/server/config/node-files.js';
+import { silentLog } from '../../src/server/silent-log.js';
 import { Opened } from '../support/opened.js';
 
 const opened = new Opened();
 
-test("the warm-up writes nothing into the real server's folder", async () => {
+test('the warm-up waits for real use, and writes nothing into the real folder', async () => {
   const folder = opened.folder();
-  await warmUp(folder);
+  const config = new Config({ workingDirectory: folder, directories: nodeFiles() });
+  const server = new Server({ config, clock: new RealClock(), log: silentLog });
+  // The warm-up's own server gets a connection.
+  const attach = vi.spyOn(Server.prototype, 'attach');
+  opened.keep({ close: () => server.stop().then(() => attach.mockRestore()) });
+  server.begin();
+  const warmed = warmUp(server);
+
+  server.stats.commandsProcessed = USED_COMMANDS - 1;
+  await expect.poll(() => server.cron.runs).toBeGreaterThan(1);
+  expect(attach).not.toHaveBeenCalled();
+
+  server.stats.commandsProcessed++;
+  await warmed;
+  expect(attach).toHaveBeenCalledOnce();
   expect(readdirSync(folder)).toEqual([]);
 });
