@@ -33,6 +33,11 @@ const LIMIT_MS = 800;
 const BIG_VALUE = 'x'.repeat(2000);
 /** So many different keys. */
 const KEYS = 1000;
+/**
+ * V8 takes a field for constant until it first changes, and then throws away all code that uses it. So a
+ * database is flushed early, and a set grows by so many members a pipeline until it has an arena of its own.
+ */
+const NEW_MEMBERS = 32;
 /** A snapshot is begun every so many pipelines. */
 const SNAPSHOT_EVERY = 40;
 
@@ -98,7 +103,13 @@ async function free(server: Server): Promise<void> {
 }
 
 function pipeline(round: number): Buffer {
-  let text = round % SNAPSHOT_EVERY === 0 ? request(['BGSAVE']) : '';
+  let text = round === 0 ? request(['FLUSHDB']) : '';
+  if (round % SNAPSHOT_EVERY === 0) text += request(['BGSAVE']);
+  text += request([
+    'SADD',
+    'big',
+    ...Array.from({ length: NEW_MEMBERS }, (_, i) => `${round}:${i}`),
+  ]);
   text += request(['SET', `big:${round}`, BIG_VALUE]);
   for (let i = 0; i < DEPTH; i++) {
     const key = `key:${String((round * 31 + i * 17) % KEYS).padStart(12, '0')}`;

@@ -816,21 +816,20 @@ export class Dict {
       if (this.marks !== undefined) this.marks.add(e);
       return e;
     }
-    const top = this.top;
-    const segment = top >>> ENTRY_SHIFT;
-    const words = this.entries[segment];
-    if (words === undefined) {
-      this.entries.push(segmentAfter(this.entries[segment - 1]!, this.stride << ENTRY_SHIFT));
-      this.entryBytes += this.entries[segment]!.byteLength;
-      this.tally();
-    } else if ((top & ENTRY_MASK) * this.stride >= words.length) {
-      // Only the first segment is shorter than the others.
-      this.entries[segment] = lengthened(words, words.length * 2, this.stride << ENTRY_SHIFT);
-      this.entryBytes += words.byteLength;
-      this.tally();
-    }
-    this.top = top + 1;
-    return top;
+    if (this.top * this.stride * Int32Array.BYTES_PER_ELEMENT >= this.entryBytes) this.addEntries();
+    return this.top++;
+  }
+
+  /** Apart from `takeEntry`: V8 throws compiled code away when a branch of it is first taken. */
+  private addEntries(): void {
+    const { entries } = this;
+    const last = entries.at(-1)!;
+    const fullWords = this.stride << ENTRY_SHIFT;
+    // Only the first segment can be short. Either way as many are added as the last one has.
+    if (last.length < fullWords) entries[0] = lengthened(last, last.length * 2, fullWords);
+    else entries.push(segmentAfter(last, fullWords));
+    this.entryBytes += last.byteLength;
+    this.tally();
   }
 
   private unlink(e: number, hash: number): void {
