@@ -18,7 +18,9 @@ const MAX_STEPS = 64;
 const MAX_SHAPES = 20_000;
 
 /** Of a shape with more names, a number has too few bits to say which are nil. */
-export const MAX_NIL_NAMES = 30;
+const MAX_NIL_NAMES = 30;
+/** More steps over nils say that names come and go: they are data. */
+const MAX_NIL_STEPS = 8;
 
 /** What adding a name to a table of a shape leads to. */
 export interface Step {
@@ -32,6 +34,8 @@ export interface Step {
   /** See `stepOverNils`. */
   overNils: Map<number, Shape> | undefined;
 }
+
+type Layout = Pick<Shape, 'keys' | 'hashes' | 'nodes'>;
 
 /** The steps and roots there are, and how many: the part of a tree that is thrown away as one. */
 class Tree {
@@ -50,6 +54,8 @@ export class Shape {
     /** By slot. */
     readonly hashes: readonly number[],
     readonly nodes: Nodes,
+    /** Steps over nils that have led here. */
+    private readonly nilSteps = 0,
   ) {}
 
   slotOf(key: string): number | undefined {
@@ -85,17 +91,18 @@ export class Shape {
    * What a step leads to where values are nil. If that of its main slot is, the name takes that slot.
    * Else it must be a rehash: that leaves their names out, and the other slots close up.
    * @param nils a bit for each such slot
+   * @returns undefined: a table needs a dict
    */
-  stepOverNils(step: Step, nils: number): Shape {
+  stepOverNils(step: Step, nils: number): Shape | undefined {
+    if (this.keys.length > MAX_NIL_NAMES || this.nilSteps >= MAX_NIL_STEPS) return undefined;
     const { key, mainSlot } = step;
     step.overNils ??= new Map();
     let shape = step.overNils.get(nils);
-    if (shape !== undefined) return shape;
-    if (mainSlot >= 0 && ((nils >> mainSlot) & 1) === 1) {
-      const hashes = this.hashes.with(mainSlot, hashOfString(key));
-      shape = this.make(this.keys.with(mainSlot, key), hashes, this.nodes);
-    } else shape = this.rehashed(key, (slot) => ((nils >> slot) & 1) === 0);
-    if (step.overNils.size < MAX_STEPS) step.overNils.set(nils, shape);
+    if (shape !== undefined || step.overNils.size >= MAX_STEPS) return shape;
+    const isNil = (slot: number) => slot >= 0 && ((nils >> slot) & 1) === 1;
+    const layout = isNil(mainSlot) ? this.replaced(mainSlot, key) : this.rehashed(key, isNil);
+    shape = this.make(layout, this.nilSteps + 1);
+    step.overNils.set(nils, shape);
     return shape;
   }
 
@@ -106,15 +113,26 @@ export class Shape {
     const main = nodes.mainPosition(hashes[slot]);
     const mainSlot = nodes.size > 0 ? nodes.slotAt(main) : -1;
     const isRehash = !nodes.place(slot, main, hashes);
-    const shape = isRehash
-      ? this.rehashed(key, () => true)
-      : this.make([...this.keys, key], hashes, nodes);
-    return { key, shape, mainSlot, isRehash, overNils: undefined };
+    const layout = isRehash
+      ? this.rehashed(key, () => false)
+      : { keys: [...this.keys, key], hashes, nodes };
+    return {
+      key,
+      shape: this.make(layout, this.nilSteps),
+      mainSlot,
+      isRehash,
+      overNils: undefined,
+    };
   }
 
-  /** The names of the slots that stay, and a new one, in a hash part that is made for them. */
-  private rehashed(key: string, stays: (slot: number) => boolean): Shape {
-    const slots = [...this.keys.keys()].filter(stays);
+  private replaced(slot: number, key: string): Layout {
+    const hashes = this.hashes.with(slot, hashOfString(key));
+    return { keys: this.keys.with(slot, key), hashes, nodes: this.nodes };
+  }
+
+  /** The names of the slots that are not nil, and a new one, in a hash part that is made for them. */
+  private rehashed(key: string, isNil: (slot: number) => boolean): Layout {
+    const slots = [...this.keys.keys()].filter((slot) => !isNil(slot));
     const keys = [...slots.map((slot) => this.keys[slot]), key];
     const hashes = [...slots.map((slot) => this.hashes[slot]), hashOfString(key)];
     const nodes = new Nodes(2 ** ceilLog2(keys.length));
@@ -124,12 +142,12 @@ export class Shape {
       if (moved >= 0) place(moved);
     }
     place(slots.length);
-    return this.make(keys, hashes, nodes);
+    return { keys, hashes, nodes };
   }
 
-  private make(keys: string[], hashes: number[], nodes: Nodes): Shape {
+  private make({ keys, hashes, nodes }: Layout, nilSteps: number): Shape {
     if (++this.forest.tree.count > MAX_SHAPES) this.forest.tree = new Tree();
-    return new Shape(this.forest, this.forest.tree, keys, hashes, nodes);
+    return new Shape(this.forest, this.forest.tree, keys, hashes, nodes, nilSteps);
   }
 }
 

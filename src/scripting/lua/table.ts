@@ -8,17 +8,17 @@
  *     {10, 20, x = 1}    array: [10, 20]    shape: x -> 0    slots: [1]
  *
  * A table begins with a shape, so that code can remember "x is slot 0 of this shape" and look no key
- * up at all. It gets a dict when a key comes that is no string, or when there are many.
- * Both keep Nodes (nodes.ts): the places that PUC's hash part
- * would give to the keys. They say when the hash part is full, which is when the array part is
- * measured anew, and so what # says of arrays with holes.
+ * up at all. It gets a dict when a key comes that is no string, when there are many, or when names
+ * come and go. Both keep Nodes (nodes.ts): the places that PUC's hash part would give to the keys.
+ * They say when the hash part is full, which is when the array part is measured anew, and so what
+ * # says of arrays with holes.
  *
  * Source: lua.org's "The Implementation of Lua 5.0" (section 4), and the behaviour of lua5.1.
  */
 import { countInteger, Dict } from './dict.js';
 import { hashOf } from './key-hash.js';
 import { ceilLog2, NO_NODES, Nodes, zeroCounts } from './nodes.js';
-import { EMPTY_SHAPE, MAX_NIL_NAMES, NO_SHAPE, type Shape, type Step } from './shape.js';
+import { EMPTY_SHAPE, NO_SHAPE, type Shape, type Step } from './shape.js';
 
 /** A hash part with so many nodes grows by and by. */
 const LARGE = 1 << 13;
@@ -242,8 +242,9 @@ export class Table<V> {
     if (step === undefined) return false;
     const slots = this.slots;
     if (step.mainSlot >= 0 && slots[step.mainSlot] === undefined) {
-      if (slots.length > MAX_NIL_NAMES) return false;
-      this.shape = this.shape.stepOverNils(step, 1 << step.mainSlot);
+      const shape = this.shape.stepOverNils(step, 1 << step.mainSlot);
+      if (shape === undefined) return false;
+      this.shape = shape;
       slots[step.mainSlot] = value;
       return true;
     }
@@ -261,16 +262,13 @@ export class Table<V> {
   /** As `addToShape`, where the hash part is full and some of its values are nil. */
   private dropNils(step: Step, value: V): boolean {
     const { slots } = this;
-    if (slots.length > MAX_NIL_NAMES) return false;
     let nils = 0;
-    let kept = 0;
-    for (let i = 0; i < slots.length; i++) {
-      if (slots[i] === undefined) nils |= 1 << i;
-      else slots[kept++] = slots[i];
-    }
-    slots[kept++] = value;
-    while (slots.length > kept) slots.pop();
-    this.shape = this.shape.stepOverNils(step, nils);
+    for (let i = 0; i < slots.length; i++) if (slots[i] === undefined) nils |= 1 << i;
+    const shape = this.shape.stepOverNils(step, nils);
+    if (shape === undefined) return false;
+    this.shape = shape;
+    this.slots = slots.filter((held) => held !== undefined);
+    this.slots.push(value);
     return true;
   }
 

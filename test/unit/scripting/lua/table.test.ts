@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { NO_SHAPE } from '../../../../src/scripting/lua/shape.js';
 import { Table } from '../../../../src/scripting/lua/table.js';
 
 type Value = string | number | boolean | object | undefined;
@@ -82,6 +83,19 @@ describe('A table of Lua', () => {
       }),
       { seed: 1 },
     );
+  });
+
+  it('keeps a shape with a few nil values, and gives it up when names come and go', () => {
+    const table = new Table<Value>();
+    const replace = (i: number) => {
+      table.set(`name${i}`, undefined);
+      table.set(`name${i + 1}`, i);
+    };
+    for (let i = 0; i < 3; i++) replace(i);
+    expect(table.shape).not.toBe(NO_SHAPE);
+    for (let i = 3; i < 100; i++) replace(i);
+    expect(table.shape).toBe(NO_SHAPE);
+    expect(pairsOf(table)).toEqual([['name100', 99]]);
   });
 
   it('keeps the order of keys that got their places with others in between', () => {
