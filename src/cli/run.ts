@@ -44,7 +44,7 @@ import { showProgress } from './progress.js';
 import { applyQuickTls } from './quick-tls.js';
 import {
   applySentinelDefaults,
-  dropDataDirectives,
+  dropServerDirectives,
   sentinelFileRefusal,
 } from './sentinel-start.js';
 import { handleSignals } from './signals.js';
@@ -203,7 +203,7 @@ function readConfig(
       },
     );
     process.chdir(config.values.dir);
-    if (request.isSentinel) extras.warnings.push(...dropDataDirectives(config));
+    if (request.isSentinel) extras.warnings.push(...dropServerDirectives(config));
     return { config, extras };
   });
 }

@@ -11,15 +11,20 @@ export function applySentinelDefaults(config: Config): void {
   config.force('protected-mode', false);
 }
 
-/** A Sentinel has no data, and must not overwrite those of a server in the same folder. @returns warnings */
-export function dropDataDirectives(config: Config): string[] {
-  const given = (['save', 'appendonly', 'replicaof', 'cluster-enabled'] as const).filter(
-    (name) => !config.isDefault(name),
-  );
+/**
+ * A Sentinel has no data, and must not overwrite those of a server in the same folder. It has no threads
+ * either: Node.js would let its scripts inherit their sockets.
+ * @returns warnings
+ */
+export function dropServerDirectives(config: Config): string[] {
+  const given = (
+    ['save', 'appendonly', 'replicaof', 'cluster-enabled', 'io-threads'] as const
+  ).filter((name) => !config.isDefault(name));
   config.force('save', []);
   config.force('appendonly', false);
   config.force('replicaof', null);
   config.force('cluster-enabled', false);
+  config.force('io-threads', 1);
   return given.map((name) => `${name} has no effect on a Sentinel.`);
 }
 
