@@ -160,6 +160,18 @@ test.each(['yes', 'no'])(
   },
 );
 
+test('what is on its way to a replica that does not read is no memory of clients', async () => {
+  const { admin, port, until } = await start(['--repl-diskless-sync-delay', '0']);
+  const replica = connect(port, '127.0.0.1').pause();
+  opened.keep({ close: () => replica.destroy() });
+  replica.write('SYNC\r\n');
+  await until('INFO replication', 'state=online');
+  for (let i = 0; i < 10; i++) await admin.send('SET', 'big', BIG);
+  await until('CLIENT LIST TYPE replica', / oll=[1-9]/);
+  const [, total] = / tot-mem=(\d+)/.exec(await text(admin, 'CLIENT LIST TYPE replica'))!;
+  expect(Number(total)).toBeLessThan(10_000);
+});
+
 test('TLS: all threads resume a session, tell of failures, and follow CONFIG SET', async () => {
   const { path, remove } = await makeCertificates();
   opened.keep({ close: remove });

@@ -359,11 +359,13 @@ export class ClientImpl implements Client {
   }
 
   get memoryBytes(): number {
+    // What is on its way to a slow replica must evict no keys: that would make more of it.
+    const buffered = (this.flags & ClientFlag.Replica) === 0 ? this.transport.buffered : 0;
     return (
       CLIENT_BYTES +
       this.inBuf.length +
       this.ownOutputBytes +
-      this.transport.buffered +
+      buffered +
       (this.blockedBy?.requestBytes ?? 0) +
       (this.transaction?.memoryBytes ?? 0) +
       (this.subscriptions?.bytes ?? 0) +
