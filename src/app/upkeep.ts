@@ -76,6 +76,7 @@ export class Upkeep {
     cron.every(0, () => this.expireCycle.slow());
     cron.every(0, () => this.expireOwn());
     cron.every(0, () => this.maintenance.run());
+    cron.every(100, () => this.maintenance.tendCollector());
     cron.every(0, () => this.collectionMemory.run());
     cron.every(1000, () => this.defragmenter.check());
     cron.every(SAMPLE_PERIOD_MS, () => {

@@ -13,6 +13,7 @@
 import { Duplex, Writable } from 'node:stream';
 import { Server } from '../app/server.js';
 import { beginCollection } from '../datastructs/collector-release.js';
+import { abandon } from '../datastructs/scratch.js';
 import { FrameKind } from '../persistence/snapshot/frames.js';
 import type { WorkerEvents, WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { setImmediate } from '../platform/timers.js';
@@ -97,7 +98,7 @@ function run(workingDirectory: string, done: () => void): void {
 
 /** Leaves its memory to the collector. */
 async function free(server: Server): Promise<void> {
-  while (server.keyspace.databases[0]!.trim(() => {}));
+  while (server.keyspace.databases[0]!.trim(abandon));
   await server.stop();
   beginCollection();
 }

@@ -4,7 +4,9 @@
  * The loop over short strings reads the format itself: calls would be most of the cost.
  * Guarded by `npm run bench -- much`.
  */
+
 import { elementBytes, type Listpack } from '../datastructs/listpack.js';
+import { scratch } from '../datastructs/scratch.js';
 import { LastView } from '../datastructs/views.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
 
@@ -21,8 +23,8 @@ const CRLF = 0x0a0d;
 /** Bytes that one of them takes at most, in the listpack or as a reply. */
 const SHORT_ROOM = 70;
 
-const SOURCE = new LastView();
-const TARGET = new LastView();
+const SOURCE = scratch(new LastView());
+const TARGET = scratch(new LastView());
 
 /** `n` elements from position `p` on. @param step 1: each, 2: every second one */
 export function replyElements(

@@ -19,6 +19,7 @@
  * Source: Redis's quicklist, as seen by DEBUG OBJECT and described in
  * https://matt.sh/redis-quicklist
  */
+
 import type { Arena } from './arena.js';
 import { DOUBLE_FIELD } from './double-field.js';
 import {
@@ -40,6 +41,7 @@ import {
   type QuicklistSettings,
 } from './quicklist-limits.js';
 import { ListEnd, NodeView, QuicklistNodes } from './quicklist-nodes.js';
+import { scratch } from './scratch.js';
 
 export { ListEnd } from './quicklist-nodes.js';
 
@@ -48,8 +50,8 @@ const LISTPACK_END = 0xff;
 const COUNT_MAX = 0x7fffffff;
 
 // For the time of one call: the listpack of the node at hand.
-const view = new NodeView();
-const lp = new Listpack(view);
+const view = scratch(new NodeView());
+const lp = scratch(new Listpack(view));
 
 export class Quicklist {
   /** Elements. */

@@ -24,10 +24,12 @@
  *
  * The idea is Redis's (rax.c). `version` counts changes of shape, for iterators (rax-iterator.ts).
  */
+
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from './arena.js';
 import { DOUBLE_FIELD } from './double-field.js';
 import { copyBytes, moveBytes } from './move-bytes.js';
 import { COUNT_SHIFT, KEY, lowerBound, NodeView, nodeBytes, RUN, slotCount } from './rax-node.js';
+import { scratch } from './scratch.js';
 
 /** What a lookup answers when there is no such key. */
 export const NOT_FOUND = -1;
@@ -586,8 +588,8 @@ class Path {
 
 // Scratch: what is in them means nothing between calls.
 const path = new Path();
-const view = new NodeView();
-const old = new NodeView();
+const view = scratch(new NodeView());
+const old = scratch(new NodeView());
 
 function copyOwn(from: NodeView, to: NodeView): void {
   if (from.isKey) to.words[to.slots - 1] = from.value;

@@ -5,7 +5,7 @@
  *  - a table that is growing or shrinking is moved on, so that an idle database does not keep two
  *    (Redis: activerehashing, 1 ms of every 100);
  *  - memory that flushing, deleting or expiring has left goes back to the operating system: by the
- *    garbage collector, or, once that was too much, through a thread that is started when it is needed.
+ *    garbage collector, or, where that can't do it, through a thread that is started when it is needed.
  *
  * No call takes much longer than its limit. Databases have their turns one after the
  * other.
@@ -34,8 +34,9 @@ export interface MaintenanceOptions {
 export class Maintenance {
   private at = 0;
   private rehashAt = 0;
+  private readonly release = (array: BigArray) => this.thread.release(array);
   private readonly give = (array: BigArray) => {
-    if (!this.collector.takes(array)) this.thread.release(array);
+    if (!this.collector.takes(array)) this.release(array);
   };
   /** Calls since there was much data, or something to give back. */
   private idleCalls = 0;
@@ -52,7 +53,6 @@ export class Maintenance {
     const { databases } = this.keyspace;
     const count = Math.min(DATABASES_PER_CALL, databases.length);
     this.tendThread();
-    this.collector.tick();
     const start = this.options.micros();
     const end = start + TRIM_MICROS;
     let isLate = false;
@@ -65,6 +65,11 @@ export class Maintenance {
       }
     }
     if (this.options.rehashes()) this.rehash(start + MAX_MICROS);
+  }
+
+  /** To be called ten times a second, whatever `hz` is. */
+  tendCollector(): void {
+    this.collector.tick(this.release);
   }
 
   /** Ends its thread, if it has one. `run` may start another. */

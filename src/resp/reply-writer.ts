@@ -13,7 +13,9 @@
  * Writing scalars allocates nothing; guarded by `npm run bench`.
  * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
+
 import { copyBytes } from '../datastructs/move-bytes.js';
+import { scratch } from '../datastructs/scratch.js';
 import { copyWords, LastView } from '../datastructs/views.js';
 import { DOUBLE_TEXT_BYTES, writeDouble } from '../text/double.js';
 import { integerLength, writeInteger } from '../text/int64.js';
@@ -32,8 +34,8 @@ const LENT_MIN_BYTES = REPLY_BLOCK_BYTES / 2;
 const WORDS_MIN = 8;
 const WORDS_MAX = 128;
 
-const SOURCE = new LastView();
-const TARGET = new LastView();
+const SOURCE = scratch(new LastView());
+const TARGET = scratch(new LastView());
 const LINE_BREAK = /[\r\n]/;
 
 /** Told of every error reply, for INFO's errorstats. */

@@ -5,13 +5,14 @@
  * A field whose deadline has passed is not there for any command but HLEN, HDEL and HSET, and is
  * removed when one of the others meets it, with the hash if it was the last.
  */
+import { scratch } from '../../datastructs/scratch.js';
 import { dropDueField, tellExpired } from '../../keyspace/hash/expire-fields.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec } from '../../server/api/command.js';
 
-export const FIELDS = new HashFields();
+export const FIELDS = scratch(new HashFields());
 
 export const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 export const FIELD: ArgSpec = { name: 'field', type: 'string' };

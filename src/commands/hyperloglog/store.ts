@@ -2,7 +2,9 @@
  * How HyperLogLogs lie in the keyspace: as raw strings, checked when they are looked up, and
  * written back when an edit has moved them to other bytes.
  */
+
 import { EMPTY_HYPERLOGLOG, HyperLogLog, isHyperLogLog } from '../../datastructs/hyperloglog.js';
+import { scratch } from '../../datastructs/scratch.js';
 import { isString, Kind } from '../../keyspace/kinds.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -12,7 +14,7 @@ export const CORRUPTED = new ReplyError('INVALIDOBJ Corrupted HLL object detecte
 const NOT_A_HYPERLOGLOG = new ReplyError('WRONGTYPE Key is not a valid HyperLogLog string value.');
 
 /** The window that commands edit through: one command runs at a time. */
-const editor = new HyperLogLog();
+const editor = scratch(new HyperLogLog());
 
 /** Opens the string of an entry. @throws ReplyError when it is no HyperLogLog */
 export function openChecked(call: Call, e: number): void {

@@ -3,6 +3,7 @@
  * clients are served. The command itself runs after that, at once, and sees the keys as they are then.
  */
 
+import { scratch } from '../../datastructs/scratch.js';
 import { isLfuPolicy, restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -83,7 +84,7 @@ export const restoreAsking: CommandSpec = {
 };
 
 // What it holds means nothing between calls.
-const VALUE = new LooseValue();
+const VALUE = scratch(new LooseValue());
 
 function readAhead({ args, client, server }: Call): boolean {
   if (args.len(3) < SLICED_FROM_BYTES) return true;

@@ -4,7 +4,9 @@
  * A KeySet is a view, which needs no memory of the set's own size; a few are kept and used again, so
  * that a command on one set allocates nothing.
  */
+
 import { EMPTY_INTSET } from '../../datastructs/intset.js';
+import { scratch } from '../../datastructs/scratch.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import { DictSet } from '../../keyspace/set/dict-set.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
@@ -22,7 +24,7 @@ export function view(number: number): KeySet {
   const kept = views[number];
   if (kept !== undefined) return kept;
   const fresh = new KeySet();
-  if (number < VIEWS_MAX) views[number] = fresh;
+  if (number < VIEWS_MAX) views[number] = scratch(fresh);
   return fresh;
 }
 

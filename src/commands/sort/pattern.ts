@@ -9,7 +9,9 @@
  * behind the star, and only if something follows it. As in C, star and arrow are looked for up to
  * the first NUL.
  */
+
 import { copyBytes } from '../../datastructs/move-bytes.js';
+import { scratch } from '../../datastructs/scratch.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { isString, KindSet } from '../../keyspace/kinds.js';
 import { Args } from '../../resp/args.js';
@@ -122,4 +124,4 @@ function textOf(pattern: Buffer): Buffer {
 
 const EMPTY = new Uint8Array(0);
 /** The window for looking at hashes: one command runs at a time. */
-const fields = new HashFields();
+const fields = scratch(new HashFields());

@@ -6,7 +6,9 @@
  *
  * A consumer that is new is created by reading. What is propagated are the claims that came of it.
  */
+
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import { scratch } from '../../datastructs/scratch.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { hasEntry, hasEntryBehind } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
@@ -290,5 +292,5 @@ function serveHistory(call: Call, read: GroupRead, room: ReadRoom): void {
 }
 
 // Scratch: what they hold means nothing between calls.
-const cursor = new EntryCursor();
+const cursor = scratch(new EntryCursor());
 const idKey = new Uint8Array(ID_KEY_BYTES);

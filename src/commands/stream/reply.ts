@@ -1,5 +1,6 @@
 /** Entries, IDs and counters as replies. */
 
+import { scratch } from '../../datastructs/scratch.js';
 import type { Consumer } from '../../keyspace/stream/consumer-group.js';
 import { type ConsumerGroup, ENTRIES_READ_UNKNOWN } from '../../keyspace/stream/consumer-group.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
@@ -93,4 +94,4 @@ export function replyProgress(reply: ReplyWriter, stream: Stream, group: Consume
 }
 
 // Scratch: what it holds means nothing between calls.
-const cursor = new EntryCursor();
+const cursor = scratch(new EntryCursor());

@@ -1,6 +1,8 @@
 /** Neighbours in an array: their indexes, which rise, and their values in a listpack. */
+
 import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
+import { scratch } from '../../datastructs/scratch.js';
 
 export const SLICE_ELEMENTS = 128;
 const SLICE_BYTES = 8192;
@@ -100,4 +102,4 @@ export class Slice {
 }
 
 // Scratch.
-const lp = new Listpack(new HeapBytes());
+const lp = scratch(new Listpack(new HeapBytes()));

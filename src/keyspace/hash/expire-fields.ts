@@ -5,6 +5,7 @@
  * Each field that goes is propagated as HDEL; then, once for all of them, `hexpired` is notified,
  * and a hash that has become empty is removed with `del`.
  */
+import { scratch } from '../../datastructs/scratch.js';
 import type { Database } from '../database.js';
 import { EventClass } from '../events.js';
 import { BLOCK_SLOTS } from '../expiry-table.js';
@@ -138,6 +139,6 @@ function dropSome(keyspace: Keyspace, fields: HashFields, now: number): number {
 }
 
 // What these hold means nothing between calls.
-const FIELDS = new HashFields();
+const FIELDS = scratch(new HashFields());
 const DUE = new Int32Array(FIELDS_PER_LOOK);
 const HASHES = new Int32Array(HASHES_PER_LOOK);

@@ -1,4 +1,5 @@
 /** The first and last entries of a stream, and whether a given one is there. */
+import { scratch } from '../../datastructs/scratch.js';
 import { EntryCursor } from './entry-cursor.js';
 import type { Stream } from './stream.js';
 import { StreamId } from './stream-id.js';
@@ -7,7 +8,7 @@ const MIN = new StreamId();
 const MAX = StreamId.max();
 
 // Scratch: what it looks at means nothing between calls.
-const cursor = new EntryCursor();
+const cursor = scratch(new EntryCursor());
 const lastEntry = new StreamId();
 
 /** The last entry's ID. @param id where it goes; 0-0 if there is none */

@@ -14,12 +14,14 @@
  *
  * The structure is Redis's (stream.h), where also the counters come from.
  */
+
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/arena.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { EMPTY_LISTPACK_BYTES, Listpack } from '../../datastructs/listpack.js';
 import { copyBytes } from '../../datastructs/move-bytes.js';
 import { NOT_FOUND, Rax } from '../../datastructs/rax.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import { scratch } from '../../datastructs/scratch.js';
 import { readWord } from '../../datastructs/words.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { BigArray, OwnedObject } from '../object-table.js';
@@ -400,7 +402,7 @@ export class Stream implements OwnedObject, NodeOwner {
 
 // Scratch: what they look at means nothing between calls.
 const node = new NodeStore();
-const lp = new Listpack(node);
+const lp = scratch(new Listpack(node));
 const scratchKey = new Uint8Array(ID_KEY_BYTES);
 
 /** Bytes of an entry's fields and values. */

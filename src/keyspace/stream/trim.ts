@@ -4,8 +4,10 @@
  * Whole nodes go first, at the cost of one removal for a hundred entries. An exact trim then marks
  * entries of the first node that stays; an approximate one ends there, and so may leave more.
  */
+
 import { Listpack } from '../../datastructs/listpack.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import { scratch } from '../../datastructs/scratch.js';
 import { updateFirstId } from './edges.js';
 import { EntryCursor } from './entry-cursor.js';
 import { changeCounts, DELETED, liveCount, readId } from './macro-node.js';
@@ -135,8 +137,8 @@ const MIN = new StreamId();
 const MAX = StreamId.max();
 
 // Scratch: what they look at means nothing between calls.
-const it = new RaxIterator();
+const it = scratch(new RaxIterator());
 const node = new NodeStore();
-const lp = new Listpack(node);
-const cursor = new EntryCursor();
+const lp = scratch(new Listpack(node));
+const cursor = scratch(new EntryCursor());
 const lastId = new StreamId();

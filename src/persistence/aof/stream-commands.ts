@@ -13,7 +13,9 @@
  *
  * When consumers were last seen is in none of them and gets lost, as it does with Redis.
  */
+
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import { scratch } from '../../datastructs/scratch.js';
 import {
   type Consumer,
   type ConsumerGroup,
@@ -185,4 +187,4 @@ function* claims(
 }
 
 /** Its content means nothing between two steps. */
-const cursor = new EntryCursor();
+const cursor = scratch(new EntryCursor());

@@ -33,14 +33,20 @@ export interface PersistenceParts {
 export class Persistence implements PersistenceApi {
   skipsChecksums = false;
   private readonly context = new LoadContext();
-  private readonly payloads = new PayloadWriter();
+  /** Held weakly: its cursors would keep the memory of a value that is long gone. */
+  private payloads: WeakRef<PayloadWriter> | undefined = undefined;
 
   constructor(private readonly parts: PersistenceParts) {}
 
   // ---- payloads
 
   serialize(db: Database, e: number): Buffer {
-    return this.payloads.write(db, e, this.parts.config.values.rdbcompression);
+    let writer = this.payloads?.deref();
+    if (writer === undefined) {
+      writer = new PayloadWriter();
+      this.payloads = new WeakRef(writer);
+    }
+    return writer.write(db, e, this.parts.config.values.rdbcompression);
   }
 
   deserialize(

@@ -6,10 +6,11 @@ const MIB = 1024 * 1024;
 function setup() {
   const collect = vi.fn();
   const collector = new CollectorRelease(collect);
+  const release = vi.fn();
   const tick = (times: number) => {
-    for (let i = 0; i < times; i++) collector.tick();
+    for (let i = 0; i < times; i++) collector.tick(release);
   };
-  return { collect, collector, tick };
+  return { collect, collector, release, tick };
 }
 
 describe('leaving arrays to the collector', () => {
@@ -40,10 +41,24 @@ describe('leaving arrays to the collector', () => {
     }
   });
 
+  it('releases a segment that somebody still refers to after two collections', () => {
+    const { collect, collector, release, tick } = setup();
+    const segment = new Uint8Array(32 * MIB);
+    collector.takes(segment);
+    collector.takes(new Uint8Array(MIB));
+    tick(100);
+    expect(collect).toHaveBeenCalledTimes(2);
+    expect(release).toHaveBeenCalledOnce();
+    expect(release.mock.calls[0]![0].buffer === segment.buffer).toBe(true);
+    expect(collector.takes(new Uint8Array(MIB))).toBe(false);
+  });
+
   it('takes nothing more once too much has come at once, and collects what it has', () => {
     const { collect, collector, tick } = setup();
     tick(1000);
-    expect(collector.takes(new Uint8Array(ALLOWANCE_BYTES))).toBe(true);
+    for (let bytes = 0; bytes < ALLOWANCE_BYTES; bytes += MIB) {
+      expect(collector.takes(new Uint8Array(MIB))).toBe(true);
+    }
     expect(collector.takes(new Uint8Array(MIB))).toBe(false);
     tick(1000);
     expect(collector.takes(new Uint8Array(MIB))).toBe(false);

@@ -1,0 +1,69 @@
+/**
+ * No command leaves a reference behind that keeps flushed memory from the garbage collector: scratch.ts.
+ * A new command is tried by itself, if bench/data-sets.mjs has data for its family.
+ */
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, test } from 'vitest';
+import {
+  declarationsOf,
+  familiesOf,
+  fillRequests,
+  OWN_KEY,
+  requestOf,
+} from '../../bench/data-cases.mjs';
+import { DATA_SETS } from '../../bench/data-sets.mjs';
+import { CollectorRelease } from '../../src/datastructs/collector-release.js';
+import { clearScratch } from '../../src/datastructs/scratch.js';
+import { Opened } from '../support/opened.js';
+
+setFlagsFromString('--expose-gc');
+const collect = runInNewContext('gc');
+const opened = new Opened();
+
+/** Compact, and not. */
+const SIZES = [10, 1000].map((count) => ({ count, bytes: 10 * count }));
+
+/** That family has a script only. */
+const FAMILIES = Object.keys(DATA_SETS).filter((family) => family !== 'document');
+
+function survivorsOf(buffers: WeakRef<object>[]): number {
+  clearScratch();
+  collect();
+  return buffers.filter((buffer) => buffer.deref() !== undefined).length;
+}
+
+test.each(FAMILIES)('commands on %s', async (family) => {
+  const server = await opened.server({ hz: 500, debugArena: false });
+  const taken: WeakRef<object>[] = [];
+  const { takes } = CollectorRelease.prototype;
+  CollectorRelease.prototype.takes = function (array) {
+    taken.push(new WeakRef(array.buffer));
+    return takes.call(this, array);
+  };
+  opened.keep({ close: () => Object.assign(CollectorRelease.prototype, { takes }) });
+  const call = ([name, ...args]: string[]) => server.call(name, ...args);
+  const commands = declarationsOf(call(['COMMAND']), call(['COMMAND', 'DOCS'])).filter((command) =>
+    familiesOf(command).includes(family),
+  );
+  let answered = 0;
+  for (const size of SIZES) {
+    for (const request of fillRequests(family, size)) call(request);
+    for (const command of commands) {
+      call(['DEL', 'to']);
+      call(['COPY', 'a', OWN_KEY, 'REPLACE']);
+      try {
+        call(requestOf(command, family, size, 'few'));
+        answered++;
+      } catch {
+        // It needs a connection, or other data.
+      }
+    }
+    call(['FLUSHALL']);
+    await expect.poll(() => taken.length).toBeGreaterThan(0);
+    // V8's compiler may hold an object while it works.
+    await expect.poll(() => survivorsOf(taken), { timeout: 5000 }).toBe(0);
+    taken.length = 0;
+  }
+  expect(answered).toBeGreaterThan(0);
+});
