@@ -9,7 +9,7 @@
  *
  * To compress, a table remembers where each three bytes were seen last, by their hash. It need not be
  * cleared between calls: positions are counted on from call to call, so what an earlier one left is
- * below `base` and means nothing.
+ * below `base` and means nothing. Where nothing repeats, as in an image, only some places are tried.
  *
  * Source: M. Lehmann's liblzf (the format), http://oldhome.schmorp.de/marc/liblzf.html
  */
@@ -18,6 +18,9 @@ const MAX_LITERAL = 32;
 const MAX_DISTANCE = 8192;
 const MAX_COPY = 264;
 const HASH_BITS = 15;
+/** The search takes longer steps, by one for each 2^6 bytes without a copy, up to so many bytes. */
+const STEP_SHIFT = 6;
+const MAX_STEP = 16;
 /** Positions begin anew, with a cleared table, before they leave 31 bits. */
 const MAX_POSITION = 0x7fffffff;
 /** Bytes become at most so many times their number. */
@@ -46,7 +49,8 @@ export function lzfCompress(
   let from = off; // first byte not yet written
   let out = at;
   let i = off;
-  const lastTriple = end - 3;
+  // A triple is read as part of a word.
+  const lastTriple = end - 4;
   const words = new DataView(src.buffer, src.byteOffset, src.length);
   while (i <= lastTriple) {
     const triple = tripleAt(words, i);
@@ -55,7 +59,7 @@ export function lzfCompress(
     lastSeen[h] = i + base;
     const distance = i - seen;
     if (seen < off || distance > MAX_DISTANCE || tripleAt(words, seen) !== triple) {
-      i++;
+      i += Math.min(1 + ((i - from) >> STEP_SHIFT), MAX_STEP);
       continue;
     }
     if (from < i) out = writeLiterals(src, from, i, dst, out, limit);
@@ -117,7 +121,7 @@ export function lzfDecompress(
 }
 
 function tripleAt(words: DataView, at: number): number {
-  return (words.getUint16(at) << 8) | words.getUint8(at + 2);
+  return words.getInt32(at) >>> 8;
 }
 
 function slotOf(triple: number): number {

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Crc64 } from '../../../src/persistence/crc64.js';
@@ -83,6 +84,16 @@ describe('LZF', () => {
 
   it('makes a long run short', () => {
     expect(compress(Buffer.alloc(100_000, 7))!.length).toBeLessThan(1200);
+  });
+
+  it('finds what repeats behind a long stretch where nothing does', () => {
+    const noise = createHash('shake256', { outputLength: 1_000_000 }).update('seed').digest();
+    const bytes = Buffer.concat([noise, Buffer.alloc(1_000_000, 'the same words again, ')]);
+    const small = compress(bytes)!;
+    expect(small.length).toBeLessThan(1_050_000);
+    const back = Buffer.alloc(bytes.length);
+    expect(lzfDecompress(small, 0, small.length, back, 0, back.length)).toBe(true);
+    expect(back.equals(bytes)).toBe(true);
   });
 
   it('reads what another program wrote: literals, short and long copies that overlap', () => {
