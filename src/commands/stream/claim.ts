@@ -211,7 +211,7 @@ class Claim {
     if (!this.exists) {
       if (address !== NOT_FOUND) {
         this.tell(id, address);
-        group.drop(idKey, address);
+        group.acknowledge(idKey);
       }
       return false;
     }

@@ -194,18 +194,13 @@ export class ConsumerGroup implements Named {
 
   /** @returns whether the entry was pending */
   acknowledge(key: Uint8Array): boolean {
-    const address = this.pending(key);
-    if (address !== NOT_FOUND) this.drop(key, address);
-    return address !== NOT_FOUND;
-  }
-
-  /** Has an entry no longer be pending. */
-  drop(key: Uint8Array, address: number): void {
+    const address = this.pel.remove(key, 0, ID_KEY_BYTES);
+    if (address === NOT_FOUND) return false;
     this.queue?.remove(key, address);
     this.ownerOf(address)?.pel.remove(key, 0, ID_KEY_BYTES);
-    this.pel.remove(key, 0, ID_KEY_BYTES);
     freePending(this.home.arena, address);
     this.home.pending--;
+    return true;
   }
 
   /** Frees all blocks. */

@@ -222,7 +222,7 @@ describe('a consumer group', () => {
               group.give(key, address, named(what.who));
               model.set(what.give, what.who);
             } else {
-              group.drop(key, address);
+              expect(group.acknowledge(key)).toBe(true);
               model.delete(what.drop);
             }
           }
