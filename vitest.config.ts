@@ -5,6 +5,7 @@
 import { defineConfig } from 'vitest/config';
 
 const ALONE = [
+  'test/protocol/freed-memory.test.ts',
   'test/unit/datastructs/release.test.ts',
   'test/unit/scripting/lua/lib/cmsgpack.test.ts',
   'test/unit/scripting/lua/running.test.ts',

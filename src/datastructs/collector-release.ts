@@ -73,7 +73,7 @@ export class CollectorRelease {
   private releaseSurvivors(release: (array: BigArray) => void): void {
     for (const watched of this.watched) {
       const buffer = watched.deref();
-      if (buffer === undefined) continue;
+      if (buffer === undefined || buffer.byteLength === 0) continue;
       this.allowance = -1;
       release(new Uint8Array(buffer));
     }

@@ -11,6 +11,7 @@ type Fields = Record<string, unknown>;
 
 /** Objects between a scratch object and a view: a collection that it was opened on, and that one's dict. */
 const DEPTH = 2;
+/** V8 keeps arrays up to this size in its heap. */
 const ON_HEAP_BYTES = 64;
 
 const SCRATCH: object[] = [];

@@ -36,6 +36,7 @@ function survivorsOf(buffers: WeakRef<object>[]): number {
 test.each(FAMILIES)('commands on %s', async (family) => {
   const server = await opened.server({ hz: 500, debugArena: false });
   const taken: WeakRef<object>[] = [];
+  // Not a spy: that would keep its arguments.
   const { takes } = CollectorRelease.prototype;
   CollectorRelease.prototype.takes = function (array) {
     taken.push(new WeakRef(array.buffer));
