@@ -49,8 +49,9 @@ function clearFields(object: Fields, parts: Set<object>): void {
 }
 
 function isAbandoned(view: ArrayBufferView): boolean {
-  // To ask a tiny array for its buffer would move it out of the heap.
-  return view.byteLength > ON_HEAP_BYTES && ABANDONED.has(view.buffer);
+  // To ask a tiny array for its buffer would move it out of the heap. To ask a detached DataView for its length throws.
+  if (!(view instanceof DataView) && view.byteLength <= ON_HEAP_BYTES) return false;
+  return ABANDONED.has(view.buffer);
 }
 
 function emptyLike(view: ArrayBufferView): ArrayBufferView {
