@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
 import { expect, test } from 'vitest';
-import { settled, startCluster } from '../interchange/cluster/node-process.js';
+import { settled, startCluster, takeOver } from '../interchange/cluster/node-process.js';
 import { Opened } from '../support/opened.js';
 import { describeWithProgram } from '../support/programs.js';
 import { text } from '../support/resp-client.js';
@@ -43,7 +43,7 @@ async function real() {
     restart: (i) => nodes[i].run(),
     pause: signal('SIGSTOP'),
     resume: signal('SIGCONT'),
-    failover: (i) => nodes[(i + 3) % 6].text('CLUSTER FAILOVER'),
+    failover: (i) => takeOver(nodes[(i + 3) % 6]),
     // To the one node, that is the same as a cut.
     isolate: (i) => [...nodes.keys()].filter((other) => other !== i).forEach(signal('SIGSTOP')),
     settled: () => settled(nodes),

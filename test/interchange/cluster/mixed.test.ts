@@ -6,7 +6,7 @@ import { Opened } from '../../support/opened.js';
 import { describeWithRedis } from '../../support/real-redis.js';
 import { run } from '../../support/resp-client.js';
 import type { Kind } from '../../support/tcp-process.js';
-import { manage, reshard, settled, startCluster, startNode } from './node-process.js';
+import { manage, reshard, settled, startCluster, startNode, takeOver } from './node-process.js';
 import { Workload } from './workload.js';
 
 const opened = new Opened();
@@ -44,8 +44,7 @@ async function reshardAndFailOver(masters: Kind[], replicas: Kind[]): Promise<st
     await settled(nodes);
   }
   for (const node of [a, b]) {
-    // A real master votes on a shard once in two node timeouts.
-    await node.until('CLUSTER FAILOVER', 'to a replica');
+    await takeOver(node);
     await settled(nodes);
   }
   await allGoOn();

@@ -63,6 +63,14 @@ export async function settled(nodes: readonly NodeProcess[]): Promise<void> {
   for (const node of nodes) await node.until('CLUSTER INFO', 'cluster_state:ok');
 }
 
+/**
+ * Has a replica become master. It is asked until it is one: Redis says OK and does nothing, if the
+ * masters have voted on its shard within two node timeouts, or if it has stood within four.
+ */
+export function takeOver(replica: NodeProcess): Promise<void> {
+  return replica.until('CLUSTER FAILOVER', 'to a replica');
+}
+
 export function reshard(from: NodeProcess, to: NodeProcess, slots: number): Promise<string> {
   return manage(
     `reshard ${from.address} --cluster-from ${from.id} --cluster-to ${to.id} --cluster-slots ${slots}`,
