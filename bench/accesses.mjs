@@ -18,7 +18,7 @@ const COMMANDS = {
   'mset, multi: ten keys': 35,
   'spop: the same for the member, bucket and chain for the last one': 5,
   'zpopmin: bucket and chain; the rest lies in order': 1.5,
-  'zadd: the member, its node, two searches of 7 cold nodes': 18.5,
+  'zadd: the member, two runs of 8 lines, 9 cold towers, a member that ties': 30,
 };
 
 /** @param {import('./main.mjs').Options} options */

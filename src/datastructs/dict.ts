@@ -239,6 +239,21 @@ export class Dict {
     this.warm(WARM_HASHES, count);
   }
 
+  /**
+   * Touches entries and their blocks, whose keys are about to be read.
+   * @param count at most WARM_MAX
+   */
+  warmKeys(numbers: Int32Array, count: number): void {
+    const { bytes } = this.arena;
+    for (let i = 0; i < count; i++) WARM_SCRATCH[i] = this.blockOf(numbers[i]!);
+    let sum = 0;
+    for (let i = 0; i < count; i++) {
+      const block = WARM_SCRATCH[i]!;
+      sum ^= bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
+    }
+    WARM_SCRATCH[SUM] = sum; // keeps the loads alive
+  }
+
   /** Sets `buf`, `keyOff`, `keyLen`, `valOff`, `valLen` to the entry's. */
   locate(e: number): void {
     const block = this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK]!;

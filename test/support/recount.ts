@@ -20,6 +20,7 @@ import type { Dict } from '../../src/datastructs/dict.js';
 import { Quicklist } from '../../src/datastructs/quicklist.js';
 import type { Rax } from '../../src/datastructs/rax.js';
 import { KEY, NodeView, nodeBytes, slotCount } from '../../src/datastructs/rax-node.js';
+import type { Pages } from '../../src/datastructs/skiplist-pages.js';
 import { readWord } from '../../src/datastructs/words.js';
 import type { Database } from '../../src/keyspace/database.js';
 import type { ExpiryTable } from '../../src/keyspace/expiry-table.js';
@@ -184,8 +185,8 @@ export class Recount {
       return this.hashed(object.dict, shared) + (table === undefined ? 0 : deadlines(table));
     }
     if (object instanceof ZsetSkiplist) {
-      const { scores } = object.list as unknown as { scores: Float64Array[] };
-      return this.hashed(object.dict, shared) + sum(scores);
+      const { pages } = object.list as unknown as { pages: Pages };
+      return this.hashed(object.dict, shared) + sum(pages.doubles);
     }
     if (object instanceof Quicklist) return this.list(object, shared);
     if (object instanceof Stream) return this.stream(object, shared);

@@ -86,7 +86,7 @@ function scanSome(
   for (const e of found) {
     zset.readEntry(e);
     reply.bulk(zset.buf, zset.off, zset.len);
-    reply.bulkText(scoreText(zset.score(dict.meta(e))));
+    reply.bulkText(scoreText(zset.score(zset.list.positionOf(e))));
   }
 }
 

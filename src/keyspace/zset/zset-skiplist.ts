@@ -1,21 +1,21 @@
 /**
  * A big sorted set: a dict that finds a member, a skip list that keeps them in order.
  *
- *     dict entry  { hash, next, block, meta } ---meta---> node { score, entry, links }
- *                               |      ^                            |
- *                 arena   [ member ]   +-----------entry------------+
+ *     dict entry  { hash, next, block, meta } ---meta---> run [ entries | scores ]
+ *                               |      ^                          |
+ *                 arena   [ member ]   +----------entry-----------+
  *
- * A position is a node's number. Members' bytes lie in blocks of the database's arena, beyond
+ * A position is the skip list's. Members' bytes lie in blocks of the database's arena, beyond
  * OWN_ARENA_MEMBERS in an arena of this set alone (see collection.ts): deleting a set of any size
  * then takes no time.
  */
 import type { Arena } from '../../datastructs/arena.js';
-import { Dict, POPS_AHEAD, type TableOwner, WARM_MAX, WARM_SIZE } from '../../datastructs/dict.js';
+import { Dict, POPS_AHEAD, type TableOwner, WARM_SIZE } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/siphash.js';
 import { SkipList } from '../../datastructs/skiplist.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
-import type { MemberRange, ScoreRange, Zset } from './zset.js';
+import type { MemberBound, MemberRange, ScoreRange, Zset } from './zset.js';
 
 export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   accountedBytes = 0;
@@ -97,7 +97,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   find(buf: Uint8Array, off: number, len: number, hash = 0): number {
     const h = hash !== 0 ? hash : this.hasher.hash(buf, off, len);
     const e = this.dict.find(buf, off, len, h);
-    return e === 0 ? 0 : this.dict.meta(e);
+    return e === 0 ? 0 : this.list.positionOf(e);
   }
 
   score(p: number): number {
@@ -117,24 +117,15 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     this.len = dict.keyLen;
   }
 
-  selectScores(range: ScoreRange, reversed: boolean): void {
+  selectScores({ min, max, minExclusive, maxExclusive }: ScoreRange, reversed: boolean): void {
     const { list } = this;
-    this.selectNothing();
-    if (range.isEmpty) return;
-    const first = list.firstFrom(range.min, range.minExclusive);
-    if (first === 0 || !range.isBelowMax(list.score(first))) return;
-    this.select(first, list.lastUpTo(range.max, range.maxExclusive), reversed);
+    const first = list.countScoresBelow(min, minExclusive);
+    this.select(first, list.countScoresBelow(max, !maxExclusive), reversed);
   }
 
-  selectMembers(range: MemberRange, reversed: boolean): void {
-    this.selectNothing();
-    if (range.isEmpty) return;
-    const first = this.firstFrom(range);
-    if (first === 0) return;
-    this.read(first);
-    if (!range.isBelowMax(this.buf, this.off, this.len)) return;
-    const last = this.lastUpTo(range);
-    if (last !== 0) this.select(first, last, reversed);
+  selectMembers({ min, max }: MemberRange, reversed: boolean): void {
+    const first = this.countBelow(min, min.exclusive);
+    this.select(first, this.countBelow(max, !max.exclusive), reversed);
   }
 
   add(buf: Uint8Array, off: number, len: number, score: number, hash = 0): void {
@@ -166,36 +157,18 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   /** Touches what the next pops from an end will touch in the dict. */
   private warmEnd(isLow: boolean): void {
     const { list } = this;
-    let node = isLow ? list.first : list.last;
+    let p = isLow ? list.first : list.last;
     for (let i = 0; i < POPS_AHEAD; i++) {
-      ENTRIES[i] = list.entry(node);
-      node = isLow ? list.next(node) : list.prev(node);
+      ENTRIES[i] = list.entry(p);
+      p = isLow ? list.next(p) : list.prev(p);
     }
     this.dict.warmEntries(ENTRIES, POPS_AHEAD);
     this.warmAtEnd = POPS_AHEAD;
   }
 
-  /**
-   * Touches what changes of these members' places will touch (see SkipList.warm).
-   * @param scores the score that each is going to have; NaN: not known
-   * @param count at most WARM_MAX; the dict is warm for them already
-   */
+  /** As SkipList.warm. The dict is warm for these members already. */
   warm(entries: Int32Array, scores: Float64Array, count: number): void {
-    const { dict, list } = this;
-    if (list.size < WARM_SIZE) return;
-    for (let i = 0; i < count; i++) {
-      const e = entries[i]!;
-      NODES[i] = e === 0 ? 0 : dict.meta(e);
-    }
-    let searches = 0;
-    for (let i = 0; i < count; i++) {
-      const node = NODES[i]!;
-      const score = scores[i]!;
-      const current = node === 0 ? Number.NaN : list.score(node);
-      if (!Number.isNaN(current)) SCORES[searches++] = current;
-      if (!Number.isNaN(score) && score !== current) SCORES[searches++] = score;
-    }
-    list.warm(SCORES, searches);
+    this.list.warm(entries, scores, count);
   }
 
   // ---- as an object of the database
@@ -242,34 +215,19 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     this.dict.rehome(this.dict.arena.sibling());
   }
 
-  private selectNothing(): void {
-    this.from = 0;
-    this.count = 0;
+  /** Selects the ranks [first, end). */
+  private select(first: number, end: number, reversed: boolean): void {
+    this.count = Math.max(end - first, 0);
+    this.from = end > first ? this.list.at(reversed ? end - 1 : first) : 0;
   }
 
-  private select(first: number, last: number, reversed: boolean): void {
-    const count = this.list.rank(last) - this.list.rank(first) + 1;
-    if (count <= 0) return;
-    this.from = reversed ? last : first;
-    this.count = count;
-  }
-
-  private firstFrom(range: MemberRange): number {
-    const { infinite, bytes, exclusive } = range.min;
-    if (infinite !== 0) return infinite < 0 ? this.list.first : 0;
-    return this.list.firstFromMember(bytes, 0, bytes.length, exclusive);
-  }
-
-  private lastUpTo(range: MemberRange): number {
-    const { infinite, bytes, exclusive } = range.max;
-    if (infinite !== 0) return infinite > 0 ? this.list.last : 0;
-    return this.list.lastUpToMember(bytes, 0, bytes.length, exclusive);
+  private countBelow({ infinite, bytes }: MemberBound, orEqual: boolean): number {
+    if (infinite !== 0) return infinite < 0 ? 0 : this.size;
+    return this.list.countMembersBelow(bytes, 0, bytes.length, orEqual);
   }
 }
 
 const ENTRIES = new Int32Array(POPS_AHEAD);
-const NODES = new Int32Array(WARM_MAX);
-const SCORES = new Float64Array(2 * WARM_MAX);
 
 function newList(dict: Dict, hasher: SipHasher, members: number): SkipList {
   // Keyed, so nobody can guess it; that all sets begin alike does no harm.

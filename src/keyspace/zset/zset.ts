@@ -3,7 +3,7 @@
  * equal scores, of the members' bytes.
  *
  *     small   listpack     [ a | 1 | b | 2 | c | 2 ]            inside the key's block
- *     big     skiplist     a dict (member -> node) and a skip list (order, ranks)
+ *     big     skiplist     a dict (member -> place) and a skip list (order, ranks)
  *
  * Both are walked by positions: numbers that name a member, 0 for "none". A position is valid until
  * the set changes. Ranks count from 0, from the least score on.

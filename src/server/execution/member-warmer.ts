@@ -9,7 +9,7 @@
  *
  * To be called when the keys are warm; allocates nothing, guarded by `npm run bench -- sets`.
  */
-import { type Dict, WARM_MAX } from '../../datastructs/dict.js';
+import { type Dict, WARM_MAX, WARM_SIZE } from '../../datastructs/dict.js';
 import type { Database } from '../../keyspace/database.js';
 import { isHashed } from '../../keyspace/kinds.js';
 import type { ParsedRequests } from '../../resp/parsed-requests.js';
@@ -74,7 +74,7 @@ export class MemberWarmer {
     if (count < 2) return;
     const { dict } = found;
     dict.warm(memberHashes, count);
-    if (found.warm === undefined) return;
+    if (found.warm === undefined || dict.size < WARM_SIZE) return;
     for (let i = 0; i < count; i++) {
       const k = memberArgs[i]!;
       entries[i] = dict.find(buf, offs[k]!, lens[k]!, memberHashes[i]!);

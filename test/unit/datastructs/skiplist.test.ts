@@ -5,6 +5,7 @@ import { Arena } from '../../../src/datastructs/arena.js';
 import { Dict } from '../../../src/datastructs/dict.js';
 import { SipHasher } from '../../../src/datastructs/siphash.js';
 import { SkipList } from '../../../src/datastructs/skiplist.js';
+import { seeded } from '../../support/seeded.js';
 
 const hasher = new SipHasher(1, 2);
 
@@ -23,30 +24,34 @@ class Model {
     this.list = new SkipList(this.dict, seed);
   }
 
-  /** The member's node, 0 if there is none. */
-  find(member: string): number {
+  /** The member's entry, 0 if there is none. */
+  entry(member: string): number {
     const bytes = Buffer.from(`x${member}y`, 'latin1');
-    const hash = hasher.hash(bytes, 1, member.length);
-    const e = this.dict.find(bytes, 1, member.length, hash);
-    return e === 0 ? 0 : this.dict.meta(e);
+    return this.dict.find(bytes, 1, member.length, hasher.hash(bytes, 1, member.length));
+  }
+
+  /** The member's position, 0 if there is none. */
+  find(member: string): number {
+    const e = this.entry(member);
+    return e === 0 ? 0 : this.list.positionOf(e);
   }
 
   set(member: string, score: number): void {
-    const node = this.find(member);
-    if (node === 0) {
+    const p = this.find(member);
+    if (p === 0) {
       const bytes = Buffer.from(member, 'latin1');
       const hash = hasher.hash(bytes, 0, bytes.length);
       this.list.insert(score, this.dict.insert(bytes, 0, bytes.length, hash, 0, 0));
-    } else this.list.setScore(node, score);
+    } else this.list.setScore(p, score);
     this.expected = this.expected.filter((pair) => pair.member !== member);
     const at = this.expected.findIndex((pair) => comparePairs(pair, { member, score }) > 0);
     this.expected.splice(at < 0 ? this.expected.length : at, 0, { member, score });
   }
 
   remove(member: string): void {
-    const node = this.find(member);
-    if (node === 0) return;
-    this.list.remove(node);
+    const p = this.find(member);
+    if (p === 0) return;
+    this.list.remove(p);
     this.expected = this.expected.filter((pair) => pair.member !== member);
   }
 
@@ -57,34 +62,27 @@ class Model {
     this.expected.splice(from, n);
   }
 
-  pair(node: number): Pair {
+  pair(p: number): Pair {
     const { dict, list } = this;
-    dict.locate(list.entry(node));
+    dict.locate(list.entry(p));
     const key = dict.buf.subarray(dict.keyOff, dict.keyOff + dict.keyLen);
-    return { member: Buffer.from(key).toString('latin1'), score: list.score(node) };
-  }
-
-  member(node: number): string {
-    return node === 0 ? 'none' : this.pair(node).member;
+    return { member: Buffer.from(key).toString('latin1'), score: list.score(p) };
   }
 
   /** Walks both ways, and asks for every rank. */
   check(): void {
     const { list, expected } = this;
     const forwards: Pair[] = [];
-    for (let node = list.first; node !== 0; node = list.next(node)) forwards.push(this.pair(node));
+    for (let p = list.first; p !== 0; p = list.next(p)) forwards.push(this.pair(p));
     expect(forwards).toEqual(expected);
     const backwards: Pair[] = [];
-    for (let node = list.last; node !== 0; node = list.prev(node)) backwards.push(this.pair(node));
+    for (let p = list.last; p !== 0; p = list.prev(p)) backwards.push(this.pair(p));
     expect(backwards.reverse()).toEqual(expected);
     expect(list.size).toBe(expected.length);
     expect(this.dict.size).toBe(expected.length);
-    for (let rank = 0; rank < expected.length; rank++) {
-      const node = list.at(rank);
-      expect(this.member(node)).toBe(expected[rank]!.member);
-      expect(list.rank(node)).toBe(rank);
-      expect(this.find(expected[rank]!.member)).toBe(node);
-    }
+    const positions = expected.map(({ member }) => this.find(member));
+    expect(expected.map((_, rank) => list.at(rank))).toEqual(positions);
+    expect(positions.map((p) => list.rank(p))).toEqual([...expected.keys()]);
     expect(list.at(expected.length)).toBe(0);
     expect(list.at(-1)).toBe(0);
   }
@@ -92,7 +90,7 @@ class Model {
 
 function comparePairs(a: Pair, b: Pair): number {
   if (a.score !== b.score) return a.score < b.score ? -1 : 1;
-  return Buffer.compare(Buffer.from(a.member, 'latin1'), Buffer.from(b.member, 'latin1'));
+  return a.member < b.member ? -1 : Number(a.member > b.member);
 }
 
 const members = fc.oneof(
@@ -129,51 +127,82 @@ describe('a skip list', () => {
     );
   });
 
-  it('finds the ends of score ranges, inclusive and exclusive', () => {
-    const pairs = fc.array(fc.record({ member: members, score: scores }), { maxLength: 60 });
-    fc.assert(
-      fc.property(pairs, scores, fc.boolean(), (list, score, exclusive) => {
-        const model = new Model();
-        for (const pair of list) model.set(pair.member, pair.score);
-        const first = model.expected.find((p) => (exclusive ? p.score > score : p.score >= score));
-        const last = model.expected.findLast((p) =>
-          exclusive ? p.score < score : p.score <= score,
+  // Many runs, which are split and joined. Scores tie with fences in all ways.
+  it.each([
+    ['all the same', () => 0],
+    ['of a few kinds', (below) => [-Infinity, -0, 0, 1, 2.5, Infinity][below(6)]],
+    ['often the same', (below) => below(150)],
+    ['all different', (below) => below(1e9) / 7],
+    ['rising', (_, step) => step],
+    ['falling', (_, step) => -step],
+  ])('grows, shrinks and grows again, warmed or not, with scores that are %s', (name, scoreOf) => {
+    const below = seeded(name.length);
+    const model = new Model(below(1e9));
+    const other = new Model();
+    for (let i = 0; i < 300; i++) other.set(`m${i}`, i);
+    let step = 0;
+    for (const share of [90, 50, 10, 0, 95, 30]) {
+      for (let round = 0; round < 80; round++) {
+        const batch = Array.from({ length: 16 }, () => [`m${below(3000)}`, scoreOf(below, step++)]);
+        const scores = Float64Array.from(batch, ([, score]) => score);
+        for (const warmed of [model, other].filter(() => below(2) === 0)) {
+          const entries = Int32Array.from(batch, ([member]) => warmed.entry(member));
+          warmed.list.warm(entries, scores, batch.length);
+        }
+        for (const [member, score] of batch) {
+          const { expected } = model;
+          const rank = below(expected.length + 1);
+          if (below(100) < share) model.set(member, score);
+          else if (below(60) === 0) model.removeRange(rank, below(120));
+          else if (below(4) === 0)
+            model.removeRange(below(2) * Math.max(expected.length - 1, 0), 1);
+          else model.remove(expected[rank]?.member ?? member);
+        }
+        const score = model.expected[below(model.expected.length + 1)]?.score ?? scores[0];
+        expect([false, true].map((orEqual) => model.list.countScoresBelow(score, orEqual))).toEqual(
+          [
+            model.expected.filter((pair) => pair.score < score).length,
+            model.expected.filter((pair) => pair.score <= score).length,
+          ],
         );
-        expect(model.member(model.list.firstFrom(score, exclusive))).toBe(first?.member ?? 'none');
-        expect(model.member(model.list.lastUpTo(score, exclusive))).toBe(last?.member ?? 'none');
-      }),
-      { numRuns: 150 },
-    );
+        if (round % 20 === 19) model.check();
+      }
+    }
   });
 
-  it('finds the ends of member ranges where all scores are the same', () => {
-    fc.assert(
-      fc.property(fc.array(members, { maxLength: 60 }), members, fc.boolean(), (list, m, ex) => {
-        const model = new Model();
-        for (const member of list) model.set(member, 1);
-        const bytes = Buffer.from(m, 'latin1');
-        const order = (p: Pair) => Buffer.compare(Buffer.from(p.member, 'latin1'), bytes);
-        const first = model.expected.find((p) => order(p) > 0 || (!ex && order(p) === 0));
-        const last = model.expected.findLast((p) => order(p) < 0 || (!ex && order(p) === 0));
-        const from = model.list.firstFromMember(bytes, 0, bytes.length, ex);
-        const to = model.list.lastUpToMember(bytes, 0, bytes.length, ex);
-        expect(model.member(from)).toBe(first?.member ?? 'none');
-        expect(model.member(to)).toBe(last?.member ?? 'none');
-      }),
-      { numRuns: 150 },
-    );
-  });
-
-  it('keeps a node in its place when the new score does not change the order', () => {
+  it('counts the members below one where all scores are the same', () => {
     const model = new Model();
-    for (let i = 0; i < 50; i++) model.set(`m${i}`, i * 10);
-    const node = model.find('m20');
-    model.set('m20', 205);
-    expect(model.find('m20')).toBe(node);
-    expect(model.list.rank(node)).toBe(20);
-    model.set('m20', 1e6);
-    expect(model.find('m20')).toBe(node);
-    expect(model.list.rank(node)).toBe(49);
+    // The fences stay those of the first scores.
+    for (let i = 0; i < 600; i++) model.set(`m${(i * 37) % 600}`, i);
+    for (let i = 0; i < 600; i++) model.set(`m${i}`, 300);
+    for (const member of ['', '\xff', 'm5 ', ...model.expected.map((pair) => pair.member)]) {
+      const bytes = Buffer.from(member, 'latin1');
+      const count = (orEqual) => model.list.countMembersBelow(bytes, 0, bytes.length, orEqual);
+      expect([count(false), count(true)]).toEqual([
+        model.expected.filter((pair) => pair.member < member).length,
+        model.expected.filter((pair) => pair.member <= member).length,
+      ]);
+    }
+  });
+
+  it('keeps the order when scores change by a little, across the ends of runs', () => {
+    const below = seeded(5);
+    const model = new Model();
+    for (let i = 0; i < 400; i++) model.set(`m${i}`, i * 10);
+    for (let i = 0; i < 3000; i++) {
+      const { member, score } = model.expected[below(400)];
+      model.set(member, score + below(21) - 10);
+    }
+    model.check();
+  });
+
+  it('joins runs that have become small, so that their pages serve other places', () => {
+    const model = new Model();
+    for (let i = 0; i < 2000; i++) model.set(`m${i}`, i);
+    const { bytes } = model.list;
+    for (let i = 0; i < 2000; i++) if (i % 20 !== 0) model.remove(`m${i}`);
+    for (let i = 2000; i < 3600; i++) model.set(`m${i}`, i);
+    expect(model.list.bytes).toBe(bytes);
     model.check();
   });
 
@@ -189,20 +218,24 @@ describe('a skip list', () => {
     model.check();
   });
 
-  it('takes about 37 bytes for a member, links and spans included', () => {
-    const model = new SkipList(new Dict(new Arena()), 7);
-    const members = 200_000;
-    fill(model, members, (i) => i);
-    expect(model.bytes / members).toBeLessThan(45);
+  it.each([
+    ['rising', (i) => i, 15],
+    ['falling', (i) => -i, 15],
+    ['no', (i) => Math.imul(i * i, 0x9e3779b1), 22],
+    ['falling, but behind a full run,', (i) => (i < 41 ? i : 1e9 - i), 28],
+  ])('takes few bytes for members that come in %s order', (_, score, bytes) => {
+    const list = new SkipList(new Dict(new Arena()), 7);
+    fill(list, 280_000, score);
+    expect(list.bytes / list.size).toBeLessThan(bytes * 1.1);
   });
 
   it('goes on over many segments', () => {
     const list = new SkipList(new Dict(new Arena()), 7);
     fill(list, 200_000, (i) => (i * 7919) % 200_000);
     for (let rank = 0; rank < 200_000; rank += 997) {
-      const node = list.at(rank);
-      expect(list.score(node)).toBe(rank);
-      expect(list.rank(node)).toBe(rank);
+      const p = list.at(rank);
+      expect(list.score(p)).toBe(rank);
+      expect(list.rank(p)).toBe(rank);
     }
     list.removeRange(10, 199_980);
     expect(list.size).toBe(20);
@@ -211,9 +244,10 @@ describe('a skip list', () => {
 
   it('is not changed by being warmed', () => {
     const model = new Model();
-    model.list.warm(Float64Array.of(1, 2), 2);
+    model.list.warm(new Int32Array(2), Float64Array.of(1, 2), 2);
     for (let i = 0; i < 500; i++) model.set(`m${i}`, (i * 37) % 101);
-    model.list.warm(Float64Array.of(-Infinity, 0, 50, 50.5, 1000, Infinity, Number.NaN), 7);
+    const scores = Float64Array.of(-Infinity, 0, 50, 50.5, 1000, Infinity, Number.NaN);
+    model.list.warm(Int32Array.of(0, 1, 2, 3, 0, 499, 500), scores, 7);
     model.check();
   });
 
@@ -224,8 +258,8 @@ describe('a skip list', () => {
     const copy = model.list.copy(dict);
     model.list.removeRange(0, 300);
     let rank = 0;
-    for (let node = copy.first; node !== 0; node = copy.next(node), rank++) {
-      dict.locate(copy.entry(node));
+    for (let p = copy.first; p !== 0; p = copy.next(p), rank++) {
+      dict.locate(copy.entry(p));
       const name = Buffer.from(dict.buf.subarray(dict.keyOff, dict.keyOff + dict.keyLen));
       expect(name.toString('latin1')).toBe(model.expected[rank]!.member);
     }
