@@ -59,7 +59,7 @@ function propagateUnits(call: Call, units: readonly number[]): void {
     request[i] = unit.toLowerCase();
     isOdd ||= request[i] !== unit;
   }
-  if (isOdd) call.propagateAs(...request);
+  if (isOdd) call.propagateRequest(request);
 }
 
 function findWithin(zset: Zset, query: Query): Found[] {

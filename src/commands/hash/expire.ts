@@ -200,5 +200,5 @@ export function propagateDeadlines(call: Call, atMs: number, fields: readonly nu
   const { args } = call;
   const names = fields.map((i) => args.view(i));
   const list = ['FIELDS', String(names.length), ...names];
-  call.propagateAs('HPEXPIREAT', args.view(1), String(atMs), ...list);
+  call.propagateRequest(['HPEXPIREAT', args.view(1), String(atMs), ...list]);
 }

@@ -80,7 +80,7 @@ export const hgetdel: CommandSpec = {
     const { args } = call;
     for (const i of removed) noteField(call, i);
     tellRemoved(call, removed.length);
-    call.propagateAs('HDEL', args.view(1), ...removed.map((i) => args.view(i)));
+    call.propagateRequest(['HDEL', args.view(1), ...removed.map((i) => args.view(i))]);
   },
 };
 
@@ -136,7 +136,7 @@ function persistAll(call: Call, first: number): void {
   FIELDS.settle();
   changedFields(call, changed, 'hpersist');
   const names = changed.map((i) => args.view(i));
-  call.propagateAs('HPERSIST', args.view(1), 'FIELDS', String(names.length), ...names);
+  call.propagateRequest(['HPERSIST', args.view(1), 'FIELDS', String(names.length), ...names]);
 }
 
 function expireAll(call: Call, first: number, atMs: number): void {

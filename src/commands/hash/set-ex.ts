@@ -201,6 +201,6 @@ function propagate(call: Call, { first, keepsTtl, atMs }: Options): void {
     if (fields === undefined) timed.set(deadline, [i]);
     else fields.push(i);
   }
-  call.propagateAs('HSET', args.view(1), ...pairs);
+  call.propagateRequest(['HSET', args.view(1), ...pairs]);
   for (const [deadline, fields] of timed) propagateDeadlines(call, deadline, fields);
 }

@@ -95,7 +95,7 @@ function flush(call: Call, databases: readonly Database[], told: Database | unde
     db.clear();
   }
   // A flush is told of even if there was nothing to remove.
-  if (call.propagating) call.propagateAs(...asSent(call));
+  if (call.propagating) call.propagateRequest(asSent(call));
   call.reply.ok();
 }
 

@@ -161,7 +161,7 @@ function finish(call: Call, keys: readonly number[], result: MigrationResult): v
     call.changed(i, EventClass.Generic, 'del');
     deleted.push(args.view(i));
   }
-  if (deleted.length > 0) call.propagateAs('DEL', ...deleted);
+  if (deleted.length > 0) call.propagateRequest(['DEL', ...deleted]);
   const { error, failure } = result;
   if (error !== undefined) reply.error(`ERR Target instance replied with error: ${error}`);
   else if (failure !== undefined) reply.error(FAILED[failure]);

@@ -153,7 +153,7 @@ function propagateAbsolute(call: Call, expiry: bigint): void {
   const { args } = call;
   const request: (string | Uint8Array)[] = [];
   for (let i = 0; i < args.count; i++) request.push(i === 2 ? String(expiry) : args.view(i));
-  call.propagateAs(...request, 'ABSTTL');
+  call.propagateRequest([...request, 'ABSTTL']);
 }
 
 function setClock({ db, server }: Call, e: number, { idle, uses }: Options): void {

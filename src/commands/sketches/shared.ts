@@ -63,9 +63,7 @@ export function findWord(args: Args, word: string, from: number): number {
 /** Propagates the request's first `count` words, after what has been propagated for it so far. */
 export function propagateWords(call: Call, count: number): void {
   if (!call.propagating) return;
-  call.rewritten ??= [];
-  // Not by `propagateAs`: there may be more words than a function takes arguments.
-  call.rewritten.push(Array.from({ length: count }, (_, i) => call.args.bytes(i)));
+  call.propagateRequest(Array.from({ length: count }, (_, i) => call.args.bytes(i)));
 }
 
 /** A map whose names are statuses. @param more pairs that the caller writes behind them */

@@ -228,5 +228,5 @@ function propagate(
   if (maxLength !== NOT_TRIMMED) request.push('MAXLEN', String(maxLength));
   request.push(newId.toString());
   for (let i = idAt + 1; i < args.count; i++) request.push(args.bytes(i));
-  call.propagateAs(...request);
+  call.propagateRequest(request);
 }

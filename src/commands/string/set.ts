@@ -270,5 +270,5 @@ function propagateWithoutGet(call: Call): void {
   for (let i = 0; i < args.count; i++) {
     if (i < 3 || !args.is(i, 'GET')) request.push(args.view(i));
   }
-  call.propagateAs(...request);
+  call.propagateRequest(request);
 }

@@ -71,7 +71,7 @@ export class NameIndex<T extends Named> {
     );
     for (const thing of this.things)
       copy.things.push(thing === undefined ? undefined : copyOf(thing));
-    copy.freed.push(...this.freed);
+    for (const index of this.freed) copy.freed.push(index);
     return copy;
   }
 }

@@ -285,6 +285,11 @@ export class Call {
    * propagate several commands.
    */
   propagateAs(...request: (string | Uint8Array)[]): void {
+    this.propagateRequest(request);
+  }
+
+  /** The same where the client decides how many words there are: a call takes only some 120,000 arguments. */
+  propagateRequest(request: (string | Uint8Array)[]): void {
     if (!this.propagating) return;
     this.rewritten ??= [];
     this.rewritten.push(request);
