@@ -28,6 +28,7 @@ export interface ByteStore {
 }
 
 const FIRST_CAPACITY = 64;
+const POOLED_CAPACITY = 1024;
 
 /** A store with a buffer of its own: for values being built, and for tests. */
 export class HeapBytes implements ByteStore {
@@ -39,6 +40,17 @@ export class HeapBytes implements ByteStore {
     range.buf = new Uint8Array(Math.max(bytes.length, FIRST_CAPACITY));
     range.buf.set(bytes);
     range.len = bytes.length;
+  }
+
+  /**
+   * An empty store that will not outlast a command. It begins with a piece of Node's pool of buffers:
+   * a buffer of its own, beyond FIRST_CAPACITY, costs as much as a whole request.
+   */
+  static pooled(): HeapBytes {
+    const store = new HeapBytes();
+    const { buffer, byteOffset } = Buffer.allocUnsafe(POOLED_CAPACITY);
+    store.range.buf = new Uint8Array(buffer, byteOffset, POOLED_CAPACITY);
+    return store;
   }
 
   resize(len: number): void {

@@ -464,8 +464,7 @@ export class Rax {
       const { words, slots, bytes, chars, header, isKey, value } = view.open(this.arena, node);
       const own = isKey ? value : NOT_FOUND;
       const other = 1 - index;
-      const c = bytes.subarray(chars + other, chars + other + 1);
-      this.joinRun(depth, own, c, words[slots + other]!);
+      this.joinRun(depth, own, bytes, chars + other, 1, words[slots + other]!);
       this.release(node, header);
       return;
     }
@@ -494,7 +493,7 @@ export class Rax {
     const { header, isRun } = view;
     if (isRun) {
       const { words, slots, bytes, chars, n } = view;
-      this.joinRun(depth, NOT_FOUND, bytes.subarray(chars, chars + n), words[slots]!);
+      this.joinRun(depth, NOT_FOUND, bytes, chars, n, words[slots]!);
       this.release(node, header);
       return;
     }
@@ -505,30 +504,33 @@ export class Rax {
    * Puts a run of these bytes at this depth, joined with the runs before and behind it where
    * nothing holds them apart. @param own the run's value, or NOT_FOUND
    */
-  private joinRun(depth: number, own: number, bytes: Uint8Array, slot: number): void {
-    let joined = bytes;
-    let below = slot;
-    if (slot > 0) {
-      const next = view.open(this.arena, slot);
-      if (next.isRun && !next.isKey) {
-        joined = concat(joined, next.bytes.subarray(next.chars, next.chars + next.n));
-        below = next.words[next.slots]!;
-        this.release(slot, next.header);
-      }
+  private joinRun(
+    depth: number,
+    own: number,
+    bytes: Uint8Array,
+    off: number,
+    len: number,
+    slot: number,
+  ): void {
+    const { arena } = this;
+    const parent = own === NOT_FOUND && depth > 0 ? path.nodes[depth - 1]! : 0;
+    const hasBefore = parent !== 0 && old.open(arena, parent).isRun;
+    const hasBehind = slot > 0 && view.open(arena, slot).isRun && !view.isKey;
+    const before = hasBefore ? old.n : 0;
+    const length = before + len + (hasBehind ? view.n : 0);
+    const joined = length <= JOINED.length ? JOINED : new Uint8Array(length);
+    copyBytes(bytes, off, len, joined, before);
+    const ownValue = hasBefore && old.isKey ? old.value : own;
+    const below = hasBehind ? view.words[view.slots]! : slot;
+    if (hasBehind) {
+      copyBytes(view.bytes, view.chars, view.n, joined, before + len);
+      this.release(slot, view.header);
     }
-    let top = depth;
-    let ownValue = own;
-    if (own === NOT_FOUND && depth > 0) {
-      const parent = path.nodes[depth - 1]!;
-      const before = view.open(this.arena, parent);
-      if (before.isRun) {
-        joined = concat(before.bytes.subarray(before.chars, before.chars + before.n), joined);
-        if (before.isKey) ownValue = before.value;
-        this.release(parent, before.header);
-        top = depth - 1;
-      }
+    if (hasBefore) {
+      copyBytes(old.bytes, old.chars, before, joined, 0);
+      this.release(parent, old.header);
     }
-    this.setSlot(top, this.run(ownValue, joined, 0, joined.length, below));
+    this.setSlot(hasBefore ? depth - 1 : depth, this.run(ownValue, joined, 0, length, below));
   }
 
   // ---- blocks
@@ -588,6 +590,7 @@ class Path {
 
 // Scratch: what is in them means nothing between calls.
 const path = new Path();
+const JOINED = new Uint8Array(256);
 const view = scratch(new NodeView());
 const old = scratch(new NodeView());
 
@@ -623,11 +626,4 @@ function keepNode(): void {}
 
 function freeNode(arena: Arena, node: number, size: number): void {
   arena.free(node, size);
-}
-
-function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const joined = new Uint8Array(a.length + b.length);
-  joined.set(a);
-  joined.set(b, a.length);
-  return joined;
 }

@@ -3,14 +3,14 @@
  *
  * It is ZADD with scores worked out, and propagates as that.
  */
-import { Args } from '../../resp/args.js';
+import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
-import { zadd } from '../zset/add.js';
+import { addWithScores } from '../zset/add.js';
 import { placeArgument } from './arguments.js';
-import { encodeText } from './geohash.js';
+import { encode, encodeText } from './geohash.js';
 import { KEY, LATITUDE, LONGITUDE } from './specs.js';
 
 /** Arguments of one member: longitude, latitude, name. */
@@ -48,18 +48,20 @@ export const geoadd: CommandSpec = {
   history: [['6.2.0', 'Takes `CH`, `NX` and `XX`.']],
   reply: 'integer',
   run(call: Call) {
-    const request = toZadd(call.args);
-    const { dirty } = call;
-    call.nested(() => {
-      call.args = Args.from(request);
-      zadd.run!(call);
-    });
-    if (call.dirty !== dirty) call.propagateAs(...request);
+    const { args, dirty } = call;
+    const from = behindOptions(args);
+    const scores: number[] = [];
+    for (let i = from; i < args.count; i += PER_MEMBER) {
+      const { longitude, latitude } = placeArgument(args, i);
+      scores.push(encode(longitude, latitude));
+    }
+    addWithScores(call, from, PER_MEMBER, scores);
+    if (call.propagating && call.dirty !== dirty) call.propagateRequest(toZadd(args, from));
   },
 };
 
-/** The same as a ZADD. @throws ReplyError when arguments are wrong */
-function toZadd(args: Args): (string | Uint8Array)[] {
+/** The argument where the members begin. @throws ReplyError when options and members make no sense */
+function behindOptions(args: Args): number {
   let from = 2;
   let hasNx = false;
   let hasXx = false;
@@ -68,12 +70,17 @@ function toZadd(args: Args): (string | Uint8Array)[] {
     else if (args.is(from, 'XX')) hasXx = true;
     else if (!args.is(from, 'CH')) break;
   }
-  if ((args.count - from) % PER_MEMBER !== 0 || (hasNx && hasXx)) throw SYNTAX_ERROR;
+  const words = args.count - from;
+  if (words === 0 || words % PER_MEMBER !== 0 || (hasNx && hasXx)) throw SYNTAX_ERROR;
+  return from;
+}
+
+function toZadd(args: Args, from: number): (string | Uint8Array)[] {
   const request: (string | Uint8Array)[] = ['zadd'];
-  for (let i = 1; i < from; i++) request.push(args.bytes(i));
+  for (let i = 1; i < from; i++) request.push(args.view(i));
   for (let i = from; i < args.count; i += PER_MEMBER) {
     const { longitude, latitude } = placeArgument(args, i);
-    request.push(encodeText(longitude, latitude), args.bytes(i + 2));
+    request.push(encodeText(longitude, latitude), args.view(i + 2));
   }
   return request;
 }

@@ -131,21 +131,26 @@ export function decode(score: number): void {
   } else decodeDamaged(score);
 }
 
-/** The usual 11 characters of a place: the map from pole to pole, 52 bits, the last one padding. */
-export function geohashText(lon: number, lat: number): string {
+/**
+ * The usual 11 characters of a place: the map from pole to pole, 52 bits, the last one padding.
+ * @returns bytes that the next call overwrites
+ */
+export function geohashText(lon: number, lat: number): Uint8Array {
   const column = Math.floor(((lon - LONGITUDE_MIN) / LONGITUDE_SCALE) * CELLS);
   const row = Math.floor(((lat + 90) / 180) * CELLS);
   // 25 bits, five letters, from each.
   const upper = upperHalf(column, row);
   const first = upper >>> 1;
   const second = (upper << 24) | (lowerHalf(column, row) >>> 2);
-  let text = '';
-  for (let shift = 20; shift >= 0; shift -= 5) text += ALPHABET[(first >>> shift) & 31]!;
-  for (let shift = 20; shift >= 0; shift -= 5) text += ALPHABET[(second >>> shift) & 31]!;
-  return `${text}0`;
+  for (let i = 0, shift = 20; i < 5; i++, shift -= 5) {
+    TEXT[i] = ALPHABET.charCodeAt((first >>> shift) & 31);
+    TEXT[5 + i] = ALPHABET.charCodeAt((second >>> shift) & 31);
+  }
+  return TEXT;
 }
 
 const ALPHABET = '0123456789bcdefghjkmnpqrstuvwxyz';
+const TEXT = new Uint8Array(11).fill(ALPHABET.charCodeAt(0));
 
 function interleave(column: number, row: number): number {
   return upperHalf(column, row) * HALF_UNIT + lowerHalf(column, row);

@@ -59,7 +59,10 @@ export const geohashCommand: CommandSpec = {
     reply.array(args.count - 2);
     for (let i = 2; i < args.count; i++) {
       if (!locate(call, zset, i)) reply.nil();
-      else reply.bulkText(geohash.geohashText(geohash.longitude, geohash.latitude));
+      else {
+        const text = geohash.geohashText(geohash.longitude, geohash.latitude);
+        reply.bulk(text, 0, text.length);
+      }
     }
   },
 };

@@ -105,30 +105,54 @@ export const zincrby: CommandSpec = {
 };
 
 function add(call: Call, given: number): void {
-  const { args, db } = call;
-  let options = given;
-  let from = 2;
-  for (; from < args.count; from++) {
-    const option = optionAt(args, from);
-    if (option === Option.None) break;
-    options |= option;
-  }
+  const { args } = call;
+  const from = behindOptions(args);
+  const options = given | optionsBefore(args, from);
   checkOptions(args, from, options);
   const pairs = (args.count - from) / 2;
   const first = args.double(from);
   for (let i = from + 2; i < args.count; i += 2) args.double(i);
 
   const e = call.writeKind(1, KindSet.Zset);
-  if (e === 0 && (options & Option.Xx) !== 0) {
-    replyCounts(call, options, 0, 0);
-    return;
-  }
-  if (e !== 0) {
-    writer.open(db, e);
-    writer.expect(pairs);
-  } else writer.begin(db, pairs, args.len(from + 1));
+  if (!open(call, e, pairs, from + 1, options)) return;
   if ((options & Option.Incr) !== 0) increment(call, e, from + 1, first, options);
   else addPairs(call, e, from, first, options);
+}
+
+/**
+ * ZADD for a command that has worked the scores out. Its options NX, XX and CH stand behind the key.
+ * @param from the argument behind the options
+ * @param step arguments for each member, of which its name is the last
+ */
+export function addWithScores(call: Call, from: number, step: number, scores: number[]): void {
+  const { args } = call;
+  const options = optionsBefore(args, from);
+  const e = call.writeKind(1, KindSet.Zset);
+  if (!open(call, e, scores.length, from + step - 1, options)) return;
+  let added = 0;
+  let updated = 0;
+  for (let k = 0, i = from + step - 1; k < scores.length; k++, i += step) {
+    const outcome = addOne(args, i, scores[k]!, options);
+    if (outcome === Outcome.Added) added++;
+    else if (outcome === Outcome.Updated) updated++;
+  }
+  finishCounted(call, e, options, added, updated);
+}
+
+/**
+ * Opens `writer` for so many members. @param member argument of the first
+ * @returns false: there is nothing to do, and that was replied
+ */
+function open(call: Call, e: number, members: number, member: number, options: number): boolean {
+  if (e !== 0) {
+    writer.open(call.db, e);
+    writer.expect(members);
+  } else if ((options & Option.Xx) === 0) writer.begin(call.db, members, call.args.len(member));
+  else {
+    replyCounts(call, options, 0, 0);
+    return false;
+  }
+  return true;
 }
 
 /** @param first the first pair's score, argument `from` @param e 0: the key is new */
@@ -142,6 +166,16 @@ function addPairs(call: Call, e: number, from: number, first: number, options: n
     if (outcome === Outcome.Added) added++;
     else if (outcome === Outcome.Updated) updated++;
   }
+  finishCounted(call, e, options, added, updated);
+}
+
+function finishCounted(
+  call: Call,
+  e: number,
+  options: number,
+  added: number,
+  updated: number,
+): void {
   finish(call, e);
   replyCounts(call, options, added, updated);
   if (added + updated > 0) tell(call, 'zadd', added + updated);
@@ -206,6 +240,19 @@ function finish(call: Call, e: number): void {
 function tell(call: Call, event: string, changes: number): void {
   call.changed(1, EventClass.Zset, event);
   call.dirty += changes - 1;
+}
+
+/** The first argument behind the key that is no option. */
+function behindOptions(args: Args): number {
+  let i = 2;
+  while (i < args.count && optionAt(args, i) !== Option.None) i++;
+  return i;
+}
+
+function optionsBefore(args: Args, end: number): number {
+  let options: number = Option.None;
+  for (let i = 2; i < end; i++) options |= optionAt(args, i);
+  return options;
 }
 
 /** Which option argument `i` is; None for a score. */

@@ -314,7 +314,7 @@ function unite(sources: readonly Source[], aggregate: Aggregate, result: ScoreTa
     for (source.rewind(); source.next(); ) {
       const { buf, off, len } = source;
       const score = orZero(weighted(source, aggregate));
-      const hash = result.hash(buf, off, len);
+      const hash = result.hash(buf, off, len, source.hash);
       const number = result.find(buf, off, len, hash);
       if (number < 0) result.add(buf, off, len, score, hash);
       else result.setScore(number, aggregated(result.score(number), score, aggregate));
@@ -325,15 +325,14 @@ function unite(sources: readonly Source[], aggregate: Aggregate, result: ScoreTa
 function intersect(sources: readonly Source[], aggregate: Aggregate, result: ScoreTable): void {
   const smallest = sources[0]!;
   for (smallest.rewind(); smallest.next(); ) {
-    const { buf, off, len } = smallest;
     let score = orZero(weighted(smallest, aggregate));
     let i = 1;
     for (; i < sources.length; i++) {
       const source = sources[i]!;
-      if (!source.find(buf, off, len)) break;
+      if (!source.find(smallest)) break;
       score = aggregated(score, weighted(source, aggregate), aggregate);
     }
-    if (i === sources.length) result.add(buf, off, len, score);
+    if (i === sources.length) addCurrent(result, smallest, score);
   }
 }
 
@@ -342,18 +341,24 @@ function subtract(sources: readonly Source[], result: ScoreTable): void {
   // The biggest first: there a member is most likely found.
   others.sort((a, b) => b.size - a.size);
   for (first.rewind(); first.next(); ) {
-    const { buf, off, len, score } = first;
-    if (!others.some((other) => other.find(buf, off, len))) result.add(buf, off, len, score);
+    let i = 0;
+    while (i < others.length && !others[i]!.has(first)) i++;
+    if (i === others.length) addCurrent(result, first, first.score);
   }
+}
+
+function addCurrent(result: ScoreTable, { buf, off, len, hash }: Source, score: number): void {
+  result.add(buf, off, len, score, result.hash(buf, off, len, hash));
 }
 
 /** How many members are in all sources, up to the limit. */
 function countCommon(sources: readonly Source[], limit: number): number {
-  const [smallest, ...others] = sources as [Source, ...Source[]];
+  const smallest = sources[0]!;
   let count = 0;
   for (smallest.rewind(); count < limit && smallest.next(); ) {
-    const { buf, off, len } = smallest;
-    if (others.every((other) => other.find(buf, off, len))) count++;
+    let i = 1;
+    while (i < sources.length && sources[i]!.has(smallest)) i++;
+    if (i === sources.length) count++;
   }
   return count;
 }

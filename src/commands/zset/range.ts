@@ -279,7 +279,7 @@ function copyMembers(zset: Zset, { from, count }: FoundRange, reversed: boolean)
   for (let left = count; left > 0; left--) {
     const score = zset.score(p);
     zset.read(p);
-    writer.add(zset.buf, zset.off, zset.len, score);
+    writer.add(zset.buf, zset.off, zset.len, score, zset.hash(p));
     p = reversed ? zset.prev(p) : zset.next(p);
   }
 }

@@ -18,6 +18,8 @@ export class Source {
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
+  /** 0: not known. */
+  hash = 0;
   /** Score of the current member, or of what `find` found. */
   score = 0;
 
@@ -43,36 +45,40 @@ export class Source {
     const { set, zset } = this;
     if (set !== undefined) {
       if (!set.next()) return false;
-      this.take(set, SET_SCORE);
+      this.buf = set.buf;
+      this.off = set.off;
+      this.len = set.len;
+      this.hash = set.hash;
+      this.score = SET_SCORE;
       return true;
     }
     const p = this.place;
     if (zset === undefined || p === 0) return false;
-    const score = zset.score(p);
+    this.score = zset.score(p);
     zset.read(p);
-    this.take(zset, score);
+    this.buf = zset.buf;
+    this.off = zset.off;
+    this.len = zset.len;
+    this.hash = zset.hash(p);
     this.place = zset.prev(p);
     return true;
   }
 
-  /** Looks for a member; `score` is its score then. */
-  find(buf: Uint8Array, off: number, len: number): boolean {
+  /** Whether it has the current member of another. */
+  has({ buf, off, len, hash }: Source): boolean {
     const { set, zset } = this;
-    if (set !== undefined) {
-      this.score = SET_SCORE;
-      return set.has(buf, off, len);
-    }
-    const p = zset === undefined ? 0 : zset.find(buf, off, len);
-    if (p === 0) return false;
-    this.score = zset!.score(p);
-    return true;
+    if (set !== undefined) return set.has(buf, off, len, hash);
+    return zset?.has(buf, off, len, hash) ?? false;
   }
 
-  private take(from: { buf: Uint8Array; off: number; len: number }, score: number): void {
-    this.buf = from.buf;
-    this.off = from.off;
-    this.len = from.len;
-    this.score = score;
+  /** As `has`; `score` is the member's score then. */
+  find(other: Source): boolean {
+    const { zset } = this;
+    this.score = SET_SCORE;
+    if (zset === undefined) return this.has(other);
+    const p = zset.find(other.buf, other.off, other.len, other.hash);
+    if (p !== 0) this.score = zset.score(p);
+    return p !== 0;
   }
 }
 

@@ -17,7 +17,7 @@ export class FreeSet extends SetValue {
 
   /** @param db that the set is for @param kind Kind.SetIntset or SetListpack: what it begins as */
   constructor(db: Database, kind: number) {
-    const bytes = new HeapBytes();
+    const bytes = HeapBytes.pooled();
     super(bytes);
     this.bytes = bytes;
     this.db = db;
@@ -29,7 +29,7 @@ export class FreeSet extends SetValue {
   /** Makes it an intset if it may be one. All members must be integers. */
   preferIntset(): void {
     if (this.kind === Kind.SetIntset || this.size > maxIntset(this.db)) return;
-    const bytes = new HeapBytes();
+    const bytes = HeapBytes.pooled();
     Intset.init(bytes);
     const intset = new Intset(bytes);
     for (this.rewind(); this.next(); ) {

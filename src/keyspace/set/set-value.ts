@@ -226,7 +226,7 @@ export abstract class SetValue {
   private toListpack(): void {
     const { intset } = this;
     const { count } = intset;
-    const built = new HeapBytes();
+    const built = HeapBytes.pooled();
     Listpack.init(built);
     const listpack = new Listpack(built);
     for (let i = 0; i < count; i++) {

@@ -25,8 +25,9 @@ export class ScoreTable {
     return this.dict.size;
   }
 
-  hash(buf: Uint8Array, off: number, len: number): number {
-    return this.db.hasher.hash(buf, off, len);
+  /** @param known the hash, if it is not 0 */
+  hash(buf: Uint8Array, off: number, len: number, known = 0): number {
+    return known !== 0 ? known : this.db.hasher.hash(buf, off, len);
   }
 
   /** The member's number, to be used for its score; -1 if it isn't there. */

@@ -81,6 +81,14 @@ export class ZsetListpack implements Zset {
     return this.lp.find(this.lp.first(), buf, off, len, 1);
   }
 
+  has(buf: Uint8Array, off: number, len: number): boolean {
+    return this.find(buf, off, len) !== 0;
+  }
+
+  hash(): number {
+    return 0;
+  }
+
   score(p: number): number {
     const { lp } = this;
     const at = lp.next(p);

@@ -100,6 +100,14 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     return e === 0 ? 0 : this.list.positionOf(e);
   }
 
+  has(buf: Uint8Array, off: number, len: number, hash: number): boolean {
+    return this.dict.find(buf, off, len, hash !== 0 ? hash : this.hasher.hash(buf, off, len)) !== 0;
+  }
+
+  hash(p: number): number {
+    return this.dict.hashOf(this.list.entry(p));
+  }
+
   score(p: number): number {
     return this.list.score(p);
   }

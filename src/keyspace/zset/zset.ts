@@ -36,8 +36,12 @@ export interface Zset {
   rank(p: number): number;
   /** Position of a member, 0 if it isn't there. @param hash of it, if it is known */
   find(buf: Uint8Array, off: number, len: number, hash?: number): number;
+  /** As `find`, and cheaper. */
+  has(buf: Uint8Array, off: number, len: number, hash: number): boolean;
 
   score(p: number): number;
+  /** The member's hash; 0 if the set does not keep it. */
+  hash(p: number): number;
   /** Sets `buf`, `off`, `len` to the member's bytes. */
   read(p: number): void;
 

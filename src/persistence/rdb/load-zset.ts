@@ -40,7 +40,7 @@ export class ZsetLoader implements ValueLoader {
       if (Number.isNaN(score)) throw input.fault('Zset with NAN score detected');
       const { buf, off, len } = first;
       const hash = db.hasher.hash(buf, off, len);
-      if (writer.zset.find(buf, off, len, hash) !== 0) {
+      if (writer.zset.has(buf, off, len, hash)) {
         throw input.fault('Duplicate zset fields detected');
       }
       writer.add(buf, off, len, score, hash);

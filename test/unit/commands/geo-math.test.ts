@@ -35,7 +35,9 @@ describe('geohashes', () => {
     geohash.decode(3479099956230698);
     expect(coordinateText(geohash.longitude)).toBe('13.36138933897018433');
     expect(coordinateText(geohash.latitude)).toBe('38.11555639549629859');
-    expect(geohash.geohashText(geohash.longitude, geohash.latitude)).toBe('sqc8b49rny0');
+    expect(String.fromCharCode(...geohash.geohashText(geohash.longitude, geohash.latitude))).toBe(
+      'sqc8b49rny0',
+    );
   });
 
   it('interleave the bits of column and row', () => {
