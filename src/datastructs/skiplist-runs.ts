@@ -5,7 +5,8 @@
  *                                                                          from  to
  *
  * A member's position is the address of its score. So its run is the position's page.
- * `entry` is the member's number in the dict, whose `meta` in turn is the run.
+ * `entry` is the member's number in the dict, whose `meta` in turn is the position where it was last seen:
+ * the run is always right, but within it the member may have been moved.
  * A run has room at both ends: a change moves the members on its shorter side, and a pop none.
  *
  * The first run stays the first. It alone may be empty.
@@ -110,12 +111,19 @@ export class Runs {
 
   /** The position of an entry, which must be in the list. */
   positionOf(entry: number): number {
-    const run = this.dict.meta(entry);
+    const known = this.dict.meta(entry);
+    const run = pageOf(known);
     const words = this.words[run >>> SEGMENT_SHIFT]!;
     const base = (run & SEGMENT_MASK) << 1;
-    const end = base + ENTRY + words[base + TO]!;
-    for (let at = base + ENTRY + words[base + FROM]!; at < end; at++) {
-      if (words[at] === entry) return run + at - base - ENTRY;
+    const entries = base + ENTRY;
+    const from = words[base + FROM]!;
+    const to = words[base + TO]!;
+    const last = known - run;
+    if (last >= from && last < to && words[entries + last] === entry) return known;
+    for (let slot = from; slot < to; slot++) {
+      if (words[entries + slot] !== entry) continue;
+      this.dict.setMeta(entry, run + slot);
+      return run + slot;
     }
     throw new Error('skip list: an entry is missing from its run');
   }
@@ -283,7 +291,7 @@ export class Runs {
   private put(run: number, slot: number, score: number, entry: number): void {
     this.pages.setDouble(run + slot, score);
     this.pages.setWord(run, slot + ENTRY, entry);
-    this.dict.setMeta(entry, run);
+    this.dict.setMeta(entry, run + slot);
   }
 
   /** Moves the members of the slots [from, to) by so many slots. */
