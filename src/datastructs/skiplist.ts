@@ -230,7 +230,8 @@ export class SkipList {
   warm(entries: Int32Array, scores: Float64Array, count: number): void {
     const { dict, runs, towers } = this;
     let n = 0;
-    for (let i = 0; i < count; i++) if (entries[i] !== 0) WARM_RUNS[n++] = pageOf(dict.meta(entries[i]!));
+    for (let i = 0; i < count; i++)
+      if (entries[i] !== 0) WARM_RUNS[n++] = pageOf(dict.meta(entries[i]!));
     runs.warm(WARM_RUNS, n);
     towers.warmAbove(WARM_RUNS, n);
 

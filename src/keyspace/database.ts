@@ -89,7 +89,7 @@ export class Database {
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
-  private readonly spareStrings = new SpareStrings();
+  private readonly spareStrings = new SpareStrings((buffer) => this.discard([buffer]));
 
   constructor(
     /** Number in SELECT; SWAPDB changes it. */
@@ -794,7 +794,7 @@ export class Database {
     this.objects.remove(id);
     if (this.kind(e) === Kind.Module) (object as PlacedValue<Database>).removed(this);
     if (object instanceof LargeString && this.cut === undefined) this.spareStrings.add(object.buf);
-    this.discard(object.dispose());
+    else this.discard(object.dispose());
   }
 
   /** Takes the object out of an entry, which is to be removed. */

@@ -2,8 +2,10 @@
  * JavaScript objects that keys own: big collections and big strings. A block in the arena holds an
  * object's number. Numbers of freed objects are used again, so the table stays dense.
  */
+
 import type { Arena } from '../datastructs/arena.js';
 import type { BigArray } from '../datastructs/release.js';
+import { fitsWell } from '../datastructs/spare-buffers.js';
 
 export type { BigArray };
 
@@ -100,11 +102,6 @@ export const NO_LEDGER: Ledger = { settle() {} };
 export interface FieldOwner extends OwnedObject {
   /** Its slot in the database's `fieldExpires`; -1: none. The database's to write. */
   expirySlot: number;
-}
-
-/** Whether so many bytes fit into a buffer, and leave no more than an eighth unused. */
-export function fitsWell(bytes: number, { length }: Buffer): boolean {
-  return bytes <= length && length - bytes <= length / 8;
 }
 
 /** A string with a buffer of its own, which may be longer than the string (room to append). */

@@ -12,6 +12,7 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { SpareBuffers } from '../../datastructs/spare-buffers.js';
 import type { Database } from '../../keyspace/database.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { RequestProgress } from '../../resp/request-reader.js';
@@ -93,6 +94,8 @@ const INPUT_RESIZE_FROM = 32 * 1024;
 const INPUT_SLACK = 64 * 1024;
 /** Less to gain isn't worth a copy. */
 const INPUT_WASTE_MIN = 4096;
+/** The buffers that were too long to be kept, for any client's next long request. */
+const SPARE_INPUT = new SpareBuffers();
 /** What a client that has read of late is shown to hold of the read buffer that all share. */
 const READ_SHARE = 16 * 1024;
 
@@ -263,12 +266,12 @@ export class ClientImpl implements Client {
       const want = Math.max(have + length, this.inRoom);
       if (want > this.inBuf.length) {
         // Of the announced size when that is known, else half as much again as is there.
-        const announced = this.inRoom + (this.inRoom > INPUT_KEEP_MAX ? INPUT_SLACK : 0);
+        const announced = this.inRoom + (this.inRoom > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
         const size = this.inRoom > have + length ? announced : Math.ceil(want * 1.5);
-        const bigger = Buffer.allocUnsafeSlow(size);
+        const bigger = SPARE_INPUT.take(size) ?? Buffer.allocUnsafeSlow(size);
         bigger.set(this.inBuf.subarray(this.inStart, this.inEnd));
         this.inBuf = bigger;
-        this.host.inputGrew(size);
+        this.host.inputGrew(bigger.length);
       } else {
         this.inBuf.copyWithin(0, this.inStart, this.inEnd);
       }
@@ -286,7 +289,9 @@ export class ClientImpl implements Client {
     if (at < this.inEnd) return;
     this.inStart = 0;
     this.inEnd = 0;
-    if (this.inBuf.length > INPUT_KEEP_MAX) this.inBuf = NO_BYTES;
+    if (this.inBuf.length <= INPUT_KEEP_MAX) return;
+    SPARE_INPUT.add(this.inBuf);
+    this.inBuf = NO_BYTES;
   }
 
   /** The cron's look at the input buffer: gives back what it has too much of. */
