@@ -104,7 +104,7 @@ export class Towers {
       for (;;) {
         const link = linkOf(tower & SEGMENT_MASK, level);
         const fence = doubles[link]!;
-        if (fence > score) break;
+        if (!(fence <= score)) break;
         const next = words[2 * link + FORWARD]!;
         if (fence === score && (next === bound || !this.passes(next, score, tie, buf, off, len))) {
           bound = next;

@@ -14,8 +14,8 @@
  *
  * In Redis a node is one member, and each step of a search is a cache miss. Here the list is unrolled: a node
  * is a run of up to 41 members side by side (skiplist-runs.ts), with a tower of links (skiplist-towers.ts).
- * The towers of a million members take a megabyte, and stay in the cache. A member takes 13 bytes if all came
- * in order, and 19 if they came in none.
+ * The towers of a million members take about a megabyte. A member takes 14 bytes if all came
+ * in order, and about 20 if they came in none.
  *
  * A full run is split. One that has become small is joined to a neighbour with room for it.
  *
@@ -230,8 +230,9 @@ export class SkipList {
   warm(entries: Int32Array, scores: Float64Array, count: number): void {
     const { dict, runs, towers } = this;
     let n = 0;
-    for (let i = 0; i < count; i++)
+    for (let i = 0; i < count; i++) {
       if (entries[i] !== 0) WARM_RUNS[n++] = pageOf(dict.meta(entries[i]!));
+    }
     runs.warm(WARM_RUNS, n);
     towers.warmAbove(WARM_RUNS, n);
 

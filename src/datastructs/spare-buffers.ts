@@ -17,6 +17,8 @@ interface Spares {
   /** The oldest first. */
   readonly buffers: Buffer[];
   bytes: number;
+  /** Whether one was added since the last `age`. */
+  isFresh: boolean;
 }
 
 /** Whether so many bytes fit into a buffer, and leave no more than an eighth unused. */
@@ -38,9 +40,10 @@ export class SpareBuffers {
     }
     let spares = this.spares?.deref();
     if (spares === undefined) {
-      spares = { buffers: [], bytes: 0 };
+      spares = { buffers: [], bytes: 0, isFresh: true };
       this.spares = new WeakRef(spares);
     }
+    spares.isFresh = true;
     spares.buffers.push(buffer);
     spares.bytes += buffer.length;
     while (spares.bytes > TOTAL_MAX_BYTES || spares.buffers.length > COUNT_MAX) {
@@ -48,6 +51,17 @@ export class SpareBuffers {
       spares.bytes -= oldest.length;
       this.discard(oldest);
     }
+  }
+
+  /** Discards all, if none was added since the last call. */
+  age(): void {
+    const spares = this.spares?.deref();
+    if (spares?.isFresh) {
+      spares.isFresh = false;
+      return;
+    }
+    this.spares = undefined;
+    for (const buffer of spares?.buffers ?? []) this.discard(buffer);
   }
 
   /** A buffer that fits so many bytes well, with anything in it; undefined: there is none. */

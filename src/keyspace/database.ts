@@ -89,7 +89,7 @@ export class Database {
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
-  private readonly spareStrings = new SpareStrings((buffer) => this.discard([buffer]));
+  readonly spareStrings = new SpareStrings((buffer) => this.discard([buffer]));
 
   constructor(
     /** Number in SELECT; SWAPDB changes it. */

@@ -59,6 +59,7 @@ export class Maintenance {
     for (let i = 0; i < count; i++) {
       const db = databases[this.at++ % databases.length]!;
       db.dict.shrinkIfSparse();
+      db.spareStrings.age();
       while (!isLate && !this.thread.isAwaited && db.trim(this.give)) {
         this.idleCalls = 0;
         isLate = this.options.micros() >= end;

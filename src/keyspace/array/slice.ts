@@ -2,7 +2,6 @@
 
 import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
-import { scratch } from '../../datastructs/scratch.js';
 
 export const SLICE_ELEMENTS = 128;
 const SLICE_BYTES = 8192;
@@ -102,4 +101,4 @@ export class Slice {
 }
 
 // Scratch.
-const lp = scratch(new Listpack(new HeapBytes()));
+const lp = new Listpack(new HeapBytes());

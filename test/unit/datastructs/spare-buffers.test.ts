@@ -21,3 +21,15 @@ test('what is too long, or too much, is discarded and not given out as well', ()
   const taken = [9, 8, 8, 8, 8, 1].map((mib) => all.indexOf(spare.take(mib * MIB)));
   expect(taken).toEqual([-1, 4, 3, 2, -1, 5]);
 });
+
+test('they are discarded once no more come', () => {
+  let discarded = 0;
+  const spare = new SpareBuffers(() => discarded++);
+  for (let i = 0; i < 3; i++) {
+    spare.add(Buffer.allocUnsafeSlow(MIB));
+    spare.age();
+  }
+  expect(discarded).toBe(0);
+  spare.age();
+  expect([discarded, spare.take(MIB)]).toEqual([3, undefined]);
+});
