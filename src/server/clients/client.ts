@@ -268,10 +268,11 @@ export class ClientImpl implements Client {
         // Of the announced size when that is known, else half as much again as is there.
         const announced = this.inRoom + (this.inRoom > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
         const size = this.inRoom > have + length ? announced : Math.ceil(want * 1.5);
-        const bigger = SPARE_INPUT.take(size) ?? Buffer.allocUnsafeSlow(size);
+        // Cut to size: clients that send the same are charged the same.
+        const bigger = SPARE_INPUT.take(size)?.subarray(0, size) ?? Buffer.allocUnsafeSlow(size);
         bigger.set(this.inBuf.subarray(this.inStart, this.inEnd));
         this.inBuf = bigger;
-        this.host.inputGrew(bigger.length);
+        this.host.inputGrew(size);
       } else {
         this.inBuf.copyWithin(0, this.inStart, this.inEnd);
       }
@@ -290,7 +291,7 @@ export class ClientImpl implements Client {
     this.inStart = 0;
     this.inEnd = 0;
     if (this.inBuf.length <= INPUT_KEEP_MAX) return;
-    SPARE_INPUT.add(this.inBuf);
+    SPARE_INPUT.add(Buffer.from(this.inBuf.buffer));
     this.inBuf = NO_BYTES;
   }
 
