@@ -135,15 +135,20 @@ export class Admin {
         throw new ReplyError(`ERR ${NO_SCRIPT[name]}`);
     }
     Object.assign(group.options, { [name]: value });
-    if (name.startsWith('auth-'))
-      for (const { contact } of group.servers) this.links.disconnect(contact);
+    if (name.startsWith('auth-')) this.reauthenticate(group);
     return undefined;
+  }
+
+  private reauthenticate(group: Group): void {
+    // The master only looked down. With working credentials, the failover would find a replica and go through.
+    if (group.master.contact.isLockedOut) this.failovers.withdraw(group);
+    for (const { contact } of group.servers) this.links.reauthenticate(contact);
   }
 
   configure(changes: Partial<Settings>): void {
     Object.assign(this.view.settings, changes);
     if (!('sentinel-user' in changes || 'sentinel-pass' in changes)) return;
-    for (const { contact } of this.members.allPeers()) this.links.disconnect(contact);
+    for (const { contact } of this.members.allPeers()) this.links.reauthenticate(contact);
   }
 }
 

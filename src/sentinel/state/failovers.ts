@@ -66,6 +66,15 @@ export class Failovers {
     election.beginRound(group, failover);
   }
 
+  /** Aborts an automatic failover that has not selected a replica yet: the master was not down after all. */
+  withdraw(group: Group): void {
+    const { failover } = group;
+    if (failover?.cause !== 'odown' || failover.promoted !== undefined) return;
+    this.abort(group, 'credentials-changed');
+    // The master may really fail soon: that must not wait for twice the failover-timeout.
+    group.attemptMs = 0;
+  }
+
   /** Goes on, as far as that is possible. */
   private advance(group: Group): void {
     const { failover } = group;

@@ -43,6 +43,11 @@ export class Contact {
     this.answeredMs = nowMs;
     this.wellMs = nowMs;
   }
+
+  /** Whether the process answers, but rejects this Sentinel's credentials. */
+  get isLockedOut(): boolean {
+    return this.refusals.get('PING') === 'NOPERM' || [...this.refusals.values()].includes('NOAUTH');
+  }
 }
 
 export abstract class Instance {

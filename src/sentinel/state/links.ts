@@ -74,6 +74,14 @@ export class Links {
     close(contact, 'hellos');
   }
 
+  /** Reconnects at the next tick with new credentials. Time spent locked out under the old ones is no downtime. */
+  reauthenticate(contact: Contact): void {
+    if (contact.isLockedOut) contact.waitingSinceMs = this.view.nowMs;
+    contact.refusals.clear();
+    contact.dialledMs = 0;
+    this.disconnect(contact);
+  }
+
   private closeSilent({ contact, group }: Instance): void {
     const { nowMs, periods } = this.view;
     const { answeredMs, commands, hellos, waitingSinceMs } = contact;

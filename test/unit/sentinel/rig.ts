@@ -25,6 +25,8 @@ export class Rig implements Outside {
   readonly clocks = { monotonic: 1e9, uptime: 0, date: 0 };
   /** By IP: who lives, and its INFO. */
   readonly servers = new Map<string, string>();
+  /** What all servers require; '': nothing. */
+  requiredPassword = '';
   readonly names = new Map<string, string>();
   readonly lines: string[] = [];
   readonly sent: string[] = [];
@@ -66,6 +68,7 @@ export class Rig implements Outside {
 
   connect(ip: string, _port: number, events: ConnectionEvents): Connection {
     let isOpen = true;
+    let password = '';
     const close = () => {
       isOpen = false;
     };
@@ -81,7 +84,9 @@ export class Rig implements Outside {
       close,
       send: (words, onAnswer) => {
         this.sent.push(words.join(' '));
-        reach(() => onAnswer(this.answer(ip, words)));
+        if (words[0] === 'AUTH') password = words.at(-1)!;
+        const isAllowed = this.requiredPassword === '' || password === this.requiredPassword;
+        reach(() => onAnswer(isAllowed ? this.answer(ip, words) : new Error('NOAUTH')));
       },
     };
   }

@@ -105,6 +105,46 @@ test('a vote is given only when it is saved', () => {
   expect(leaders).toEqual(['*', OTHER_ID]);
 });
 
+test('a new password is used at once, and the lockout before it does not count as downtime', () => {
+  const rig = watching();
+  rig.requiredPassword = 'rotated';
+  rig.pass(100);
+  while (!rig.group.master.contact.isLockedOut) rig.pass(100);
+  rig.pass(4900);
+  rig.state.admin.set(rig.group, ['auth-pass', 'rotated']);
+  rig.pass(100);
+  expect(rig.group.servers.map(({ isReachable }) => isReachable)).toEqual([true, true, true]);
+  rig.pass(10_000);
+  expect(rig.count('+sdown master')).toBe(0);
+});
+
+test('a new password aborts a failover that the lockout started, and does not delay a real one', () => {
+  const rig = watching();
+  rig.requiredPassword = 'rotated';
+  // The election stays open while the Sentinel can't save its own vote.
+  rig.canSave = false;
+  while (rig.group.failover === undefined) rig.pass(100);
+  rig.state.admin.set(rig.group, ['auth-pass', 'rotated']);
+  rig.canSave = true;
+  rig.state.view.save();
+  rig.pass(10_000);
+  expect(rig.count('-failover-abort-credentials-changed')).toBe(1);
+  expect(rig.sent.filter((line) => /^(SLAVEOF|CLIENT KILL)/.test(line))).toEqual([]);
+  rig.servers.delete(A);
+  rig.pass(7000);
+  expect(rig.count('+switch-master')).toBe(1);
+});
+
+test('setting the password again and again does not hide a dead master', () => {
+  const rig = watching();
+  rig.servers.delete(A);
+  for (let second = 0; second < 8; second++) {
+    rig.state.admin.set(rig.group, ['auth-pass', 'same']);
+    rig.pass(1000);
+  }
+  expect(rig.count('+switch-master')).toBe(1);
+});
+
 test('a value with a line break is refused', () => {
   const { group, state } = watching();
   expect(() => state.admin.set(group, ['auth-pass', 'x\nport 1'])).toThrow();
