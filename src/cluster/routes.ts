@@ -75,6 +75,10 @@ export class Routes implements SlotRoutes {
     return false;
   }
 
+  get isHolding(): boolean {
+    return this.held.size > 0;
+  }
+
   get isUp(): boolean {
     return this.view.isUp;
   }

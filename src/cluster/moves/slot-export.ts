@@ -126,8 +126,12 @@ export class SlotExport extends Move {
 
   private copySome(): void {
     const isDone = this.stream.copySome();
-    const { halfCopied } = this.stream;
-    this.parts.routes.hold(this, halfCopied === undefined ? [] : [halfCopied], 'writes');
+    const { failure, halfCopied } = this.stream;
+    if (failure !== undefined) {
+      this.end('failed', failure);
+      return;
+    }
+    this.parts.routes.hold(this, [...halfCopied], 'writes');
     this.runSoon();
     if (!isDone) return;
     this.enter('replicating');

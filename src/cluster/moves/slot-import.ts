@@ -1,16 +1,24 @@
 /**
  * The target's end of a move (the steps: slot-export.ts). The source's commands run like a client's, and so reach
  * this node's replicas and append-only file. Until the slots are taken, their keys count as stray ones.
+ *
+ * Other clients are redirected, but a command that names no key (FT.DROPINDEX DD) can still reach the imported keys.
+ * The copy then no longer equals the source's data, so the move fails.
  */
+import type { Database } from '../../keyspace/database.js';
+import type { KeyspaceObserver } from '../../keyspace/events.js';
+import { keySlot } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { type Client, ClientGate } from '../../server/api/client.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
 import type { StrayKeys } from './stray-keys.js';
 
-export class SlotImport extends Move {
+export class SlotImport extends Move implements KeyspaceObserver {
   readonly operation = 'IMPORT';
   /** Until when the source waits for the slots to be taken, by the monotonic clock. */
   private deadlineMs = 0;
+  private readonly imported = new Set(this.slots);
+  private wasModified = false;
 
   constructor(
     parts: MoveParts,
@@ -21,6 +29,7 @@ export class SlotImport extends Move {
     super(parts, plan, 'receiving-snapshot');
     strays.expect(this.slots);
     client.gate |= ClientGate.SlotSource;
+    parts.keyspace.addObserver(this);
   }
 
   tick(): void {
@@ -52,14 +61,30 @@ export class SlotImport extends Move {
     const { clients, config, memory } = this.parts;
     const { maxmemory } = config.values;
     if (clients.byId(this.client.id) === undefined) return 'The source has closed the connection';
+    if (this.wasModified) return 'A command on the target has changed imported keys';
     if (maxmemory > 0 && memory.used() > maxmemory) return "The slots don't fit into maxmemory";
     return super.obstacle();
   }
 
   protected release(): void {
+    this.parts.keyspace.removeObserver(this);
     this.client.gate &= ~ClientGate.SlotSource;
     this.client.close(true);
     if (this.state === 'success') this.strays.keep(this.slots);
     else this.strays.drop(this.slots);
   }
+
+  // ---- KeyspaceObserver
+
+  keyChanged(_db: Database, key: Uint8Array, by: 'command' | 'server'): void {
+    if (by === 'command' && this.parts.call.client === this.client) return;
+    this.wasModified ||= this.imported.has(keySlot(key, 0, key.length));
+  }
+
+  keyEvent(): void {}
+
+  // `Move.obstacle` detects a flush, and a cluster node has one database.
+  flushed(): void {}
+
+  swapped(): void {}
 }

@@ -6,7 +6,15 @@
  *
  * Most slots are copied within one slice, and nobody waits. A big collection goes as many small commands, so it
  * stalls neither node.
+ *
+ * A write is forwarded by the slot of the keys that it names, so it must not change a key of another slot. Commands
+ * that name no key wait while any slot is held (slot-router.ts), and propagate one DEL per key. A compaction rule
+ * can cross slots if it was loaded from a standalone server's file: slots linked like that are copied as one group.
  */
+import type { Database } from '../../keyspace/database.js';
+import { keySlot } from '../../keyspace/key-slot.js';
+import { Kind } from '../../keyspace/kinds.js';
+import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { EntryCommands } from '../../persistence/aof/entry-commands.js';
 import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { Args } from '../../resp/args.js';
@@ -21,14 +29,18 @@ const SLICE_US = 1000;
 const STEP_BYTES = 16 * 1024;
 
 export class SlotStream implements PropagationSink {
-  readonly target = PropagateTo.Replicas;
-  /** The slot of which a part is copied: it must not change. */
-  halfCopied: number | undefined = undefined;
+  readonly target = PropagateTo.All;
+  /** The group of slots that is partly copied: they must not change. */
+  readonly halfCopied = new Set<number>();
+  /** Why the copy has stopped for good. */
+  failure: string | undefined = undefined;
   private readonly out = new ChunkWriter(false);
   /** Other commands stand apart until a slot is whole: a slice may end in the middle of a command. */
   private readonly others = new ChunkWriter(false);
   private readonly copied = new Set<number>();
-  private readonly steps: Iterator<void>;
+  private readonly slots: ReadonlySet<number>;
+  private readonly encoder = new EntryCommands(this.out);
+  private readonly steps = this.copy();
   private sliceEndUs = 0;
 
   /** @param onWritten a client's write is to be sent */
@@ -37,10 +49,10 @@ export class SlotStream implements PropagationSink {
     slots: readonly number[],
     private readonly onWritten: () => void,
   ) {
-    this.steps = this.copy(slots);
+    this.slots = new Set(slots);
   }
 
-  /** Copies for a slice of time. @returns whether all slots are copied */
+  /** Copies for a slice of time. @returns whether the copy is over: complete, or with a `failure` */
   copySome(): boolean {
     this.parts.propagation.settle();
     this.sliceEndUs = this.parts.clock.micros() + SLICE_US;
@@ -61,7 +73,7 @@ export class SlotStream implements PropagationSink {
 
   /** What can be sent now. */
   take(): Buffer {
-    if (this.halfCopied === undefined) this.mergeOthers();
+    if (this.halfCopied.size === 0) this.mergeOthers();
     return this.out.take();
   }
 
@@ -71,26 +83,45 @@ export class SlotStream implements PropagationSink {
     others.clear();
   }
 
-  private *copy(slots: readonly number[]): Generator<void> {
-    const { out } = this;
+  private *copy(): Generator<void> {
+    const { copied, halfCopied } = this;
+    for (const first of this.slots) {
+      if (copied.has(first)) continue;
+      this.mergeOthers();
+      // The group grows while it is iterated.
+      for (const slot of halfCopied.add(first)) yield* this.copySlot(slot);
+      if (this.failure !== undefined) return;
+      for (const slot of halfCopied) copied.add(slot);
+      halfCopied.clear();
+      if (this.parts.clock.micros() > this.sliceEndUs) yield;
+    }
+  }
+
+  private *copySlot(slot: number): Generator<void> {
+    const { encoder, out } = this;
     const { clock, keyspace } = this.parts;
     const db = keyspace.databases[0]!;
-    const encoder = new EntryCommands(out);
-    for (const slot of slots) {
-      this.mergeOthers();
-      this.halfCopied = slot;
-      let lookAt = out.length + STEP_BYTES;
-      for (let e = db.slotIndex.first(slot); e !== 0; e = db.slotIndex.next(e)) {
-        encoder.begin(db, e);
-        while (!encoder.step(STEP_BYTES) || out.length > lookAt) {
-          // A slot that is begun gets a second slice to be finished in.
-          if (clock.micros() > this.sliceEndUs + SLICE_US) yield;
-          lookAt = out.length + STEP_BYTES;
-        }
+    let lookAt = out.length + STEP_BYTES;
+    for (let e = db.slotIndex.first(slot); e !== 0; e = db.slotIndex.next(e)) {
+      if (db.kind(e) === Kind.Module) this.addLinkedSlots(db, e);
+      if (this.failure !== undefined) return;
+      encoder.begin(db, e);
+      while (!encoder.step(STEP_BYTES) || out.length > lookAt) {
+        // A slot that is begun gets a second slice to be finished in.
+        if (clock.micros() > this.sliceEndUs + SLICE_US) yield;
+        lookAt = out.length + STEP_BYTES;
       }
-      this.halfCopied = undefined;
-      this.copied.add(slot);
-      if (clock.micros() > this.sliceEndUs) yield;
+    }
+  }
+
+  private addLinkedSlots(db: Database, e: number): void {
+    for (const name of (db.objectOf(e) as ModuleValue).linkedKeys(db)) {
+      const slot = keySlot(Buffer.from(name, 'latin1'), 0, name.length);
+      if (this.slots.has(slot)) this.halfCopied.add(slot);
+      else {
+        const key = db.keyName(e).toString('latin1');
+        this.failure = `A compaction rule links '${key}' to '${name}' in slot ${slot}. Migrate both slots together, or delete the rule's destination`;
+      }
     }
   }
 

@@ -5,7 +5,7 @@
  */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { ClientFlag } from '../../server/api/client.js';
+import { isObeyed } from '../../server/api/client.js';
 import { parseInt64 } from '../../text/int64.js';
 
 const INVALID_OFFSET = new ReplyError('ERR bit offset is not an integer or out of range');
@@ -32,6 +32,6 @@ function checked(call: Call, offset: number): number {
   if (offset < 0) throw INVALID_OFFSET;
   const limit = call.server.config.values['proto-max-bulk-len'];
   if (Math.floor(offset / 8) < limit) return offset;
-  if ((call.client.flags & ClientFlag.Master) === 0) throw INVALID_OFFSET;
+  if (!isObeyed(call.client)) throw INVALID_OFFSET;
   return offset;
 }

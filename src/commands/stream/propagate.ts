@@ -12,14 +12,11 @@ import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import type { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Call } from '../../server/api/call.js';
-import { ClientFlag, ClientGate } from '../../server/api/client.js';
+import { isObeyed } from '../../server/api/client.js';
 
 /** Whether the command was propagated to here: by a master, through the log, or with a slot that moves. */
 export function mustObey(call: Call): boolean {
-  return (
-    (call.client.flags & ClientFlag.Master) !== 0 ||
-    (call.client.gate & ClientGate.SlotSource) !== 0
-  );
+  return isObeyed(call.client);
 }
 
 /** Has nothing propagated but what `propagateAs` is given. */

@@ -5,7 +5,7 @@
 import { constants } from 'node:buffer';
 import { STRING_TOO_LONG } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
-import { ClientFlag } from '../../server/api/client.js';
+import { isObeyed } from '../../server/api/client.js';
 
 /** Longest string that fits one buffer with room to grow: what no configuration can lift. */
 const MAX_STRING_BYTES = constants.MAX_LENGTH - 16 * 1024 * 1024;
@@ -18,7 +18,7 @@ const MAX_STRING_BYTES = constants.MAX_LENGTH - 16 * 1024 * 1024;
 export function checkStringLength(call: Call, bytes: number): void {
   checkStringFits(bytes);
   if (bytes <= call.server.config.values['proto-max-bulk-len']) return;
-  if ((call.client.flags & ClientFlag.Master) === 0) throw STRING_TOO_LONG;
+  if (!isObeyed(call.client)) throw STRING_TOO_LONG;
 }
 
 /** As `checkStringLength`, but only against what no configuration can lift. */

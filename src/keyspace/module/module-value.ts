@@ -69,6 +69,11 @@ export abstract class ModuleValue implements PlacedValue<Database> {
     return this.save(out);
   }
 
+  /** Other keys that a write to this one changes, or whose writes change it. Names are latin1. */
+  linkedKeys(_db: Database): string[] {
+    return [];
+  }
+
   stored(_db: Database, _e: number): void {}
 
   removed(_db: Database): void {}

@@ -64,6 +64,16 @@ export class Series extends ModuleValue {
     return this.rules.find(({ destination }) => destination === other.name);
   }
 
+  override linkedKeys(db: Database): string[] {
+    const named = (name: string) => seriesAt(db, entryNamed(db, name));
+    const linked = this.rules
+      .filter((rule) => this.ruleFor(named(rule.destination)) === rule)
+      .map(({ destination }) => destination);
+    const { source } = this;
+    if (source !== undefined && named(source)?.ruleFor(this) !== undefined) linked.push(source);
+    return linked;
+  }
+
   override stored(db: Database, e: number): void {
     this.name = db.keyName(e).toString('latin1');
     labelIndexOf(db).add(this);

@@ -188,6 +188,11 @@ export interface BlockReason {
   onClose?(): void;
 }
 
+/** Whether the client relays writes that were accepted elsewhere: a master, the AOF, a slot migration's source. */
+export function isObeyed({ flags, gate }: Client): boolean {
+  return (flags & ClientFlag.Master) !== 0 || (gate & ClientGate.SlotSource) !== 0;
+}
+
 export interface ClientRegistry {
   readonly count: number;
   /** How many are blocked, for whatever reason. */

@@ -23,6 +23,8 @@ export interface SlotRoutes {
   isImporting(slot: number): boolean;
   /** Whether a command with these bits has to wait: the slot is being copied, or handed over. */
   holds(slot: number, bits: number): boolean;
+  /** Whether any slot is held. */
+  readonly isHolding: boolean;
   /** `host:port`, as redirections name the slot's owner, or the node that it is on its way to. */
   ownerAddress(slot: number, client: Client): string;
   targetAddress(slot: number, client: Client): string;

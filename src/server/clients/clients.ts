@@ -7,7 +7,7 @@ import type { Database } from '../../keyspace/database.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Acl } from '../acl/acl.js';
 import type { BlockReason, Client, ClientRegistry } from '../api/client.js';
-import { ClientFlag } from '../api/client.js';
+import { ClientFlag, isObeyed } from '../api/client.js';
 import type { Log } from '../api/log.js';
 import type { ServerClock } from '../clock.js';
 import type { Config } from '../config/config.js';
@@ -488,8 +488,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   private checkQueryBuffer(client: ClientImpl): void {
     const { clock, queryBufferLimit, stats, log } = this.parts;
     if (client.inputBytes <= queryBufferLimit()) return;
-    // What a master sends is limited by the master.
-    if ((client.flags & ClientFlag.Master) !== 0) return;
+    // What a master sends is limited by the master; likewise the source of a slot migration.
+    if (isObeyed(client)) return;
     stats.queryBufferLimitDisconnections++;
     const input = client.inBuf.subarray(client.inStart, client.inEnd);
     log.warning(describeQueryBufferLimit(client, input, clock.monotonicNow()));

@@ -123,7 +123,8 @@ export class Executor {
       if (to === 0) {
         this.ahead = undefined;
         reader.parse(buf, at, end, (client.gate & ClientGate.NeedsAuth) === 0, client.progress);
-        if (reader.count === 0) return this.stopAtRest(client, buf, end);
+        if (reader.count === 0 && !this.parseUnlimited(client, buf, at, end))
+          return this.stopAtRest(client, buf, end);
         this.prepare(client.db);
         from = 0;
         to = reader.count;
@@ -143,6 +144,23 @@ export class Executor {
       }
     }
     return (client.flags & CLOSING) !== 0 ? end : at;
+  }
+
+  /**
+   * The source of a slot migration is exempt from `proto-max-bulk-len`: a module value comes as one RESTORE.
+   * @returns whether a request that the limit has stopped is complete
+   */
+  private parseUnlimited(client: ClientImpl, buf: Buffer, at: number, end: number): boolean {
+    const { reader } = this.parts.batch;
+    if (reader.error === undefined || (client.gate & ClientGate.SlotSource) === 0) return false;
+    const { maxBulkLength } = reader;
+    reader.maxBulkLength = Number.POSITIVE_INFINITY;
+    try {
+      reader.parse(buf, at, end, true, client.progress);
+    } finally {
+      reader.maxBulkLength = maxBulkLength;
+    }
+    return reader.count > 0;
   }
 
   /** What is left of a client's bytes is unfinished, or broken. @returns as `run` */

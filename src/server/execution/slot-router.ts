@@ -10,7 +10,7 @@ import { keySlot } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
-import { type Command, CommandBit } from '../api/command-table.js';
+import { type Command, CommandBit, MAY_CHANGE } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
 import { slotArguments } from '../api/keys.js';
 import { Served, type SlotRoutes } from '../api/slot-routes.js';
@@ -49,7 +49,9 @@ export class SlotRouter {
   isServed(client: ClientImpl, command: Command, args: Args): boolean {
     const { keyFirst, keyLast, keyStep } = command;
     if (command.movableKeys) return false;
-    if (keyFirst === 0 || keyFirst >= args.count) return true;
+    if (keyFirst === 0 || keyFirst >= args.count) {
+      return (command.bits & MAY_CHANGE) === 0 || !this.routes.isHolding;
+    }
     const slot = slotAt(args, keyFirst);
     const last = keyLast < 0 ? args.count + keyLast : keyLast;
     for (let i = keyFirst + keyStep; i <= last; i += keyStep) {
@@ -81,6 +83,7 @@ export class SlotRouter {
         slot = next;
       }
     }
+    if (routes.isHolding && requests.some(mayWriteAnySlot)) return SLOT_HELD;
     if (slot === NO_SLOT) return undefined;
     return this.whileDown(command, bits) ?? this.routeSlot(client, command, requests, slot, bits);
   }
@@ -158,6 +161,12 @@ export class SlotRouter {
 export function firstSlot(command: Command, args: Args): number {
   const [first] = slotArguments(command, args);
   return first === undefined ? NO_SLOT : slotAt(args, first);
+}
+
+/** A write that names no key can change any: FLUSHALL, FT.DROPINDEX DD, a script without KEYS. */
+function mayWriteAnySlot({ command, args }: Request): boolean {
+  if ((command.bits & MAY_CHANGE) === 0 || isOfChannels(command)) return false;
+  return firstSlot(command, args) === NO_SLOT;
 }
 
 function slotAt(args: Args, i: number): number {

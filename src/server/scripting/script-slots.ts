@@ -11,6 +11,7 @@ import {
   firstSlot,
   NO_SLOT,
   ONLY_READS,
+  SLOT_HELD,
   type SlotRouter,
 } from '../execution/slot-router.js';
 import { ScriptFlag } from './script-flags.js';
@@ -18,10 +19,11 @@ import { ScriptFlag } from './script-flags.js';
 const NO_CLUSTER = new ReplyError("ERR Can not run script on cluster, 'no-cluster' flag is set.");
 const NOT_HERE = 'Script attempted to access a non local key in a cluster node';
 const OTHER_SLOT = 'Script attempted to access keys that do not hash to the same slot';
-const WHILE_DOWN: Readonly<Record<string, string>> = {
+const SCRIPT_ERRORS: Readonly<Record<string, string>> = {
   [CLUSTER_DOWN]: 'Script attempted to execute a command while the cluster is down',
   [ONLY_READS]:
     'Script attempted to execute a write command while the cluster is down and readonly',
+  [SLOT_HELD]: 'Script attempted to access undeclared keys while their slot is being migrated',
 };
 
 export class ScriptSlots {
@@ -41,7 +43,7 @@ export class ScriptSlots {
   /** Why the script may not run this; undefined: it may. */
   refusal(client: ClientImpl, command: Command, args: Args): string | undefined {
     const error = this.router.route(client, command, args, command.bits);
-    if (error !== undefined) return WHILE_DOWN[error] ?? NOT_HERE;
+    if (error !== undefined) return SCRIPT_ERRORS[error] ?? NOT_HERE;
     if (this.allowsAny) return undefined;
     const slot = firstSlot(command, args);
     if (this.slot === NO_SLOT) this.slot = slot;
