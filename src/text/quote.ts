@@ -22,6 +22,11 @@ const LOWER_X = 120;
 
 /** What each byte looks like between quotes, by its value. */
 const QUOTED: readonly string[] = Array.from({ length: 256 }, (_, byte) => quotedByte(byte));
+const QUOTED_LENGTHS = Uint8Array.from(QUOTED, (text) => text.length);
+/** The up to four characters of each, the first in the lowest byte. */
+const QUOTED_WORDS = Int32Array.from(QUOTED, (text) =>
+  [...text].reduceRight((word, char) => (word << 8) | char.charCodeAt(0), 0),
+);
 
 function quotedByte(byte: number): string {
   const char = String.fromCharCode(byte);
@@ -34,9 +39,28 @@ function quotedByte(byte: number): string {
 
 /** The bytes as printable ASCII between double quotes, as MONITOR and the slow log show them. */
 export function quoteBytes(bytes: Uint8Array): string {
-  let text = '"';
-  for (let i = 0; i < bytes.length; i++) text += QUOTED[bytes[i]!];
-  return `${text}"`;
+  const quoted = Buffer.allocUnsafe(quotedLength(bytes));
+  writeQuoted(bytes, quoted, 0);
+  return quoted.toString('latin1');
+}
+
+/** How many bytes `writeQuoted` writes. */
+export function quotedLength(bytes: Uint8Array): number {
+  let length = 2;
+  for (let i = 0; i < bytes.length; i++) length += QUOTED_LENGTHS[bytes[i]!]!;
+  return length;
+}
+
+/** Writes what `quoteBytes` returns, which may be too long for a string. @returns the offset behind it */
+export function writeQuoted(bytes: Uint8Array, target: Uint8Array, offset: number): number {
+  let at = offset;
+  target[at++] = DOUBLE_QUOTE;
+  for (let i = 0; i < bytes.length; i++) {
+    // No spelling contains a NUL.
+    for (let word = QUOTED_WORDS[bytes[i]!]!; word !== 0; word >>= 8) target[at++] = word;
+  }
+  target[at++] = DOUBLE_QUOTE;
+  return at;
 }
 
 /** Bytes that C's isspace calls blank: tab, LF, VT, FF, CR, space. */

@@ -53,7 +53,9 @@ export interface ClientHost {
   inputGrew(bytes: number): void;
   /** More waits for the client than goes without saying: is it too much? */
   outputGrew(client: ClientImpl): void;
-  /** The client has taken of what waited for it. */
+  /** The connection has accepted bytes that waited for it. */
+  outputTaken(client: ClientImpl): void;
+  /** Less may wait for the client than before. */
   outputShrank(client: ClientImpl): void;
   /** Memory that is kept for the client elsewhere (keys it watches, …), in bytes. */
   stateBytes(client: ClientImpl): number;
@@ -261,27 +263,35 @@ export class ClientImpl implements Client {
   /** Appends to the waiting bytes. */
   keepInput(buf: Buffer, start: number, end: number): void {
     const length = end - start;
-    const have = this.inEnd - this.inStart;
-    if (this.inEnd + length > this.inBuf.length) {
-      const want = Math.max(have + length, this.inRoom);
-      if (want > this.inBuf.length) {
-        // Of the announced size when that is known, else half as much again as is there.
-        const announced = this.inRoom + (this.inRoom > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
-        const size = this.inRoom > have + length ? announced : Math.ceil(want * 1.5);
-        // Cut to size: clients that send the same are charged the same.
-        const bigger = SPARE_INPUT.take(size)?.subarray(0, size) ?? Buffer.allocUnsafeSlow(size);
-        bigger.set(this.inBuf.subarray(this.inStart, this.inEnd));
-        this.inBuf = bigger;
-        this.host.inputGrew(size);
-      } else {
-        this.inBuf.copyWithin(0, this.inStart, this.inEnd);
-      }
-      this.inStart = 0;
-      this.inEnd = have;
-    }
+    const total = this.inEnd - this.inStart + length;
+    if (this.inStart + Math.max(total, this.inRoom) > this.inBuf.length) this.makeInputRoom(total);
     this.inBuf.set(buf.subarray(start, end), this.inEnd);
     this.inEnd += length;
-    if (have + length > this.inPeak) this.inPeak = have + length;
+    if (total > this.inPeak) this.inPeak = total;
+  }
+
+  /**
+   * Makes room for `total` bytes from `inStart` on, and for the rest of the unfinished request.
+   * Receiving stays linear: a new buffer is at least twice what is copied into it, and bytes move within
+   * the buffer only if that frees half as many.
+   */
+  private makeInputRoom(total: number): void {
+    const { inBuf, inEnd, inRoom, inStart } = this;
+    const have = inEnd - inStart;
+    const isWorthMoving = have <= INPUT_SLACK || 2 * inStart >= have;
+    if (isWorthMoving && Math.max(total, inRoom) <= inBuf.length) {
+      inBuf.copyWithin(0, inStart, inEnd);
+    } else {
+      const announced = inRoom + (inRoom > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
+      const wanted = inRoom > total ? announced : Math.ceil(total * 1.5);
+      const size = Math.max(wanted, 2 * have);
+      // Cut to size: clients that send the same are charged the same.
+      this.inBuf = SPARE_INPUT.take(size)?.subarray(0, size) ?? Buffer.allocUnsafeSlow(size);
+      this.inBuf.set(inBuf.subarray(inStart, inEnd));
+      this.host.inputGrew(size);
+    }
+    this.inStart = 0;
+    this.inEnd = have;
   }
 
   /** The waiting bytes up to `at` have been run. */
@@ -301,11 +311,11 @@ export class ClientImpl implements Client {
     const size = this.inBuf.length;
     const isIdle = nowMs - this.lastInteractionMs > INPUT_IDLE_MS;
     if (isIdle) this.hasRead = false;
+    const needed = Math.max(used, this.inPeak, this.inRoom);
     if (size - used > INPUT_WASTE_MIN) {
-      if (isIdle) this.resizeInput(used);
-      else if (size > INPUT_RESIZE_FROM && size / 2 > this.inPeak) {
-        this.resizeInput(Math.max(used, this.inPeak, this.inRoom));
-      }
+      // A long request that has stalled keeps its buffer: each pause would cost two copies of it.
+      if (isIdle && used <= INPUT_KEEP_MAX) this.resizeInput(used);
+      else if (size > INPUT_RESIZE_FROM && size / 2 > needed) this.resizeInput(needed);
     }
     this.inPeak = Math.max(used, this.inRoom);
   }
@@ -487,7 +497,9 @@ export class ClientImpl implements Client {
       if (this.hasCaughtUp) this.host.outputShrank(this);
     } else {
       this.queueSegment();
+      const { sentBytes } = this.output;
       this.output.sendTo(this.transport);
+      if (this.output.sentBytes > sentBytes) this.host.outputTaken(this);
       this.host.outputShrank(this);
     }
     if (this.output.bytes > 0) return;

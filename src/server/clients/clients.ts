@@ -241,7 +241,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.eviction.evicted = 0;
   }
 
-  /** Ends connections that have said nothing for `timeoutSeconds`. */
+  /** Ends connections that have neither sent nor read anything for `timeoutSeconds`. */
   closeIdle(timeoutSeconds: number): void {
     if (timeoutSeconds === 0) return;
     const { clock, log } = this.parts;
@@ -460,8 +460,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     client.totalReads++;
     stats.readsProcessed++;
     if ((client.flags & CLOSING) !== 0) return;
-    // Line breaks are no requests, but say that a replica is there.
-    if ((client.flags & ClientFlag.Replica) !== 0) client.lastInteractionMs = clock.monotonicNow();
+    const { totalRequests } = client;
     if (length > SMALL_READ && slices.isCrowded) client.endSlice();
     if (client.inEnd === client.inStart && (client.flags & WAITING) === 0) {
       client.beginReading(length);
@@ -475,6 +474,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       const isHeld = client.blockedBy !== undefined || (client.flags & NOT_RUN) !== 0;
       if (!isHeld && client.inputBytes >= client.inNeeded) this.runWaiting(client);
     }
+    // Part of a request, or a replica's keepalive newline, is activity too. A command notes its own time.
+    if (client.totalRequests === totalRequests) client.lastInteractionMs = clock.monotonicNow();
     if (client.inEnd !== client.inStart) this.checkQueryBuffer(client);
     if ((client.flags & ClientFlag.Behind) !== 0) this.output.followInput(client);
     turn.relieve();
@@ -544,6 +545,12 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   outputGrew(client: ClientImpl): void {
     this.output.grew(client, 0);
+  }
+
+  /** Reading a long reply is activity. Replication links time out by what they send, so not for them. */
+  outputTaken(client: ClientImpl): void {
+    if ((client.flags & (ClientFlag.Master | ClientFlag.Replica)) !== 0) return;
+    client.lastInteractionMs = this.parts.clock.monotonicNow();
   }
 
   outputShrank(client: ClientImpl): void {

@@ -26,6 +26,8 @@ const READ_SIZE = 64 * 1024;
 const PIECE_BYTES = 128 * 1024;
 /** … and one that is only to tell when there is room: so few that Node has a buffer for them. */
 const ROOM_PIECE_BYTES = 2048;
+/** Node refuses a single write of 2 GiB or more. */
+const WRITE_MAX_BYTES = 1 << 29;
 /** A stream without a descriptor is given more while it holds less than this, in bytes. */
 const STREAM_ROOM_BYTES = 64 * 1024;
 
@@ -213,7 +215,7 @@ export class StreamTransport implements Transport {
   /** Offers bytes to the kernel. @returns where the bytes begin that it has not taken */
   private writeNow(buf: Buffer, start: number, end: number): number {
     try {
-      return start + writeSync(this.fd, buf, start, end - start);
+      return start + writeSync(this.fd, buf, start, Math.min(end - start, WRITE_MAX_BYTES));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return start;
       this.destroy();

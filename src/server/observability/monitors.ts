@@ -14,7 +14,7 @@
  * To Redis a monitor is a kind of replica, and may not touch data.
  */
 import type { Args } from '../../resp/args.js';
-import { quoteBytes } from '../../text/quote.js';
+import { quotedLength, writeQuoted } from '../../text/quote.js';
 import { type Client, ClientFlag } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { MonitorsApi } from '../api/monitors.js';
@@ -32,6 +32,8 @@ const NOT_TOLD = CommandBit.Admin | CommandBit.SkipMonitor;
 const SCRIPT = 'lua';
 /** Behind the path of a Unix socket in a client's address. */
 const NO_PORT = ':0';
+const SPACE = 32;
+const LINE_END = Buffer.from('\r\n');
 
 export class Monitors implements MonitorsApi {
   private readonly clients = new Set<ClientImpl>();
@@ -67,19 +69,27 @@ export class Monitors implements MonitorsApi {
 
   private send(client: Client, by: string, command: Command, args: Args): void {
     if (this.clients.size === 0) return;
-    const line = Buffer.from(`+${this.describe(client, by, command, args)}\r\n`, 'latin1');
+    const line = this.line(client, by, command, args);
     for (const monitor of this.clients) {
       if ((monitor.flags & SILENT) === 0) this.pushes.push(monitor, line);
     }
   }
 
-  private describe(client: Client, by: string, command: Command, args: Args): string {
+  /** Built as bytes: a big value, quoted, may be longer than any string. */
+  private line(client: Client, by: string, command: Command, args: Args): Buffer {
     const redacted = redactedArgs(command, args);
-    let text = `${this.time()} [${client.db.index} ${by}]`;
+    const shown = (i: number) => (redacted.includes(i) ? REDACTED : args.view(i));
+    const head = `+${this.time()} [${client.db.index} ${by}]`;
+    let length = head.length + LINE_END.length;
+    for (let i = 0; i < args.count; i++) length += 1 + quotedLength(shown(i));
+    const line = Buffer.allocUnsafe(length);
+    let at = line.write(head, 'latin1');
     for (let i = 0; i < args.count; i++) {
-      text += ` ${quoteBytes(redacted.includes(i) ? REDACTED : args.view(i))}`;
+      line[at] = SPACE;
+      at = writeQuoted(shown(i), line, at + 1);
     }
-    return text;
+    line.set(LINE_END, at);
+    return line;
   }
 
   private time(): string {
