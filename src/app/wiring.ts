@@ -170,8 +170,6 @@ function makeListeners(server: WiredServer, crossProtocol: CrossProtocolGuard): 
     onTracked: (client, command, args) => server.tracking.remember(client, command, args),
     onTrackedDone: (client, command) => server.tracking.done(client, command),
     onTrackingFull: () => server.tracking.evict(),
-    onSaving: (client, command, args) =>
-      server.storage.snapshots.beforeCommand(client, command, args),
   };
 }
 

@@ -150,6 +150,19 @@ export class Database {
     return Buffer.from(dict.buf.subarray(dict.keyOff, dict.keyOff + dict.keyLen));
   }
 
+  /**
+   * To be called before a value or its TTL is changed in place, so that a running snapshot saves the old
+   * state first. What `open` has found stays valid.
+   */
+  beforeChange(e: number): void {
+    if (this.cut === undefined) return;
+    const { buf, len, off } = this;
+    this.cut.beforeChange(e);
+    this.buf = buf;
+    this.off = off;
+    this.len = len;
+  }
+
   // ---- strings
 
   /** Sets `buf`, `off`, `len` to the string's bytes. */
@@ -469,7 +482,7 @@ export class Database {
    * @returns the new entry, in `target`
    */
   moveTo(e: number, target: Database, key: Uint8Array, keyOff: number, keyLen: number): number {
-    if (this.cut !== undefined) this.cut.beforeChange(e);
+    this.beforeChange(e);
     const kind = this.kind(e);
     if (kind === Kind.Module)
       (this.objectOf(e) as PlacedValue<Database>).beforeMove(

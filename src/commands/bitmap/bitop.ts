@@ -150,7 +150,7 @@ function roomFor(length: number): Uint8Array {
 }
 
 function store(call: Call, bytes: Uint8Array): void {
-  const e = call.write(DESTINATION);
+  const e = call.overwrite(DESTINATION);
   if (e !== 0) call.replaced(call.db, DESTINATION, typeOf(call.db, e), 'string');
   if (e === 0) call.addString(DESTINATION, bytes, 0, bytes.length, Kind.StringRaw);
   else call.db.setString(e, bytes, 0, bytes.length, false, Kind.StringRaw);

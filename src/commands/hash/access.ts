@@ -74,9 +74,14 @@ export function findLive(call: Call, i: number): boolean {
 export function meet(call: Call, i: number): number {
   if (!find(call, i)) return Met.None;
   if (!FIELDS.isDue(call.now) || call.keepsDue) return Met.Live;
-  if (!call.removesExpired) return Met.None;
+  if (!removesExpiredFields(call)) return Met.None;
   dropDueField(call.keyspace, FIELDS);
   return Met.Dropped;
+}
+
+/** Whether expired fields of the open hash are removed, or only hidden. A read never stalls for a snapshot. */
+export function removesExpiredFields(call: Call): boolean {
+  return call.removesExpired && call.db.cut?.wouldStall(FIELDS.entry) !== true;
 }
 
 /** Looks for the field of argument `i`, due or not. */

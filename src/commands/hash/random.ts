@@ -13,7 +13,14 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { INT64_MAX } from '../../text/int64.js';
 import { checkDrawn } from '../draw-limit.js';
 import { oneKey } from '../key-specs.js';
-import { FIELDS, KEY, openForRead, replyField, replyValue } from './access.js';
+import {
+  FIELDS,
+  KEY,
+  openForRead,
+  removesExpiredFields,
+  replyField,
+  replyValue,
+} from './access.js';
 
 const OUTSIDE_LONG = new ReplyError(
   `ERR value is out of range, value must between -${INT64_MAX} and ${INT64_MAX}`,
@@ -80,7 +87,7 @@ function parseCount(call: Call): number {
 /** Opens the hash without its fields that are due. @returns whether there is one, still */
 function openFresh(call: Call): boolean {
   if (!openForRead(call)) return false;
-  if (call.removesExpired) expireAllDue(call.keyspace, FIELDS, call.now);
+  if (removesExpiredFields(call)) expireAllDue(call.keyspace, FIELDS, call.now);
   return FIELDS.count > 0;
 }
 

@@ -55,7 +55,7 @@ function countUnion(call: Call): void {
 
 function countOne(call: Call): void {
   const { db, reply } = call;
-  const e = call.read(1);
+  const e = call.forChange(call.read(1));
   if (e === 0) {
     reply.int(0);
     return;

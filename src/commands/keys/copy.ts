@@ -43,7 +43,7 @@ export const copy: CommandSpec = {
       reply.int(0);
       return;
     }
-    const existing = call.writeIn(target, 2);
+    const existing = call.overwriteIn(target, 2);
     const before = existing === 0 ? undefined : typeOf(target, existing);
     if (existing !== 0) {
       if (!replaces) {
@@ -80,7 +80,7 @@ export const move: CommandSpec = {
     const target = databaseArgument(call, 2);
     if (target === db) throw SAME_OBJECT;
     const e = call.write(1);
-    if (e === 0 || call.writeIn(target, 1) !== 0) {
+    if (e === 0 || call.overwriteIn(target, 1) !== 0) {
       reply.int(0);
       return;
     }

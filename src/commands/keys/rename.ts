@@ -28,7 +28,7 @@ export const rename: CommandSpec = {
     const { args, db, keyspace, reply } = call;
     const e = source(call);
     if (!args.same(1, 2)) {
-      const replaced = call.write(2);
+      const replaced = call.overwrite(2);
       const before = replaced === 0 ? undefined : typeOf(db, replaced);
       const after = typeOf(db, e);
       if (replaced !== 0) keyspace.removeReplaced(db, replaced);
@@ -54,7 +54,7 @@ export const renamenx: CommandSpec = {
   run(call: Call) {
     const { args, reply } = call;
     const e = source(call);
-    if (args.same(1, 2) || call.write(2) !== 0) {
+    if (args.same(1, 2) || call.overwrite(2) !== 0) {
       reply.int(0);
       return;
     }

@@ -96,7 +96,7 @@ function readAhead({ args, client, server }: Call): boolean {
 function restoreKey(call: Call): void {
   const { args, db, reply } = call;
   const options = parseOptions(call);
-  if (!options.replaces && call.write(1) !== 0) throw BUSY_KEY;
+  if (!options.replaces && call.overwrite(1) !== 0) throw BUSY_KEY;
   const ttl = args.int64(2);
   if (ttl < 0n) throw INVALID_TTL;
   readPayload(call);

@@ -3,7 +3,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseId } from './ids.js';
-import { groupOf, readStream } from './lookup.js';
+import { groupOf, updateStream } from './lookup.js';
 
 export const xack: CommandSpec = {
   name: 'xack',
@@ -22,7 +22,7 @@ export const xack: CommandSpec = {
   reply: 'integer',
   run(call: Call) {
     const { args, db, reply } = call;
-    const stream = readStream(call, 1);
+    const stream = updateStream(call, 1);
     const group = stream && groupOf(call, stream, 2);
     if (stream === undefined || group === undefined) {
       reply.int(0);

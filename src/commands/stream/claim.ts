@@ -18,7 +18,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { type ClaimOptions, parseClaimOptions } from './claim-options.js';
 import { parseStart } from './ids.js';
-import { consumerOf, createConsumer, foundStream, requireGroup } from './lookup.js';
+import { consumerOf, createConsumer, foundStream, requireGroup, updateStream } from './lookup.js';
 import {
   propagateClaim,
   propagateConsumer,
@@ -69,7 +69,7 @@ export const xclaim: CommandSpec = {
   ],
   reply: { arrayOf: { oneOf: ['bulk', { tuple: ['bulk', { arrayOf: 'bulk' }] }] } },
   run(call: Call) {
-    const { stream, group } = requireGroup(call, 1, 2);
+    const { stream, group } = requireGroup(call, 1, 2, updateStream);
     const options = parseClaimOptions(call);
     propagateOnlyEffects(call);
     const movesOn = options.lastId.compare(group.lastId) > 0;
@@ -114,7 +114,7 @@ export const xautoclaim: CommandSpec = {
   reply: { tuple: ['bulk', { arrayOf: 'any' }, { arrayOf: 'bulk' }] },
   run(call: Call) {
     // Counts, and tells of a miss, also where an option is wrong.
-    call.read(1);
+    call.forChange(call.read(1));
     const options = parseAutoClaim(call);
     const { stream, group } = requireGroup(call, 1, 2, foundStream);
     propagateOnlyEffects(call);

@@ -11,7 +11,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { IDS_ARG, parseIdList } from './ids.js';
-import { groupOf, readStream, writeStream } from './lookup.js';
+import { groupOf, updateStream, writeStream } from './lookup.js';
 import type { Policy } from './references.js';
 import { acknowledge, acknowledgeInAll, POLICY_ARG, policyAt } from './references.js';
 
@@ -49,7 +49,7 @@ export const xackdel: CommandSpec = {
   keys: [oneKey(['RW', 'update', 'delete'])],
   args: [KEY, { name: 'group', type: 'string' }, POLICY_ARG, IDS_ARG],
   run(call: Call) {
-    const stream = readStream(call, 1);
+    const stream = updateStream(call, 1);
     const group = stream && groupOf(call, stream, 2);
     remove(call, 3, group && stream, group);
   },

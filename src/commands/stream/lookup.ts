@@ -20,6 +20,12 @@ export function writeStream(call: Call, i: number): Stream | undefined {
   return e === 0 ? undefined : (call.db.objectOf(e) as Stream);
 }
 
+/** The stream at argument `i`, for changing its groups; counts a hit or miss, as in Redis. @throws WRONGTYPE */
+export function updateStream(call: Call, i: number): Stream | undefined {
+  const e = call.forChange(call.readKind(i, KindSet.Stream));
+  return e === 0 ? undefined : (call.db.objectOf(e) as Stream);
+}
+
 /** The stream at argument `i`, which was looked up before. @throws WRONGTYPE */
 export function foundStream(call: Call, i: number): Stream | undefined {
   const e = call.peek(i);

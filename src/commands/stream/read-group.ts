@@ -27,6 +27,7 @@ import {
   noKeyOrGroup,
   readStream,
   streamAt,
+  updateStream,
 } from './lookup.js';
 import {
   propagateClaim,
@@ -87,6 +88,7 @@ export const xreadgroup: CommandSpec = {
     oneOf: [{ mapOf: { arrayOf: 'any' } }, { arrayOf: { tuple: ['bulk', 'any'] } }, 'null'],
   },
   getKeys: readKeys,
+  changesReadOnlyKeys: true,
   run(call: Call) {
     const options = parseReadOptions(call, true);
     const ids = parseIds(call, options);
@@ -127,7 +129,7 @@ function parseIds(call: Call, options: ReadOptions): (StreamId | undefined)[] {
   for (let k = 0; k < options.keys; k++) {
     const key = options.keysAt + k;
     const i = key + options.keys;
-    const stream = readStream(call, key);
+    const stream = updateStream(call, key);
     if (stream === undefined || groupOf(call, stream, options.groupAt) === undefined) {
       throw noKeyOrGroup(call, key, options.groupAt, IN_XREADGROUP);
     }

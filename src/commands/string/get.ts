@@ -92,14 +92,14 @@ export const getdel: CommandSpec = {
 };
 
 function expireAt(call: Call, e: number, atMs: number | bigint): void {
-  call.db.setExpiry(e, atMs);
+  call.db.setExpiry(call.forChange(e), atMs);
   call.noteExpiry(call.db, e);
   call.changed(1, EventClass.Generic, 'expire');
   if (call.propagating) call.propagateAs('PEXPIREAT', call.args.view(1), String(atMs));
 }
 
 function persist(call: Call, e: number): void {
-  if (!call.db.persist(e)) return;
+  if (!call.db.persist(call.forChange(e))) return;
   call.changed(1, EventClass.Generic, 'persist');
   call.propagateAs('PERSIST', call.args.view(1));
 }

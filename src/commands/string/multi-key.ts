@@ -92,7 +92,7 @@ export const msetnx: CommandSpec = {
   run(call: Call) {
     checkPairs(call);
     for (let i = 1; i < call.args.count; i += 2) {
-      if (call.write(i) === 0) continue;
+      if (call.overwrite(i) === 0) continue;
       call.reply.int(0);
       return;
     }
@@ -145,7 +145,7 @@ export const msetex: CommandSpec = {
     }
     const keepsTtl = (bits & SetOption.KeepTtl) !== 0;
     for (let i = 2; i < end; i += 2) {
-      const e = storeArgument(call, i, call.write(i), i + 1, keepsTtl);
+      const e = storeArgument(call, i, call.overwrite(i), i + 1, keepsTtl);
       if (atMs !== 0) expireKey(call, i, e, atMs);
       call.changed(i, EventClass.String, 'set');
       if (call.propagating) propagateSet(call, i, args.view(i + 1), atMs, keepsTtl);
@@ -158,7 +158,8 @@ export const msetex: CommandSpec = {
 function allMeet(call: Call, end: number, bits: number): boolean {
   const { Nx, Xx } = SetOption;
   if ((bits & (Nx | Xx)) === 0) return true;
-  for (let i = 2; i < end; i += 2) if ((bits & (call.write(i) === 0 ? Xx : Nx)) !== 0) return false;
+  for (let i = 2; i < end; i += 2)
+    if ((bits & (call.overwrite(i) === 0 ? Xx : Nx)) !== 0) return false;
   return true;
 }
 
@@ -171,7 +172,7 @@ function checkPairs(call: Call): void {
 function storePairs(call: Call, uses: boolean): void {
   const { count } = call.args;
   for (let i = 1; i < count; i += 2) {
-    storeArgument(call, i, uses ? call.write(i) : call.peek(i), i + 1, false);
+    storeArgument(call, i, uses ? call.overwrite(i) : call.peek(i), i + 1, false);
     call.changed(i, EventClass.String, 'set');
   }
 }

@@ -87,7 +87,7 @@ export const set: CommandSpec = {
       setWithOptions(call);
       return;
     }
-    storePlain(call, call.write(1), 2);
+    storePlain(call, call.overwrite(1), 2);
     call.reply.ok();
   },
 };
@@ -106,7 +106,7 @@ export const setnx: CommandSpec = {
   docFlags: ['deprecated'],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
-    if (call.write(1) !== 0) {
+    if (call.overwrite(1) !== 0) {
       call.reply.int(0);
       return;
     }
@@ -168,7 +168,7 @@ export const getset: CommandSpec = {
     const { args } = call;
     const e = call.readString(1);
     replyString(call, e);
-    storePlain(call, call.write(1), 2);
+    storePlain(call, call.overwrite(1), 2);
     call.propagateAs('SET', args.view(1), args.view(2));
   },
 };
@@ -194,7 +194,7 @@ function setWithOptions(call: Call): void {
   const wantsOld = (bits & SetOption.Get) !== 0;
   if (wantsOld) replyString(call, call.readString(1));
   // Who reads it as well has used it twice.
-  const e = call.write(1);
+  const e = call.overwrite(1);
 
   if ((bits & (e === 0 ? SetOption.Xx : SetOption.Nx)) !== 0) {
     if (!wantsOld) reply.nil();
@@ -235,7 +235,7 @@ function setOnComparison(call: Call, bits: number, atMs: number | bigint): void 
 /** SETEX and PSETEX. @param unit SetOption.Ex or Px */
 function setForTime(call: Call, unit: number): void {
   const atMs = deadline(call, 2, unit);
-  storeUntil(call, call.write(1), 3, atMs);
+  storeUntil(call, call.overwrite(1), 3, atMs);
   propagateUntil(call, 3, atMs);
   call.reply.ok();
 }

@@ -20,9 +20,8 @@ const HASHES_PER_LOOK = 64;
 /** Removes the field that was found, which is due. `tellExpired` has to follow. */
 export function dropDueField(keyspace: Keyspace, fields: HashFields): void {
   keyspace.expiredFields++;
-  const { cut } = fields.db;
-  if (cut !== undefined) {
-    cut.beforeChange(fields.entry);
+  if (fields.db.cut !== undefined) {
+    fields.db.beforeChange(fields.entry);
     fields.go(fields.place);
   }
   if (keyspace.removals !== undefined || keyspace.fieldListener !== undefined) {
@@ -90,6 +89,7 @@ export function expireFieldsIn(
   while (block >= 0) {
     const count = collectHashes(db, block, now);
     for (let i = 0; i < count; i++) {
+      if (db.cut?.encodeAhead(HASHES[i]!) === false) return false;
       removals += 1 + expireSome(keyspace, db, HASHES[i]!, now);
       if (removals < FIELDS_PER_LOOK) continue;
       removals = 0;

@@ -160,7 +160,7 @@ export function seriesAt(db: Database, e: number): Series | undefined {
 /** As `seriesAt`, of a key that the command does not name: a snapshot under way takes it first. */
 export function seriesToChange(db: Database, e: number): Series | undefined {
   const series = seriesAt(db, e);
-  if (series !== undefined) db.cut?.beforeChange(e);
+  if (series !== undefined) db.beforeChange(e);
   return series;
 }
 

@@ -49,6 +49,17 @@ export class ChunkWriter {
     return chunk;
   }
 
+  /** Moves what was written to another writer, without a copy. */
+  detach(): ChunkWriter {
+    const chunk = new ChunkWriter(this.compresses);
+    [chunk.buf, this.buf] = [this.buf, chunk.buf];
+    [chunk.places, this.places] = [this.places, chunk.places];
+    chunk.length = this.length;
+    chunk.placeCount = this.placeCount;
+    this.clear();
+    return chunk;
+  }
+
   /** Drops what was written. */
   clear(): void {
     this.length = 0;

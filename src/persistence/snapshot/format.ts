@@ -27,7 +27,7 @@ export interface SnapshotFormat {
   /** Whether 8 bytes with a checksum of all others come last. */
   readonly hasChecksum: boolean;
 
-  /** Another writer of entries, into `out`. A snapshot needs two. */
+  /** Another writer of entries, into `out`. A snapshot needs several. */
   entries(out: ChunkWriter): EntryWriter;
   /** What comes before all keys. */
   begin(out: ChunkWriter): void;

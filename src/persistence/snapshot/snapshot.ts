@@ -12,9 +12,9 @@
  * that are added later have numbers beyond the highest, or ones that were given up: those are
  * marked when they are given out again (Dict.beginWalk).
  *
- * A big collection takes several steps. If it is about to change between two of them, what is left of
- * it is done at once. Others that are about to change meanwhile can't be put into its middle: they go
- * to a second buffer, `aside`, that follows it.
+ * A large value takes several steps. A writer that can wait asks for it slice by slice (`encodeAhead`) and
+ * runs when it is complete; for one that cannot, the rest is encoded at once. Entries that are encoded
+ * while the sink is in the middle of another wait in a queue (early-entries.ts).
  *
  * A big value that is deleted or replaced is not encoded then, but left to the snapshot, in a database
  * that nobody else knows: that is walked after the rest, and deleting takes no longer than without a
@@ -29,8 +29,10 @@ import { EntryMarks } from '../../datastructs/entry-marks.js';
 import type { Cut } from '../../keyspace/cut.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import { isObject } from '../../keyspace/kinds.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
 import { ChunkWriter, type Compression } from '../rdb/chunk-writer.js';
+import { EarlyEntries, SideEncoder } from './early-entries.js';
 import type { EntryWriter, SnapshotFormat } from './format.js';
 import type { SnapshotSink } from './sink.js';
 
@@ -38,8 +40,11 @@ import type { SnapshotSink } from './sink.js';
 const CHUNK_BYTES = 64 * 1024;
 /** Entries between two looks at the clock. */
 const ENTRIES_PER_LOOK = 16;
-/** More than this is not put aside: the big collection that is in the way is done at once. */
-const ASIDE_MAX_BYTES = 64 * 1024 * 1024;
+/** A value up to this size in memory is encoded in well under a millisecond: no writer waits for it. */
+const SMALL_BYTES = 64 * 1024;
+/** One slice for a waiting writer, and the pause after it, which many writers of one key share; in µs. */
+const AHEAD_SLICE_US = 1000;
+const AHEAD_PAUSE_US = 200;
 
 /** What becomes of a slice: there is more to do, the sink must drain first, or all is written. */
 export type SliceEnd = 'more' | 'full' | 'done';
@@ -55,6 +60,16 @@ export interface SnapshotOptions {
   micros(): number;
 }
 
+/** A large entry whose encoding has begun. */
+interface PartialEntry {
+  readonly cut: DatabaseCut;
+  /** Its number in the cut's database; 0 once it has left that, and no writer can reach it. */
+  e: number;
+  /** Undefined: the walk encodes it, straight into the sink. */
+  readonly side: SideEncoder | undefined;
+  pausedUntilUs: number;
+}
+
 export class Snapshot {
   /** Keys at the cut, and how many of them have been encoded. */
   readonly total: number;
@@ -62,16 +77,15 @@ export class Snapshot {
   /** Bytes of entries that were encoded because they were about to change. */
   copiedBytes = DOUBLE_FIELD;
   private readonly out: ChunkWriter;
-  private readonly aside: ChunkWriter;
   private readonly walker: EntryWriter;
-  private readonly hasty: EntryWriter;
+  private readonly early: EarlyEntries;
+  private readonly spareEncoders: SideEncoder[] = [];
   /** Those that are not walked to their end. */
   private readonly cuts: DatabaseCut[] = [];
+  /** The walk's own comes first, if there is one: the walk begins no entry while there are any. */
+  private readonly partials: PartialEntry[] = [];
   /** The database that the last entry belongs to. */
   private selected: DatabaseCut | undefined = undefined;
-  /** The entry that `walker` was given last, and its database. */
-  private walked = 0;
-  private walkedOf: DatabaseCut | undefined = undefined;
   private isOver = false;
 
   /** Makes the cut. */
@@ -79,9 +93,8 @@ export class Snapshot {
     this.copiedBytes = 0;
     const { compression, format, keyspace } = options;
     this.out = new ChunkWriter(compression);
-    this.aside = new ChunkWriter(compression);
     this.walker = format.entries(this.out);
-    this.hasty = format.entries(this.aside);
+    this.early = new EarlyEntries(format, compression);
     format.begin(this.out);
     let total = 0;
     for (const db of keyspace.databases) {
@@ -96,19 +109,22 @@ export class Snapshot {
 
   /** Goes on until about `until`, in microseconds of the clock. */
   step(until: number): SliceEnd {
-    const { out, walker } = this;
+    const { early, out, partials } = this;
     const { sink, entriesPerLook = ENTRIES_PER_LOOK } = this.options;
     let walked = 0;
     while (!this.isOver) {
       if (sink.isFull) return 'full';
-      if (!walker.isDone) this.goOn(CHUNK_BYTES);
-      else if (this.walkEntry()) walked++;
-      else {
+      if (partials.length > 0) this.stepPartial(partials[0]!);
+      else if (!early.isEmpty) {
+        if (out.length > 0) sink.write(out);
+        early.drainChunk(sink);
+      } else if (this.walkEntry()) {
+        this.flushIfFull();
+        if (++walked % entriesPerLook !== 0 && partials.length === 0) continue;
+      } else {
         this.finish();
         break;
       }
-      if (out.length >= CHUNK_BYTES) sink.write(out);
-      if (walker.isDone && walked % entriesPerLook !== 0) continue;
       if (this.options.micros() >= until) return 'more';
     }
     return 'done';
@@ -122,47 +138,67 @@ export class Snapshot {
 
   // ---- for DatabaseCut
 
-  /** Encodes an entry that is about to change, and has not been walked. */
+  /** Encodes a small entry that is about to change, and has not been walked. */
   encodeNow(cut: DatabaseCut, e: number): void {
-    const { aside, hasty, out, walker } = this;
-    if (walker.isDone) {
-      this.select(out, cut);
-      const before = out.length;
-      walker.begin(cut.db, e);
-      walker.finish();
-      this.copiedBytes += out.length - before;
-      if (out.length >= CHUNK_BYTES) this.options.sink.write(out);
-    } else {
-      this.select(aside, cut);
-      const before = aside.length;
-      hasty.begin(cut.db, e);
-      hasty.finish();
-      this.copiedBytes += aside.length - before;
-      if (aside.length > ASIDE_MAX_BYTES) this.goOn(Number.POSITIVE_INFINITY);
-    }
+    const { early } = this;
+    const isInTurn = this.walker.isDone && early.isEmpty;
+    const out = isInTurn ? this.out : early.tail;
+    const writer = isInTurn ? this.walker : early.writer;
+    this.select(out, cut);
+    const before = out.length;
+    writer.begin(cut.db, e);
+    writer.finish();
+    this.copiedBytes += out.length - before;
     this.processed++;
+    if (isInTurn) this.flushIfFull();
+    else early.endEntry();
   }
 
-  /** An entry that is encoded is about to go. @returns whether that is only half so: then its object is needed */
-  isHalfWalked(cut: DatabaseCut, e: number): boolean {
-    return e === this.walked && cut === this.walkedOf && !this.walker.isDone;
+  /** Begins a large entry that is about to change, and has not been walked. */
+  beginEarly(cut: DatabaseCut, e: number): PartialEntry {
+    const { compression, format } = this.options;
+    const side = this.spareEncoders.pop() ?? new SideEncoder(format, compression);
+    const partial = { cut, e, side, pausedUntilUs: 0 };
+    side.writer.begin(cut.db, e);
+    this.partials.push(partial);
+    this.processed++;
+    return partial;
   }
 
-  /** The entry that is half encoded is out of others' reach, or they have done with it. */
-  forgetWalked(): void {
-    this.walkedOf = undefined;
+  /** The entry's encoding, if that has begun and is not complete. */
+  partialOf(cut: DatabaseCut, e: number): PartialEntry | undefined {
+    for (const partial of this.partials) if (partial.e === e && partial.cut === cut) return partial;
+    return undefined;
   }
 
-  /** An entry that is encoded is about to change: if that is only half so, it is now done. */
-  finishNow(cut: DatabaseCut, e: number): void {
-    if (this.isHalfWalked(cut, e)) this.goOn(Number.POSITIVE_INFINITY);
+  /** Encodes all that is left of an entry. */
+  complete(partial: PartialEntry): void {
+    while (!this.stepPartial(partial));
+  }
+
+  /**
+   * Encodes a slice of an entry that a writer waits for, even if the sink is full: a slow disk or replica
+   * costs memory, and never blocks a writer.
+   * @returns whether the entry is complete
+   */
+  advance(partial: PartialEntry): boolean {
+    const { micros } = this.options;
+    const begin = micros();
+    if (begin < partial.pausedUntilUs) return false;
+    while (!this.stepPartial(partial)) {
+      const now = micros();
+      if (now - begin < AHEAD_SLICE_US) continue;
+      partial.pausedUntilUs = now + AHEAD_PAUSE_US;
+      return false;
+    }
+    return true;
   }
 
   // ----
 
   /** Begins with the next entry. @returns false if there is none left */
   private walkEntry(): boolean {
-    const { cuts, out } = this;
+    const { cuts, out, walker } = this;
     for (;;) {
       const cut = cuts[cuts.length - 1];
       if (cut === undefined) return false;
@@ -173,21 +209,36 @@ export class Snapshot {
         continue;
       }
       this.select(out, cut);
-      this.walked = e;
-      this.walkedOf = cut.walksLeft ? undefined : cut;
-      this.walker.begin(cut.source, e);
+      walker.begin(cut.source, e);
       this.processed++;
+      if (!walker.isDone) {
+        this.partials.push({ cut, e: cut.walksLeft ? 0 : e, side: undefined, pausedUntilUs: 0 });
+      }
       return true;
     }
   }
 
-  /** Goes on with a big collection; when it is done, what was put aside follows. */
-  private goOn(bytes: number): void {
-    const { aside, out } = this;
-    if (!this.walker.step(bytes) || aside.length === 0) return;
-    const { sink } = this.options;
-    sink.write(out);
-    sink.write(aside);
+  /** Encodes about one chunk. @returns whether the entry is complete */
+  private stepPartial(partial: PartialEntry): boolean {
+    const { early, partials } = this;
+    const { cut, side } = partial;
+    if (side === undefined) {
+      const isDone = this.walker.step(CHUNK_BYTES);
+      this.flushIfFull();
+      if (!isDone) return false;
+    } else {
+      this.copiedBytes += side.step();
+      if (!side.writer.isDone) return false;
+      this.select(early.tail, cut);
+      early.append(side.takeChunks());
+      this.spareEncoders.push(side);
+    }
+    partials.splice(partials.indexOf(partial), 1);
+    return true;
+  }
+
+  private flushIfFull(): void {
+    if (this.out.length >= CHUNK_BYTES) this.options.sink.write(this.out);
   }
 
   private select(out: ChunkWriter, cut: DatabaseCut): void {
@@ -264,10 +315,11 @@ class DatabaseCut implements Cut<Database> {
     if (e >= marks.top) return undefined;
     const isWalked = marks.has(e);
     if (isWalked) {
-      if (!snapshot.isHalfWalked(this, e)) return undefined;
+      const partial = snapshot.partialOf(this, e);
       // Its blocks must stay where they are; if others' are among them, it is small.
-      if ((db.objectOf(e) as OwnedObject).sharedBytes > 0) return undefined;
-      snapshot.forgetWalked();
+      if (partial === undefined || (db.objectOf(e) as OwnedObject).sharedBytes > 0)
+        return undefined;
+      partial.e = 0;
     }
     marks.add(e);
     this.left ??= db.twin();
@@ -278,11 +330,22 @@ class DatabaseCut implements Cut<Database> {
   beforeChange(e: number): void {
     const { marks, snapshot } = this;
     if (e >= marks.top) return;
-    if (marks.has(e)) snapshot.finishNow(this, e);
-    else {
+    if (this.wouldStall(e)) snapshot.complete(this.partialOf(e));
+    else if (!marks.has(e)) {
       marks.add(e);
       snapshot.encodeNow(this, e);
     }
+  }
+
+  wouldStall(e: number): boolean {
+    const { db, marks } = this;
+    if (e >= marks.top || !isObject(db.kind(e))) return false;
+    if (marks.has(e)) return this.snapshot.partialOf(this, e) !== undefined;
+    return db.memoryBytes(e) > SMALL_BYTES;
+  }
+
+  encodeAhead(e: number): boolean {
+    return !this.wouldStall(e) || this.snapshot.advance(this.partialOf(e));
   }
 
   detached(twin: Database): void {
@@ -296,6 +359,14 @@ class DatabaseCut implements Cut<Database> {
     db.dict.endWalk();
     if (db !== home) db.discardContent(home);
     this.left?.discardContent(home);
+  }
+
+  /** The encoding of an entry that would stall a writer; it begins now if it has not yet. */
+  private partialOf(e: number): PartialEntry {
+    const { marks, snapshot } = this;
+    if (marks.has(e)) return snapshot.partialOf(this, e)!;
+    marks.add(e);
+    return snapshot.beginEarly(this, e);
   }
 
   private nextLeft(): number {

@@ -9,7 +9,8 @@
  * EXEC. So the place is always one between two changes, and when the connection breaks, what had not
  * come whole is dropped and asked for again. Only a stream that can't be right makes the place worthless.
  *
- * While clients are paused, or a script runs long, the stream waits.
+ * The stream waits while clients are paused, a script runs long, or a snapshot encodes a large value that the
+ * next commands will change.
  *
  * Source: commandProcessed, replicationSendAck and replicationCacheMaster in Redis 7.2.
  */
@@ -253,6 +254,11 @@ export class StreamApplier implements RequestRunner {
         if (reader.error !== undefined) this.refuse(client, reader.error);
         break;
       }
+      commands.open(client);
+      if (commands.waitsForSnapshot(client)) {
+        client.endSlice();
+        break;
+      }
       at = this.runBatch(client, buf, end);
       if (client.closed || this.scout?.isWaiting) break;
       if (at < end && !commands.isInUnit && slices.isOver(beganUs, clock.us)) {
@@ -273,7 +279,6 @@ export class StreamApplier implements RequestRunner {
         return end;
       }
     }
-    commands.open(client);
     let i = commands.run(client, 0);
     while (i < count) {
       const at = begin[i]!;

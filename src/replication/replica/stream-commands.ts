@@ -31,6 +31,7 @@ import {
   ServerGate,
   unknownCommand,
 } from '../../server/execution/gate.js';
+import { anyWaitsForSnapshot, type Request } from '../../server/execution/snapshot-wait.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
 import type { Stats } from '../../server/stats.js';
 
@@ -82,6 +83,27 @@ export class StreamCommands {
     const { batch } = this.parts.execution;
     batch.open();
     if (batch.reader.count > 1) batch.warm(client.db);
+  }
+
+  /** Whether the batch would change a large value that a running snapshot has yet to encode. */
+  waitsForSnapshot(client: ClientImpl): boolean {
+    const { call, gate } = this.parts;
+    if (!gate.has(ServerGate.Saving) || this.isInUnit) return false;
+    return anyWaitsForSnapshot(call.keyspace, client.db, this.requests());
+  }
+
+  private *requests(): Generator<Request> {
+    const { args } = this;
+    const { batch } = this.parts.execution;
+    const { argc, count, first } = batch.reader;
+    for (let i = 0; i < count; i++) {
+      args.base = first[i]!;
+      args.count = argc[i]!;
+      let command = batch.commands[i];
+      if (command?.subcommands !== undefined) command = batch.subcommand(i, command);
+      if (command === undefined || args.count < command.minArgs) continue;
+      yield { command, args };
+    }
   }
 
   /** Whether request `i` of the batch is a REPLCONF. */

@@ -101,9 +101,26 @@ export class Call {
     return this.counted(i, this.peek(i));
   }
 
-  /** For writing: as `read`, without counting. */
+  /**
+   * For changing the value or its TTL in place: as `read`, without counting. A running snapshot saves the
+   * key first.
+   */
   write(i: number): number {
+    return this.forChange(this.lookup(i));
+  }
+
+  /**
+   * As `write`, for a key that is only tested, removed, or replaced as a whole. A running snapshot then
+   * takes the old value over, and need not encode it first.
+   */
+  overwrite(i: number): number {
     return this.lookup(i);
+  }
+
+  /** Makes an entry from another lookup writable: for commands that count as a read and change the value. */
+  forChange(e: number): number {
+    if (this.db.cut !== undefined && e !== 0) this.db.beforeChange(e);
+    return e;
   }
 
   /** As `look`, without counting or telling of a miss. */
@@ -131,7 +148,7 @@ export class Call {
 
   /** As `write`; a key of none of these kinds throws WRONGTYPE. */
   writeKind(i: number, kinds: number): number {
-    return this.ofKind(this.lookup(i), kinds);
+    return this.forChange(this.ofKind(this.lookup(i), kinds));
   }
 
   /** As `read`; a key of another type throws WRONGTYPE. */
@@ -145,11 +162,11 @@ export class Call {
   writeString(i: number): number {
     const e = this.lookup(i);
     if (e !== 0 && !isString(this.db.kind(e))) throw WRONG_TYPE;
-    return e;
+    return this.forChange(e);
   }
 
-  /** As `write`, in another database. */
-  writeIn(db: Database, i: number): number {
+  /** As `overwrite`, in another database. */
+  overwriteIn(db: Database, i: number): number {
     const own = this.db;
     this.db = db;
     const e = this.lookup(i);
@@ -205,7 +222,7 @@ export class Call {
    * @returns the entry
    */
   putRaw(i: number, kind: number, value: Uint8Array, off: number, len: number): number {
-    const e = this.write(i);
+    const e = this.overwrite(i);
     if (e === 0) return this.addRaw(i, kind, value, off, len);
     const before = typeOf(this.db, e);
     this.db.setRaw(e, kind, value, off, len, false);
@@ -215,7 +232,7 @@ export class Call {
 
   /** As `putRaw`, for an object. @returns the entry */
   putObject(i: number, kind: number, object: OwnedObject): number {
-    const e = this.write(i);
+    const e = this.overwrite(i);
     if (e === 0) return this.addObject(i, kind, object);
     const before = typeOf(this.db, e);
     this.db.setObject(e, kind, object, false);

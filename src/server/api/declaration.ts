@@ -180,6 +180,8 @@ export interface CommandDeclaration {
   reply: ReplySchema;
   /** Key positions where no key spec can say them (all of them, in order). */
   getKeys?: (args: Args) => readonly KeyPosition[];
+  /** Whether it changes its keys in place although their flags, which are Redis's, say `RO`. */
+  changesReadOnlyKeys?: boolean;
   /** Arguments (their numbers) that nobody may see: the slow log and MONITOR show `(redacted)` in their place. */
   redactedArgs?: (args: Args) => readonly number[];
   subcommands?: readonly CommandDeclaration[];

@@ -35,6 +35,7 @@ import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { CommandStats } from '../execution/command-stats.js';
 import { type Gate, ServerGate } from '../execution/gate.js';
 import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
+import { waitsForSnapshot } from '../execution/snapshot-wait.js';
 import type { Stats } from '../stats.js';
 import { type KeyQueue, KeyQueues, type Waiting } from './key-queues.js';
 import type { Pauses } from './pauses.js';
@@ -257,7 +258,11 @@ export class Blocking implements BlockingApi {
       if (kind === 0 && queue.onDeletion === 0) return;
       if (!waiting.onDeletion && ((waiting.kinds >>> kind) & 1) === 0) continue;
       if (this.isHeld(waiting)) this.paused.add(queue);
-      else this.reprocess(waiting);
+      else if (waitsForSnapshot(waiting.client.db, waiting.command, waiting.request)) {
+        // BLMOVE's destination, for example. The clients behind it keep their order.
+        clock.defer(() => queue.home.ready(queue));
+        return;
+      } else this.reprocess(waiting);
     }
   }
 

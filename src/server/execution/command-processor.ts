@@ -3,10 +3,9 @@
  * or its client has a reason to look at it (gate.ts).
  *
  *     name, arity ──> passGate ──> queued by MULTI
- *                        │    └──> runs, and whoever wants to know is told: the snapshot that is being
- *                        │         taken, hot keys, monitors, clients that track
+ *                        │    └──> runs, and whoever wants to know is told: hot keys, monitors, clients that track
  *                        ├──rejected──> an error; a transaction is spoilt
- *                        ├──not prepared──> a slice of its work is done; it comes again next turn
+ *                        ├──not prepared──> a slice of its work, or of the snapshot's, is done; it comes again next turn
  *                        └──postponed──> waits, and comes again from the beginning
  *     … then CLIENT REPLY takes its reply back, messages follow it, and clients that wait for keys
  *     which it has brought are served, before the next command.
@@ -19,7 +18,7 @@ import type { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
-import { CommandBit } from '../api/command-table.js';
+import { CommandBit, MAY_CHANGE } from '../api/command-table.js';
 import type { ClientImpl } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import {
@@ -43,6 +42,7 @@ import {
   type Verdict,
 } from './gate.js';
 import type { Pushes } from './pushes.js';
+import { anyWaitsForSnapshot, waitsForSnapshot } from './snapshot-wait.js';
 
 /** How a command came to run: by a request, again after it has waited, or by a script. */
 export type Origin = 'request' | 'again' | 'script';
@@ -86,8 +86,6 @@ export interface CommandListeners {
   onTrackedDone(client: ClientImpl, command: RegisteredCommand | undefined): void;
   /** A command is about to run while ServerGate.TrackingFull is set. */
   onTrackingFull(): void;
-  /** A command is about to run while ServerGate.Saving is set. */
-  onSaving(client: ClientImpl, command: RegisteredCommand, args: Args): void;
   /** Told while ServerGate.Measured is set. */
   readonly meter: CommandMeter;
   /** Asked and told while ServerGate.HotKeys is set. */
@@ -263,7 +261,8 @@ export class CommandProcessor {
 
   /** Does a slice of what the command does ahead of its run. @returns whether it can run now */
   private prepare(client: ClientImpl, command: RegisteredCommand): boolean {
-    const { call, clock } = this.parts;
+    const { call, clock, gate } = this.parts;
+    if (gate.has(ServerGate.Saving) && this.waitsForSnapshot(client, command)) return false;
     const { prepare } = command;
     if (prepare === undefined || !call.canBlock || client.transaction !== undefined) return true;
     // An interceptor is to see each request once.
@@ -278,6 +277,18 @@ export class CommandProcessor {
     }
     command.usec += clock.micros() - begin;
     return false;
+  }
+
+  private waitsForSnapshot({ db, transaction }: ClientImpl, command: RegisteredCommand): boolean {
+    const { call, gateParts } = this.parts;
+    if (!call.canBlock || this.interceptor !== undefined) return false;
+    if (transaction !== undefined) {
+      return (
+        command.fullName === 'exec' && anyWaitsForSnapshot(call.keyspace, db, transaction.queue)
+      );
+    }
+    const mayChange = (ownBitsOf(gateParts, command, call.args) & MAY_CHANGE) !== 0;
+    return mayChange && waitsForSnapshot(db, command, call.args);
   }
 
   /** Runs what another node has run: as there, no key is due unless that node says so. */
@@ -300,7 +311,6 @@ export class CommandProcessor {
   /** Runs a command that somebody may want to know of. */
   invoke(client: ClientImpl, command: RegisteredCommand, args: Args, origin: Origin): void {
     const { call, gate, runner } = this.parts;
-    if (gate.has(ServerGate.Saving)) this.parts.listeners.onSaving(client, command, args);
     if (gate.has(OBSERVING) && origin !== 'script') {
       this.invokeObserved(client, command, args, origin);
     } else runner.run(client, command, call, call.reply);

@@ -33,7 +33,7 @@ export const ServerGate = {
   DiskFailing: 1 << 6,
   /** A script runs long: nothing else may run but what can end it. */
   Scripting: 1 << 7,
-  /** A snapshot is taken: it has to see keys before they change (persistence/snapshots.ts). */
+  /** A snapshot is running: writers of large values wait for it (snapshot-wait.ts). */
   Saving: 1 << 8,
   /** A session of HOTKEYS is on: what commands take is noted by key (hot-keys.ts). */
   HotKeys: 1 << 9,

@@ -18,7 +18,7 @@ const SLICE_MAX_US = 1000;
 
 export interface SnapshotWalkParts {
   readonly clock: Clock;
-  /** Sets or clears the gate's bit: commands have to be shown to the snapshot. */
+  /** Sets or clears the gate's bit: writers may have to wait for the snapshot. */
   onWalking(isWalking: boolean): void;
   /** Calls soon, after the event loop has served others. */
   defer(go: () => void): void;

@@ -7,14 +7,12 @@
  *             keeps up
  *     end     the worker has answered: the file is on disk, or nothing is left of it
  *
- * While the walk goes on, a bit of the gate is set: before a command that may change values runs, its
- * keys are shown to the snapshot. When it is over, nothing of it is left to pay for; the worker may
- * still be busy then.
+ * While the walk goes on, a bit of the gate is set: a command that is about to change a large value waits
+ * until that is encoded (execution/snapshot-wait.ts). After the walk nothing is left to pay for, though the
+ * worker may still be busy.
  */
 import { join } from 'node:path';
-import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import { isObject } from '../../keyspace/kinds.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { SnapshotFormat } from '../../persistence/snapshot/format.js';
 import { FramePool, FrameSink } from '../../persistence/snapshot/frame-sink.js';
@@ -27,12 +25,7 @@ import type {
   WorkerLauncher,
   WorkerProcess,
 } from '../../persistence/snapshot/worker-process.js';
-import type { Args } from '../../resp/args.js';
-import type { Client } from '../api/client.js';
-import type { KeyFlag } from '../api/command.js';
-import { type Command, MAY_CHANGE } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
-import { keyPositions } from '../api/keys.js';
 import { SnapshotWalk, type SnapshotWalkParts } from './snapshot-walk.js';
 
 /** With so many bytes of data, to start a process takes 2 ms, and longer with more. */
@@ -218,35 +211,6 @@ export class Snapshots {
     this.running?.kill();
   }
 
-  /** Before a command runs, while the walk goes on: what it may change is encoded first. */
-  beforeCommand({ db }: Client, command: Command, args: Args): void {
-    if ((command.bits & MAY_CHANGE) === 0 || db.cut === undefined) return;
-    const { keyFirst, keyLast, keyStep, movableKeys } = command;
-    if (movableKeys) this.beforeKeys(db, command, args);
-    if (movableKeys || keyFirst === 0) return;
-    const last = keyLast < 0 ? args.count + keyLast : keyLast;
-    for (let i = keyFirst; i <= last && i < args.count; i += keyStep) {
-      const e = find(db, args, i);
-      if (e !== 0 && isObject(db.kind(e))) {
-        this.beforeKeys(db, command, args);
-        return;
-      }
-      if (e !== 0) db.cut.beforeChange(e);
-    }
-  }
-
-  /**
-   * … as the key specs tell. A big value that goes, or stays, as it is may be left to the snapshot: its
-   * end is told of by the database.
-   */
-  private beforeKeys(db: Database, command: Command, args: Args): void {
-    for (const { flags, index } of keyPositions(command.spec, args)) {
-      const e = find(db, args, index);
-      if (e === 0 || (isObject(db.kind(e)) && flags.some((flag) => WHOLE.includes(flag)))) continue;
-      db.cut?.beforeChange(e);
-    }
-  }
-
   /** Has been begun, at this time. */
   private begun(running: Running | Copy, atUs: number): void {
     this.running = running;
@@ -398,13 +362,4 @@ export class Copy {
 function saveDelay({ values }: Config): number {
   const delay = values['rdb-key-save-delay'];
   return delay < 0 ? -1 / delay : delay;
-}
-
-/** Of keys that are read, replaced or removed as a whole. */
-const WHOLE: readonly KeyFlag[] = ['RO', 'OW', 'RM'];
-
-/** The entry of the key that is a request's `i`th word; 0: there is none. */
-function find(db: Database, args: Args, i: number): number {
-  const at = args.base + i;
-  return db.find(args.buf, args.offs[at]!, args.lens[at]!, args.hashes[at]!);
 }

@@ -1,0 +1,77 @@
+/**
+ * Entries that a snapshot encodes out of order, because they are about to change, while the sink cannot
+ * take them: it is in the middle of another entry.
+ *
+ *     small entry ───────────────────────────────> tail ──> queue of chunks ──> sink, between two entries
+ *     large entry ──> slices, into its own chunks ──(complete)──^
+ *
+ * The queue holds whole entries only, in the order in which they were completed. Chunks are never joined,
+ * so no step copies more than one of them.
+ */
+import Denque from 'denque';
+import { ChunkWriter, type Compression } from '../rdb/chunk-writer.js';
+import type { EntryWriter, SnapshotFormat } from './format.js';
+import type { SnapshotSink } from './sink.js';
+
+/** A little less than a ChunkWriter's first buffer, so that most chunks fit in it. */
+const CHUNK_BYTES = 60 * 1024;
+
+/** Encodes one large entry at a time into chunks of its own. */
+export class SideEncoder {
+  readonly writer: EntryWriter;
+  private readonly out: ChunkWriter;
+  private readonly chunks: ChunkWriter[] = [];
+
+  constructor(format: SnapshotFormat, compression: Compression) {
+    this.out = new ChunkWriter(compression);
+    this.writer = format.entries(this.out);
+  }
+
+  /** Encodes about one chunk. @returns how many bytes that was */
+  step(): number {
+    const { out, writer } = this;
+    const before = out.length;
+    const isDone = writer.step(CHUNK_BYTES - before);
+    const bytes = out.length - before;
+    if (isDone || out.length >= CHUNK_BYTES) this.chunks.push(out.detach());
+    return bytes;
+  }
+
+  /** The chunks of the finished entry. The encoder can then begin another. */
+  takeChunks(): ChunkWriter[] {
+    return this.chunks.splice(0);
+  }
+}
+
+export class EarlyEntries {
+  /** Follows the queue. Small entries are written here, by `writer`. */
+  readonly tail: ChunkWriter;
+  readonly writer: EntryWriter;
+  private readonly queue = new Denque<ChunkWriter>();
+
+  constructor(format: SnapshotFormat, compression: Compression) {
+    this.tail = new ChunkWriter(compression);
+    this.writer = format.entries(this.tail);
+  }
+
+  get isEmpty(): boolean {
+    return this.tail.length === 0 && this.queue.isEmpty();
+  }
+
+  /** To be called after a whole entry was written to `tail`. */
+  endEntry(): void {
+    if (this.tail.length >= CHUNK_BYTES) this.queue.push(this.tail.detach());
+  }
+
+  /** Appends a whole entry that was encoded elsewhere. */
+  append(chunks: readonly ChunkWriter[]): void {
+    if (this.tail.length > 0) this.queue.push(this.tail.detach());
+    for (const chunk of chunks) this.queue.push(chunk);
+  }
+
+  /** Gives the sink the next chunk. Nothing else may be written to it until `isEmpty`. */
+  drainChunk(sink: SnapshotSink): void {
+    const chunk = this.queue.shift() ?? this.tail;
+    if (chunk.length > 0) sink.write(chunk);
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Keeps the first write to a large value during a snapshot from stalling the server.
+ *
+ * The snapshot needs the old value before it changes. So a command that names such a key is not run yet: each
+ * time it comes up, one slice of the value is encoded, and other clients are served in between.
+ *
+ * The keys are predicted from the command's declaration, and the prediction only affects latency. A key that it
+ * misses (one that a script does not declare) is encoded at once when the handler looks it up for writing.
+ */
+import type { Database } from '../../keyspace/database.js';
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import { isObject, Kind } from '../../keyspace/kinds.js';
+import type { ModuleValue } from '../../keyspace/module/module-value.js';
+import type { Args } from '../../resp/args.js';
+import type { KeyFlag } from '../api/command.js';
+import { type Command, MAY_CHANGE } from '../api/command-table.js';
+import { keyPositions } from '../api/keys.js';
+
+/** Flags of keys that are only read, or are replaced or removed as a whole. */
+const NOT_IN_PLACE: readonly KeyFlag[] = ['RO', 'OW', 'RM'];
+
+export interface Request {
+  readonly command: Command;
+  readonly args: Args;
+}
+
+/** Whether the command should run later. If so, a slice of a value that it waits for has been encoded. */
+export function waitsForSnapshot(db: Database, command: Command, args: Args): boolean {
+  const { cut } = db;
+  if (cut === undefined || (command.bits & MAY_CHANGE) === 0) return false;
+  if (!command.movableKeys && !namesObject(db, command, args)) return false;
+  return entriesChangedInPlace(db, command, args).some((e) => !cut.encodeAhead(e));
+}
+
+/** The same for requests that will run in a row. @param db the database of the first */
+export function anyWaitsForSnapshot(
+  { databases }: Keyspace,
+  db: Database,
+  requests: Iterable<Request>,
+): boolean {
+  for (const { command, args } of requests) {
+    if (command.fullName === 'select') db = databases[Number(args.text(1))] ?? db;
+    else if (waitsForSnapshot(db, command, args)) return true;
+  }
+  return false;
+}
+
+/** The entries that a command is expected to change in place. */
+export function entriesChangedInPlace(db: Database, { spec }: Command, args: Args): number[] {
+  const entries: number[] = [];
+  for (const { flags, index } of keyPositions(spec, args)) {
+    if (!spec.changesReadOnlyKeys && flags.some((flag) => NOT_IN_PLACE.includes(flag))) continue;
+    const e = find(db, args, index);
+    if (e === 0) continue;
+    entries.push(e);
+    if (db.kind(e) !== Kind.Module) continue;
+    for (const name of (db.objectOf(e) as ModuleValue).linkedKeys(db)) {
+      const linked = db.find(Buffer.from(name, 'latin1'), 0, name.length, 0);
+      if (linked !== 0) entries.push(linked);
+    }
+  }
+  return entries;
+}
+
+/** Whether a key in the command's fixed range has a value that may be large. Allocates nothing. */
+function namesObject(db: Database, { keyFirst, keyLast, keyStep }: Command, args: Args): boolean {
+  const last = keyLast < 0 ? args.count + keyLast : keyLast;
+  for (let i = keyFirst; i > 0 && i <= last && i < args.count; i += keyStep) {
+    const e = find(db, args, i);
+    if (e !== 0 && isObject(db.kind(e))) return true;
+  }
+  return false;
+}
+
+function find(db: Database, args: Args, i: number): number {
+  const at = args.base + i;
+  return db.find(args.buf, args.offs[at]!, args.lens[at]!, args.hashes[at]!);
+}
