@@ -43,6 +43,14 @@ export const sameStreamFacts: Agreement = ({ ours, theirs }) =>
     (name) => theirs.raw.includes(name) || !ours.raw.includes(name),
   );
 
+/** XINFO GROUPS and STREAM: the same but for how far groups have come. */
+export const sameButProgress: Agreement = ({ ours, theirs }) => {
+  const [our, their] = [ours, theirs].map(({ reply }) =>
+    withoutOwnFacts(reply).replace(/\b(entries-read|lag)=[^;]*/g, ''),
+  );
+  return our === their;
+};
+
 /** Equal but for the texts of doubles, which mean the same. */
 export const sameButDoubles: Agreement = ({ ours, theirs }) =>
   areSameButDoubles(ours.reply, theirs.reply);

@@ -11,6 +11,7 @@
  *     keys that were due                  a DEL more or less of a key that both agree is gone: which
  *                                         command met it first hangs on the millisecond
  *     consumers without entries           respd tells of them, too
+ *     counters and times of groups        respd propagates entries-read as Redis 8 does, and consumers' times
  *
  * Beside a Redis 7.0, whose digests have other digits of doubles, our data are compared with themselves,
  * before and after the log was loaded.
@@ -33,6 +34,7 @@ import {
 import { RespClient, showReply } from '../support/resp-client.js';
 import { THREADS } from '../support/threads.js';
 import { type Form, formsOf, isSince } from './forms.js';
+import type { Request } from './requests.js';
 import { runStream } from './stream.js';
 
 const SEEDS = process.env.PROP_SEED ? [Number(process.env.PROP_SEED)] : [1, 2, 3, 20_231_121];
@@ -83,7 +85,15 @@ describeWithRedis('the append-only file beside that of a real redis-server', () 
     async (seed) => {
       const ports = { oursPort: respd.port, theirsPort: redis.port };
       const version = redisVersion()!;
-      await runStream({ seed, count: COUNT, ...ports, version, forms, sends });
+      await runStream({
+        seed,
+        count: COUNT,
+        ...ports,
+        version,
+        forms,
+        sends,
+        avoids: isLostByRedis,
+      });
       const ours = commandsOf(dir);
       const theirs = commandsOf(redis.dir);
       const isOld = !isSince(version, '7.2');
@@ -145,7 +155,7 @@ const SELDOM = `
   XADD s 1-1 a 1|XADD s 2-1 a 1|XADD s 3-1 a 1|XADD s 4-1 a 1|XADD s * a 1|XADD s 5000000000000-* a 1
   XADD s MAXLEN ~ 4 6000000000000-1 a 1|XADD s NOMKSTREAM MINID = 2 6000000000001 a 1
   XGROUP CREATE s g 0|XGROUP CREATE s2 g $ MKSTREAM|XREADGROUP GROUP g c COUNT 2 STREAMS s >
-  XREADGROUP GROUP g c STREAMS s 0|XREADGROUP GROUP g c COUNT 1 NOACK STREAMS s >
+  XREADGROUP GROUP g c COUNT 1 NOACK STREAMS s >
   XREADGROUP GROUP g new STREAMS s2 >|XREADGROUP GROUP g c NOACK STREAMS s2 >|XGROUP CREATECONSUMER s g d
   XGROUP CREATECONSUMER s g d|XCLAIM s g d 0 2-1|XCLAIM s g d 0 2-1 JUSTID|XCLAIM s g d 0 3-1 LASTID 9-9
   XCLAIM s g d 0 9-1 FORCE|XCLAIM s g d 99999999 2-1|XAUTOCLAIM s g e 0 0|XAUTOCLAIM s g e 0 0 JUSTID
@@ -275,18 +285,29 @@ function toldOnce(commands: readonly Command[]): Command[] {
       continue;
     }
     const next = isEnd && all.at(-2)?.[0] === 'MULTI' ? all.splice(-2)[1]! : command;
-    if (!isNewConsumer(next) && !movesAgain(all.at(-1), next)) all.push(next);
+    if (!isAboutConsumer(next) && !movesAgain(all.at(-1), next)) all.push(next);
   }
   return all;
 }
 
-function isNewConsumer([name, action]: Command): boolean {
-  return name === 'XGROUP' && action === 'CREATECONSUMER';
+function isAboutConsumer([name, action, ...rest]: Command): boolean {
+  if (name === 'XCLAIM') return rest[3] === '0-0' && rest[4] === 'IDLE';
+  return name === 'XGROUP' && /^createconsumer$/i.test(action!);
+}
+
+/** Changes that only respd propagates: a string that a failed BITFIELD has grown, deliveries of a history read. */
+function isLostByRedis(request: Request): boolean {
+  const words = request.map((word) => word.toString('latin1').toUpperCase());
+  if (words[0] === 'BITFIELD') return words.includes('FAIL');
+  if (words[0] !== 'XREADGROUP') return false;
+  const streams = words.slice(words.indexOf('STREAMS') + 1);
+  return streams.slice(streams.length / 2).some((id) => id !== '>');
 }
 
 function movesAgain(before: Command | undefined, [name, action, ...group]: Command): boolean {
-  if (before?.[0] !== 'XGROUP' || name !== 'XGROUP' || action !== 'SETID') return false;
-  return group.every((word, i) => word === before[i + 2]);
+  if (name !== 'XGROUP' || action !== 'SETID') return false;
+  if (before?.[0] === 'XCLAIM') return before[1] === group[0] && before[2] === group[1];
+  return before?.[0] === 'XGROUP' && group.every((word, i) => word === before[i + 2]);
 }
 
 /**

@@ -7,7 +7,7 @@
  */
 import type { CommandDeclaration } from '../../src/server/api/declaration.js';
 import { showReply } from '../support/resp-client.js';
-import { sameButDoubles } from './collection-agreements.js';
+import { sameButDoubles, sameButProgress } from './collection-agreements.js';
 import { type Exchange, errorText, isError, sameCalls } from './exchange.js';
 import { type Form, isSince } from './forms.js';
 import type { Request } from './requests.js';
@@ -113,6 +113,12 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
     what: 'An ID below the greatest that was deleted is refused.',
     avoids: (request) => !/^\d{13,}-/.test(String(request[2])),
   },
+  ...['xinfo|groups', 'xinfo|stream'].map((command) => ({
+    command,
+    since: '8.8',
+    what: 'entries-read is capped, and right after a trim. consumer-lag.long.ts compares it and the lag.',
+    explains: sameButProgress,
+  })),
   {
     command: 'latency|histogram',
     since: '7.2',

@@ -17,7 +17,15 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import type { Message } from './idempotent.js';
-import { answerRepeat, IDMP_ARG, messageAt, remember, takeIdmp } from './idempotent.js';
+import {
+  answerRepeat,
+  IDMP_ARG,
+  isFirstMessage,
+  messageAt,
+  propagateFirstMessage,
+  remember,
+  takeIdmp,
+} from './idempotent.js';
 import { parseNewId } from './ids.js';
 import { writeStream } from './lookup.js';
 import { mustObey } from './propagate.js';
@@ -142,11 +150,15 @@ export const xadd: CommandSpec = {
     }
     replyId(reply, newId);
     call.changed(1, EventClass.Stream, 'xadd');
+    const isFirst = message !== undefined && isFirstMessage(stream);
     if (message !== undefined) remember(call, stream, message, newId);
-    const trimsApart = trim?.heedsGroups;
-    if (trimsApart) propagate(call, idAt, NOT_TRIMMED, message);
+    const trimsApart = isFirst || trim?.heedsGroups;
+    if (trimsApart) propagate(call, idAt, NOT_TRIMMED, isFirst ? undefined : message);
+    if (isFirst) propagateFirstMessage(call, stream, message, newId);
     const isTrimmed = trim !== undefined && trim.run(stream) > 0;
     if (isTrimmed) call.notify(1, EventClass.Stream, 'xtrim');
+    if (isTrimmed && isFirst && !trim?.heedsGroups)
+      call.propagateAs('XTRIM', args.bytes(1), 'MAXLEN', String(stream.length));
     // Else its blocks are the database's, which counts them itself.
     if (stream.home.owned) db.settle(stream);
     if (!trimsApart && (source !== GIVEN || idAt > 2))

@@ -5,6 +5,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { untilNul } from '../../text/c-string.js';
 import { parseId, tryId } from './ids.js';
+import { mustObey } from './propagate.js';
 
 const BAD_MIN_IDLE = new ReplyError('ERR Invalid min-idle-time argument for XCLAIM');
 const BAD_IDLE = new ReplyError('ERR Invalid IDLE option argument for XCLAIM');
@@ -25,6 +26,10 @@ export interface ClaimOptions {
   readonly justId: boolean;
   /** The group is moved on to this entry if it has not come so far. */
   readonly lastId: StreamId;
+  /** Whether it is a claim that another server has propagated (see propagate.ts): its TIME stands for the clock. */
+  readonly isReplayed: boolean;
+  /** The argument of IDLE. */
+  readonly idleMs: number | undefined;
 }
 
 /** @throws ReplyError */
@@ -41,23 +46,29 @@ export function parseClaimOptions(call: Call): ClaimOptions {
   const lastId = new StreamId();
   let deliveredMs = -1;
   let retryCount: Counter | undefined;
+  let idleMs: number | undefined;
+  let isReplayed = false;
   let force = false;
   let justId = false;
   for (; i < args.count; i++) {
     const more = i + 1 < args.count;
     if (args.is(i, 'FORCE')) force = true;
     else if (args.is(i, 'JUSTID')) justId = true;
-    else if (more && args.is(i, 'IDLE')) deliveredMs = now - args.int(++i, BAD_IDLE);
-    else if (more && args.is(i, 'TIME')) deliveredMs = args.int(++i, BAD_TIME);
-    else if (more && args.is(i, 'RETRYCOUNT')) {
+    else if (more && args.is(i, 'IDLE')) {
+      idleMs = args.int(++i, BAD_IDLE);
+      deliveredMs = now - idleMs;
+    } else if (more && args.is(i, 'TIME')) {
+      deliveredMs = args.int(++i, BAD_TIME);
+      isReplayed = mustObey(call);
+    } else if (more && args.is(i, 'RETRYCOUNT')) {
       const count = counter(args.int64(++i, BAD_RETRY_COUNT));
       retryCount = count < 0 ? undefined : count;
     } else if (more && args.is(i, 'LASTID')) parseId(args, ++i, lastId);
     else throw unknownOption(untilNul(args.text(i)));
   }
   // A time that can't be is a client's clock that is wrong: no reason to fail.
-  if (deliveredMs < 0 || deliveredMs > now) deliveredMs = now;
-  return { ids, minIdleMs, deliveredMs, retryCount, force, justId, lastId };
+  if (deliveredMs < 0 || (deliveredMs > now && !isReplayed)) deliveredMs = now;
+  return { ids, minIdleMs, deliveredMs, retryCount, force, justId, lastId, isReplayed, idleMs };
 }
 
 function unknownOption(option: string): ReplyError {

@@ -8,6 +8,7 @@ import { NOT_FOUND } from '../../datastructs/rax.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
+import { passEntry } from '../../keyspace/stream/lag.js';
 import { countDelivery, deliveryTime, setDeliveries } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { ID_KEY_BYTES, StreamId } from '../../keyspace/stream/stream-id.js';
@@ -24,6 +25,8 @@ import {
   propagateConsumer,
   propagateGroupId,
   propagateOnlyEffects,
+  propagatePoll,
+  propagateTimes,
 } from './propagate.js';
 import { replyEntry, replyId } from './reply.js';
 
@@ -71,9 +74,9 @@ export const xclaim: CommandSpec = {
   run(call: Call) {
     const { stream, group } = requireGroup(call, 1, 2, updateStream);
     const options = parseClaimOptions(call);
-    propagateOnlyEffects(call);
+    if (!options.isReplayed) propagateOnlyEffects(call);
     const movesOn = options.lastId.compare(group.lastId) > 0;
-    if (movesOn) group.lastId.copyFrom(options.lastId);
+    if (movesOn) moveGroup(stream, group, options);
     const claim = new Claim(call, stream, group, options);
 
     const { reply } = call;
@@ -85,10 +88,8 @@ export const xclaim: CommandSpec = {
       claimed++;
     }
     claim.end();
-    if (movesOn && !claim.hasTold) {
-      propagateGroupId(call, 1, 2, group);
-      call.dirty++;
-    }
+    if (movesOn && !options.isReplayed) propagateGroupId(call, 1, 2, group);
+    if ((movesOn || options.isReplayed) && !claim.hasChanged) call.dirty++;
     // Who waits with CLAIM may have less long to wait.
     if (group.queue !== undefined) call.signalReady(1);
     reply.endDeferred(begun, 'array', claimed);
@@ -133,6 +134,13 @@ export const xautoclaim: CommandSpec = {
   },
 };
 
+/** Redis up to 7.2 and earlier releases of respd propagate a delivery as a claim alone, without the counter. */
+function moveGroup(stream: Stream, group: ConsumerGroup, options: ClaimOptions): void {
+  const { ids, isReplayed, lastId } = options;
+  if (isReplayed && ids[0]?.compare(lastId) === 0) passEntry(stream, group, lastId);
+  else group.lastId.copyFrom(lastId);
+}
+
 interface AutoClaimOptions extends ClaimOptions {
   readonly start: StreamId;
   readonly count: number;
@@ -152,7 +160,16 @@ function parseAutoClaim(call: Call): AutoClaimOptions {
   }
   const deliveredMs = call.now;
   const rest = { ids: [], retryCount: undefined, force: false, lastId: new StreamId() };
-  return { ...rest, minIdleMs, start, count, justId, deliveredMs };
+  return {
+    ...rest,
+    minIdleMs,
+    start,
+    count,
+    justId,
+    deliveredMs,
+    isReplayed: false,
+    idleMs: undefined,
+  };
 }
 
 /** Claims what may be claimed from an ID on. @returns also the ID where to go on; 0-0: none */
@@ -180,12 +197,13 @@ function claimFrom(
 
 /** Claiming for one consumer. */
 class Claim {
-  /** Whether a claim has been propagated, and with it the group's last ID. */
-  hasTold = false;
+  /** Whether the pending list has changed. */
+  hasChanged = false;
   /** Whether the entry of the last `take` is in the stream. */
   exists = false;
-  /** Whether the consumer was made for this, and no claim says so yet. */
-  private isUntold = false;
+  private hasClaimed = false;
+  /** Whether this command has created the consumer. */
+  private readonly isNew: boolean;
   private readonly consumer: Consumer;
   private readonly cursor: EntryCursor;
 
@@ -196,9 +214,8 @@ class Claim {
     private readonly options: ClaimOptions,
   ) {
     const known = consumerOf(call, group, 3);
-    this.isUntold = known === undefined;
+    this.isNew = known === undefined;
     this.consumer = known ?? createConsumer(call, 1, group, 3);
-    this.consumer.seenTime = call.now;
     this.cursor = new EntryCursor().attach(stream);
   }
 
@@ -222,15 +239,24 @@ class Claim {
     group.give(idKey, address, this.consumer);
     group.stamp(idKey, address, options.deliveredMs);
     this.count(address);
-    this.consumer.activeTime = call.now;
     this.tell(id, address);
-    this.isUntold = false;
+    this.hasClaimed = true;
     return true;
   }
 
-  /** To be called when all is taken: tells of a consumer that got nothing. */
+  /** To be called when all is taken: sets and propagates the consumer's times. */
   end(): void {
-    if (this.isUntold) propagateConsumer(this.call, 1, 2, this.consumer);
+    const { call, consumer, hasClaimed, options } = this;
+    if (options.isReplayed) {
+      this.replayTimes();
+      return;
+    }
+    consumer.seenTime = call.now;
+    if (hasClaimed) consumer.activeTime = call.now;
+    if (hasClaimed && options.deliveredMs === call.now) consumer.propagatedSeenTime = call.now;
+    else if (hasClaimed) propagateTimes(call, 1, 2, consumer);
+    else if (this.isNew) propagateConsumer(call, 1, 2, consumer);
+    else propagatePoll(call, 1, 2, consumer);
   }
 
   /** Replies an entry that was claimed. */
@@ -238,6 +264,20 @@ class Claim {
     const { reply } = this.call;
     if (this.options.justId) replyId(reply, id);
     else if (this.cursor.begin(id, id).next()) replyEntry(reply, this.cursor);
+  }
+
+  private replayTimes(): void {
+    const { consumer } = this;
+    const { deliveredMs, idleMs } = this.options;
+    if (idleMs !== undefined) {
+      consumer.seenTime = deliveredMs;
+      consumer.activeTime = deliveredMs - idleMs;
+    } else if (this.hasClaimed) {
+      // Redis propagates a client's IDLE or TIME without the consumer's times.
+      consumer.seenTime = this.isNew ? deliveredMs : Math.max(consumer.seenTime, deliveredMs);
+      consumer.activeTime = Math.max(consumer.activeTime, deliveredMs);
+    }
+    consumer.propagatedSeenTime = consumer.seenTime;
   }
 
   private isTooFresh(address: number): boolean {
@@ -254,9 +294,10 @@ class Claim {
   }
 
   private tell(id: StreamId, address: number): void {
-    propagateClaim(this.call, 1, 2, this.stream, this.group, id, address);
+    if (!this.options.isReplayed)
+      propagateClaim(this.call, 1, 2, this.stream, this.group, id, address);
     this.call.dirty++;
-    this.hasTold = true;
+    this.hasChanged = true;
   }
 }
 

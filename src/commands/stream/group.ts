@@ -3,6 +3,7 @@ import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { type ConsumerGroup, ENTRIES_READ_UNKNOWN } from '../../keyspace/stream/consumer-group.js';
 import { type Counter, counter } from '../../keyspace/stream/counter.js';
+import { clampEntriesRead } from '../../keyspace/stream/lag.js';
 import { Stream } from '../../keyspace/stream/stream.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -13,7 +14,7 @@ import { oneKey } from '../key-specs.js';
 import { helpCommand } from '../server/help.js';
 import { parseAnyId, parseId } from './ids.js';
 import { consumerOf, createConsumer, groupOf, keptName, noGroup, writeStream } from './lookup.js';
-import { propagateGroupId } from './propagate.js';
+import { propagateConsumer, propagateGroupId } from './propagate.js';
 
 const BUSY_GROUP = new ReplyError('BUSYGROUP Consumer Group name already exists');
 const BAD_ENTRIES_READ = new ReplyError('ERR value for ENTRIESREAD must be positive or -1');
@@ -67,7 +68,7 @@ const create: CommandSpec = {
     const id = args.is(4, '$') ? (found?.lastId ?? new StreamId()) : parseId(args, 4);
     if (found !== undefined && groupOf(call, found, 3) !== undefined) throw BUSY_GROUP;
     const stream = found ?? new Stream(db.arena);
-    const group = stream.addGroup(keptName(call, 3), id, entriesRead);
+    const group = stream.addGroup(keptName(call, 3), id, clampEntriesRead(stream, entriesRead));
     call.reply.ok();
     if (found === undefined) {
       call.addObject(2, Kind.Stream, stream);
@@ -115,7 +116,7 @@ const setid: CommandSpec = {
     if (!SETID_COUNTS.includes(args.count)) throw badSubcommand(call);
     const id = args.is(4, '$') ? stream.lastId : parseAnyId(args, 4, new StreamId());
     group.lastId.copyFrom(id);
-    group.entriesRead = entriesRead;
+    group.entriesRead = clampEntriesRead(stream, entriesRead);
     if (args.count > FIRST_OPTION) propagateGroupId(call, 2, 3, group);
     call.reply.ok();
     told(call, 'xgroup-setid');
@@ -167,7 +168,7 @@ const createconsumer: CommandSpec = {
       call.reply.int(0);
       return;
     }
-    createConsumer(call, 2, group, 4);
+    propagateConsumer(call, 2, 3, createConsumer(call, 2, group, 4));
     call.db.settle(stream);
     call.reply.int(1);
   },

@@ -1,4 +1,10 @@
-/** Messages that are added only once: XADD's options IDMP and IDMPAUTO; XCFGSET; XIDMPRECORD. */
+/**
+ * Messages that are added only once: XADD's options IDMP and IDMPAUTO; XCFGSET; XIDMPRECORD.
+ *
+ * A replica must not apply its own `stream-idmp-*` defaults, so a stream's first message is propagated as XCFGSET
+ * and XIDMPRECORD. A duplicate is propagated as an XIDMPRECORD of the known message: respd counts it, Redis
+ * ignores it.
+ */
 
 import { hasEntry } from '../../keyspace/stream/edges.js';
 import {
@@ -76,18 +82,45 @@ export function messageAt(args: Args, i: number, first: number): Message {
 }
 
 /** Answers an XADD with `*` whose message was added before. @returns whether it was */
-export function answerRepeat(
-  call: Call,
-  stream: Stream | undefined,
-  { producer, name }: Message,
-): boolean {
+export function answerRepeat(call: Call, stream: Stream | undefined, message: Message): boolean {
+  const { producer, name } = message;
   if (stream?.idempotency === undefined) return false;
   // Redis propagates `*` for repeats alone, which they stay however late the log is read.
   const id = mustObey(call) ? stream.lastId : stream.idempotency.find(producer, name, call.now);
   if (id === undefined) return false;
   stream.idempotency.duplicates++;
   replyId(call.reply, id);
+  const known = stream.idempotency.producers.get(producer)?.get(name);
+  if (known !== undefined) {
+    call.dirty++;
+    propagateRecord(call, message, known);
+  }
   return true;
+}
+
+/** Whether replicas may lack the stream's limits. */
+export function isFirstMessage(stream: Stream | undefined): boolean {
+  return stream?.idempotency?.isUnused ?? true;
+}
+
+/** To follow the entry, in place of XADD's IDMP option. */
+export function propagateFirstMessage(
+  call: Call,
+  stream: Stream,
+  message: Message,
+  id: StreamId,
+): void {
+  propagateLimits(call, stream.idempotency!);
+  propagateRecord(call, message, id);
+}
+
+function propagateLimits(call: Call, { durationS, maxSize }: Idempotency): void {
+  const limits = ['IDMP-DURATION', String(durationS), 'IDMP-MAXSIZE', String(maxSize)];
+  call.propagateAs('XCFGSET', call.args.bytes(1), ...limits);
+}
+
+function propagateRecord(call: Call, { producer, name }: Message, id: StreamId): void {
+  call.propagateAs('XIDMPRECORD', call.args.bytes(1), producer, name, id.toString());
 }
 
 export function remember(
@@ -104,7 +137,7 @@ export function remember(
 }
 
 function keep({ db }: Call, stream: Stream, idempotency: Idempotency): void {
-  stream.idempotency = idempotency;
+  stream.idempotency = idempotency.isDefault(db.limits) ? undefined : idempotency;
   db.hasNeededRedis8 = true;
   db.settle(stream);
 }
@@ -145,8 +178,10 @@ export const xcfgset: CommandSpec = {
     const [durationS = before.durationS, maxSize = before.maxSize] = parseSettings(call.args);
     call.reply.ok();
     if (durationS === before.durationS && maxSize === before.maxSize) return;
-    keep(call, stream, before.withLimits(durationS, maxSize));
+    const after = before.withLimits(durationS, maxSize);
+    keep(call, stream, after);
     call.dirty++;
+    propagateLimits(call, after);
   },
 };
 
@@ -190,8 +225,14 @@ export const xidmprecord: CommandSpec = {
       if (known !== undefined && !isKnown) throw OTHER_ENTRY;
     }
     call.reply.ok();
-    if (isKnown) return;
-    remember(call, stream, { producer, name }, id);
+    if (isKnown && !mustObey(call)) return;
     call.dirty++;
+    if (isKnown) {
+      stream.idempotency!.duplicates++;
+      return;
+    }
+    const isFirst = isFirstMessage(stream);
+    remember(call, stream, { producer, name }, id);
+    if (isFirst) propagateFirstMessage(call, stream, { producer, name }, id);
   },
 };

@@ -1,7 +1,13 @@
 /**
- * How reading and claiming by groups is told to replicas and the log: by what became of it. A
- * delivery depends on who asks when; the XCLAIM that stands for it says who owns the entry now, since
- * when, and how often it was delivered, and can be run again without harm.
+ * Propagation of consumer groups, by effects. A delivery depends on who asks when, so it is replaced with:
+ *
+ *     XCLAIM key group consumer 0 id TIME ms RETRYCOUNT n FORCE JUSTID LASTID id    for each entry
+ *     XGROUP SETID key group id ENTRIESREAD n                                       if the group has moved
+ *     XCLAIM key group consumer 0 0-0 IDLE ms TIME ms                               the consumer's times
+ *
+ * The TIME of a replayed claim is also the consumer's seen-time and active-time. The third form is sent where
+ * that is not enough: TIME is the seen-time, and the active-time is IDLE before it. No entry has the ID 0-0, so
+ * Redis accepts the command and claims nothing.
  */
 import {
   type Consumer,
@@ -13,6 +19,9 @@ import type { Stream } from '../../keyspace/stream/stream.js';
 import type { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Call } from '../../server/api/call.js';
 import { isObeyed } from '../../server/api/client.js';
+
+/** A poll that delivers nothing is propagated at most this often, so that idle consumers cause few writes. */
+const POLL_PROPAGATION_MS = 60_000;
 
 /** Whether the command was propagated to here: by a master, through the log, or with a slot that moves. */
 export function mustObey(call: Call): boolean {
@@ -44,7 +53,7 @@ export function propagateClaim(
     propagateGroupId(call, key, groupName, group);
     return;
   }
-  call.propagateAs(
+  call.propagateRequest([
     'XCLAIM',
     args.bytes(key),
     args.bytes(groupName),
@@ -59,7 +68,7 @@ export function propagateClaim(
     'JUSTID',
     'LASTID',
     group.lastId.toString(),
-  );
+  ]);
 }
 
 /**
@@ -74,13 +83,26 @@ export function propagateGroupId(
 ): void {
   if (!call.propagating) return;
   const { args } = call;
-  const names = [args.bytes(key), args.bytes(groupName)];
-  const setId = ['XGROUP', 'SETID', ...names, group.lastId.toString()];
-  call.propagateAs(...setId);
-  if (group.entriesRead === ENTRIES_READ_UNKNOWN) return;
-  call.propagateAs(...setId, 'ENTRIESREAD', String(group.entriesRead));
+  const id = group.lastId.toString();
+  call.propagateAs('XGROUP', 'SETID', args.bytes(key), args.bytes(groupName), id);
+  if (group.entriesRead !== ENTRIES_READ_UNKNOWN) propagateEntriesRead(call, key, groupName, group);
 }
 
+/** The group's counter, after claims that have moved it. */
+export function propagateEntriesRead(
+  call: Call,
+  key: number,
+  groupName: number,
+  { entriesRead, lastId }: ConsumerGroup,
+): void {
+  if (!call.propagating) return;
+  const { args } = call;
+  const request = ['XGROUP', 'SETID', args.bytes(key), args.bytes(groupName), lastId.toString()];
+  if (entriesRead !== ENTRIES_READ_UNKNOWN) request.push('ENTRIESREAD', String(entriesRead));
+  call.propagateRequest(request);
+}
+
+/** A new consumer that no claim creates. */
 export function propagateConsumer(
   call: Call,
   key: number,
@@ -96,4 +118,40 @@ export function propagateConsumer(
     args.bytes(groupName),
     consumer.name,
   );
+  propagateTimes(call, key, groupName, consumer);
+}
+
+export function propagateTimes(
+  call: Call,
+  key: number,
+  groupName: number,
+  consumer: Consumer,
+): void {
+  if (!call.propagating) return;
+  const { args } = call;
+  const { activeTime, name, seenTime } = consumer;
+  consumer.propagatedSeenTime = seenTime;
+  call.propagateRequest([
+    'XCLAIM',
+    args.bytes(key),
+    args.bytes(groupName),
+    name,
+    '0',
+    '0-0',
+    'IDLE',
+    String(seenTime - activeTime),
+    'TIME',
+    String(seenTime),
+  ]);
+}
+
+/** A consumer has asked for entries and got none: only its seen-time has changed. */
+export function propagatePoll(
+  call: Call,
+  key: number,
+  groupName: number,
+  consumer: Consumer,
+): void {
+  if (consumer.seenTime - consumer.propagatedSeenTime >= POLL_PROPAGATION_MS)
+    propagateTimes(call, key, groupName, consumer);
 }

@@ -32,8 +32,11 @@ import {
 import {
   propagateClaim,
   propagateConsumer,
+  propagateEntriesRead,
   propagateGroupId,
   propagateOnlyEffects,
+  propagatePoll,
+  propagateTimes,
 } from './propagate.js';
 import {
   BLOCK_ARG,
@@ -166,7 +169,10 @@ function prepare(
   consumer.seenTime = call.now;
   if (behind === undefined && !hasNews) {
     const { minIdleMs } = options;
-    if (minIdleMs === undefined || longestIdleMs(call, stream, group) < minIdleMs) return undefined;
+    if (minIdleMs === undefined || longestIdleMs(call, stream, group) < minIdleMs) {
+      propagatePoll(call, key, options.groupAt, consumer);
+      return undefined;
+    }
   }
   const start = new StreamId().copyFrom(behind ?? group.lastId);
   start.increment();
@@ -207,12 +213,17 @@ function nextClaimInMs(call: Call, options: ReadOptions): number | undefined {
 }
 
 function serve(call: Call, read: GroupRead, room: ReadRoom): void {
-  room.begin(call.args, read.key);
+  const { consumer, key, options } = read;
+  room.begin(call.args, key);
   if (read.isHistory) serveHistory(call, read, room);
   else {
-    if (read.options.minIdleMs !== undefined) serveIdle(call, read, room);
+    if (options.minIdleMs !== undefined) serveIdle(call, read, room);
     serveNew(call, read, room);
   }
+  if (room.taken === 0) propagatePoll(call, key, options.groupAt, consumer);
+  else if (read.isHistory || options.noAck) propagateTimes(call, key, options.groupAt, consumer);
+  // The claims carry the times.
+  else consumer.propagatedSeenTime = call.now;
   room.end();
   read.stream.settleHome();
   call.db.settle(read.stream);
@@ -264,7 +275,10 @@ function serveNew(call: Call, read: GroupRead, room: ReadRoom): void {
     consumer.activeTime = call.now;
     propagateClaim(call, key, groupAt, stream, group, cursor.id, address);
   }
-  if (noAck && room.taken > claimed) propagateGroupId(call, key, groupAt, group);
+  if (room.taken > claimed) {
+    if (noAck) propagateGroupId(call, key, groupAt, group);
+    else propagateEntriesRead(call, key, groupAt, group);
+  }
   // Who waits with CLAIM has something to wait for now.
   if (group.queue !== undefined) call.signalReady(key);
 }
@@ -284,6 +298,7 @@ function serveHistory(call: Call, read: GroupRead, room: ReadRoom): void {
       replyEntry(reply, cursor);
       group.stamp(it.key, it.value, call.now);
       countDelivery(arena, it.value);
+      propagateClaim(call, read.key, read.options.groupAt, stream, group, id, it.value);
     } else {
       // Deleted from the stream, and still pending.
       reply.array(2);

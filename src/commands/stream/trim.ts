@@ -3,6 +3,7 @@ import { EventClass } from '../../keyspace/events.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { counter } from '../../keyspace/stream/counter.js';
 import { deleteEntry, lastEntryId, updateFirstId } from '../../keyspace/stream/edges.js';
+import { clampEntriesRead } from '../../keyspace/stream/lag.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -162,7 +163,11 @@ export const xsetid: CommandSpec = {
     }
     stream.lastId.copyFrom(id);
     stream.lastIdIsThere = false;
-    if (added !== undefined) stream.entriesAdded = added;
+    if (added !== undefined) {
+      stream.entriesAdded = added;
+      for (const group of stream.groups?.inAnyOrder() ?? [])
+        group.entriesRead = clampEntriesRead(stream, group.entriesRead);
+    }
     if (!maxDeletedId.isZero) stream.maxDeletedId.copyFrom(maxDeletedId);
     call.reply.ok();
     call.dirty++;

@@ -47,6 +47,8 @@ export class Consumer implements Named {
   seenTime = DOUBLE_FIELD;
   /** When it read or claimed an entry last, Unix ms, or NEVER_ACTIVE. */
   activeTime = DOUBLE_FIELD;
+  /** The `seenTime` that replicas and the AOF have. */
+  propagatedSeenTime = DOUBLE_FIELD;
 
   constructor(
     readonly name: Uint8Array,
@@ -55,6 +57,7 @@ export class Consumer implements Named {
     nowMs: number,
   ) {
     this.seenTime = nowMs;
+    this.propagatedSeenTime = nowMs;
     this.activeTime = NEVER_ACTIVE;
   }
 }

@@ -38,6 +38,18 @@ export class Idempotency {
     return idempotency ?? new Idempotency(limits.streamIdmpDuration, limits.streamIdmpMaxSize);
   }
 
+  /** Whether no message was ever recorded. */
+  get isUnused(): boolean {
+    return this.added + this.duplicates === 0 && this.producers.size === 0;
+  }
+
+  /** Whether it is the same as what `of` gives a stream that has none. */
+  isDefault({ streamIdmpDuration, streamIdmpMaxSize }: EncodingLimits): boolean {
+    return (
+      this.isUnused && this.durationS === streamIdmpDuration && this.maxSize === streamIdmpMaxSize
+    );
+  }
+
   find(producer: string, message: string, nowMs: number): StreamId | undefined {
     const id = this.producers.get(producer)?.get(message);
     return id === undefined || this.isOld(id, nowMs) ? undefined : id;

@@ -6,6 +6,9 @@
  * deleted, nobody knows how many there were, and the count can be told only for some places: the
  * stream's end, its first entry, and what is before that.
  *
+ * A group's counter is never above the stream's, so the lag is never negative. The rules are those of Redis 8.8,
+ * which corrected 7.2 for groups that a trim has overtaken.
+ *
  * Source: https://redis.io/docs/latest/commands/xinfo-groups/#consumer-group-lag
  */
 import { type ConsumerGroup, ENTRIES_READ_UNKNOWN } from './consumer-group.js';
@@ -15,7 +18,9 @@ import type { StreamId } from './stream-id.js';
 
 /** Entries that are yet to be delivered; undefined if that can't be known. */
 export function groupLag(stream: Stream, group: ConsumerGroup): Counter | undefined {
-  if (stream.entriesAdded === 0) return 0;
+  const { firstId, length, maxDeletedId } = stream;
+  if (length === 0) return 0;
+  if (group.lastId.compare(firstId) < 0 && maxDeletedId.compare(firstId) < 0) return length;
   if (group.entriesRead !== ENTRIES_READ_UNKNOWN && !hasDeletedFrom(stream, group.lastId)) {
     return minus(stream.entriesAdded, group.entriesRead);
   }
@@ -25,20 +30,24 @@ export function groupLag(stream: Stream, group: ConsumerGroup): Counter | undefi
 
 /** Has the group pass an entry, which is behind all that it passed before. */
 export function passEntry(stream: Stream, group: ConsumerGroup, id: StreamId): void {
-  if (group.entriesRead !== ENTRIES_READ_UNKNOWN && !hasDeletedFrom(stream, id)) {
-    group.entriesRead = plus(group.entriesRead, 1);
-  } else if (stream.entriesAdded !== 0) {
-    group.entriesRead = entriesUpTo(stream, id);
-  }
-  group.lastId.copyFrom(id);
+  const { entriesRead, lastId } = group;
+  const isNext =
+    entriesRead !== ENTRIES_READ_UNKNOWN &&
+    entriesRead < stream.entriesAdded &&
+    lastId.compare(stream.firstId) >= 0 &&
+    !hasDeletedFrom(stream, lastId);
+  group.entriesRead = isNext ? plus(entriesRead, 1) : entriesUpTo(stream, id);
+  lastId.copyFrom(id);
 }
 
-/** Whether an entry with this ID or one above it has been deleted, of those still to be passed. */
-function hasDeletedFrom(stream: Stream, id: StreamId): boolean {
-  const { maxDeletedId } = stream;
-  if (stream.length === 0 || maxDeletedId.isZero) return false;
-  if (stream.firstId.compare(maxDeletedId) > 0) return false;
-  return id.compare(maxDeletedId) <= 0;
+/** Caps an `entriesRead` that a client or a file has supplied. */
+export function clampEntriesRead({ entriesAdded }: Stream, entriesRead: Counter): Counter {
+  return entriesRead > entriesAdded ? entriesAdded : entriesRead;
+}
+
+/** Whether an entry with this ID or a greater one has been deleted. */
+function hasDeletedFrom({ maxDeletedId }: Stream, id: StreamId): boolean {
+  return !maxDeletedId.isZero && id.compare(maxDeletedId) <= 0;
 }
 
 /** How many entries were added up to this ID, or ENTRIES_READ_UNKNOWN. */
@@ -47,7 +56,7 @@ export function entriesUpTo(stream: Stream, id: StreamId): Counter {
   if (entriesAdded === 0) return 0;
   const toLast = id.compare(stream.lastId);
   if (toLast === 0 || (stream.length === 0 && toLast < 0)) return entriesAdded;
-  if (toLast > 0) return ENTRIES_READ_UNKNOWN;
+  if (toLast > 0 || (!id.isZero && id.compare(maxDeletedId) < 0)) return ENTRIES_READ_UNKNOWN;
   if (maxDeletedId.isZero || maxDeletedId.compare(firstId) < 0) {
     const toFirst = id.compare(firstId);
     if (toFirst < 0) return minus(entriesAdded, stream.length);

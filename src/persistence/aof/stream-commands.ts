@@ -8,12 +8,18 @@
  *     XGROUP SETID key group lastID ENTRIESREAD n                   … if it is known; Redis 6.2 refuses it
  *     XCLAIM key group consumer 0 ID TIME ms RETRYCOUNT n JUSTID FORCE
  *     XGROUP CREATECONSUMER key group consumer                      for those with nothing pending
+ *     XCLAIM key group consumer 0 0-0 IDLE ms TIME ms               its times (commands/stream/propagate.ts)
  *     XNACK key group FAIL IDS 1 ID RETRYCOUNT n FORCE              for released entries
  *     XCFGSET key …, XIDMPRECORD key producer message ID            if IDMP was used
  *
- * When consumers were last seen is in none of them and gets lost, as it does with Redis.
+ * Two things have no command, and come before the entries, while the stream is still empty:
+ *
+ * - The counters of IDMP are restored as an empty stream that has them.
+ * - XCLAIM and XNACK need the entry. For a pending entry that was deleted, a placeholder is added, claimed and
+ *   trimmed away, and XSETID sets the last ID back.
  */
 
+import type { Rax } from '../../datastructs/rax.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
 import { scratch } from '../../datastructs/scratch.js';
 import {
@@ -21,12 +27,17 @@ import {
   type ConsumerGroup,
   ENTRIES_READ_UNKNOWN,
 } from '../../keyspace/stream/consumer-group.js';
+import { hasEntry } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import type { Idempotency } from '../../keyspace/stream/idempotency.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
+import { ChunkWriter } from '../rdb/chunk-writer.js';
+import { RdbVersion } from '../rdb/format.js';
+import { sealPayload } from '../rdb/payload.js';
 import type { Steps } from '../rdb/walk-collections.js';
+import { writeEmptyStream } from '../rdb/walk-stream.js';
 import type { CommandTarget } from './collection-commands.js';
 import { commandHead, wordsOf } from './command-writer.js';
 
@@ -46,9 +57,16 @@ const ZERO = wordsOf('0');
 const TIME = wordsOf('TIME');
 const RETRY_COUNT = wordsOf('RETRYCOUNT');
 const JUST_ID_FORCE = wordsOf('JUSTID', 'FORCE');
+/** Pending entries that one step looks up in the stream. */
+const LOOKUPS_PER_STEP = 256;
 
 export function* streamCommands(target: CommandTarget, stream: Stream): Steps {
   const { writer } = target;
+  const groups = [...(stream.groups ?? [])];
+  if (stream.idempotency !== undefined) yield* idmpCounters(target, stream.idempotency);
+  const withDeleted = new Set<ConsumerGroup>();
+  for (const group of groups)
+    if (yield* deletedPending(target, stream, group)) withDeleted.add(group);
   if (stream.length > 0) yield* entryAdds(target, stream);
   else {
     writer.raw(XADD_7);
@@ -63,8 +81,52 @@ export function* streamCommands(target: CommandTarget, stream: Stream): Steps {
   writer.raw(MAX_DELETED_ID);
   writer.id(stream.maxDeletedId);
   if (stream.idempotency !== undefined) yield* records(target, stream.idempotency);
-  if (stream.groups === undefined) return;
-  for (const group of [...stream.groups]) yield* groupCommands(target, stream, group);
+  for (const group of groups) {
+    if (!withDeleted.has(group)) createGroup(target, group);
+    yield* groupCommands(target, stream, group, withDeleted.has(group));
+  }
+}
+
+/** Sets the counters so that they are right once XIDMPRECORD has added the records. */
+function* idmpCounters(target: CommandTarget, idempotency: Idempotency): Steps {
+  const counters = idempotency.withLimits(idempotency.durationS, idempotency.maxSize);
+  for (const { size } of idempotency.producers.values()) counters.added -= size;
+  if (counters.added <= 0 && counters.duplicates === 0) return;
+  counters.added = Math.max(0, counters.added);
+  const out = new ChunkWriter(false);
+  writeEmptyStream(out, counters);
+  yield* command(target, 'RESTORE', '0', sealPayload(out, RdbVersion.Idempotency));
+}
+
+/** Creates the group and its pending entries that are no longer in the stream. @returns whether there are any */
+function* deletedPending(
+  target: CommandTarget,
+  stream: Stream,
+  group: ConsumerGroup,
+): Generator<void, boolean> {
+  const { limit } = target;
+  const id = new StreamId();
+  let isCreated = false;
+  let lookups = 0;
+  for (const key of keysOf(group.pel)) {
+    if (++lookups % LOOKUPS_PER_STEP === 0 && Number.isFinite(limit.at)) yield;
+    if (hasEntry(stream, id.readKey(key, 0))) continue;
+    yield* command(target, 'XADD', `${id}`, 'x', 'y');
+    if (!isCreated) createGroup(target, group);
+    isCreated = true;
+    const owner = group.ownerOf(group.pending(key));
+    if (owner === undefined) yield* release(target, stream, group, key);
+    else claim(target, stream, group, owner, key);
+    yield* command(target, 'XTRIM', 'MAXLEN', '0');
+    yield* command(target, 'XSETID', '0-0');
+  }
+  return isCreated;
+}
+
+/** The keys of a pending list, each valid until the next. The tree's blocks may move in between. */
+function* keysOf(pel: Rax): Generator<Uint8Array> {
+  const it = new RaxIterator().attach(pel);
+  for (let ok = it.first(); ok; ok = it.next()) yield it.key;
 }
 
 function* entryAdds(target: CommandTarget, stream: Stream): Steps {
@@ -93,12 +155,24 @@ function* entryAdds(target: CommandTarget, stream: Stream): Steps {
   }
 }
 
-function* groupCommands(target: CommandTarget, stream: Stream, group: ConsumerGroup): Steps {
-  const { limit, writer } = target;
+function createGroup(target: CommandTarget, group: ConsumerGroup): void {
+  const { writer } = target;
   writer.raw(XGROUP_CREATE);
   target.writeKey();
   writer.bulk(group.name, 0, group.name.length);
   writer.id(group.lastId);
+}
+
+/** @param hasDeleted whether `deletedPending` has written some of the pending entries */
+function* groupCommands(
+  target: CommandTarget,
+  stream: Stream,
+  group: ConsumerGroup,
+  hasDeleted: boolean,
+): Steps {
+  const { limit, writer } = target;
+  const id = new StreamId();
+  const isLeft = (key: Uint8Array) => !hasDeleted || hasEntry(stream, id.readKey(key, 0));
   if (group.entriesRead !== ENTRIES_READ_UNKNOWN) {
     writer.raw(XGROUP_SETID);
     target.writeKey();
@@ -107,32 +181,21 @@ function* groupCommands(target: CommandTarget, stream: Stream, group: ConsumerGr
     writer.raw(ENTRIES_READ);
     writer.integer(group.entriesRead);
   }
-  for (const key of group.released()) {
-    const id = new StreamId().readKey(key, 0);
-    const count = deliveries(stream.home.arena, group.pending(key));
-    yield* command(
-      target,
-      'XNACK',
-      group.name,
-      'FAIL',
-      'IDS',
-      '1',
-      `${id}`,
-      'RETRYCOUNT',
-      `${count}`,
-      'FORCE',
-    );
-  }
+  for (const key of group.released()) if (isLeft(key)) yield* release(target, stream, group, key);
   for (const consumer of [...group.consumers]) {
-    if (consumer.pel.size > 0) {
-      yield* claims(target, stream, group, consumer);
-      continue;
+    const { activeTime, name, pel, seenTime } = consumer;
+    if (pel.size === 0) {
+      writer.raw(XGROUP_CREATE_CONSUMER);
+      target.writeKey();
+      writer.bulk(group.name, 0, group.name.length);
+      writer.bulk(name, 0, name.length);
     }
-    writer.raw(XGROUP_CREATE_CONSUMER);
-    target.writeKey();
-    writer.bulk(group.name, 0, group.name.length);
-    writer.bulk(consumer.name, 0, consumer.name.length);
-    if (writer.out.length >= limit.at) yield;
+    for (const key of keysOf(pel)) {
+      if (isLeft(key)) claim(target, stream, group, consumer, key);
+      if (writer.out.length >= limit.at) yield;
+    }
+    const times = ['IDLE', `${seenTime - activeTime}`, 'TIME', `${seenTime}`];
+    yield* command(target, 'XCLAIM', group.name, name, '0', '0-0', ...times);
   }
 }
 
@@ -153,38 +216,39 @@ function* command(target: CommandTarget, name: string, ...words: (string | Uint8
   if (writer.out.length >= limit.at) yield;
 }
 
-function* claims(
+function release(
   target: CommandTarget,
   stream: Stream,
   group: ConsumerGroup,
-  consumer: Consumer,
+  key: Uint8Array,
 ): Steps {
-  const { limit, writer } = target;
-  const id = new StreamId();
-  const it = new RaxIterator().attach(consumer.pel);
-  let more = it.first();
-  while (more) {
-    const { arena } = stream.home;
-    id.readKey(it.key, 0);
-    writer.raw(XCLAIM);
-    target.writeKey();
-    writer.bulk(group.name, 0, group.name.length);
-    writer.bulk(consumer.name, 0, consumer.name.length);
-    writer.raw(ZERO);
-    writer.id(id);
-    writer.raw(TIME);
-    writer.integer(deliveryTime(arena, it.value));
-    writer.raw(RETRY_COUNT);
-    writer.integer(deliveries(arena, it.value));
-    writer.raw(JUST_ID_FORCE);
-    if (writer.out.length < limit.at) more = it.next();
-    else {
-      const at = it.key.slice(0, it.len);
-      yield;
-      more = it.attach(consumer.pel).seekGt(at, 0, at.length);
-    }
-  }
+  const ids = ['IDS', '1', `${new StreamId().readKey(key, 0)}`];
+  const count = deliveries(stream.home.arena, group.pending(key));
+  return command(target, 'XNACK', group.name, 'FAIL', ...ids, 'RETRYCOUNT', `${count}`, 'FORCE');
 }
 
-/** Its content means nothing between two steps. */
+function claim(
+  target: CommandTarget,
+  { home: { arena } }: Stream,
+  group: ConsumerGroup,
+  consumer: Consumer,
+  key: Uint8Array,
+): void {
+  const { writer } = target;
+  const address = group.pending(key);
+  writer.raw(XCLAIM);
+  target.writeKey();
+  writer.bulk(group.name, 0, group.name.length);
+  writer.bulk(consumer.name, 0, consumer.name.length);
+  writer.raw(ZERO);
+  writer.id(claimedId.readKey(key, 0));
+  writer.raw(TIME);
+  writer.integer(deliveryTime(arena, address));
+  writer.raw(RETRY_COUNT);
+  writer.integer(deliveries(arena, address));
+  writer.raw(JUST_ID_FORCE);
+}
+
+// Scratch: their content means nothing between two steps.
 const cursor = scratch(new EntryCursor());
+const claimedId = new StreamId();

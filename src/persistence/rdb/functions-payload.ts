@@ -5,29 +5,19 @@
  *
  * Functions have been in the format since Redis 7.0, whose version stands in the footer.
  */
-import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { RdbFault } from './fault.js';
 import { FileWriter } from './file-writer.js';
 import { RdbOpcode, RdbVersion } from './format.js';
 import { RdbInput, StringSlot } from './input.js';
-
-const VERSION_BYTES = 2;
-const FOOTER_BYTES = VERSION_BYTES + CRC64_BYTES;
+import { FOOTER_BYTES, sealPayload } from './payload.js';
 
 /** @param libraries their code */
 export function writeFunctions(libraries: Iterable<Uint8Array>, compresses: boolean): Buffer {
   const out = new ChunkWriter(compresses);
   const file = new FileWriter(out);
   for (const code of libraries) file.functions(code);
-  out.byte(RdbVersion.SetListpacks);
-  out.byte(0);
-  const crc = new Crc64();
-  crc.update(out.buf, 0, out.length);
-  const sum = new Uint8Array(CRC64_BYTES);
-  crc.write(sum, 0);
-  out.bytes(sum, 0, CRC64_BYTES);
-  return out.take();
+  return sealPayload(out, RdbVersion.SetListpacks);
 }
 
 /**

@@ -13,7 +13,7 @@ import {
   IDMP_SIZE_MAX,
   Idempotency,
 } from '../../keyspace/stream/idempotency.js';
-import { entriesUpTo } from '../../keyspace/stream/lag.js';
+import { clampEntriesRead, entriesUpTo } from '../../keyspace/stream/lag.js';
 import { setDeliveries } from '../../keyspace/stream/pending.js';
 import { Stream } from '../../keyspace/stream/stream.js';
 import { ID_KEY_BYTES, StreamId } from '../../keyspace/stream/stream-id.js';
@@ -189,7 +189,7 @@ export class StreamLoader implements ValueLoader {
     if (stream.group(first.buf, first.off, first.len) !== undefined) {
       throw input.fault('Duplicated consumer group name');
     }
-    const read = hasCounter ? told : entriesUpTo(stream, this.id);
+    const read = hasCounter ? clampEntriesRead(stream, told) : entriesUpTo(stream, this.id);
     this.group = stream.addGroup(copyOf(first.view()), this.id, read);
     this.pending = pending;
     this.owned = 0;
@@ -292,11 +292,7 @@ export class StreamLoader implements ValueLoader {
       idempotency.added = Math.min(input.count(), Number.MAX_SAFE_INTEGER);
       idempotency.duplicates = Math.min(input.count(), Number.MAX_SAFE_INTEGER);
       // Redis writes this part for every stream. Where it says nothing, the stream can go into older dumps.
-      const { limits } = this.context.db;
-      const { added, durationS, maxSize, producers } = idempotency;
-      const isUsual =
-        durationS === limits.streamIdmpDuration && maxSize === limits.streamIdmpMaxSize;
-      if (isUsual && added === 0 && producers.size === 0) this.stream.idempotency = undefined;
+      if (idempotency.isDefault(this.context.db.limits)) this.stream.idempotency = undefined;
       this.stage = Stage.End;
     }
   }

@@ -27,7 +27,6 @@ export class PayloadWriter {
   private readonly out = new ChunkWriter();
   private readonly encoder: EntryEncoder;
   private readonly crc = new Crc64();
-  private readonly sum = new Uint8Array(CRC64_BYTES);
 
   /** @param version to keep to; see EntryEncoder */
   constructor(version?: number, more: Pick<EncoderSettings, 'keepsLinks'> = {}) {
@@ -61,14 +60,20 @@ export class PayloadWriter {
   }
 
   private lastPiece(): Buffer {
-    const { crc, encoder, out, sum } = this;
-    out.byte(encoder.neededVersion);
-    out.byte(0);
-    crc.update(out.buf, 0, out.length);
-    crc.write(sum, 0);
-    out.bytes(sum, 0, CRC64_BYTES);
-    return out.take();
+    return sealPayload(this.out, this.encoder.neededVersion, this.crc);
   }
+}
+
+const sum = new Uint8Array(CRC64_BYTES);
+
+/** Adds the footer and takes the bytes. @param crc of the pieces that were taken before */
+export function sealPayload(out: ChunkWriter, version: number, crc = new Crc64()): Buffer {
+  out.byte(version);
+  out.byte(0);
+  crc.update(out.buf, 0, out.length);
+  crc.write(sum, 0);
+  out.bytes(sum, 0, CRC64_BYTES);
+  return out.take();
 }
 
 /** @param end of the payload */

@@ -65,6 +65,14 @@ export function* writeStream(
     yield* writeIdempotency(out, limit, Idempotency.of(stream, defaults));
 }
 
+/** Type and value of a stream that has nothing but IDMP state. */
+export function writeEmptyStream(out: ChunkWriter, idempotency: Idempotency): void {
+  out.byte(RdbType.StreamListpacks4);
+  // Nodes, length, three IDs of two numbers each, entries added, groups.
+  for (let i = 0; i < 10; i++) out.count(0);
+  writeIdempotency(out, { at: Number.POSITIVE_INFINITY }, idempotency).next();
+}
+
 function* writeReleased(out: ChunkWriter, limit: StepLimit, group: ConsumerGroup): Steps {
   out.count(group.releasedCount);
   for (const key of group.released()) {

@@ -8,12 +8,15 @@
  * `at` shows one of them as Args, in place: valid until the next call. Beyond KEPT_BYTES the memory is
  * given back once the queue is empty.
  */
+import { copyBytes } from '../../datastructs/move-bytes.js';
 import { Args } from '../../resp/args.js';
 
 const FIRST_BYTES = 4096;
 const FIRST_ARGS = 64;
 const KEPT_BYTES = 1024 * 1024;
 const KEPT_ARGS = 64 * 1024;
+/** Up to this length a loop is faster than a call into Node.js. */
+const SHORT_TEXT = 48;
 
 export class EffectQueue {
   /** How many commands wait. */
@@ -39,8 +42,8 @@ export class EffectQueue {
   addWords(db: number, to: number, words: readonly (string | Uint8Array)[]): void {
     this.begin(db, to, words.length);
     for (const word of words) {
-      const bytes = typeof word === 'string' ? Buffer.from(word, 'latin1') : word;
-      this.addArg(bytes, 0, bytes.length);
+      if (typeof word === 'string') this.addText(word);
+      else this.addArg(word, 0, word.length);
     }
   }
 
@@ -83,18 +86,32 @@ export class EffectQueue {
   }
 
   private addArg(from: Uint8Array, start: number, end: number): void {
+    const at = this.reserve(end - start);
+    copyBytes(from, start, end - start, this.args.buf, at);
+  }
+
+  /** @param text latin1 */
+  private addText(text: string): void {
+    const at = this.reserve(text.length);
+    const { buf } = this.args;
+    if (text.length > SHORT_TEXT) buf.write(text, at, 'latin1');
+    else for (let i = 0; i < text.length; i++) buf[at + i] = text.charCodeAt(i);
+  }
+
+  /** Adds an argument whose bytes are still to be written. @returns its offset */
+  private reserve(length: number): number {
     const { args, usedBytes } = this;
-    const needed = usedBytes + end - start;
+    const needed = usedBytes + length;
     if (needed > args.buf.length) {
       const bigger = Buffer.allocUnsafeSlow(Math.max(needed, args.buf.length * 2));
       args.buf.copy(bigger, 0, 0, usedBytes);
       args.buf = bigger;
     }
-    args.buf.set(start === 0 && end === from.length ? from : from.subarray(start, end), usedBytes);
     args.offs[this.usedArgs] = usedBytes;
-    args.lens[this.usedArgs] = end - start;
+    args.lens[this.usedArgs] = length;
     this.usedArgs++;
     this.usedBytes = needed;
+    return usedBytes;
   }
 }
 

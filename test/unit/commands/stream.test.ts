@@ -129,6 +129,9 @@ describe('XREAD', () => {
 });
 
 describe('XREADGROUP', () => {
+  const neverActive = (consumer: string) =>
+    `XCLAIM s g ${consumer} 0 0-0 IDLE ${rig.now + 1} TIME ${rig.now}`;
+
   it('propagates a claim for every entry that it delivers', () => {
     fill(3);
     expect(rig.run('XREADGROUP GROUP g alice COUNT 2 STREAMS s >')).toBe(
@@ -136,12 +139,19 @@ describe('XREADGROUP', () => {
     );
     const claim = (id: string) =>
       `XCLAIM s g alice 0 ${id} TIME ${RIG_START_MS} RETRYCOUNT 1 FORCE JUSTID LASTID ${id}`;
-    expect(rig.propagated).toEqual([claim('1-0'), claim('2-0')]);
+    expect(rig.propagated).toEqual([
+      claim('1-0'),
+      claim('2-0'),
+      'XGROUP SETID s g 2-0 ENTRIESREAD 2',
+    ]);
     expect(rig.events).toEqual(['t xgroup-createconsumer s']);
     expect(rig.run('XREADGROUP GROUP g alice STREAMS s 1-0')).toBe(
       `*1\r\n*2\r\n${bulk('s')}*1\r\n${entry('2-0', 'f', 'v2')}`,
     );
-    expect(rig.propagated).toEqual([]);
+    expect(rig.propagated).toEqual([
+      claim('2-0').replace('RETRYCOUNT 1', 'RETRYCOUNT 2'),
+      `XCLAIM s g alice 0 0-0 IDLE 0 TIME ${RIG_START_MS}`,
+    ]);
     rig.now += 10;
     expect(rig.run('XPENDING s g - + 10 alice')).toBe(
       `*2\r\n*4\r\n${bulk('1-0')}${bulk('alice')}:10\r\n:1\r\n*4\r\n${bulk('2-0')}${bulk('alice')}:10\r\n:2\r\n`,
@@ -153,8 +163,10 @@ describe('XREADGROUP', () => {
     rig.run('XREADGROUP GROUP g bob NOACK STREAMS s >');
     expect(rig.propagated).toEqual([
       'XGROUP CREATECONSUMER s g bob',
+      neverActive('bob'),
       'XGROUP SETID s g 2-0',
       'XGROUP SETID s g 2-0 ENTRIESREAD 2',
+      neverActive('bob'),
     ]);
     expect(rig.run('XPENDING s g')).toBe('*4\r\n:0\r\n$-1\r\n$-1\r\n*-1\r\n');
   });
@@ -164,7 +176,7 @@ describe('XREADGROUP', () => {
     rig.run('XGROUP CREATE s g $ MKSTREAM');
     expect(rig.run('XREADGROUP GROUP g c BLOCK 0 STREAMS s >')).toBe('');
     expect(rig.waits[0]).toMatchObject({ keys: [7], deadlineMs: 0, onDeletion: true });
-    expect(rig.propagated).toEqual(['XGROUP CREATECONSUMER s g c']);
+    expect(rig.propagated).toEqual(['XGROUP CREATECONSUMER s g c', neverActive('c')]);
     expect(rig.run('XREADGROUP GROUP none c STREAMS s >')).toBe(
       "-NOGROUP No such key 's' or consumer group 'none' in XREADGROUP with GROUP option\r\n",
     );
@@ -203,6 +215,9 @@ describe('XCLAIM and XAUTOCLAIM', () => {
     rig.run('XCLAIM s g bob 0 4-0 TIME 1000 RETRYCOUNT 9223372036854775807 LASTID 9-9 FORCE');
     expect(rig.propagated).toEqual([
       'XCLAIM s g bob 0 4-0 TIME 1000 RETRYCOUNT 9223372036854775807 FORCE JUSTID LASTID 9-9',
+      `XCLAIM s g bob 0 0-0 IDLE 0 TIME ${rig.now}`,
+      'XGROUP SETID s g 9-9',
+      'XGROUP SETID s g 9-9 ENTRIESREAD 4',
     ]);
     rig.run('XCLAIM s g bob 0 77-0 LASTID 10-0');
     expect(rig.propagated).toEqual([

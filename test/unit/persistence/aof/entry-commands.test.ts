@@ -110,7 +110,9 @@ describe('a keyspace as commands', () => {
       'XGROUP CREATE s g 2-1',
       'XGROUP SETID s g 2-1 ENTRIESREAD 2',
       'XCLAIM s g Alice 0 2-1 TIME 1700000000000 RETRYCOUNT 1 JUSTID FORCE',
+      'XCLAIM s g Alice 0 0-0 IDLE 0 TIME 1700000000000',
       'XGROUP CREATECONSUMER s g Bob',
+      'XCLAIM s g Bob 0 0-0 IDLE 1700000000001 TIME 1700000000000',
     ]);
   });
 

@@ -39,6 +39,7 @@ const EXCEPTIONAL = [
   'XNACK s g FAIL IDS 1 1-1 FORCE',
   'XTRIM s MAXLEN 0 ACKED',
   'XADD s IDMPAUTO p * f v',
+  'XADD s IDMPAUTO p * f w',
   'XCFGSET s IDMP-MAXSIZE 5',
   'XIDMPRECORD s p m 1-1',
 ].map((line) => line.split(' ').map((word) => Buffer.from(word)));

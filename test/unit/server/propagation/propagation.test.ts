@@ -66,16 +66,29 @@ describe('a command', () => {
 
   it('tells of a consumer that it has made, also if that gets no entry', async () => {
     await told('XGROUP CREATE s g $ MKSTREAM');
-    expect(
-      await told('XREADGROUP GROUP g a STREAMS s 0', 'XREADGROUP GROUP g b STREAMS s >'),
-    ).toEqual(['XGROUP CREATECONSUMER s g a', 'XGROUP CREATECONSUMER s g b']);
-    expect(await told('XCLAIM s g c 0 1-1', 'XAUTOCLAIM s g d 0 0')).toEqual([
-      'XGROUP CREATECONSUMER s g c',
-      'XGROUP CREATECONSUMER s g d',
-    ]);
+    const created = (name: string) => [
+      'MULTI',
+      `XGROUP CREATECONSUMER s g ${name}`,
+      `XCLAIM s g ${name} 0 0-0 IDLE 1700000000001 TIME 1700000000000`,
+      'EXEC',
+    ];
+    expect(await told('XREADGROUP GROUP g a STREAMS s 0')).toEqual(created('a'));
+    expect(await told('XREADGROUP GROUP g b STREAMS s >')).toEqual(created('b'));
+    expect(await told('XCLAIM s g c 0 1-1')).toEqual(created('c'));
+    expect(await told('XAUTOCLAIM s g d 0 0')).toEqual(created('d'));
     const waiting = rig.connect();
     await rig.ask(waiting, 'XREADGROUP GROUP g e BLOCK 0 STREAMS s >');
-    expect(log.taken()).toEqual(['XGROUP CREATECONSUMER s g e']);
+    expect(log.taken()).toEqual(created('e'));
+  });
+
+  it('that polls a stream in vain is propagated once a minute', async () => {
+    await told('XGROUP CREATE s g $ MKSTREAM', 'XGROUP CREATECONSUMER s g c');
+    const counts = [];
+    for (let i = 0; i < 4; i++) {
+      await rig.advance(30_000);
+      counts.push((await told('XREADGROUP GROUP g c STREAMS s >')).length);
+    }
+    expect(counts).toEqual([0, 1, 0, 1]);
   });
 
   it('with several effects has them carried out together', async () => {
@@ -84,6 +97,7 @@ describe('a command', () => {
       'MULTI',
       'XCLAIM s g me 0 1-1 TIME 1700000000000 RETRYCOUNT 1 FORCE JUSTID LASTID 1-1',
       'XCLAIM s g me 0 2-1 TIME 1700000000000 RETRYCOUNT 1 FORCE JUSTID LASTID 2-1',
+      'XGROUP SETID s g 2-1 ENTRIESREAD 2',
       'EXEC',
     ]);
   });

@@ -49,20 +49,13 @@ describe('What is told of random commands', () => {
   });
 });
 
-/** All but what a stream's readers have done, which is told only as what became of it. */
+/** All but the seen-time of consumers: a poll that delivers nothing is seldom propagated. */
 function factsOf(keyspace: Keyspace): string[] {
   for (const db of keyspace.databases) {
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e) || db.kind(e) !== Kind.Stream) continue;
-      const { groups = [], idempotency } = db.objectOf(e) as Stream;
-      if (idempotency !== undefined) idempotency.duplicates = 0;
-      for (const group of groups) {
-        group.entriesRead = 0;
-        for (const consumer of group.consumers) {
-          consumer.seenTime = 0;
-          consumer.activeTime = 0;
-        }
-      }
+      for (const group of (db.objectOf(e) as Stream).groups ?? [])
+        for (const consumer of group.consumers) consumer.seenTime = 0;
     }
   }
   return keyspaceFacts(keyspace);
