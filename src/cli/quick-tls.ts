@@ -8,7 +8,8 @@ const FOLDER = 'respd-tls';
 /** @throws Error: the folder can't be written */
 export async function applyQuickTls(config: Config, log: Log): Promise<void> {
   const { values } = config;
-  if (values['tls-port'] === 0) {
+  // They are equal when a rewritten file has the tls-port that the same options made last time.
+  if (values['tls-port'] === 0 || values['tls-port'] === values.port) {
     config.force('tls-port', values.port);
     config.force('port', 0);
   }

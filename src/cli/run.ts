@@ -12,7 +12,7 @@ import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { AclStartError } from '../server/acl/acl.js';
-import { userLineCheck } from '../server/acl/user-lines.js';
+import { userLineRules } from '../server/acl/user-lines.js';
 import { RealClock } from '../server/clock.js';
 import { HELP_TEXT, parseCommandLine, type RunRequest } from '../server/config/command-line.js';
 import { Config } from '../server/config/config.js';
@@ -199,7 +199,7 @@ function readConfig(
       {
         isSentinel: request.isSentinel,
         commandExists: (name) => commands.some((spec) => spec.name === lowerAscii(name)),
-        checkUser: userLineCheck(commands, config),
+        ...userLineRules(commands, config),
       },
     );
     process.chdir(config.values.dir);

@@ -6,25 +6,26 @@
 import type { CommandSpec } from '../api/command.js';
 import { CommandTableImpl } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
-import { toLatin1 } from '../config/config-text.js';
+import { fromLatin1, toLatin1 } from '../config/config-text.js';
+import type { FileRules } from '../config/file.js';
 import { ruleContext } from './acl.js';
 import { CommandIndex } from './command-index.js';
 import { applyRule, joinSelectors, newSelector, RuleError } from './rules.js';
 import { User } from './user.js';
 
 /** What is wrong with a `user` line. */
-export interface UserLineError {
+interface UserLineError {
   readonly rule: string;
   readonly reason: string;
 }
 
-/** @returns a function from the rules of a line (texts of a config file) to what is wrong with them */
-export function userLineCheck(
+/** What the reader of a configuration asks about the rules of a `user` line (texts of a config file). */
+export function userLineRules(
   specs: readonly CommandSpec[],
   config: Config,
-): (rules: readonly string[]) => UserLineError | undefined {
+): Required<Pick<FileRules, 'checkUser' | 'listUser'>> {
   let index: CommandIndex | undefined;
-  return (words) => {
+  const read = (words: readonly string[]): User | UserLineError => {
     index ??= new CommandIndex(new CommandTableImpl(specs));
     const context = ruleContext(index, config, () => {});
     const user = new User('', newSelector(context));
@@ -34,6 +35,13 @@ export function userLineCheck(
       const reason = applyRule(context, user, rule);
       if (reason !== undefined && reason !== RuleError.UnknownCommand) return { rule, reason };
     }
-    return undefined;
+    return user;
+  };
+  return {
+    checkUser(words) {
+      const user = read(words);
+      return user instanceof User ? undefined : user;
+    },
+    listUser: (words) => fromLatin1((read(words) as User).toRules()),
   };
 }

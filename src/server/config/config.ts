@@ -81,6 +81,12 @@ export class Config {
   readonly values: Readonly<DirectiveValues>;
   /** Writes the values into the config file; undefined when the server runs without one. */
   rewriter: ConfigRewriter | undefined = undefined;
+  /** What includes declare that adds to the main file's lines, so that a rewrite must allow for it. */
+  readonly included = {
+    /** Their rules as ACL LIST would show them, by name. */
+    users: new Map<string, string>(),
+    hasSave: false,
+  };
   /** Whether a data set is being loaded, when some directives must stay as they are. */
   isLoading: () => boolean = () => false;
   private readonly stored: Record<string, unknown> = {};

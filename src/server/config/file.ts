@@ -11,12 +11,19 @@
  * A line that makes no sense as it stands may still be meant clearly (line-readings.ts); if not, the
  * error says what to write (hints.ts).
  */
-import { basename, resolve } from 'node:path';
+import { basename, isAbsolute, resolve } from 'node:path';
 import { lowerAscii } from '../../text/ascii-case.js';
 import { isDoubtful, lookalikeIn } from '../../text/lookalikes.js';
 import type { Config } from './config.js';
 import { ConfigError, type ConfigErrorCode } from './config-error.js';
-import { fileText, isBlankOrComment, linesOf, lineWords } from './config-lines.js';
+import { fileText, isBlankOrComment, linesOf, lineWords, SIGNATURE } from './config-lines.js';
+import {
+  chooseSentinelLines,
+  chooseUsers,
+  type Declaration,
+  mayRepeat,
+  type Origin,
+} from './declarations.js';
 import { findDirective } from './directives.js';
 import { asksForMore, isBuiltInModule, isForeign } from './foreign-directives.js';
 import { hintFor, hintForFile } from './hints.js';
@@ -42,6 +49,8 @@ export interface FileRules {
   commandExists?(name: string): boolean;
   /** What is wrong with the rules of a `user` line. */
   checkUser?(rules: readonly string[]): { rule: string; reason: string } | undefined;
+  /** The rules of a valid `user` line as ACL LIST would show them. */
+  listUser?(rules: readonly string[]): string;
 }
 
 /** Lines that are no directives, for those who act on them. */
@@ -104,6 +113,10 @@ class ConfigReader {
   };
   /** The last line's number in the glued text. */
   private line = 0;
+  private readonly userLines: Declaration[] = [];
+  private readonly sentinelLines: (Declaration & Place)[] = [];
+  /** Whether a rewrite has added lines to the main file. */
+  private isRewritten = false;
 
   constructor(
     private readonly config: Config,
@@ -113,6 +126,7 @@ class ConfigReader {
 
   readAll({ configFile, stdin, optionsText }: ConfigSources): FileExtras {
     const parts = configFile === undefined ? [] : this.open(configFile);
+    this.isRewritten = parts.some(({ text }) => linesOf(text).includes(SIGNATURE));
     if (stdin !== undefined) parts.push({ file: '-', text: fileText(stdin) });
     for (const { file, text } of parts) this.readText(text, file, 0);
     if (optionsText !== undefined) {
@@ -121,6 +135,7 @@ class ConfigReader {
       if (!isOpenLine) this.line++;
       this.readText(optionsText, undefined, 0);
     }
+    this.settleDeclarations();
     this.checkWhole();
     return this.extras;
   }
@@ -179,8 +194,19 @@ class ConfigReader {
     const name = first.toLowerCase();
     const registered = findDirective(name);
     if (registered === undefined) return this.tryOther(name, args, place, depth);
+    const origin = originOf(place, depth);
+    if (name === 'save' && origin === 'include') this.config.included.hasSave = true;
+    if (name === 'dir' && origin === 'options' && this.isSavedDir(args)) return undefined;
     const isOneText = registered.directive.kind.takesMany && args.length === 1 && args[0] !== '';
     return badValue(this.config.load(name, isOneText ? wordsOf(args[0] as string) : args));
+  }
+
+  /** Whether a relative `--dir` fails only because a rewrite has put its result in the file. */
+  private isSavedDir(args: readonly string[]): boolean {
+    const [path = ''] = args;
+    if (!this.isRewritten || args.length !== 1 || path === '' || isAbsolute(path)) return false;
+    const { dir } = this.config.values;
+    return dir.endsWith(resolve('/', path)) && !this.config.accepts('dir', args);
   }
 
   /** Lines that are no directives. */
@@ -203,8 +229,9 @@ class ConfigReader {
     if (name === 'rename-command' && args.length === 2) {
       return badValue(this.rename(args[0] as string, args[1] as string));
     }
-    if (name === 'user' && args.length >= 1) return badValue(this.addUser(args));
-    if (name === 'sentinel') return badValue(this.addSentinel(args, place));
+    const declaration = { ...place, words: args, origin: originOf(place, depth) };
+    if (name === 'user' && args.length >= 1) return badValue(this.addUser(declaration));
+    if (name === 'sentinel') return badValue(this.addSentinel(declaration));
     if (name === 'loadmodule' && args.length >= 1) {
       if (isBuiltInModule(args[0]!)) {
         const rest = args.length > 1 ? ' Its arguments are without effect.' : '';
@@ -267,10 +294,12 @@ class ConfigReader {
     return this.rules.commandExists?.(name);
   }
 
-  private addUser([name, ...rules]: readonly string[]): string | undefined {
+  private addUser(line: Declaration): string | undefined {
+    const [name, ...rules] = line.words;
     const inDeclaration = (word: string, reason: string): string =>
       `Error in user declaration '${word}': ${reason}`;
-    if (this.extras.users.some((user) => user.name === name)) {
+    const earlier = this.userLines.filter(({ words }) => words[0] === name);
+    if (earlier.length > 0 && !(this.isRewritten && mayRepeat(line, earlier))) {
       return inDeclaration(
         name as string,
         'Duplicate user found. A user can only be defined once in config files',
@@ -278,15 +307,15 @@ class ConfigReader {
     }
     const wrong = this.rules.checkUser?.(rules);
     if (wrong !== undefined) return inDeclaration(wrong.rule, wrong.reason);
-    this.extras.users.push({ name: name as string, rules });
+    this.userLines.push(line);
     return undefined;
   }
 
   /** A lone `sentinel` is what `--sentinel` becomes, and says nothing more. */
-  private addSentinel(words: readonly string[], place: Place): string | undefined {
-    if (words.length === 0) return undefined;
+  private addSentinel(line: Declaration & Place): string | undefined {
+    if (line.words.length === 0) return undefined;
     if (!this.rules.isSentinel) return 'sentinel directive while not in sentinel mode';
-    this.extras.sentinel.push({ words, ...place });
+    this.sentinelLines.push(line);
     return undefined;
   }
 
@@ -306,6 +335,22 @@ class ConfigReader {
       }
       return { file, text: fileText(content) };
     });
+  }
+
+  private settleDeclarations(): void {
+    const { sentinel, users, warnings } = this.extras;
+    const warn = (text: string) => void warnings.push(text);
+    const rulesOf = ({ words: [, ...rules] }: Declaration) =>
+      this.rules.listUser?.(rules) ?? rules.join(' ');
+    for (const { words } of chooseUsers(this.userLines, rulesOf, warn))
+      users.push({ name: words[0]!, rules: words.slice(1) });
+    for (const line of this.userLines) {
+      if (line.origin === 'include') this.config.included.users.set(line.words[0]!, rulesOf(line));
+    }
+    const lines = this.isRewritten
+      ? chooseSentinelLines(this.sentinelLines, warn)
+      : this.sentinelLines;
+    for (const { words, file, line, text } of lines) sentinel.push({ words, file, line, text });
   }
 
   /** What can only be judged when everything is read. */
@@ -332,6 +377,11 @@ class ConfigReader {
       this.config.force('databases', 1);
     }
   }
+}
+
+function originOf({ file }: Place, depth: number): Origin {
+  if (depth > 0) return 'include';
+  return file === undefined || file === '-' ? 'options' : 'main';
 }
 
 function badValue(reason: string | undefined): Complaint | undefined {

@@ -53,7 +53,9 @@ const SAVE: Kind<readonly SavePoint[], readonly SavePoint[], SaveNatural> = {
     if (points === undefined) return new Refusal('Invalid save parameters');
     const isCleared = args.length === 1 && args[0] === '';
     if (context.source === 'command' || context.isFirstMention || isCleared) return points;
-    return [...context.current, ...points];
+    // A rewrite copies the points of an option into the file: they must not pile up.
+    const known = new Set(context.current.map(savePointText));
+    return [...context.current, ...points.filter((point) => !known.has(savePointText(point)))];
   },
   format: (points) => points.map(savePointText).join(' '),
   rewrite(points) {

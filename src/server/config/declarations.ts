@@ -1,0 +1,109 @@
+/**
+ * Lines that declare something by name and may do so only once: `user`, `sentinel monitor` and
+ * `sentinel rename-command`.
+ *
+ * A rewrite saves the running state in the main file, so what an include or an option declares may
+ * stand there a second time. In a rewritten file that is no error, and one of the two lines is chosen:
+ *
+ *     user        an option overrides the main file, and that overrides an include, as for directives
+ *     sentinel    the main file, which has the master's address after a failover
+ */
+import { lowerAscii } from '../../text/ascii-case.js';
+
+/** Where a line stands. Standard input counts as options. */
+export type Origin = 'main' | 'include' | 'options';
+
+export interface Declaration {
+  /** Without the first word of the line. */
+  readonly words: readonly string[];
+  readonly origin: Origin;
+  /** Undefined: the command line. */
+  readonly file?: string;
+}
+
+type Warn = (text: string) => void;
+
+/** Whether `line` may repeat the name that `earlier` lines declare: one of a pair must be the main file's. */
+export function mayRepeat(line: Declaration, earlier: readonly Declaration[]): boolean {
+  return earlier.every(({ origin }) => (origin === 'main') !== (line.origin === 'main'));
+}
+
+/**
+ * One line for each user.
+ * @param rulesOf a line's rules as ACL LIST would show them
+ */
+export function chooseUsers(
+  lines: readonly Declaration[],
+  rulesOf: (line: Declaration) => string,
+  warn: Warn,
+): Declaration[] {
+  const chosen = new Map<string, Declaration>();
+  for (const line of lines) {
+    const name = line.words[0]!;
+    const earlier = chosen.get(name);
+    if (earlier === undefined) {
+      chosen.set(name, line);
+      continue;
+    }
+    const [main, other] = line.origin === 'main' ? [line, earlier] : [earlier, line];
+    // Every rewrite saves the default user. That must not undo a password that an include sets later.
+    const opensServer = name === 'default' && isOpen(main) && !isOpen(other);
+    const [kept, dropped] =
+      other.origin === 'options' || opensServer ? [other, main] : [main, other];
+    chosen.set(name, kept);
+    if (rulesOf(kept) !== rulesOf(dropped)) warn(overrideText(`User '${name}'`, kept, dropped));
+  }
+  return [...chosen.values()];
+}
+
+function isOpen({ words }: Declaration): boolean {
+  const rules = words.slice(1).map(lowerAscii);
+  return rules.includes('on') && rules.includes('nopass');
+}
+
+/** The `sentinel` lines of a rewritten configuration, less those that its main file has outdated. */
+export function chooseSentinelLines<Line extends Declaration>(
+  lines: readonly Line[],
+  warn: Warn,
+): Line[] {
+  const saved = new Map(
+    lines.filter(({ origin }) => origin === 'main').map((line) => [subjectOf(line), line]),
+  );
+  const subjects = new Set(lines.map(subjectOf));
+  return lines.filter((line) => {
+    if (line.origin === 'main') return true;
+    const [directive, master, ...values] = line.words;
+    // SENTINEL REMOVE can't take a master's settings out of an include.
+    if (values.length > 0 && !subjects.has(`sentinel monitor ${master}`)) {
+      warn(
+        `WARNING: 'sentinel ${directive} ${master}' in ${sourceOf(line)} is ignored: no such master is monitored.`,
+      );
+      return false;
+    }
+    const subject = subjectOf(line);
+    const kept = subject === undefined ? undefined : saved.get(subject);
+    if (kept === undefined) return true;
+    if (kept.words.slice(2).join(' ') !== values.join(' '))
+      warn(overrideText(`'${subject}'`, kept, line));
+    return false;
+  });
+}
+
+/** What a `sentinel` line declares; undefined for a setting, which a later line simply overrides. */
+function subjectOf({
+  words: [directive = '', master, command = ''],
+}: Declaration): string | undefined {
+  const name = lowerAscii(directive);
+  if (name === 'monitor') return `sentinel monitor ${master}`;
+  if (name === 'rename-command') return `sentinel rename-command ${master} ${lowerAscii(command)}`;
+  return undefined;
+}
+
+function overrideText(subject: string, kept: Declaration, dropped: Declaration): string {
+  return `WARNING: ${subject} differs between ${sourceOf(kept)} and ${sourceOf(dropped)}. The first of these applies.`;
+}
+
+function sourceOf({ file }: Declaration): string {
+  if (file === undefined) return 'the command line';
+  return file === '-' ? 'standard input' : file;
+}
