@@ -64,11 +64,23 @@ export async function localCertificate(folder: string): Promise<CertificatePaths
 
 function isUsable(paths: CertificatePaths): boolean {
   try {
-    const read = (name: keyof CertificatePaths) => new X509Certificate(readFileSync(paths[name]));
+    const read = (name: keyof CertificatePaths) => new X509Certificate(readWhole(paths[name]));
     const certificate = read('tls-cert-file');
     const leftMs = Date.parse(certificate.validTo) - dateNow();
     return leftMs > RENEW_DAYS * DAY_MS && certificate.checkIssued(read('tls-ca-cert-file'));
-  } catch {
+  } catch (error) {
+    // A certificate that is there but can't be read must not be replaced: clients trust its authority.
+    const { code, syscall } = error as NodeJS.ErrnoException;
+    if (syscall !== undefined && code !== 'ENOENT') throw error;
     return false;
+  }
+}
+
+/** As readFileSync, whose error for a folder names no path. */
+function readWhole(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    throw Object.assign(error as Error, { path });
   }
 }

@@ -3,8 +3,10 @@
  * input or the shell's `<(…)`, has nothing to say to a second reader (see daemon.ts).
  */
 import { readFileSync } from 'node:fs';
+import { ConfigError } from '../server/config/config-error.js';
 import type { ConfigFiles } from '../server/config/host.js';
 import { FileFailure } from '../server/config/host.js';
+import { systemErrorText } from '../text/system-error.js';
 import type { FilesRead } from './daemon.js';
 
 /** Standard input's place among the paths, which are absolute. */
@@ -28,8 +30,14 @@ export class ConfigInput {
     return this.known;
   }
 
+  /** @throws ConfigError */
   readStdin(): Uint8Array {
-    return this.known.get(STDIN) ?? this.keep(STDIN, readFileSync(0));
+    try {
+      return this.known.get(STDIN) ?? this.keep(STDIN, readFileSync(0));
+    } catch (error) {
+      const reason = `Fatal error, can't read standard input: ${systemErrorText(error)}`;
+      throw new ConfigError('UNREADABLE_FILE', reason);
+    }
   }
 
   private keep<Content extends Uint8Array | FileFailure>(path: string, content: Content): Content {

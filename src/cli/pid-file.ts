@@ -1,6 +1,7 @@
 /** `pidfile`: the process's number in a file, while it runs. */
 import { unlinkSync, writeFileSync } from 'node:fs';
 import type { Log } from '../server/api/log.js';
+import { systemErrorText } from '../text/system-error.js';
 
 export class PidFile {
   private written = false;
@@ -17,7 +18,7 @@ export class PidFile {
       writeFileSync(this.path, `${process.pid}\n`);
       this.written = true;
     } catch (error) {
-      this.log.warning(`Failed to write PID file: ${(error as Error).message}`);
+      this.log.warning(`Failed to write PID file: ${systemErrorText(error)} (${this.path})`);
     }
   }
 

@@ -28,6 +28,7 @@ import { openFileLimit, RESERVED_FILES } from '../server/network/open-files.js';
 import { TlsConfigError } from '../server/network/tls/pem-files.js';
 import { LoadError } from '../server/persistence/loading-data.js';
 import { lowerAscii } from '../text/ascii-case.js';
+import { fileErrorText, systemErrorText } from '../text/system-error.js';
 import { WebFace } from '../web/web-face.js';
 import { logFirstSteps, logStart } from './banner.js';
 import { collectAlone } from './collector.js';
@@ -59,6 +60,16 @@ const VERSION_TEXT =
 
 /** Runs the program that `args` ask for. */
 export async function runCommandLine(args: readonly string[], programName: string): Promise<void> {
+  try {
+    await runProgram(args, programName);
+  } catch (error) {
+    const text = fileErrorText(error);
+    if (text === undefined) throw error;
+    failWithoutLog(`${text}\n`);
+  }
+}
+
+async function runProgram(args: readonly string[], programName: string): Promise<void> {
   if (await runSubprogram(args)) return;
   const request = parseCommandLine(args, { workingDirectory: process.cwd(), programName });
   switch (request.mode) {
@@ -94,7 +105,7 @@ async function runServer(request: RunRequest): Promise<void> {
   if (refusal !== undefined) fail(log, refusal);
   if (request.wantsTls)
     await applyQuickTls(config, log).catch((error) =>
-      fail(log, `--tls can't make its certificate: ${error.message}`),
+      fail(log, `--tls can't make its certificate: ${fileErrorText(error) ?? error.message}`),
     );
   const pidFile = new PidFile(pidFilePath(config), log);
   const supervisor = new Supervisor(values.supervised, log);
@@ -142,7 +153,7 @@ async function runServer(request: RunRequest): Promise<void> {
     await server.listen();
     await web.start();
   } catch (error) {
-    fail(log, startFailure(error, log));
+    fail(log, startFailure(error, config, log));
   }
   if (server.network.listeners().length === 0) {
     fail(log, 'Configured to not listen anywhere, exiting.');
@@ -214,10 +225,7 @@ function orConfigFailure<T>(read: () => T): T {
     return read();
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const text = fatalConfigText(error, REDIS_VERSION);
-    process.stderr.write(text);
-    tellParent(text);
-    process.exit(1);
+    failWithoutLog(fatalConfigText(error, REDIS_VERSION));
   }
 }
 
@@ -235,10 +243,7 @@ function openServerLog(config: Config, { isSentinel }: RunRequest): OpenLog {
     });
     return log;
   } catch (error) {
-    const text = `Can't open the log file: ${(error as Error).message}\n`;
-    process.stderr.write(text);
-    tellParent(text);
-    process.exit(1);
+    failWithoutLog(`Can't open the log file: ${systemErrorText(error)} (${logfile})\n`);
   }
 }
 
@@ -258,14 +263,15 @@ function applyRenames(server: Server, extras: FileExtras): void {
 }
 
 /** Why the server can't be reached, in Redis's words. */
-function startFailure(error: unknown, log: ServerLog): string {
+function startFailure(error: unknown, { values }: Config, log: ServerLog): string {
   if (error instanceof LoadError) return error.message;
   if (error instanceof TlsConfigError) {
     log.warning(error.message);
     return 'Failed to configure TLS. Check logs for more info.';
   }
   if (!(error instanceof ListenError)) throw error;
-  if (error.kind === 'unix') return `Failed opening Unix socket: ${error.reason}`;
+  if (error.kind === 'unix')
+    return `Failed opening Unix socket: ${error.reason} (${values.unixsocket})`;
   if (error.code === 'EADDRINUSE') {
     const option = error.kind === 'tcp' ? '--port' : `--${error.kind}-port`;
     log.warning(
@@ -313,5 +319,11 @@ function loadUsers(server: Server, { users }: FileExtras): void {
 function fail(log: ServerLog, message: string): never {
   log.warning(message);
   tellParent(`${message}\n`);
+  process.exit(1);
+}
+
+function failWithoutLog(text: string): never {
+  process.stderr.write(text);
+  tellParent(text);
   process.exit(1);
 }

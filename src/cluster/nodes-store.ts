@@ -6,7 +6,7 @@
  * bus port of who has it, and counts while that process lives and that port answers. After a crash it is taken over.
  */
 import { dirname, resolve } from 'node:path';
-import { readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
+import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
 import { LoadError } from '../server/persistence/loading-data.js';
 import { plainFile } from '../text/plain-file.js';
 import { systemErrorText } from '../text/system-error.js';
@@ -88,7 +88,7 @@ export class NodesStore {
   /** Empty where there is no such file. */
   private textOf(path: string): string {
     const { disk } = this.parts;
-    if (disk === undefined || !disk.isFile(path)) return '';
+    if (disk === undefined || !hasFile(disk, path)) return '';
     // What a file system had not written when the power failed may read as zeros.
     const text = plainFile(readSmallFile(disk, path)).toString('latin1');
     return text.split('\0', 1)[0]!;

@@ -21,6 +21,7 @@ import {
   utimesSync,
   writeSync,
 } from 'node:fs';
+import { fileError } from '../text/system-error.js';
 import {
   type Appending,
   appendingOn,
@@ -106,7 +107,7 @@ export function diskWith(appending: Appending): Disk {
         mkdirSync(path, { mode: FOLDER_MODE });
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-        if (!this.isFolder(path)) throw Object.assign(new Error(path), { code: 'ENOTDIR' });
+        if (!this.isFolder(path)) throw fileError('ENOTDIR', path);
       }
     },
     isFolder: (path) => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false,

@@ -1,9 +1,17 @@
 /** Files that are read and written whole. All functions throw what the disk throws. */
 import { dirname } from 'node:path';
+import { fileError } from '../text/system-error.js';
 import type { Disk, Done } from './disk.js';
 
 /** The file is mounted by itself, or its folder is not this process's to write to. */
 const NOT_REPLACEABLE = new Set(['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EROFS']);
+
+/** Whether the file exists. A folder in its place, or a file in its folder's, is an error and not "no file". */
+export function hasFile(disk: Disk, path: string): boolean {
+  if (disk.isFile(dirname(path))) throw fileError('ENOTDIR', dirname(path));
+  if (disk.isFolder(path)) throw fileError('EISDIR', path);
+  return disk.isFile(path);
+}
 
 export function readSmallFile(disk: Disk, path: string): Buffer {
   const fd = disk.open(path, 'read');

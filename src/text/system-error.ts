@@ -35,3 +35,16 @@ export function systemErrorText(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   return STRERROR[code ?? ''] ?? message;
 }
+
+/** An error as node:fs would throw it for this path. */
+export function fileError(code: string, path: string): Error {
+  return Object.assign(new Error(`${code}: ${path}`), { code, path });
+}
+
+/** One line with the path and the reason; undefined if the error is not one of the file system. */
+export function fileErrorText(error: unknown): string | undefined {
+  // Node's permission model calls the path `resource`.
+  const { code, resource, path = resource } = (error ?? {}) as Record<string, unknown>;
+  if (typeof code !== 'string' || typeof path !== 'string' || path === '') return undefined;
+  return `Can't access ${path}: ${systemErrorText(error)}`;
+}

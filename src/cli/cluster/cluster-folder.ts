@@ -4,6 +4,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { firstNodesFiles } from '../../cluster/birth.js';
 import { ID_LENGTH } from '../../cluster/bus/packet.js';
+import { nodeDisk } from '../../persistence/disk.js';
+import { hasFile } from '../../persistence/small-file.js';
 import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
 import { UsageError } from '../usage-error.js';
 import { type ClusterShape, MAX_NODES } from './cluster-options.js';
@@ -23,7 +25,7 @@ export function prepareFolder(
 ): { ports: number[]; isNew: boolean } {
   mkdirSync(dir, { recursive: true });
   const known = readdirSync(dir)
-    .filter((name) => /^\d+$/.test(name) && existsSync(join(dir, name, FILE)))
+    .filter((name) => /^\d+$/.test(name) && isNodeFolder(join(dir, name)))
     .map(Number)
     .sort((a, b) => a - b);
   if (known.length > 0) {
@@ -51,6 +53,11 @@ export function prepareFolder(
     writeFileSync(join(dir, String(ports[i]), FILE), text);
   }
   return { ports, isNew: true };
+}
+
+/** A folder that can't be read throws: its node must not be left out of the cluster. */
+function isNodeFolder(path: string): boolean {
+  return nodeDisk.isFolder(path) && hasFile(nodeDisk, join(path, FILE));
 }
 
 function checkShape(dir: string, ports: readonly number[], wanted: Partial<ClusterShape>): void {

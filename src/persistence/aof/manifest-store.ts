@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
+import { hasFile } from '../small-file.js';
 import { AofError } from './aof-error.js';
 import { Manifest, manifestName, needsUpgrade, partOfLog, tempManifestName } from './manifest.js';
 import { MANIFEST_MAX_BYTES, ManifestFault, parseManifest } from './parse-manifest.js';
@@ -36,11 +37,11 @@ export class ManifestStore {
 
   /**
    * What is on disk; the empty manifest if there is none.
-   * @throws AofError it can't be read
+   * @throws AofError it can't be read; what the disk throws if it can't be looked for
    */
   load(): Manifest {
     const path = this.path(manifestName(this.filename));
-    if (!this.files.isFolder(this.folder) || !this.files.isFile(path)) return Manifest.EMPTY;
+    if (!hasFile(this.files, path)) return Manifest.EMPTY;
     const manifest = readManifest(this.files, path);
     if (manifest instanceof ManifestFault) {
       throw new AofError(`${manifest.reason}, line ${manifest.lineNumber}`, manifest.messages);

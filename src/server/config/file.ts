@@ -357,9 +357,10 @@ class ConfigReader {
   private checkWhole(): void {
     const { values } = this.config;
     if (values.logfile !== '') {
-      const failure = this.files.tryAppend(resolve(values.dir, values.logfile));
+      const path = resolve(values.dir, values.logfile);
+      const failure = this.files.tryAppend(path);
       if (failure !== undefined) {
-        throw new ConfigError('CONFLICT', `Can't open the log file: ${failure.reason}`, {
+        throw new ConfigError('CONFLICT', `Can't open the log file: ${failure.reason} (${path})`, {
           directive: 'logfile',
         });
       }

@@ -8,9 +8,10 @@ import type { DirectoryResolver } from './directive.js';
 export interface ConfigFiles extends DirectoryResolver {
   /** The file's bytes, or why it cannot be read. */
   read(path: string): Uint8Array | FileFailure;
-  /** The names in a directory, in any order; none when it cannot be read. */
-  list(directory: string): readonly string[];
-  exists(path: string): boolean;
+  /** The names in a directory, in any order, or why it cannot be read. */
+  list(directory: string): readonly string[] | FileFailure;
+  /** Why there is nothing to be found at this path; undefined: there is. */
+  tryFind(path: string): FileFailure | undefined;
   /** Whether the file can be opened for appending (it is made if it is not there). */
   tryAppend(path: string): FileFailure | undefined;
   /** Puts new content in a file's place: whole or not at all, even over a power cut. */

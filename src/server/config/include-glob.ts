@@ -6,7 +6,8 @@
  */
 import { join, parse } from 'node:path';
 import { globMatchText } from '../../text/glob.js';
-import type { ConfigFiles } from './host.js';
+import { ConfigError } from './config-error.js';
+import { type ConfigFiles, FileFailure } from './host.js';
 
 const PATTERN_CHARACTERS = /[*?[]/;
 
@@ -15,7 +16,10 @@ export function isPathPattern(path: string): boolean {
   return PATTERN_CHARACTERS.test(path);
 }
 
-/** The existing paths that an absolute pattern matches, in the order of their names. */
+/**
+ * The existing paths that an absolute pattern matches, in the order of their names.
+ * @throws ConfigError: a directory can't be read, so that files may be missed
+ */
 export function matchingPaths(pattern: string, files: ConfigFiles): string[] {
   const { root } = parse(pattern);
   const components = pattern
@@ -23,21 +27,36 @@ export function matchingPaths(pattern: string, files: ConfigFiles): string[] {
     .split(/[\\/]/)
     .filter((part) => part !== '');
   let paths = [root];
-  for (const component of components) {
-    paths = paths.flatMap((path) => entriesMatching(path, component, files));
+  for (const [i, component] of components.entries()) {
+    const followsWildcard = components.slice(0, i).some(isPathPattern);
+    paths = paths.flatMap((directory) => {
+      const found = entriesMatching(directory, component, files);
+      if (!(found instanceof FileFailure)) return found;
+      // A wildcard that is meant for directories also matches the files beside them.
+      if (found.code === 'ENOENT' || (found.code === 'ENOTDIR' && followsWildcard)) return [];
+      throw new ConfigError(
+        'UNREADABLE_FILE',
+        `Fatal error, can't look for config files in '${join(directory, component)}': ${found.reason}`,
+      );
+    });
   }
   return paths;
 }
 
-function entriesMatching(directory: string, component: string, files: ConfigFiles): string[] {
+function entriesMatching(
+  directory: string,
+  component: string,
+  files: ConfigFiles,
+): string[] | FileFailure {
   if (!isPathPattern(component)) {
     const path = join(directory, component);
-    return files.exists(path) ? [path] : [];
+    return files.tryFind(path) ?? [path];
   }
+  const names = files.list(directory);
+  if (names instanceof FileFailure) return names;
   // glob(3) negates a class with `!`, Redis's own patterns with `^`.
   const pattern = component.replaceAll('[!', '[^');
-  return files
-    .list(directory)
+  return names
     .filter((name) => !name.startsWith('.') || component.startsWith('.'))
     .filter((name) => globMatchText(pattern, name))
     .sort()

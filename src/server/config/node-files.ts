@@ -11,7 +11,6 @@ import {
   accessSync,
   closeSync,
   constants,
-  existsSync,
   fsyncSync,
   openSync,
   readdirSync,
@@ -25,7 +24,7 @@ import {
 import { dirname, resolve } from 'node:path';
 import { syncFolder } from '../../persistence/file-system.js';
 import { openNewFile } from '../../persistence/new-file.js';
-import { systemErrorText } from '../../text/system-error.js';
+import { fileError, systemErrorText } from '../../text/system-error.js';
 import { Refusal } from './directive.js';
 import { type ConfigFiles, FileFailure } from './host.js';
 
@@ -49,11 +48,8 @@ function attempt<Result>(action: () => Result): Result | FileFailure {
 export function nodeFiles(): ConfigFiles {
   return {
     read: (path) => attempt(() => readFileSync(path)),
-    list: (directory) => {
-      const names = attempt(() => readdirSync(directory));
-      return names instanceof FileFailure ? [] : names;
-    },
-    exists: existsSync,
+    list: (directory) => attempt(() => readdirSync(directory)),
+    tryFind: (path) => attempt<undefined>(() => void accessSync(path)),
     tryAppend: (path) => {
       const opened = attempt(() => closeSync(openSync(path, 'a')));
       return opened instanceof FileFailure ? opened : undefined;
@@ -71,9 +67,9 @@ export function nodeFiles(): ConfigFiles {
 
 function usableDirectory(path: string, given: string): string {
   // chdir("") fails in C, where resolve() would take it for the base.
-  if (given === '') throw Object.assign(new Error(given), { code: 'ENOENT' });
+  if (given === '') throw fileError('ENOENT', given);
   const real = realpathSync(path);
-  if (!statSync(real).isDirectory()) throw Object.assign(new Error(real), { code: 'ENOTDIR' });
+  if (!statSync(real).isDirectory()) throw fileError('ENOTDIR', real);
   accessSync(real, constants.X_OK);
   return real;
 }

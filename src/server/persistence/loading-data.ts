@@ -8,9 +8,10 @@
 import { join } from 'node:path';
 import { AofError } from '../../persistence/aof/aof-error.js';
 import type { PartSizes } from '../../persistence/aof/load-outcome.js';
-import type { Manifest } from '../../persistence/aof/manifest.js';
+import { Manifest } from '../../persistence/aof/manifest.js';
 import { ManifestStore } from '../../persistence/aof/manifest-store.js';
 import type { Disk } from '../../persistence/disk.js';
+import { fileErrorText } from '../../text/system-error.js';
 import type { LoadingApi } from '../api/loading.js';
 import type { LoadedHistory } from '../api/replication.js';
 import { FirstBase } from './first-base.js';
@@ -45,6 +46,8 @@ interface Failure {
   readonly reason: string;
 }
 
+const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
+
 /** The data can't be loaded, and so there is nothing to serve. */
 export class LoadError extends Error {
   constructor(
@@ -69,6 +72,17 @@ export class DataLoader implements LoadingApi {
    * @throws LoadError
    */
   async load(): Promise<boolean> {
+    try {
+      return await this.findAndLoad();
+    } catch (error) {
+      const reason = fileErrorText(error);
+      if (reason === undefined) throw error;
+      this.parts.rdb.log.warning(reason);
+      throw new LoadError(reason, undefined);
+    }
+  }
+
+  private async findAndLoad(): Promise<boolean> {
     const { config } = this.parts.rdb;
     // A manifest that is damaged is told of though the log may not be wanted now.
     const onDisk = this.find(config.values.appendonly);
@@ -186,9 +200,16 @@ export class DataLoader implements LoadingApi {
       );
       return { files, store, manifest: upgraded, changedMs };
     } catch (error) {
-      if (!(error instanceof AofError)) throw error;
-      for (const message of error.messages) server.warning(message);
-      return { reason: error.message };
+      if (error instanceof AofError) {
+        for (const message of error.messages) server.warning(message);
+        return { reason: error.message };
+      }
+      const reason = fileErrorText(error);
+      if (reason === undefined) throw error;
+      server.warning(reason);
+      // Something else has the AOF's name. That hides no data from a server which keeps no AOF.
+      const isHarmless = !upgrades && NAME_TAKEN.has((error as NodeJS.ErrnoException).code!);
+      return isHarmless ? { files, store, manifest: Manifest.EMPTY, changedMs: 0 } : { reason };
     }
   }
 

@@ -26,8 +26,8 @@ export class MemoryFiles implements ConfigFiles {
     return [...new Set(inside.map((path) => path.slice(prefix.length).split('/')[0] as string))];
   }
 
-  exists(path: string): boolean {
-    return this.contents.has(path) || this.list(path).length > 0;
+  tryFind(path: string): FileFailure | undefined {
+    return this.contents.has(path) || this.list(path).length > 0 ? undefined : NO_FILE;
   }
 
   tryAppend(path: string): FileFailure | undefined {

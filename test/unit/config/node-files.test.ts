@@ -38,7 +38,7 @@ describe('files on disk', () => {
     expect(files.replace(missing, Buffer.from(''))).toEqual(failure);
     expect(files.tryAppend(missing)).toEqual(failure);
     expect(files.read(home)).toEqual(new FileFailure('EISDIR', 'Is a directory'));
-    expect(files.list(missing)).toEqual([]);
+    expect(files.list(missing)).toMatchObject({ code: 'ENOENT' });
   });
 
   it('lie in directories that are resolved against another one', () => {

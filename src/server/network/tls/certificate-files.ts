@@ -1,5 +1,6 @@
 /** Whether certificates have been replaced on disk: they run out, and programs such as certbot renew them. */
 import { statSync } from 'node:fs';
+import { systemErrorText } from '../../../text/system-error.js';
 import type { DirectiveName, DirectiveValues } from '../../config/directives.js';
 
 const FILES = [
@@ -27,8 +28,15 @@ export class CertificateFiles {
 }
 
 function stateOf(values: DirectiveValues): string {
-  return FILES.map((name) => {
-    const facts = values[name] ? statSync(values[name], { throwIfNoEntry: false }) : undefined;
-    return facts === undefined ? '' : `${facts.ino} ${facts.size} ${facts.mtimeMs}`;
-  }).join();
+  return FILES.map((name) => (values[name] ? fileState(values[name]) : '')).join();
+}
+
+function fileState(path: string): string {
+  try {
+    const { ino, mtimeMs, size } = statSync(path);
+    return `${ino} ${size} ${mtimeMs}`;
+  } catch (error) {
+    // Whoever then reads the file reports the error.
+    return systemErrorText(error);
+  }
 }

@@ -36,11 +36,12 @@ export function readPem(path: string, failure: string): string {
   return text;
 }
 
-function readText(path: string, failure: string): string {
+/** @param place ends the line, where `failure` does not name the file */
+function readText(path: string, failure: string, place = ''): string {
   try {
     return readFileSync(path, 'latin1');
   } catch (error) {
-    throw new TlsConfigError(`${failure}: ${errorWords(error)}`);
+    throw new TlsConfigError(`${failure}: ${errorWords(error)}${place}`);
   }
 }
 
@@ -53,7 +54,8 @@ export function readAuthorities(file: string | null, directory: string | null): 
   const found: string[] = [];
   const paths = file === null ? [] : [file];
   if (directory !== null) paths.push(...hashedFiles(directory, failure));
-  for (const path of paths) found.push(...certificatesOf(readText(path, failure), failure));
+  for (const path of paths)
+    found.push(...certificatesOf(readText(path, failure, ` (${path})`), failure));
   return found;
 }
 
@@ -62,7 +64,7 @@ function hashedFiles(directory: string, failure: string): string[] {
     const names = readdirSync(directory).filter((name) => HASHED_NAME.test(name));
     return names.sort().map((name) => join(directory, name));
   } catch (error) {
-    throw new TlsConfigError(`${failure}: ${errorWords(error)}`);
+    throw new TlsConfigError(`${failure}: ${errorWords(error)} (${directory})`);
   }
 }
 
