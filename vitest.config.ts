@@ -24,6 +24,7 @@ export const LONG = [
 
 export default defineConfig({
   test: {
+    setupFiles: ['test/support/background-errors.ts'],
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 50_000 } },

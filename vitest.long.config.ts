@@ -21,6 +21,7 @@ export default defineConfig({
       PROP_COUNT: '10000',
       CHECK_AOF_RUNS: '150',
     },
+    setupFiles: ['test/support/background-errors.ts'],
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 50_000 } },

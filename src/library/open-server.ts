@@ -1,5 +1,6 @@
 /** From options to a server that listens. It has no data yet, and has not begun. */
 import { Server } from '../app/server.js';
+import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { AclStartError } from '../server/acl/acl.js';
 import { ManualClock, RealClock } from '../server/clock.js';
 import { Config } from '../server/config/config.js';
@@ -10,6 +11,7 @@ import { DateClock } from '../server/date-clock.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
 import { WebFace } from '../web/web-face.js';
 import { logOfCaller } from './caller-log.js';
+import { HostGuard } from './host-guard.js';
 import { idleDirectives, type OwnOptions, readOptions, type StartOptions } from './own-options.js';
 
 export interface OpenServer {
@@ -32,17 +34,23 @@ export interface Surroundings {
 export async function openServer(options: StartOptions, among?: Surroundings): Promise<OpenServer> {
   const { own, directives } = readOptions(options);
   const config = configOf(directives, own);
-  const log = logOfCaller(own.log, directives.loglevel, among?.name);
+  const guard = new HostGuard(logOfCaller(own.log, directives.loglevel, among?.name));
+  const { log, onError } = guard;
   for (const name of idleDirectives(directives)) {
     log.warning(`${name} has no effect on a server inside another process.`);
   }
-  const manual = own.clock === 'manual' ? new ManualClock(own.startMs) : undefined;
+  const manual = own.clock === 'manual' ? new ManualClock(own.startMs, onError) : undefined;
+  const sockets = socketDial(config, own.keepsProcess);
+  // Without files there are no snapshots to prepare for, and so no child process.
+  const launcher = new ProcessLauncher(own.hasFiles ? undefined : NO_SHELL);
   const server = new Server({
     config,
-    clock: manual ?? new (own.clock === 'date' ? DateClock : RealClock)(own.keepsProcess),
+    clock: manual ?? new (own.clock === 'date' ? DateClock : RealClock)(own.keepsProcess, onError),
     log,
     isSentinel: among?.isSentinel,
-    dial: among?.dialBy(socketDial(config, own.keepsProcess)),
+    dial: guard.dial(among?.dialBy(sockets) ?? sockets),
+    disk: guard.disk(),
+    workers: guard.workers(launcher),
     random: own.random,
     debugArena: own.debugArena,
     freePorts: own.freePorts,

@@ -6,6 +6,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
+import { type ErrorSink, guarded } from '../platform/guarded.js';
 import { clearTimeout, dateNow, setImmediate, setTimeout } from '../platform/timers.js';
 import type { Clock, TimerHandle } from './api/clock.js';
 
@@ -52,7 +53,10 @@ export class RealClock implements ServerClock {
   private lastSyncUs = Number.NEGATIVE_INFINITY;
 
   /** @param keepsProcess whether the process goes on while there are timers */
-  constructor(private readonly keepsProcess = true) {
+  constructor(
+    private readonly keepsProcess = true,
+    readonly onError: ErrorSink = undefined,
+  ) {
     this.tick();
   }
 
@@ -79,7 +83,7 @@ export class RealClock implements ServerClock {
   }
 
   clone(): ServerClock {
-    return new RealClock(this.keepsProcess);
+    return new RealClock(this.keepsProcess, this.onError);
   }
 
   now(): number {
@@ -103,9 +107,10 @@ export class RealClock implements ServerClock {
 
   setTimer(callback: () => void, ms: number): TimerHandle {
     const timer: { handle?: NodeJS.Timeout } = {};
+    const run = guarded(callback, this.onError);
     const arm = (left: number) => {
       const step = Math.min(left, LONGEST_TIMER_MS);
-      timer.handle = setTimeout(() => (left > step ? arm(left - step) : callback()), step);
+      timer.handle = setTimeout(() => (left > step ? arm(left - step) : run()), step);
       if (!this.keepsProcess) timer.handle.unref();
     };
     arm(Math.max(0, ms));
@@ -117,7 +122,7 @@ export class RealClock implements ServerClock {
   }
 
   defer(callback: () => void): void {
-    setImmediate(callback);
+    setImmediate(guarded(callback, this.onError));
   }
 }
 
@@ -142,7 +147,10 @@ export class ManualClock implements ServerClock {
   private timers: ManualTimer[] = [];
 
   /** @param ms Unix ms at the start */
-  constructor(ms: number = dateNow()) {
+  constructor(
+    ms: number = dateNow(),
+    readonly onError: ErrorSink = undefined,
+  ) {
     this.monotonicMs = ms;
   }
 
@@ -163,7 +171,7 @@ export class ManualClock implements ServerClock {
   }
 
   clone(): ServerClock {
-    return new ManualClock(this.ms);
+    return new ManualClock(this.ms, this.onError);
   }
 
   now(): number {
@@ -183,7 +191,10 @@ export class ManualClock implements ServerClock {
   }
 
   setTimer(callback: () => void, ms: number): TimerHandle {
-    const timer = { atMs: this.monotonicMs + Math.max(0, ms), callback };
+    const timer = {
+      atMs: this.monotonicMs + Math.max(0, ms),
+      callback: guarded(callback, this.onError),
+    };
     this.timers.push(timer);
     return timer;
   }
@@ -193,7 +204,7 @@ export class ManualClock implements ServerClock {
   }
 
   defer(callback: () => void): void {
-    setImmediate(callback);
+    setImmediate(guarded(callback, this.onError));
   }
 
   /** Moves time on by `ms`. */

@@ -31,7 +31,7 @@ export class Cron {
     private readonly clock: Clock,
     private readonly hz: () => number,
     private readonly stats: Stats,
-    private readonly onFailed = throwLater,
+    private readonly onFailed = clock.onError ?? throwLater,
   ) {}
 
   /** Has `run` called about every `periodMs` (0: at every run of the cron). */

@@ -4,6 +4,7 @@
  * The date is looked at with each batch of requests, and while there are timers every few milliseconds
  * besides. So the server notices a leap by itself, and goes on if the fake is taken away.
  */
+import type { ErrorSink } from '../platform/guarded.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
 import type { TimerHandle } from './api/clock.js';
 import { ManualClock, type ServerClock } from './clock.js';
@@ -15,8 +16,11 @@ export class DateClock extends ManualClock {
   private looking: NodeJS.Timeout | undefined = undefined;
 
   /** @param keepsProcess whether the process goes on while there are timers */
-  constructor(private readonly keepsProcess = true) {
-    super();
+  constructor(
+    private readonly keepsProcess = true,
+    onError?: ErrorSink,
+  ) {
+    super(undefined, onError);
   }
 
   override tick(): void {
@@ -33,7 +37,7 @@ export class DateClock extends ManualClock {
   }
 
   override clone(): ServerClock {
-    return new DateClock(this.keepsProcess);
+    return new DateClock(this.keepsProcess, this.onError);
   }
 
   override setTimer(callback: () => void, ms: number): TimerHandle {

@@ -107,9 +107,11 @@ export class ServerLifecycle implements Lifecycle {
   shutdown(options: ShutdownOptions, client: Client): void {
     // It gets no reply unless the server goes on.
     client.block({ kind: 'async' });
-    void this.end(options).then((isOver) => {
-      if (!isOver) client.unblock((reply) => reply.error(REFUSED));
-    });
+    void this.end(options)
+      .then((isOver) => {
+        if (!isOver) client.unblock((reply) => reply.error(REFUSED));
+      })
+      .catch(this.parts.clock.onError);
   }
 
   /** A signal that was sent before the client's request may be heard after it: both have come by then. */

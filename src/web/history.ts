@@ -2,6 +2,7 @@
  * The last ten minutes in figures, one set a second, for the page's curves: whoever opens it sees at
  * once what has been.
  */
+import { type ErrorSink, guarded } from '../platform/guarded.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
 import { type InfoFields, infoField, parseInfo } from './info-text.js';
 
@@ -40,6 +41,7 @@ interface Totals {
 }
 
 export interface HistoryParts {
+  readonly onError?: ErrorSink;
   /** Milliseconds of the monotonic clock. */
   now(): number;
   /** INFO's text for these sections. */
@@ -58,7 +60,10 @@ export class History {
   constructor(private readonly parts: HistoryParts) {}
 
   start(): void {
-    this.timer ??= setInterval(() => this.sample(), PERIOD_MS);
+    this.timer ??= setInterval(
+      guarded(() => this.sample(), this.parts.onError),
+      PERIOD_MS,
+    );
     this.timer.unref();
   }
 

@@ -87,6 +87,7 @@ export class WebServer {
       info: (sections) => info.render(sections),
       commandUsec: () => commands.everything.reduce((sum, { usec }) => sum + usec, 0),
       own: this.sessions,
+      onError: clock.onError,
     });
   }
 

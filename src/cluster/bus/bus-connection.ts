@@ -1,5 +1,6 @@
 /** One connection of the bus: packets go out as they are sent, and come in one by one. */
 import type { Duplex } from 'node:stream';
+import { guarded } from '../../platform/guarded.js';
 import type { Clock } from '../../server/api/clock.js';
 import { ipOf, type Peer } from '../../server/clients/peers.js';
 import type { Transport } from '../../server/clients/transport.js';
@@ -31,7 +32,7 @@ export class BusConnection implements BusLink {
   constructor(
     public node: ClusterNode | undefined,
     readonly isInbound: boolean,
-    clock: Clock,
+    private readonly clock: Clock,
     private readonly events: ConnectionEvents,
   ) {
     this.createdMs = clock.monotonicNow();
@@ -45,11 +46,17 @@ export class BusConnection implements BusLink {
     this.remoteIp = ipOf(peer.addr);
     this.localIp = ipOf(peer.laddr);
     this.isOpen = true;
+    const { onError } = this.clock;
+    const ended = guarded(() => this.fail(), onError);
+    const failed = (error: unknown) => {
+      onError!(error);
+      ended();
+    };
     transport.listen({
-      onData: (buf, length) => this.received(buf.subarray(0, length)),
-      onEnd: () => this.fail(),
+      onData: guarded((buf, length) => this.received(buf.subarray(0, length)), onError && failed),
+      onEnd: ended,
       onDrain: () => {},
-      onClose: () => this.fail(),
+      onClose: ended,
     });
   }
 

@@ -61,12 +61,18 @@ export class LauncherShell {
 
   /** @returns undefined when there is no such shell, or no way to start it */
   static start(path: string): LauncherShell | undefined {
-    const shell = spawn(path, ['-c', SCRIPT, 'respd-launcher', ...workerCommand()], {
-      stdio: ['pipe', 'pipe', 'ignore', 'pipe'],
-      env: workerEnvironment(),
-      cwd: WORKER_FOLDER,
-      detached: true,
-    });
+    let shell: ChildProcess;
+    try {
+      shell = spawn(path, ['-c', SCRIPT, 'respd-launcher', ...workerCommand()], {
+        stdio: ['pipe', 'pipe', 'ignore', 'pipe'],
+        env: workerEnvironment(),
+        cwd: WORKER_FOLDER,
+        detached: true,
+      });
+    } catch {
+      // Most errors of fork are thrown, as is a refusal by Node's permission model. A save reports its own.
+      return undefined;
+    }
     shell.on('error', () => {});
     return shell.pid === undefined ? undefined : new LauncherShell(shell);
   }

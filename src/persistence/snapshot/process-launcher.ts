@@ -7,6 +7,9 @@ import {
   type WorkerProcess,
 } from './worker-process.js';
 
+/** As the shell's path: workers are always started directly, and nothing runs before the first. */
+export const NO_SHELL = '';
+
 export class ProcessLauncher implements WorkerLauncher {
   private shell: LauncherShell | undefined = undefined;
   /** Whether a shell may be started: one for each snapshot at most, where there is no use in it. */
@@ -21,7 +24,7 @@ export class ProcessLauncher implements WorkerLauncher {
 
   prepare(): void {
     // Elsewhere nothing is copied to start a process.
-    if (process.platform !== 'linux' || !this.mayPrepare) return;
+    if (process.platform !== 'linux' || this.shellPath === NO_SHELL || !this.mayPrepare) return;
     if (this.shell !== undefined && !this.shell.isOver) return;
     this.mayPrepare = false;
     this.shell = LauncherShell.start(this.shellPath);

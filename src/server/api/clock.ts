@@ -5,7 +5,10 @@
  * what users give or see as a date (a key's expiry, LASTSAVE, a log line); periods, timeouts and ages
  * go by the monotonic clock.
  */
+import type { ErrorSink } from '../../platform/guarded.js';
 export interface Clock {
+  /** Takes what timers, deferred calls and other background work throw. */
+  readonly onError?: ErrorSink;
   /** The date: Unix time in ms. */
   now(): number;
   /** The date: Unix time in microseconds. */

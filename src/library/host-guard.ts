@@ -1,0 +1,87 @@
+/**
+ * Keeps errors of a server's background work from ending the process that hosts it.
+ *
+ * The event loop enters a server through its clock (timers, the cron, the end of a turn), through
+ * callbacks of the disk and of snapshot workers, and through connections that the server has opened.
+ * Each of these is wrapped here. An error is logged and becomes a process warning, since most hosts
+ * pass no log; the server serves on. Errors of a client's commands are caught in server/clients.
+ */
+import { type Disk, nodeDisk } from '../persistence/disk.js';
+import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
+import { guarded } from '../platform/guarded.js';
+import type { ServerLog } from '../server/log.js';
+import type { Dial } from '../server/network/dial.js';
+import { RareLine } from '../server/rare-line.js';
+
+const WARNING_CODE = 'RESPD_BACKGROUND_ERROR';
+
+export class HostGuard {
+  /** The host's log, whose own errors must not reach the server either. */
+  readonly log: ServerLog;
+  private readonly rare = new RareLine();
+
+  constructor(log: ServerLog) {
+    const logFailed = (error: unknown) => void this.warn('The log of respd has failed', error);
+    this.log = { ...log };
+    for (const level of ['debug', 'verbose', 'notice', 'warning'] as const)
+      this.log[level] = guarded(log[level], logFailed);
+  }
+
+  readonly onError = (error: unknown): void => {
+    const text = this.warn('Background work of respd has failed', error);
+    if (text !== undefined) this.log.warning(text);
+  };
+
+  disk(): Disk {
+    const { onError } = this;
+    return {
+      ...nodeDisk,
+      syncLater: (fd, done) => nodeDisk.syncLater(fd, guarded(done, onError)),
+      syncFolderLater: (path, done) => nodeDisk.syncFolderLater(path, guarded(done, onError)),
+      removeLater: (path, done) => nodeDisk.removeLater(path, guarded(done, onError)),
+    };
+  }
+
+  workers(launcher: WorkerLauncher): WorkerLauncher {
+    const { onError } = this;
+    return {
+      launch: (events) =>
+        launcher.launch({
+          onFailed: guarded((why) => events.onFailed(why), onError),
+          onReady: guarded(() => events.onReady(), onError),
+          onEnd: guarded((end) => events.onEnd(end), onError),
+        }),
+      prepare: () => launcher.prepare(),
+      stop: () => launcher.stop(),
+    };
+  }
+
+  /** A connection whose listener has thrown is closed: what it brings next would be out of step. */
+  dial(dial: Dial): Dial {
+    return (target, onReady) => {
+      const failed = (error: unknown) => {
+        this.onError(error);
+        stream.destroy();
+      };
+      const stream = dial(target, guarded(onReady, failed));
+      const emit = stream.emit.bind(stream);
+      stream.emit = (event: string | symbol, ...args: unknown[]) => {
+        try {
+          return emit(event, ...args);
+        } catch (error) {
+          failed(error);
+          return true;
+        }
+      };
+      return stream;
+    };
+  }
+
+  /** @returns the warning; undefined: the same one was given less than a minute ago */
+  private warn(what: string, error: unknown): string | undefined {
+    if (!this.rare.isDue(String(error))) return undefined;
+    const text = `${what}, and the server serves on: ${(error as Error | undefined)?.stack ?? error}`;
+    process.emitWarning(text, { code: WARNING_CODE });
+    return text;
+  }
+}
