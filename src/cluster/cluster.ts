@@ -66,7 +66,9 @@ export class Cluster implements ClusterApi, ServerPart {
       ...parts,
       onConnection: (transport, peer) => this.accept(transport, peer),
     });
-    this.role = new NodeRole(parts);
+    this.role = new NodeRole(parts, (onConfirmed) =>
+      this.state.probeMaster(this.nowMs, onConfirmed),
+    );
     const settings = clusterSettings(config, network, this.listener);
     this.state = new ClusterState(this.outputs(), this.role, settings);
     const { view } = this.state;

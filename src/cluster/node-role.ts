@@ -20,12 +20,16 @@ export class NodeRole implements ServerFacts {
   /** The date minus the monotonic clock. */
   private dateOffsetMs = 0;
 
-  constructor(private readonly parts: ClusterParts) {}
+  /** @param confirmMaster as `MasterIdentity.confirm` */
+  constructor(
+    private readonly parts: ClusterParts,
+    private readonly confirmMaster: (onConfirmed: () => void) => void,
+  ) {}
 
   /** Before the data are loaded: they are of the shard that the node was in. */
   restore({ master, shardId }: ClusterNode): void {
     this.dataShard = shardId;
-    this.master = master;
+    this.setMaster(master);
     if (master !== undefined) this.parts.replication.startAsReplica(this.addressOf(master));
   }
 
@@ -37,7 +41,7 @@ export class NodeRole implements ServerFacts {
   follow(master: ClusterNode | undefined): void {
     const { clock, replication, scripting } = this.parts;
     this.seenBeforeMs = master?.shardId === this.dataShard ? this.masterSeenMs : undefined;
-    this.master = master;
+    this.setMaster(master);
     if (master === undefined) replication.lead();
     else {
       // What a script that was left halfway has written is in no stream: only a full copy takes it back.
@@ -54,6 +58,14 @@ export class NodeRole implements ServerFacts {
     for (const db of keyspace.databases) db.clear();
     propagation.also(keyspace.databases[0]!, Args.from(['FLUSHALL']), PropagateTo.All);
     replication.changeId();
+  }
+
+  private setMaster(master: ClusterNode | undefined): void {
+    this.master = master;
+    this.parts.replication.link.identity = master && {
+      nodeId: master.id,
+      confirm: this.confirmMaster,
+    };
   }
 
   private addressOf({ ip, port, tlsPort }: ClusterNode): MasterAddress {

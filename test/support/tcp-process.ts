@@ -19,7 +19,7 @@ export class TcpProcess {
   private constructor(
     public kind: Kind,
     readonly dir: string,
-    readonly port: number,
+    public port: number,
   ) {
     this.file = join(dir, 'redis.conf');
   }

@@ -19,6 +19,7 @@ import { Gossip } from './gossip.js';
 import { Handshakes } from './handshakes.js';
 import { Health } from './health.js';
 import { ManualFailover } from './manual-failover.js';
+import { MasterProbe } from './master-probe.js';
 import { Messages } from './messages.js';
 import type { ClusterOutputs, ClusterSettings, ServerFacts } from './outside.js';
 import { Pings } from './pings.js';
@@ -44,6 +45,7 @@ export class ClusterState {
   private readonly manual: ManualFailover;
   private readonly migration: ReplicaMigration;
   private readonly pings: Pings;
+  private readonly probe: MasterProbe;
   private readonly receiver: Receiver;
   private readonly standing: Standing;
   /** When there was an input last. */
@@ -75,6 +77,7 @@ export class ClusterState {
     this.standing = new Standing(view, roles, claims);
     this.health = new Health(view);
     this.pings = new Pings(view, messages, failures, addresses);
+    this.probe = new MasterProbe(view, messages);
     this.migration = new ReplicaMigration(view, roles);
     this.admin = new Admin({ view, election, handshakes, manual, messages, roles });
     this.receiver = new Receiver({
@@ -87,6 +90,7 @@ export class ClusterState {
       handshakes,
       manual,
       messages,
+      probe: this.probe,
       roles,
       standing: this.standing,
       votes,
@@ -149,6 +153,11 @@ export class ClusterState {
   /** An admin's command. @throws ReplyError */
   command(nowMs: number, run: (admin: Admin) => void): void {
     this.input(nowMs, () => run(this.admin));
+  }
+
+  /** Calls back once this replica's master has shown that it is still at its address. */
+  probeMaster(nowMs: number, onConfirmed: () => void): void {
+    this.input(nowMs, () => this.probe.begin(onConfirmed));
   }
 
   /** Tells all nodes how this one stands, without waiting for their turn. */

@@ -15,6 +15,7 @@ import type { Failures } from './failures.js';
 import type { Gossip } from './gossip.js';
 import type { Handshakes } from './handshakes.js';
 import type { ManualFailover } from './manual-failover.js';
+import type { MasterProbe } from './master-probe.js';
 import type { Messages } from './messages.js';
 import { mirrorOpenSlots } from './open-slots.js';
 import type { Roles } from './roles.js';
@@ -35,6 +36,7 @@ export interface ReceiverParts {
   readonly handshakes: Handshakes;
   readonly manual: ManualFailover;
   readonly messages: Messages;
+  readonly probe: MasterProbe;
   readonly roles: Roles;
   readonly standing: Standing;
   readonly votes: Votes;
@@ -157,12 +159,13 @@ export class Receiver {
   // ---- PING, PONG, MEET
 
   private greeted(packet: PingPacket, sender: ClusterNode, link: BusLink): void {
-    const { claims, failures, gossip, view } = this.parts;
+    const { claims, failures, gossip, probe, view } = this.parts;
     const { extensions, header, type } = packet;
     if (type === 'pong' && !link.isInbound) {
       sender.pongReceivedMs = view.nowMs;
       sender.pingSentMs = 0;
       failures.answered(sender);
+      probe.answered(sender, header, link);
     }
     this.takeNames(sender, extensions);
     this.takeBans(sender, extensions);

@@ -7,6 +7,7 @@
  *     port          REPLCONF listening-port …        │          +OK, or an old master's error
  *     address       REPLCONF ip-address …            │          the same
  *     capabilities  REPLCONF capa eof capa psync2 ───┘          the same
+ *     identity      CLUSTER MYID, in a cluster only             the master's node id; an error: ask the bus
  *     psync         PSYNC id offset                             +FULLRESYNC id offset | +CONTINUE [id]
  *
  * It knows no connection: lines go in, requests come out, and the last line gives the outcome.
@@ -20,6 +21,13 @@ import type { StreamPosition } from '../../server/api/replication.js';
 
 /** What to ask a master for: the data are those of this place in a history. */
 export type HistoryPlace = Pick<StreamPosition, 'id' | 'offset'>;
+
+/** The cluster node that is to be replicated. Another node may have taken over its address. */
+export interface MasterIdentity {
+  readonly nodeId: string;
+  /** Calls back once that node has shown on the cluster bus that it is still at this address; else never. */
+  confirm(onConfirmed: () => void): void;
+}
 
 /** What this replica tells of itself. */
 export interface ReplicaFacts {
@@ -44,7 +52,7 @@ export type HandshakeEnd =
   /** The replica that was to be the master won't. */
   | { readonly kind: 'rejected' };
 
-type Step = 'ping' | 'auth' | 'port' | 'address' | 'capabilities' | 'psync';
+type Step = 'ping' | 'auth' | 'port' | 'address' | 'capabilities' | 'identity' | 'psync';
 
 const FAILED: HandshakeEnd = { kind: 'failed' };
 const REJECTED: HandshakeEnd = { kind: 'rejected' };
@@ -62,6 +70,7 @@ export class Handshake {
     private readonly facts: ReplicaFacts,
     private readonly log: Log,
     private readonly send: (bytes: Buffer) => void,
+    private readonly identity?: MasterIdentity,
   ) {}
 
   begin(): void {
@@ -90,9 +99,10 @@ export class Handshake {
         return undefined;
       case 'capabilities':
         this.tellUnknown('capa', line);
-        this.step = 'psync';
-        this.sendPsync();
+        this.askIdentity();
         return undefined;
+      case 'identity':
+        return this.identified(line, this.identity!);
       case 'psync':
         return this.answered(line);
     }
@@ -116,9 +126,32 @@ export class Handshake {
     this.log.notice(`(Non critical) Master does not understand REPLCONF ${option}: ${line}`);
   }
 
+  private askIdentity(): void {
+    this.step = 'identity';
+    if (this.identity === undefined) this.sendPsync();
+    else this.send(encodeRequest('CLUSTER', 'MYID'));
+  }
+
+  /** The id is a bulk string: two lines. */
+  private identified(line: string, { confirm, nodeId }: MasterIdentity): HandshakeEnd | undefined {
+    const { log } = this;
+    if (line === nodeId) this.sendPsync();
+    else if (line.startsWith('-')) {
+      log.notice(
+        `Master refuses CLUSTER MYID (${line}). Waiting for ${nodeId} on the cluster bus.`,
+      );
+      confirm(() => this.sendPsync());
+    } else if (!line.startsWith('$')) {
+      log.warning(`Node ${line} answers at the address of master ${nodeId}: not syncing with it.`);
+      return FAILED;
+    }
+    return undefined;
+  }
+
   private sendPsync(): void {
     const { position, isFailover } = this.facts;
     const { log } = this;
+    this.step = 'psync';
     if (position === undefined) {
       log.notice('Partial resynchronization not possible (no cached master)');
       this.send(encodeRequest('PSYNC', '?', '-1'));

@@ -12,7 +12,13 @@ import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
 import type { Dial, DialTarget } from '../../server/network/dial.js';
 import { systemErrorText } from '../../text/system-error.js';
-import { Handshake, type HandshakeEnd, type HistoryPlace, type ReplicaFacts } from './handshake.js';
+import {
+  Handshake,
+  type HandshakeEnd,
+  type HistoryPlace,
+  type MasterIdentity,
+  type ReplicaFacts,
+} from './handshake.js';
 import { LineReader } from './line-reader.js';
 import { FullSync, type FullSyncEnd, type FullSyncParts } from './receive.js';
 
@@ -69,6 +75,7 @@ export class MasterConnection {
   constructor(
     private readonly parts: ConnectionParts,
     target: DialTarget,
+    private readonly identity: MasterIdentity | undefined,
     private readonly onEnd: (end: ConnectionEnd) => void,
   ) {
     const { clock, dial, log } = parts;
@@ -114,7 +121,12 @@ export class MasterConnection {
     this.lastReadMs = clock.monotonicNow();
     const own = facts();
     this.position = own.position;
-    this.handshake = new Handshake(own, log, (bytes) => void this.stream.write(bytes));
+    this.handshake = new Handshake(
+      own,
+      log,
+      (bytes) => void this.stream.write(bytes),
+      this.identity,
+    );
     this.handshake.begin();
   }
 

@@ -19,6 +19,7 @@ import type { Config } from '../../server/api/config.js';
 import type { LinkState, MasterAddress, StreamPosition } from '../../server/api/replication.js';
 import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.js';
 import { descriptorOf, StreamTransport, type Transport } from '../../server/clients/transport.js';
+import type { MasterIdentity } from './handshake.js';
 import { type ConnectionEnd, type ConnectionParts, MasterConnection } from './link-connection.js';
 
 /** Who carries out the master's commands, once the data are there. */
@@ -48,6 +49,8 @@ const KEEPALIVE_MS = 1000;
 
 export class MasterLink {
   master: MasterAddress | undefined = undefined;
+  /** In a cluster: who has to answer at that address. */
+  identity: MasterIdentity | undefined = undefined;
   /** When the last connection ended that was in use, by the monotonic clock; undefined: there was none. */
   downSinceMs: number | undefined = undefined;
   /** When the one in use began, and how long there was none between those before. */
@@ -165,7 +168,8 @@ export class MasterLink {
     this.totalAttempts++;
     log.notice(`${verb} MASTER ${host}:${port}`);
     try {
-      const connection = new MasterConnection(this.parts, { host, port, tls, from }, (end) => {
+      const target = { host, port, tls, from };
+      const connection = new MasterConnection(this.parts, target, this.identity, (end) => {
         if (connection === this.connection) this.ended(end);
       });
       this.connection = connection;

@@ -293,3 +293,37 @@ describe('slots', () => {
     expect([b.owns(0), b.view.slots.importing.get(1)?.id]).toEqual([true, a.id]);
   });
 });
+
+describe('the probe of a master', () => {
+  it('is confirmed by a PONG to a later PING', () => {
+    const { group, ra } = cluster();
+    const onConfirmed = vi.fn();
+    ra.state.probeMaster(ra.nowMs, onConfirmed);
+    group.run(100);
+    expect(onConfirmed).toHaveBeenCalledOnce();
+  });
+
+  it('is not confirmed by a PONG that the master sent before it died', () => {
+    const { a, group, ra } = cluster();
+    const way = group.network.path(a.host, ra.host);
+    way.isCut = true;
+    ra.state.probeMaster(ra.nowMs, () => {});
+    group.run(100);
+    a.dies(true);
+    const onConfirmed = vi.fn();
+    ra.state.probeMaster(ra.nowMs, onConfirmed);
+    way.heal();
+    group.run(100);
+    expect(ra.nowMs - ra.view.head.pongReceivedMs).toBeLessThanOrEqual(100);
+    expect(onConfirmed).not.toHaveBeenCalled();
+  });
+
+  it('is not confirmed by a master that has changed its client port', () => {
+    const { a, group, ra } = cluster();
+    Object.assign(a.settings.announced, { port: SERVER_PORT + 1 });
+    const onConfirmed = vi.fn();
+    ra.state.probeMaster(ra.nowMs, onConfirmed);
+    group.run(10);
+    expect(onConfirmed).not.toHaveBeenCalled();
+  });
+});
