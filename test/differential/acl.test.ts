@@ -99,7 +99,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
       const [mine, other] = await both('ACL', 'CAT', category);
       const listed = (reply: Reply) =>
         textsOf(reply)
-          .filter((name) => shared.has(name))
+          .filter((name) => shared.has(name) && !(category === 'blocking' && WAITS.test(name)))
           .sort();
       expect(listed(mine), category).toEqual(listed(other));
     }
@@ -136,7 +136,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
       ]);
       asked.forEach((question, q) => {
         const answer = verdict(otherAnswers[q]!.reply);
-        if (!isNew && ARITY.test(answer)) return;
+        if ((!isNew && ARITY.test(answer)) || isCorrectedLater(requests[q]!)) return;
         expect(verdict(myAnswers[q]!.reply), question.map(String).join(' ')).toBe(answer);
       });
     }
@@ -158,7 +158,9 @@ describeWithRedis('users of respd and of a real redis-server', () => {
       while (rules.length < 12) rules.push(workingRule(random, commandWords));
       const [mine, other] = await both('ACL', 'SETUSER', 'worker', ...rules);
       expect(showReply(mine)).toBe(showReply(other));
-      const requests = data.map((form) => generator.request(form, ping));
+      const requests = data
+        .map((form) => generator.request(form, ping))
+        .filter((request) => !isCorrectedLater(request));
       const commands = [['AUTH', 'worker', 'x'], ...requests, ['AUTH', 'default', 'x']];
       const [myAnswers, otherAnswers] = await Promise.all([
         ours.pipeline(commands),
@@ -179,6 +181,15 @@ describeWithRedis('users of respd and of a real redis-server', () => {
 
 /** Of a form of the command that 7.0 doesn't know. */
 const ARITY = /wrong number of arguments/;
+
+/** They are in `@blocking` since Redis 8. */
+const WAITS = /^wait(aof)?$/i;
+
+/** Redis 7 also checks no key of a PFMERGE without sources. acl-successors.long.ts compares both with Redis 8.8. */
+function isCorrectedLater(request: readonly Buffer[]): boolean {
+  const name = String(request[0]);
+  return WAITS.test(name) || (/^pfmerge$/i.test(name) && request.length === 2);
+}
 
 function randomRules(random: Random, commandWords: readonly string[]): string[] {
   const rules: string[] = [];

@@ -35,6 +35,9 @@ const OLD_FACTS = [
   ...['zrank arity', 'zrevrank arity'],
 ];
 
+/** As in Redis 8.8 and Valkey 9.1, which have these commands in `@blocking`. */
+const LATER_FACTS = ['wait categories', 'waitaof categories'];
+
 describeWithRedis('The command table', () => {
   const version = redisVersion() ?? '';
   const isOld = !isSince(version, '7.2');
@@ -68,7 +71,8 @@ describeWithRedis('The command table', () => {
   it('has the commands and subcommands of Redis, with their arity, flags, keys and categories', async () => {
     const [ours, theirs] = (await both('COMMAND')).map((reply) => infoFacts(reply as Plain[]));
     expect(Object.keys(theirs!).sort()).toEqual(shared);
-    expect(differences(ours!, theirs!)).toEqual(isOld ? OLD_FACTS : []);
+    const found = differences(ours!, theirs!).filter((fact) => !LATER_FACTS.includes(fact));
+    expect(found).toEqual(isOld ? OLD_FACTS : []);
   });
 
   it('documents the arguments that Redis documents', async () => {

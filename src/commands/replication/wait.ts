@@ -18,7 +18,7 @@ export const wait: CommandSpec = {
   complexity: 'O(1)',
   arity: 3,
   flags: [],
-  categories: ['-keyspace', 'connection'],
+  categories: ['-keyspace', 'blocking', 'connection'],
   args: [
     { name: 'numreplicas', type: 'integer' },
     { name: 'timeout', type: 'integer' },

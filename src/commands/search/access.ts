@@ -1,9 +1,13 @@
-/** From a name to an index. An index shows keys, so only who may read all of its prefixes may use it. */
+/**
+ * From a name to an index. An index shows keys, so a query needs read access to all of its prefixes. A write
+ * command changes what others find there, or deletes the keys, and needs write access as well.
+ */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { SearchIndex } from '../../search/indexing/search-index.js';
 import type { Work } from '../../search/pace.js';
 import type { Definition } from '../../search/schema.js';
 import type { Call } from '../../server/api/call.js';
+import { CommandBit } from '../../server/api/command-table.js';
 
 const NO_PERMISSION = new ReplyError(
   'NOPERM User does not have the required permissions to query the index',
@@ -12,8 +16,8 @@ const NO_PERMISSION = new ReplyError(
 export function checkAccess(
   { server, client, command, args }: Call,
   { prefixes }: Definition,
-  access: 'read' | 'delete' = 'read',
 ): void {
+  const access = (command.bits & CommandBit.Write) === 0 ? 'read' : 'change';
   if (!server.acl.mayUsePrefixes(client, command, args, prefixes, access)) throw NO_PERMISSION;
 }
 

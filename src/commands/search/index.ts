@@ -112,11 +112,21 @@ export const searchCommands = declareCommands(
       ),
     ].flatMap(replicated),
     command(READS, 2, 'FT.ALIASLIST index', 'Returns the aliases of an index.'),
-    command(READS, 1, 'FT._LIST', 'Returns the names of all indexes.'),
+    command(
+      { ...READS, categories: ['admin'] },
+      1,
+      'FT._LIST',
+      'Returns the names of all indexes.',
+    ),
     command(READS, 2, 'FT.INFO index', 'Returns the definition and the sizes of an index.'),
     command(READS, 2, 'FT.SYNDUMP index', 'Returns all synonyms with their groups.'),
     command(READS, 2, 'FT.DICTDUMP dict', 'Returns the words of a dictionary.'),
-    command(READS, 3, 'FT.TAGVALS index field', 'Returns all tags of a field.'),
+    command(
+      { ...READS, categories: ['dangerous'] },
+      3,
+      'FT.TAGVALS index field',
+      'Returns all tags of a field.',
+    ),
     command(
       SEARCHES,
       -3,

@@ -31,7 +31,7 @@ export function create(call: Call): void {
   if (call.db.index !== 0) throw new ReplyError('Cannot create index on db != 0');
   if (search.find(call.args.text(1)) !== undefined) throw new ReplyError('Index already exists');
   const { definition, scans } = parseDefinition(Tokens.of(call.args, 1));
-  checkAccess(call, definition, definition.temporaryMs > 0 ? 'delete' : 'read');
+  checkAccess(call, definition);
   const index = search.create(definition);
   if (scans && search.db.size > 0) search.rescan(index);
   changed(call);
@@ -73,7 +73,6 @@ export function dropIndex(call: Call): void {
 }
 
 function documentsOf(call: Call, index: SearchIndex): Iterable<string> {
-  checkAccess(call, index.definition, 'delete');
   if (call.db.index !== 0) throw new ReplyError('Cannot delete documents from db != 0');
   atOnce(call.server.search.catchUp(index));
   return index.docs.keys();

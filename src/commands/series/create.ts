@@ -8,6 +8,7 @@ import { Series } from '../../keyspace/series/series.js';
 import { type Settings, Timeline } from '../../keyspace/series/timeline.js';
 import {
   CHUNK_BYTES,
+  type Compaction,
   DUPLICATE_POLICIES,
   type DuplicatePolicy,
   ENCODINGS,
@@ -18,6 +19,7 @@ import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { valueChanged } from '../modules/lookup.js';
+import { checkDestination } from './access.js';
 import { behind, doubleAt, failure, integerAt, wholeAt, wordAt, wrongCount } from './arguments.js';
 import { existing, feedingRule, liveEntry, liveRules } from './lookup.js';
 import { parseAggregators, parseBucket } from './range-options.js';
@@ -47,18 +49,25 @@ export function alter(call: Call): void {
 /** Makes the series at argument 1 for its first sample. The caller must propagate that with `propagateAs`. */
 export function createForSample(call: Call, firstOption: number): Series {
   const series = parseSeries(call, firstOption);
+  const compactions = parseCompactions(call.server.config.values['ts-compaction-policy'])!;
+  for (const compaction of compactions)
+    checkDestination(call, defaultDestination(call.args.text(1), compaction));
   call.addObject(1, Kind.Module, series);
   propagateCreation(call, series);
-  addDefaultRules(call, series);
+  addDefaultRules(call, series, compactions);
   return series;
 }
 
-function addDefaultRules(call: Call, source: Series): void {
+function defaultDestination(source: string, { aggregator, bucketMs, alignMs }: Compaction): string {
+  return `${source}_${aggregator.toUpperCase()}_${bucketMs}${alignMs === 0 ? '' : `_${alignMs}`}`;
+}
+
+function addDefaultRules(call: Call, source: Series, compactions: readonly Compaction[]): void {
   const { args, db, server } = call;
-  for (const compaction of parseCompactions(server.config.values['ts-compaction-policy'])!) {
+  for (const compaction of compactions) {
     const { aggregator, bucketMs, retentionMs, alignMs } = compaction;
     const word = aggregator.toUpperCase();
-    const name = `${source.name}_${word}_${bucketMs}${alignMs === 0 ? '' : `_${alignMs}`}`;
+    const name = defaultDestination(source.name, compaction);
     const key = Buffer.from(name, 'latin1');
     const isElsewhere =
       server.cluster !== undefined &&

@@ -9,6 +9,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { parseDouble } from '../../text/double.js';
 import { valueChanged } from '../modules/lookup.js';
+import { checkDestinations } from './access.js';
 import { behind, failure, integerAt, rangeAt, wrongCount } from './arguments.js';
 import { compactAppended, compactChanged } from './compaction.js';
 import { createForSample, parsePolicy } from './create.js';
@@ -94,6 +95,7 @@ export function deleteRange(call: Call): void {
   const rules = liveRules(call, series);
   if (rules.some((rule) => Math.max(bucketStart(rule, from), 0) < timeline.retainedFrom))
     throw BEYOND_RETENTION;
+  checkDestinations(call, series);
   const count = timeline.delete(from, to);
   if (count > 0) compactChanged(call, series, from, to);
   valueChanged(call, 1, series, 'ts.del');
@@ -109,6 +111,7 @@ function store(
   value: number,
   asked: DuplicatePolicy | undefined,
 ): boolean {
+  if (series.rules.length > 0) checkDestinations(call, series);
   const { timeline } = series;
   const { lastTime, settings } = timeline;
   const policy =

@@ -57,7 +57,7 @@ export const waitaof: CommandSpec = {
   complexity: 'O(1)',
   arity: 4,
   flags: ['noscript'],
-  categories: ['-keyspace', 'connection'],
+  categories: ['-keyspace', 'blocking', 'connection'],
   args: [
     { name: 'numlocal', type: 'integer' },
     { name: 'numreplicas', type: 'integer' },

@@ -58,6 +58,7 @@ export const delex: CommandSpec = {
   args: [KEY, { name: 'condition', type: 'oneof', optional: true, args: COMPARISON_ARGS }],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   getKeys: (args) => [{ index: 1, flags: [args.count > 2 ? 'RW' : 'RM', 'delete'] }],
+  comparesValue: (args) => args.count > 2,
   run(call: Call) {
     deleteAndReply(call, call.args.count === 2 ? call.peek(1) : entryOnCondition(call));
   },
@@ -72,6 +73,7 @@ export const delifeq: CommandSpec = {
   arity: 3,
   flags: ['write', 'fast'],
   keys: [oneKey(['RM', 'delete'])],
+  comparesValue: () => true,
   args: [KEY, { name: 'value', type: 'string' }],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {

@@ -82,6 +82,7 @@ export const set: CommandSpec = {
   ],
   reply: { oneOf: ['OK', 'bulk', 'null'] },
   getKeys: setKeys,
+  comparesValue: (args) => comparedArgument(args) !== 0,
   run(call: Call) {
     if (call.args.count > 3) {
       setWithOptions(call);

@@ -298,13 +298,15 @@ export class Acl implements AclApi {
   }
 
   mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean {
-    return this.permissions.allowsToRead(
-      (client as AclClient).user,
-      command,
-      args,
-      client.db.index,
-      key,
-    );
+    const { db, user } = client as AclClient;
+    return this.permissions.allowsWithKey(user, command, args, db.index, Permission.Read, key);
+  }
+
+  mayChangeKey(client: Client, command: Command, args: Args, name: string): boolean {
+    const { db, user } = client as AclClient;
+    if (user.isUnlimited) return true;
+    const key = Buffer.from(name, 'latin1');
+    return this.permissions.allowsWithKey(user, command, args, db.index, Permission.All, key);
   }
 
   mayUsePrefixes(
@@ -312,7 +314,7 @@ export class Acl implements AclApi {
     command: Command,
     args: Args,
     prefixes: readonly string[],
-    access: 'read' | 'delete',
+    access: 'read' | 'change',
   ): boolean {
     const { user } = client as AclClient;
     const needs = access === 'read' ? Permission.Read : Permission.All;

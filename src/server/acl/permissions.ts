@@ -46,6 +46,7 @@ interface KeyPlan {
   readonly takesKeys: boolean;
   /** Undefined: to be found the general way. */
   readonly ranges: readonly KeyRange[] | undefined;
+  readonly comparesValue: ((args: Args) => boolean) | undefined;
   /** Only if it uses channels; to leave one is always allowed. */
   readonly channels: ChannelSpec | undefined;
 }
@@ -92,16 +93,21 @@ export class Permissions {
     );
   }
 
-  /** Whether one selector allows the command, and to read a key that is no argument. */
-  allowsToRead(user: User, command: Command, args: Args, db: number, key: Buffer): boolean {
+  /** Whether one selector allows the command, and to do this to a key that is no argument. */
+  allowsWithKey(
+    user: User,
+    command: Command,
+    args: Args,
+    db: number,
+    needs: number,
+    key: Buffer,
+  ): boolean {
     this.positions = undefined;
-    const reads = ({ allKeys, keys }: Selector) =>
+    const covers = ({ allKeys, keys }: Selector) =>
       allKeys ||
-      keys.some(
-        (one) => (one.permissions & Permission.Read) !== 0 && one.matches(key, 0, key.length),
-      );
+      keys.some((one) => (one.permissions & needs) === needs && one.matches(key, 0, key.length));
     return user.selectors.some(
-      (selector) => this.check(selector, command, args, db) === ALLOWED && reads(selector),
+      (selector) => this.check(selector, command, args, db) === ALLOWED && covers(selector),
     );
   }
 
@@ -133,6 +139,7 @@ export class Permissions {
     const plan = {
       takesKeys: takesKeys(command.spec),
       ranges: fixedRanges(command.spec.keys ?? []),
+      comparesValue: command.spec.comparesValue,
       channels: channels?.use === 'unsubscribe' ? undefined : channels,
     };
     this.plans[command.id] = plan;
@@ -141,7 +148,8 @@ export class Permissions {
 
   /** @returns the first argument that is a key which may not be used so; 0 if there is none */
   private deniedKey(selector: Selector, plan: KeyPlan, command: Command, args: Args): number {
-    const { ranges } = plan;
+    const { comparesValue, ranges } = plan;
+    if (comparesValue?.(args) && !allowsKey(selector, args, 1, Permission.All)) return 1;
     if (ranges !== undefined && allFit(ranges, args.count)) {
       for (let r = 0; r < ranges.length; r++) {
         const { first, step, needs } = ranges[r]!;
@@ -219,11 +227,16 @@ function lastOf({ first, lastKey }: KeyRange, count: number): number {
   return lastKey >= 0 ? first + lastKey : count + lastKey;
 }
 
-/** Whether there are arguments for all ranges; if not, specs tell nothing. */
+/**
+ * Whether there are arguments for all ranges; if not, specs tell nothing. A list at the end may be empty
+ * (PFMERGE without sources): the keys before it still count.
+ */
 function allFit(ranges: readonly KeyRange[], count: number): boolean {
   for (let r = 0; r < ranges.length; r++) {
     const last = lastOf(ranges[r]!, count);
-    if (last >= count || last < ranges[r]!.first) return false;
+    const { first, lastKey } = ranges[r]!;
+    const isEmptyList = r > 0 && lastKey === -1 && first === count;
+    if (last >= count || (last < first && !isEmptyList)) return false;
   }
   return true;
 }

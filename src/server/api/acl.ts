@@ -85,13 +85,15 @@ export interface AclApi {
   mayReadAllKeys(client: Client, command: Command, args: Args): boolean;
   /** Whether it may read a key that this command has found and does not name. */
   mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean;
+  /** Whether it may read and write such a key. @param name one character per byte */
+  mayChangeKey(client: Client, command: Command, args: Args, name: string): boolean;
   /** Whether the client may, with this command, do so to every key that begins with one of these. */
   mayUsePrefixes(
     client: Client,
     command: Command,
     args: Args,
     prefixes: readonly string[],
-    access: 'read' | 'delete',
+    access: 'read' | 'change',
   ): boolean;
   /**
    * What would be said to a user that runs this command; undefined if it may.

@@ -182,6 +182,11 @@ export interface CommandDeclaration {
   getKeys?: (args: Args) => readonly KeyPosition[];
   /** Whether it changes its keys in place although their flags, which are Redis's, say `RO`. */
   changesReadOnlyKeys?: boolean;
+  /**
+   * Whether a request compares the value at argument 1 with one of its own. The reply then tells the value,
+   * guess by guess, so ACL requires read access although the key's flags, which are Redis's, lack `access`.
+   */
+  comparesValue?: (args: Args) => boolean;
   /** Arguments (their numbers) that nobody may see: the slow log and MONITOR show `(redacted)` in their place. */
   redactedArgs?: (args: Args) => readonly number[];
   subcommands?: readonly CommandDeclaration[];
