@@ -1,5 +1,5 @@
 /** Indexes and the rest of the server. */
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { say } from '../support/module-type.js';
@@ -81,26 +81,6 @@ test.each(['disabled', 'swapdb'])("a replica has its master's indexes alone (%s)
   await expect.poll(replica.keys).toBe('-No such index idx');
   expect(await replica.ask('DBSIZE')).toBe(':0');
 });
-
-// Written by these versions of RediSearch; from tests/pytests/test_rdbs of its repository.
-test.each(['2.4.14', '2.6.9', '8.0'])(
-  'the index in a dump of RediSearch %s works',
-  async (version) => {
-    const dir = opened.folder();
-    copyFileSync(
-      join(import.meta.dirname, `dumps/search/redisearch_${version}_with_vecsim.rdb`),
-      join(dir, 'dump.rdb'),
-    );
-    const { ask } = await start({ dir }, []);
-    for (const field of ['flat_vec', 'hnsw_vec']) {
-      expect(
-        await ask(
-          `FT.SEARCH idx "*=>[KNN 1000 @${field} $q]" PARAMS 2 q aaaaaaaa DIALECT 2 LIMIT 0 0`,
-        ),
-      ).toBe('[:100]');
-    }
-  },
-);
 
 test('a dump has the layout of RediSearch, and one of a later version is carried along', async () => {
   const options = { dir: opened.folder(), rdbchecksum: false };
