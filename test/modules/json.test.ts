@@ -1,4 +1,6 @@
+import { expect, test } from 'vitest';
 import { jsonCommands } from '../../src/commands/json/index.js';
+import { createServer } from '../../src/index.js';
 import { describeModuleType, describeReplies, type Row } from '../support/module-type.js';
 
 const bulk = (text: string) => JSON.stringify(text);
@@ -247,4 +249,12 @@ describeModuleType({
     'JSON.RESP k',
     'JSON.DEBUG MEMORY k',
   ],
+});
+
+test('DUMP gives all of a document that is printed in several steps', async () => {
+  await using server = await createServer();
+  const text = JSON.stringify(Array.from({ length: 50_000 }, (_, i) => `item ${i}`));
+  server.call('JSON.SET', 'k', '$', text);
+  server.call('RESTORE', 'copy', 0, server.direct.run(['DUMP', 'k']));
+  expect(server.call('JSON.GET', 'copy')).toBe(text);
 });

@@ -105,7 +105,7 @@ export class EntryCommands implements EntryWriter {
 
   /** Does all that is left of the entry. */
   finish(): void {
-    this.step(ALL);
+    while (!this.step(ALL));
   }
 
   /** Copies the key, whose block may move while a collection is written. */

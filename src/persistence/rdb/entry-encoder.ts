@@ -148,7 +148,8 @@ export class EntryEncoder {
 
   /** Does all that is left of the entry. */
   finish(): void {
-    this.step(ALL);
+    // A value may also yield for time, as a JSON document does.
+    while (!this.step(ALL));
   }
 
   private writeUsage(db: Database, e: number): void {
