@@ -1,5 +1,6 @@
 /** All keys, indexes and functions of a server, in memory: to be put back between two tests, or after a restart. */
 import type { Database } from '../../keyspace/database.js';
+import { RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { PayloadWriter } from '../../persistence/rdb/payload.js';
 import { Args } from '../../resp/args.js';
@@ -24,7 +25,7 @@ export class DataCopy {
   }
 
   private copy(db: Database): Args[] {
-    const writer = new PayloadWriter();
+    const writer = new PayloadWriter(RDB_VERSION_MAX, { keepsLinks: true });
     const requests: Args[] = [];
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e) || (db.isVolatile(e) && db.expiry(e) <= this.takenMs)) continue;
