@@ -57,6 +57,8 @@ export class Database {
   hasHadModuleValues = false;
   /** Whether an object has ever needed Redis 8. Who changes one so that it does says so here. */
   hasNeededRedis8 = false;
+  /** Whether a key has ever been a stream. */
+  hasHadStreams = false;
   /** Blocks of this database alone, so that flushing it is throwing them away. */
   arena: Arena;
   dict: Dict;
@@ -795,6 +797,7 @@ export class Database {
   private addObject(object: OwnedObject): number {
     object.accountedBytes = 0;
     if (object.needsRedis8) this.hasNeededRedis8 = true;
+    if (object.isStream) this.hasHadStreams = true;
     if (object.ledger !== undefined) object.ledger = this;
     this.settle(object);
     return this.objects.add(object);

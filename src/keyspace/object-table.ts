@@ -74,6 +74,7 @@ export interface OwnedObject {
   ledger?: Ledger;
   /** Whether it holds something that dumps of Redis 7 have no form for. */
   readonly needsRedis8?: boolean;
+  readonly isStream?: boolean;
   /** Another object of the same content. @param arena of the database that it will belong to */
   copy(arena: Arena): OwnedObject;
   /** It goes to another database: its blocks leave the arena of the old one. */

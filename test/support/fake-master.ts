@@ -61,6 +61,6 @@ export class FakeMaster {
   /** Answers all up to PSYNC. */
   async shakeHands(): Promise<void> {
     await this.accept();
-    await this.say('+PONG\r\n', '+OK\r\n+OK\r\n');
+    await this.say('+PONG\r\n', '+OK\r\n'.repeat(3));
   }
 }

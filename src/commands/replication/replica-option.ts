@@ -30,6 +30,7 @@ const SETTERS: Readonly<Record<string, Setter | undefined>> = {
   capa({ capabilities }, args, i) {
     if (args.is(i, 'EOF')) capabilities.eof = true;
     else if (args.is(i, 'PSYNC2')) capabilities.psync2 = true;
+    else if (args.is(i, 'RESPD')) capabilities.respd = true;
   },
   version(options, args, i) {
     options.version = args.text(i);

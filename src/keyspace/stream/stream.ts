@@ -227,6 +227,10 @@ export class Stream implements OwnedObject, NodeOwner {
 
   // ---- as an object of a database
 
+  get isStream(): boolean {
+    return true;
+  }
+
   get needsRedis8(): boolean {
     return this.idempotency !== undefined || this.hasReleased;
   }

@@ -44,6 +44,7 @@ import { writeArray } from './array-value.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { NodeContainer, RDB_VERSION_MIN, RdbOpcode, RdbType, RdbVersion } from './format.js';
 import { PartWriter } from './module-parts.js';
+import { hasOwnActiveTimes } from './needed-version.js';
 import {
   type Steps,
   writeHash,
@@ -53,7 +54,7 @@ import {
   writeSet,
   writeZset,
 } from './walk-collections.js';
-import { hasOwnActiveTimes, writeStream } from './walk-stream.js';
+import { writeStream } from './walk-stream.js';
 
 /** Which of a key's use is noted beside it: what the eviction policy goes by. */
 export const UsageField = { None: 0, Idle: 1, Freq: 2 } as const;

@@ -23,17 +23,6 @@ import type { ChunkWriter } from './chunk-writer.js';
 import { RdbType } from './format.js';
 import type { StepLimit, Steps } from './walk-collections.js';
 
-/** Whether some consumer was last active at another time than it was last seen. */
-export function hasOwnActiveTimes(stream: Stream): boolean {
-  if (stream.groups === undefined) return false;
-  for (const group of stream.groups) {
-    for (const consumer of group.consumers) {
-      if (consumer.activeTime !== consumer.seenTime) return true;
-    }
-  }
-  return false;
-}
-
 /** @param type RdbType.StreamListpacks to StreamListpacks5 */
 export function* writeStream(
   out: ChunkWriter,

@@ -7,11 +7,10 @@
  * which sums for itself.
  */
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import type { OwnedObject } from '../../keyspace/object-table.js';
-import { Stream } from '../../keyspace/stream/stream.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 import { FileWriter } from '../rdb/file-writer.js';
-import { RDB_VERSION_MIN, RdbVersion } from '../rdb/format.js';
+import { RDB_VERSION_MIN } from '../rdb/format.js';
+import { forcedVersion } from '../rdb/needed-version.js';
 import { RdbFormat, type RdbFormatSettings } from './rdb-format.js';
 
 export class StreamedRdb extends RdbFormat {
@@ -24,7 +23,7 @@ export class StreamedRdb extends RdbFormat {
   constructor(keyspace: Pick<Keyspace, 'databases'>, settings: RdbFormatSettings) {
     const version = Math.max(
       settings.version ?? RDB_VERSION_MIN,
-      neededVersion(keyspace, settings),
+      forcedVersion(keyspace.databases, settings.functions),
     );
     super({ ...settings, version });
     this.version = version;
@@ -43,25 +42,6 @@ export class StreamedRdb extends RdbFormat {
   override header(): Uint8Array {
     return NO_BYTES;
   }
-}
-
-/** The oldest version that has a form for all that is there. */
-function neededVersion(
-  { databases }: Pick<Keyspace, 'databases'>,
-  { functions }: RdbFormatSettings,
-): number {
-  let hasIdempotency = false;
-  for (const { objects } of databases.filter((db) => db.hasNeededRedis8)) {
-    for (let id = 0; id < objects.top; id++) {
-      const object = objects.get(id) as OwnedObject | undefined;
-      if (!object?.needsRedis8) continue;
-      if (!(object instanceof Stream) || object.hasReleased) return RdbVersion.Arrays;
-      hasIdempotency = true;
-    }
-  }
-  if (hasIdempotency) return RdbVersion.Idempotency;
-  if (databases.some((db) => db.fieldExpires.size > 0)) return RdbVersion.FieldExpiry;
-  return functions.length > 0 ? RdbVersion.Listpacks : RDB_VERSION_MIN;
 }
 
 const NO_BYTES = new Uint8Array(0);

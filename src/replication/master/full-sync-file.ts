@@ -2,6 +2,9 @@
  * Full synchronization by way of dump.rdb: for replicas that have to know the length first, and where
  * `repl-diskless-sync` is off. Whoever comes while the file is being written may share it, if the stream is
  * kept from its moment on for another replica.
+ *
+ * A file that lacks data, or is not of the configured `rdb-version`, never replaces dump.rdb. It keeps its temporary
+ * name, and is removed once the transfers have opened it.
  */
 import { join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
@@ -13,6 +16,7 @@ import type { RdbSaves } from '../../server/persistence/rdb-saves.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { ReplicationCounters } from '../counters.js';
 import { FileTransfer } from './file-transfer.js';
+import type { SyncFormat } from './rdb-versions.js';
 import type { Replica } from './replica.js';
 
 export interface FullSyncFileParts {
@@ -32,8 +36,8 @@ export interface FullSyncFileParts {
 interface Saving {
   readonly replicas: Set<Replica>;
   readonly position: StreamPosition;
-  /** Of RDB. */
-  readonly version: number;
+  readonly format: SyncFormat;
+  readonly isDump: boolean;
 }
 
 export class FullSyncFile {
@@ -50,12 +54,20 @@ export class FullSyncFile {
   }
 
   /** @returns false: no file can be written */
-  begin(replicas: readonly Replica[], version: number, position: StreamPosition): boolean {
-    const saving: Saving = { replicas: new Set(replicas), position, version };
-    const hasBegun = this.parts.rdbSaves.saveForReplicas(version, (path) => {
+  begin(replicas: readonly Replica[], format: SyncFormat, position: StreamPosition): boolean {
+    const { config, disk, onBroken, rdbSaves } = this.parts;
+    const named = config.values['rdb-version'];
+    const isDump = named === 'auto' ? !format.isLossy : Number(named) === format.version;
+    const saving: Saving = { replicas: new Set(replicas), position, format, isDump };
+    const hasBegun = rdbSaves.saveForReplicas(format.version, isDump, (path) => {
       this.saving = undefined;
-      if (path === undefined) this.parts.onBroken(saving.replicas);
-      else for (const replica of saving.replicas) this.send(replica, path);
+      if (path === undefined) {
+        onBroken(saving.replicas);
+        return;
+      }
+      for (const replica of saving.replicas) this.send(replica, path);
+      if (!isDump) disk.removeLater(path, () => {});
+      else if (saving.replicas.size > 0) this.isForReplicas = true;
     });
     if (hasBegun) this.saving = saving;
     return hasBegun;
@@ -63,11 +75,11 @@ export class FullSyncFile {
 
   /**
    * Has another replica share the file that is being written, if it may.
-   * @param version of RDB that it reads @returns the file's place in the stream
+   * @returns the file's place in the stream
    */
-  join(replica: Replica, version: number): StreamPosition | undefined {
+  join(replica: Replica, suits: (format: SyncFormat) => boolean): StreamPosition | undefined {
     const { saving } = this;
-    if (saving === undefined || replica.filter !== undefined || version < saving.version) {
+    if (saving === undefined || replica.filter !== undefined || !suits(saving.format)) {
       return undefined;
     }
     const isKept = [...saving.replicas].some(({ rdbOnly }) => !rdbOnly);
@@ -83,7 +95,8 @@ export class FullSyncFile {
     const { config, rdbSaves } = this.parts;
     const { saving } = this;
     if (saving === undefined || !saving.replicas.delete(replica)) return;
-    if (saving.replicas.size === 0 && config.values.save.length === 0) rdbSaves.kill();
+    const isOfUse = saving.isDump && config.values.save.length > 0;
+    if (saving.replicas.size === 0 && !isOfUse) rdbSaves.kill();
   }
 
   /** Once a second: with `rdb-del-sync-files`, a server that keeps no data leaves none in its folder. */
@@ -100,7 +113,6 @@ export class FullSyncFile {
 
   private send(replica: Replica, path: string): void {
     const { clock, counters, disk, log, onSent } = this.parts;
-    this.isForReplicas = true;
     replica.state = 'send_bulk';
     try {
       const transfer = new FileTransfer(path, disk, replica, {

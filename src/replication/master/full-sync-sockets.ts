@@ -3,10 +3,9 @@ import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
-import { type StreamedRdbParts, streamedRdb } from '../../server/persistence/rdb-settings.js';
+import { type RdbSettingsParts, streamedRdb } from '../../server/persistence/rdb-settings.js';
 import { type Copy, SIGUSR1, type Snapshots } from '../../server/persistence/snapshots.js';
 import type { ReplicationCounters } from '../counters.js';
-import { isTooOldFor } from './rdb-versions.js';
 import type { Replica } from './replica.js';
 import { SocketTransfer } from './socket-transfer.js';
 
@@ -18,7 +17,7 @@ export interface FullSyncSocketsParts {
   readonly config: Config;
   readonly counters: ReplicationCounters;
   readonly log: Log;
-  readonly rdb: StreamedRdbParts;
+  readonly rdb: RdbSettingsParts;
   readonly snapshots: Snapshots;
   /** So many random bytes, as hexadecimal digits. */
   randomHex(bytes: number): string;
@@ -47,13 +46,6 @@ export class FullSyncSockets {
   begin(replicas: readonly Replica[], version: number, filter: Replica['filter']): void {
     const { log, rdb, snapshots } = this.parts;
     const format = streamedRdb(rdb, version, filter);
-    for (const replica of replicas) {
-      if (!isTooOldFor(format.version, replica)) continue;
-      log.warning(
-        `Replica ${replica.name} (version ${replica.version}) will refuse the data: there are hashes ` +
-          `whose fields expire, which needs RDB version ${format.version}. It will ask again and again.`,
-      );
-    }
     const sending = this.makeSending(replicas);
     this.sendings.add(sending);
     log.notice(`Background RDB transfer started by pid ${process.pid}`);

@@ -17,7 +17,7 @@ import type { StreamPosition } from '../../server/api/replication.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import { FullSyncFile, type FullSyncFileParts } from './full-sync-file.js';
 import { FullSyncSockets, type FullSyncSocketsParts } from './full-sync-sockets.js';
-import { rdbVersionFor } from './rdb-versions.js';
+import { RdbVersions } from './rdb-versions.js';
 import type { Replica } from './replica.js';
 
 const KEEPALIVE = '\n';
@@ -37,20 +37,22 @@ export class FullSyncs {
   private readonly waiting = new Map<Replica, number>();
   private readonly sockets: FullSyncSockets;
   private readonly file: FullSyncFile;
+  private readonly versions: RdbVersions;
 
   constructor(private readonly parts: FullSyncsParts) {
     const events = {
       onSent: (replica: Replica) => this.sent(replica),
       onBroken: (replicas: Iterable<Replica>) => this.drop(replicas),
     };
+    this.versions = new RdbVersions(parts.rdb);
     this.sockets = new FullSyncSockets({ ...parts, ...events });
     this.file = new FullSyncFile({ ...parts, ...events });
   }
 
   /** The replica is to get all data. */
   request(replica: Replica): void {
-    const { clock, config, log, snapshots } = this.parts;
-    const position = this.file.join(replica, rdbVersionFor([replica], config));
+    const { clock, log, snapshots } = this.parts;
+    const position = this.file.join(replica, (format) => this.versions.suits(replica, format));
     if (position !== undefined) {
       this.welcome(replica, position);
       log.notice('Waiting for end of BGSAVE for SYNC');
@@ -82,6 +84,7 @@ export class FullSyncs {
     this.waiting.delete(replica);
     this.sockets.forget(replica);
     this.file.forget(replica);
+    this.versions.forget(replica);
   }
 
   /** Begins with a snapshot if one is due and can be taken. To be called often. */
@@ -124,19 +127,18 @@ export class FullSyncs {
   }
 
   private begin(): void {
-    const { config, log, settle, stream } = this.parts;
-    const group = this.nextGroup();
+    const { log, settle, stream } = this.parts;
+    const { format, group } = this.versions.choose(this.nextGroup());
     const usesSockets = this.canUseSockets(group);
     log.notice(
       `Starting BGSAVE for SYNC with target: ${usesSockets ? 'replicas sockets' : 'disk'}`,
     );
     settle();
     const { position } = stream;
-    const version = rdbVersionFor(group, config);
     if (usesSockets) {
       for (const replica of group) this.welcome(replica, position);
-      this.sockets.begin(group, version, group[0]!.filter);
-    } else if (this.file.begin(group, version, position)) {
+      this.sockets.begin(group, format.version, group[0]!.filter);
+    } else if (this.file.begin(group, format, position)) {
       for (const replica of group) this.welcome(replica, position);
     } else this.refuse(group);
   }

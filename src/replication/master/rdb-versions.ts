@@ -1,28 +1,114 @@
 /**
- * Which version of RDB replicas read. A higher one is refused unread, and most don't say who they are: only
- * Valkey and respd do. So the others get the oldest that holds all data, unless `rdb-version` knows better.
+ * Which RDB version a replica gets. It refuses one that is too new, and only Valkey and respd say what they read.
+ *
+ *     sent REPLCONF version    the newest that it reads
+ *     wants only the snapshot  the oldest that holds all data: it is a backup
+ *     anonymous                the oldest that holds all data, but streams raise it to 10 at most, which Redis 7.0
+ *                              reads. One that fails twice to load that is taken for Redis 6.2, and gets 9.
+ *
+ * `rdb-version` replaces the last two rules. Whatever a replica does not get is logged.
  */
 import { RDB_VERSION_MIN, RdbVersion } from '../../persistence/rdb/format.js';
-import type { Config } from '../../server/api/config.js';
+import {
+  forcedVersion,
+  streamLossText,
+  streamsVersion,
+} from '../../persistence/rdb/needed-version.js';
+import type { RdbSettingsParts } from '../../server/persistence/rdb-settings.js';
+import type { Replica } from './replica.js';
 
-/** @param version as REPLCONF was told it, '8.0.1'; '': it wasn't */
-function versionReadBy(version: string): number {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  if (major > 7 || (major === 7 && minor >= 2)) return RdbVersion.SetListpacks;
-  return major === 7 ? RdbVersion.Listpacks : RDB_VERSION_MIN;
+const ATTEMPTS = 2;
+/** Addresses whose attempts are remembered. */
+const REMEMBERED_MAX = 1000;
+
+/** The format of one snapshot. */
+export interface SyncFormat {
+  readonly version: number;
+  /** Whether it drops fields of streams. */
+  readonly isLossy: boolean;
 }
 
-/** Whether a replica has said who it is, and is too old for this version. */
-export function isTooOldFor(needed: number, { version }: { version: string }): boolean {
-  return version !== '' && versionReadBy(version) < needed;
-}
+export class RdbVersions {
+  /** By replica address: full syncs in a row at version 10 that were never acknowledged. */
+  private readonly failures = new Map<string, number>();
+  private readonly onTrial = new WeakSet<Replica>();
 
-/** The newest that all of these read. */
-export function rdbVersionFor(
-  replicas: readonly { version: string }[],
-  { values }: Config,
-): number {
-  const version = values['rdb-version'];
-  if (version !== 'auto') return Number(version);
-  return Math.min(...replicas.map((replica) => versionReadBy(replica.version)));
+  constructor(private readonly rdb: RdbSettingsParts) {}
+
+  /**
+   * Chooses the format for the first of these replicas. To be called at the cut.
+   * @returns also who shares it: not those who would lose data that they can read, or could not read it
+   */
+  choose(waiting: readonly Replica[]): { format: SyncFormat; group: Replica[] } {
+    const { databases } = this.rdb.keyspace;
+    const isAll = waiting[0]!.filter === undefined;
+    const forced = isAll ? forcedVersion(databases, this.rdb.functions()) : RDB_VERSION_MIN;
+    const mayLose = waiting.some(
+      (one) => Math.max(forced, this.readBy(one)) < RdbVersion.SetListpacks,
+    );
+    const needed = isAll && mayLose ? streamsVersion(databases) : RDB_VERSION_MIN;
+    const versionOf = (replica: Replica) =>
+      Math.max(forced, this.readBy(replica), Math.min(needed, this.triedOn(replica)));
+    const held = (replica: Replica) => Math.min(needed, versionOf(replica));
+    const group = waiting.filter((replica) => held(replica) === held(waiting[0]!));
+    const version = group.reduce((least, one) => Math.min(least, versionOf(one)), Infinity);
+    const format = { version, isLossy: version < needed };
+    for (const replica of group) this.note(replica, format, forced);
+    return { format, group };
+  }
+
+  /** Whether a replica may share a snapshot that was begun for others. */
+  suits(replica: Replica, { isLossy, version }: SyncFormat): boolean {
+    return !isLossy && version <= Math.max(this.readBy(replica), this.triedOn(replica));
+  }
+
+  /** The replica has disconnected. */
+  forget(replica: Replica): void {
+    const { failures } = this;
+    if (replica.hasAcknowledged) failures.delete(replica.name);
+    else if (this.onTrial.has(replica)) {
+      if (failures.size >= REMEMBERED_MAX) failures.clear();
+      failures.set(replica.name, (failures.get(replica.name) ?? 0) + 1);
+    }
+  }
+
+  private note(replica: Replica, { isLossy, version }: SyncFormat, forced: number): void {
+    const { capabilities, name } = replica;
+    const known = this.readBy(replica);
+    if (replica.version === '') {
+      if (version > Math.max(known, forced) && replica.acknowledges && !replica.rdbOnly)
+        this.onTrial.add(replica);
+    } else if (version > known && !capabilities.respd) {
+      this.rdb.log.warning(
+        `Replica ${name} (version ${replica.version}) will refuse the data, which need RDB version ` +
+          `${version}. It will ask again and again.`,
+      );
+    }
+    if (!isLossy) return;
+    const advice =
+      replica.version === '' ? ' If it is Redis 7.2 or newer, set rdb-version 11.' : '';
+    this.rdb.log.warning(
+      `Replica ${name} does not get all data. ${streamLossText(version)}.${advice}`,
+    );
+  }
+
+  /** The newest version that it is known to read. */
+  private readBy({ version }: Replica): number {
+    if (version === '') return this.configured ?? RDB_VERSION_MIN;
+    const [major = 0, minor = 0] = version.split('.').map(Number);
+    if (major > 7 || (major === 7 && minor >= 2)) return RdbVersion.SetListpacks;
+    return major === 7 ? RdbVersion.Listpacks : RDB_VERSION_MIN;
+  }
+
+  /** The newest version that it is sent for the sake of streams, without knowing whether it reads that. */
+  private triedOn({ acknowledges, name, rdbOnly, version }: Replica): number {
+    if (version !== '' || this.configured !== undefined) return RDB_VERSION_MIN;
+    if (rdbOnly || !acknowledges) return RdbVersion.SetListpacks;
+    return (this.failures.get(name) ?? 0) < ATTEMPTS ? RdbVersion.Listpacks : RDB_VERSION_MIN;
+  }
+
+  private get configured(): number | undefined {
+    const version = this.rdb.config.values['rdb-version'];
+    return version === 'auto' ? undefined : Number(version);
+  }
 }

@@ -76,6 +76,10 @@ export class Replica {
     return this.options.version;
   }
 
+  get hasAcknowledged(): boolean {
+    return this.ackedOffset >= 0;
+  }
+
   /** For the log. */
   get name(): string {
     const { port } = this.options;
@@ -211,7 +215,7 @@ export function newReplicaOptions(): ReplicaOptions {
   return {
     port: 0,
     address: '',
-    capabilities: { eof: false, psync2: false },
+    capabilities: { eof: false, psync2: false, respd: false },
     version: '',
     rdbOnly: false,
     filter: undefined,

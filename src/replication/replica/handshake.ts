@@ -6,6 +6,7 @@
  *     auth          AUTH [user] password        sent together   +OK, or the end
  *     port          REPLCONF listening-port …        │          +OK, or an old master's error
  *     address       REPLCONF ip-address …            │          the same
+ *     version       REPLCONF version … capa respd    │          the same: only Valkey and respd know it
  *     capabilities  REPLCONF capa eof capa psync2 ───┘          the same
  *     identity      CLUSTER MYID, in a cluster only             the master's node id; an error: ask the bus
  *     psync         PSYNC id offset                             +FULLRESYNC id offset | +CONTINUE [id]
@@ -52,8 +53,21 @@ export type HandshakeEnd =
   /** The replica that was to be the master won't. */
   | { readonly kind: 'rejected' };
 
-type Step = 'ping' | 'auth' | 'port' | 'address' | 'capabilities' | 'identity' | 'psync';
+type Step =
+  | 'ping'
+  | 'auth'
+  | 'port'
+  | 'address'
+  | 'version'
+  | 'capabilities'
+  | 'identity'
+  | 'psync';
 
+/**
+ * The newest Valkey whose RDB format respd reads. With a lower version, or none, Valkey 9 refuses to send hashes
+ * whose fields have a TTL.
+ */
+const READS_VALKEY = '9.0.0';
 const FAILED: HandshakeEnd = { kind: 'failed' };
 const REJECTED: HandshakeEnd = { kind: 'rejected' };
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;
@@ -91,10 +105,13 @@ export class Handshake {
         return undefined;
       case 'port':
         this.tellUnknown('listening-port', line);
-        this.step = this.facts.address === '' ? 'capabilities' : 'address';
+        this.step = this.facts.address === '' ? 'version' : 'address';
         return undefined;
       case 'address':
         this.tellUnknown('ip-address', line);
+        this.step = 'version';
+        return undefined;
+      case 'version':
         this.step = 'capabilities';
         return undefined;
       case 'capabilities':
@@ -207,6 +224,7 @@ function introduction({ address, password, port, user }: ReplicaFacts): Buffer[]
   }
   requests.push(encodeRequest('REPLCONF', 'listening-port', String(port)));
   if (address !== '') requests.push(encodeRequest('REPLCONF', 'ip-address', address));
+  requests.push(encodeRequest('REPLCONF', 'version', READS_VALKEY, 'capa', 'respd'));
   requests.push(encodeRequest('REPLCONF', 'capa', 'eof', 'capa', 'psync2'));
   return requests;
 }

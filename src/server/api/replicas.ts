@@ -15,8 +15,10 @@ export interface ReplicaOptions {
     eof: boolean;
     /** It knows that a history can go on under another id. */
     psync2: boolean;
+    /** It reads every RDB version, whatever `version` says. */
+    respd: boolean;
   };
-  /** '' if it doesn't say: only Valkey does. */
+  /** '' if it doesn't say: only Valkey and respd do. */
   version: string;
   /** It wants the snapshot, and not what comes after. */
   rdbOnly: boolean;

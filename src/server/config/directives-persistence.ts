@@ -32,7 +32,8 @@ export const snapshotDirectives = {
   'rdb-version': oneOf(['auto', '9', '10', '11', '12'], 'auto', {
     about:
       'Version of the format in which snapshots are written: 9 for Redis 5 and 6, 10 for 7.0, 11 for ' +
-      '7.2, 12 for 7.4. auto: the oldest from 10 on that has all that is to be saved.',
+      '7.2, 12 for 7.4. auto: the oldest from 10 on that has all that is to be saved. 9 and 10 drop fields ' +
+      'of streams, with a warning. Replicas that do not send their version get this one.',
   }),
   'sanitize-dump-payload': oneOf(['no', 'yes', 'clients'], 'no', {
     about:

@@ -3,14 +3,12 @@
  * rewrite in the background, and at once where there are hardly any keys: at the start.
  */
 import { basename } from 'node:path';
-import type { Keyspace } from '../../keyspace/keyspace.js';
 import { CommandFormat } from '../../persistence/aof/command-format.js';
 import type { BaseFormat } from '../../persistence/aof/manifest.js';
 import type { Disk } from '../../persistence/disk.js';
 import { SaveError, saveRdbFile } from '../../persistence/rdb/save-file.js';
 import type { SnapshotFormat } from '../../persistence/snapshot/format.js';
 import { systemErrorText } from '../../text/system-error.js';
-import type { Log } from '../api/log.js';
 import type { BaseJob, BaseOutcome, BaseWriter } from './aof-rewriter.js';
 import { type RdbSettingsParts, rdbFormat, rdbSettings } from './rdb-settings.js';
 import type { SnapshotEnd, Snapshots } from './snapshots.js';
@@ -21,8 +19,6 @@ const NOT_AS_COMMANDS =
 
 export interface AofBaseParts extends RdbSettingsParts {
   readonly disk: Disk;
-  readonly keyspace: Keyspace;
-  readonly log: Log;
   readonly snapshots: Snapshots;
 }
 

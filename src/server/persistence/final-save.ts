@@ -5,21 +5,17 @@
  * It is a snapshot like any other, but written in this process: its temporary file bears this process's
  * number, and there is nothing that a worker's start would be worth.
  */
-import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { SaveAnswer } from '../../persistence/snapshot/frames.js';
 import { SaveWorker } from '../../persistence/snapshot/save-worker.js';
 import type { SnapshotSink } from '../../persistence/snapshot/sink.js';
 import { Snapshot } from '../../persistence/snapshot/snapshot.js';
-import type { Log } from '../api/log.js';
 import { type RdbSettingsParts, rdbFormat } from './rdb-settings.js';
 import { saveErrorText } from './save-errors.js';
 
 export interface FinalSaveParts extends RdbSettingsParts {
   readonly disk: Disk;
-  readonly keyspace: Keyspace;
-  readonly log: Log;
   /** The file has been replaced. */
   onSaved(): void;
 }

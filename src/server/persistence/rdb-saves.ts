@@ -7,13 +7,10 @@
  * Source: what Redis 7.2 does in rdbSaveBackground, backgroundSaveDoneHandler and serverCron.
  */
 import { basename, join } from 'node:path';
-import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Disk } from '../../persistence/disk.js';
 import { SaveError, saveRdbFile } from '../../persistence/rdb/save-file.js';
-import { RdbFormat } from '../../persistence/snapshot/rdb-format.js';
-import type { Log } from '../api/log.js';
 import type { BackgroundSave } from '../api/persistence.js';
-import { type RdbSettingsParts, rdbFormat, rdbSettings } from './rdb-settings.js';
+import { type RdbSettingsParts, rdbFormat, rdbSettings, replicaRdb } from './rdb-settings.js';
 import { saveErrorText } from './save-errors.js';
 import { SIGUSR1, type SnapshotEnd, type Snapshots } from './snapshots.js';
 
@@ -23,8 +20,6 @@ const TEMPORARY = ['temp-', '.rdb'] as const;
 
 export interface RdbSavesParts extends RdbSettingsParts {
   readonly disk: Disk;
-  readonly keyspace: Keyspace;
-  readonly log: Log;
   readonly snapshots: Snapshots;
   /** Changes made so far by all commands. */
   dirty(): number;
@@ -117,12 +112,16 @@ export class RdbSaves {
   /**
    * Saves all keys as they are now, to be sent to replicas. Nothing else may be under way.
    * @param version of RDB: what they read
+   * @param isDump whether the file becomes dump.rdb; if not, it is no save, and the caller removes it
    * @param onEnd given the file's path; undefined: it could not be written
    * @returns whether it has begun
    */
-  saveForReplicas(version: number, onEnd: (path: string | undefined) => void): boolean {
-    const settings = { ...rdbSettings(this.parts, false), version };
-    return this.begin(new RdbFormat(settings), onEnd);
+  saveForReplicas(
+    version: number,
+    isDump: boolean,
+    onEnd: (path: string | undefined) => void,
+  ): boolean {
+    return this.begin(replicaRdb(this.parts, version), onEnd, isDump);
   }
 
   /** Ends the one under way, if there is one. */
@@ -162,6 +161,7 @@ export class RdbSaves {
   private begin(
     format = rdbFormat(this.parts, false),
     onEnd: (path: string | undefined) => void = () => {},
+    isDump = true,
   ): boolean {
     const { config, log, snapshots } = this.parts;
     const { values } = config;
@@ -175,10 +175,10 @@ export class RdbSaves {
         compresses: values.rdbcompression,
         directory: values.dir,
         temporary: TEMPORARY,
-        name: values.dbfilename,
+        ...(isDump ? { name: values.dbfilename } : { like: join(values.dir, values.dbfilename) }),
         syncs: values['rdb-save-incremental-fsync'],
         onEnd: (end) => {
-          this.ended(end, dirty);
+          if (isDump || end.kind !== 'saved') this.ended(end, dirty);
           onEnd(end.kind === 'saved' ? end.path : undefined);
         },
       },

@@ -1,11 +1,12 @@
 /** How all data come to replicas: the words on the wire, who shares a snapshot, and who leaves early. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { datasetDigest } from '../../../src/commands/server/debug-digest.js';
 import { HandlerRig } from '../../support/handler-rig.js';
+import { Opened } from '../../support/opened.js';
 import { readRdb } from '../../support/rdb-file.js';
 import { type SlowClient, SlowRig } from '../../support/slow-client.js';
 
@@ -13,6 +14,7 @@ const CAPABLE = 'REPLCONF capa eof capa psync2';
 const ASKS = 'PSYNC ? -1';
 const MARKED = /^\+FULLRESYNC ([0-9a-f]{40}) (\d+)\r\n\$EOF:([0-9a-f]{40})\r\n(REDIS.*?)\3/s;
 
+const opened = new Opened();
 let rig: SlowRig;
 afterEach(() => rig.close());
 
@@ -118,6 +120,63 @@ describe('a replica that can find the end of a snapshot', () => {
     await rig.ask(client, 'HEXPIRE hash 1000 FIELDS 1 field');
     expect(await versionFor('8.0.1')).toBe('REDIS0012');
     expect(logged('(version 8.0.1) will refuse the data')).toBe(1);
+  });
+
+  describe('with a stream whose counters need version 10 and whose consumer needs 11', () => {
+    const NEW = 'REPLCONF version 9.0.0 capa respd';
+    const fill = async (client: SlowClient) => {
+      for (let n = 1; n <= 6; n++) await rig.ask(client, `XADD x ${n}-1 f v`);
+      for (const line of ['XGROUP CREATE x g 0', 'XGROUP CREATECONSUMER x g c', 'XDEL x 2-1'])
+        await rig.ask(client, line);
+    };
+    const versionOf = async (replica: SlowClient) => {
+      await until(() => /REDIS\d{4}/.test(replica.text));
+      return Number(/REDIS(\d{4})/.exec(replica.text)![1]);
+    };
+
+    test('gets all that it reads, also beside an older replica, whose loss is logged', async () => {
+      await fill(setUp({ 'repl-diskless-sync-delay': 1 }));
+      const replicas = [await follow(CAPABLE), await follow(CAPABLE, NEW)];
+      for (let i = 0; i < 30; i++) await rig.advance(100);
+      expect([await versionOf(replicas[0]!), await versionOf(replicas[1]!)]).toEqual([10, 11]);
+      expect(logged('does not get all data')).toBe(1);
+    });
+
+    test('gets all as a backup', async () => {
+      await fill(setUp());
+      expect(await versionOf(await follow(CAPABLE, 'REPLCONF rdb-only 1'))).toBe(11);
+    });
+
+    test('gets version 9 after it has failed twice to load 10', async () => {
+      await fill(setUp());
+      for (const version of [10, 10, 9]) {
+        const replica = await follow(CAPABLE, 'REPLCONF listening-port 7');
+        expect(await versionOf(replica)).toBe(version);
+        replica.hangUp();
+        await rig.settle();
+      }
+      expect(logged('RDB version 9 cannot hold these fields of streams: entries-added')).toBe(1);
+    });
+
+    test('does not get an incomplete file by way of dump.rdb', async () => {
+      const dir = opened.folder();
+      const client = setUp({ dir, 'repl-diskless-sync': false });
+      await fill(client);
+      await rig.ask(client, 'SAVE');
+      const saved = readFileSync(join(dir, 'dump.rdb'));
+      const replica = await follow(CAPABLE);
+      await expect.poll(() => replica.text, { interval: 5 }).toContain('REDIS0010');
+      expect(readFileSync(join(dir, 'dump.rdb'))).toEqual(saved);
+      expect(readdirSync(dir)).toEqual(['dump.rdb']);
+    });
+
+    test('is not held to rdb-version, of which a save warns', async () => {
+      const client = setUp({ dir: opened.folder(), 'rdb-version': '9' });
+      await fill(client);
+      expect(await versionOf(await follow(CAPABLE, NEW))).toBe(11);
+      await rig.ask(client, 'SAVE');
+      expect(logged('set rdb-version auto')).toBe(1);
+    });
   });
 
   test('gets functions alone, or nothing, if it wants no more', async () => {

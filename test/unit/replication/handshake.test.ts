@@ -58,9 +58,13 @@ test('without a history of its own it asks for all data', () => {
   const handshake = begin();
   expect(sent).toEqual(['PING']);
   answer(handshake, '+PONG');
-  expect(sent.slice(1)).toEqual(['REPLCONF listening-port 6380', 'REPLCONF capa eof capa psync2']);
-  answer(handshake, '+OK', '+OK');
-  expect(sent.slice(3)).toEqual(['PSYNC ? -1']);
+  expect(sent.slice(1)).toEqual([
+    'REPLCONF listening-port 6380',
+    'REPLCONF version 9.0.0 capa respd',
+    'REPLCONF capa eof capa psync2',
+  ]);
+  answer(handshake, '+OK', '+OK', '+OK');
+  expect(sent.slice(4)).toEqual(['PSYNC ? -1']);
   expect(answer(handshake, '', '', `+FULLRESYNC ${ID} 42`)).toEqual({
     kind: 'full',
     from: { id: ID, offset: 42 },
@@ -69,21 +73,27 @@ test('without a history of its own it asks for all data', () => {
 
 test('with one it asks for the rest', () => {
   const handshake = begin({ position: { id: ID, offset: 41 } });
-  answer(handshake, '+PONG', '+OK', '+OK');
+  answer(handshake, '+PONG', '+OK', '+OK', '+OK');
   expect(sent.at(-1)).toBe(`PSYNC ${ID} 42`);
   expect(answer(handshake, `+CONTINUE ${OTHER_ID}`)).toEqual({ kind: 'partial', id: OTHER_ID });
 });
 
 test('an old master does not name the history', () => {
   const handshake = begin({ position: { id: ID, offset: 0 } });
-  expect(answer(handshake, '+PONG', '+OK', '+OK', '+CONTINUE')).toEqual({
+  expect(answer(handshake, '+PONG', '+OK', '+OK', '+OK', '+CONTINUE')).toEqual({
     kind: 'partial',
     id: undefined,
   });
 });
 
 test('a planned failover is announced', () => {
-  answer(begin({ position: { id: ID, offset: 9 }, isFailover: true }), '+PONG', '+OK', '+OK');
+  answer(
+    begin({ position: { id: ID, offset: 9 }, isFailover: true }),
+    '+PONG',
+    '+OK',
+    '+OK',
+    '+OK',
+  );
   expect(sent.at(-1)).toBe(`PSYNC ${ID} 10 FAILOVER`);
 });
 
@@ -95,15 +105,16 @@ test('logs in, with any bytes as a password, and gives its address if it has one
     'AUTH ann \x00\xff',
     'REPLCONF listening-port 6380',
     'REPLCONF ip-address 10.1.2.3',
+    'REPLCONF version 9.0.0 capa respd',
     'REPLCONF capa eof capa psync2',
   ]);
-  answer(handshake, '+OK', '+OK', '+OK', '+OK');
+  answer(handshake, '+OK', '+OK', '+OK', '+OK', '+OK');
   expect(sent.at(-1)).toBe('PSYNC ? -1');
 });
 
 test('a master need not understand what it is told', () => {
   const handshake = begin({ address: '10.1.2.3' });
-  answer(handshake, '+PONG', '-ERR one', '-ERR two', '-ERR three');
+  answer(handshake, '+PONG', '-ERR one', '-ERR two', '-ERR version', '-ERR three');
   expect(sent.at(-1)).toBe('PSYNC ? -1');
   expect(logged).toContain('(Non critical) Master does not understand REPLCONF capa: -ERR three');
 });
@@ -112,11 +123,11 @@ describe('is over with', () => {
   test.each([
     ['another error to PING', ['-LOADING Redis is loading the dataset in memory']],
     ['rubbish to PING', ['HTTP/1.1 400 Bad Request']],
-    ['rubbish to PSYNC', ['+PONG', '+OK', '+OK', '+CONTINUED']],
-    ['a continuation that nobody has asked for', ['+PONG', '+OK', '+OK', `+CONTINUE ${ID}`]],
-    ['half an id', ['+PONG', '+OK', '+OK', '+FULLRESYNC abc 12']],
-    ['a master without its own master', ['+PONG', '+OK', '+OK', "-NOMASTERLINK Can't SYNC"]],
-    ['a master that loads', ['+PONG', '+OK', '+OK', '-LOADING Redis is loading']],
+    ['rubbish to PSYNC', ['+PONG', '+OK', '+OK', '+OK', '+CONTINUED']],
+    ['a continuation that nobody has asked for', ['+PONG', '+OK', '+OK', '+OK', `+CONTINUE ${ID}`]],
+    ['half an id', ['+PONG', '+OK', '+OK', '+OK', '+FULLRESYNC abc 12']],
+    ['a master without its own master', ['+PONG', '+OK', '+OK', '+OK', "-NOMASTERLINK Can't SYNC"]],
+    ['a master that loads', ['+PONG', '+OK', '+OK', '+OK', '-LOADING Redis is loading']],
   ])('%s', (_what, lines) => {
     expect(answer(begin(), ...lines)).toEqual({ kind: 'failed' });
     expect(sent).not.toContain('SYNC');
@@ -131,7 +142,7 @@ describe('is over with', () => {
 
 test('where there is no PSYNC, there may be SYNC', () => {
   const handshake = begin();
-  const end = answer(handshake, '+PONG', '+OK', '+OK', "-ERR unknown command 'PSYNC'");
+  const end = answer(handshake, '+PONG', '+OK', '+OK', '+OK', "-ERR unknown command 'PSYNC'");
   expect(end).toEqual({ kind: 'full', from: undefined });
   expect(sent.at(-1)).toBe('SYNC');
 });

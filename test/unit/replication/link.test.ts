@@ -123,7 +123,7 @@ test('goes from state to state until the data are there', async () => {
   expect(link.state).toBe('connecting');
   await master.accept();
   expect(link.state).toBe('handshake');
-  await master.say('+PONG\r\n', '+OK\r\n+OK\r\n', '\n', `+FULLRESYNC ${ID} 42\r\n`);
+  await master.say('+PONG\r\n', '+OK\r\n+OK\r\n+OK\r\n', '\n', `+FULLRESYNC ${ID} 42\r\n`);
   expect(link.state).toBe('sync');
   await master.say('\n\n', `$EOF:${MARK}\r\n${SNAPSHOT}`, MARK);
   expect(link.state).toBe('connected');
@@ -132,7 +132,7 @@ test('goes from state to state until the data are there', async () => {
 });
 
 test('it does not matter how the bytes come in pieces', async () => {
-  const answers = `+PONG\r\n+OK\r\n+OK\r\n\n+FULLRESYNC ${ID} 42\r\n\n$${SNAPSHOT.length}\r\n${SNAPSHOT}*1`;
+  const answers = `+PONG\r\n+OK\r\n+OK\r\n+OK\r\n\n+FULLRESYNC ${ID} 42\r\n\n$${SNAPSHOT.length}\r\n${SNAPSHOT}*1`;
   for (let at = 1; at < answers.length; at++) {
     link.follow({ host: 'm', port: 6379 });
     await master.accept();
@@ -175,7 +175,7 @@ test('a connection that was in use is replaced at once', async () => {
 });
 
 describe('tries again within a second when the master', () => {
-  const begun = `+PONG\r\n+OK\r\n+OK\r\n`;
+  const begun = `+PONG\r\n+OK\r\n+OK\r\n+OK\r\n`;
   test.each([
     ['is not there', undefined],
     ['hangs up at once', ''],

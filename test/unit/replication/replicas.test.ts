@@ -46,7 +46,7 @@ describe('REPLCONF', () => {
     expect(rig.server.replication.replicas.optionsOf(one!)).toEqual({
       port: 1,
       address: 'here',
-      capabilities: { eof: true, psync2: false },
+      capabilities: { eof: true, psync2: false, respd: false },
       version: '8.0.1',
       rdbOnly: true,
       filter: 'functions',

@@ -32,7 +32,9 @@ function conversation(): Buffer {
     keyspace.databases[i % 3]!.addString(name, 0, name.length, 0, name, 0, name.length);
   }
   return Buffer.concat([
-    Buffer.from(`+PONG\r\n+OK\r\n+OK\r\n+FULLRESYNC ${'a'.repeat(40)} 7\r\n$EOF:${MARK}\r\n`),
+    Buffer.from(
+      `+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+FULLRESYNC ${'a'.repeat(40)} 7\r\n$EOF:${MARK}\r\n`,
+    ),
     writeRdb(keyspace, { compresses: false }),
     Buffer.from(`${MARK}*1\r\n$4\r\nping\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n`),
   ]);

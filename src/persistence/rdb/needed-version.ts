@@ -1,0 +1,70 @@
+/**
+ * The oldest RDB version that holds the data.
+ *
+ * Most new content has no form in an older version, and forces the version up. Streams have a form in every
+ * version, but an older one drops fields, which the loader then estimates: version 9 has no counters, and 10 no
+ * active-time of consumers. The caller decides whether to accept that.
+ */
+import type { Database } from '../../keyspace/database.js';
+import type { OwnedObject } from '../../keyspace/object-table.js';
+import { entriesUpTo } from '../../keyspace/stream/lag.js';
+import { Stream } from '../../keyspace/stream/stream.js';
+import { RDB_VERSION_MIN, RdbVersion } from './format.js';
+
+/** The oldest version that has a form for every key and function. */
+export function forcedVersion(
+  databases: readonly Database[],
+  functions: readonly Uint8Array[],
+): number {
+  let hasIdempotency = false;
+  for (const { objects } of databases.filter((db) => db.hasNeededRedis8)) {
+    for (let id = 0; id < objects.top; id++) {
+      const object = objects.get(id) as OwnedObject | undefined;
+      if (!object?.needsRedis8) continue;
+      if (!(object instanceof Stream) || object.hasReleased) return RdbVersion.Arrays;
+      hasIdempotency = true;
+    }
+  }
+  if (hasIdempotency) return RdbVersion.Idempotency;
+  if (databases.some((db) => db.fieldExpires.size > 0)) return RdbVersion.FieldExpiry;
+  return functions.length > 0 ? RdbVersion.Listpacks : RDB_VERSION_MIN;
+}
+
+/** The oldest version, 9 to 11, that drops no field of any stream. */
+export function streamsVersion(databases: readonly Database[]): number {
+  let version: number = RDB_VERSION_MIN;
+  for (const { objects } of databases.filter((db) => db.hasHadStreams)) {
+    for (let id = 0; id < objects.top; id++) {
+      const object = objects.get(id);
+      if (!(object instanceof Stream)) continue;
+      if (hasOwnActiveTimes(object)) return RdbVersion.SetListpacks;
+      if (hasOwnCounters(object)) version = RdbVersion.Listpacks;
+    }
+  }
+  return version;
+}
+
+/** For the log: what streams lose in a version below `streamsVersion`. */
+export function streamLossText(version: number): string {
+  const counters = 'entries-added, max-deleted-entry-id, entries-read of groups and ';
+  const fields = `${version < RdbVersion.Listpacks ? counters : ''}active-time of consumers`;
+  return `RDB version ${version} cannot hold these fields of streams: ${fields}`;
+}
+
+/** Whether some consumer was last active at another time than it was last seen. */
+export function hasOwnActiveTimes({ groups }: Stream): boolean {
+  for (const group of groups?.inAnyOrder() ?? []) {
+    for (const consumer of group.consumers.inAnyOrder()) {
+      if (consumer.activeTime !== consumer.seenTime) return true;
+    }
+  }
+  return false;
+}
+
+/** Whether a counter differs from the loader's estimate. */
+function hasOwnCounters(stream: Stream): boolean {
+  if (stream.entriesAdded !== stream.length || !stream.maxDeletedId.isZero) return true;
+  for (const group of stream.groups?.inAnyOrder() ?? [])
+    if (group.entriesRead !== entriesUpTo(stream, group.lastId)) return true;
+  return false;
+}
