@@ -39,11 +39,9 @@ export function add(call: Call): void {
   if (
     store(call, 1, series, time, value, policy) &&
     call.propagating &&
-    (e === 0 || args.is(2, '*'))
-  ) {
-    const option = policy === undefined ? [] : ['ON_DUPLICATE', policy];
-    call.propagateAs('TS.ADD', series.name, `${time}`, args.text(3), ...option);
-  }
+    (e === 0 || args.is(2, '*') || usesDefaultPolicy(series))
+  )
+    propagateSample(call, series, time, args.text(3), policy);
   call.notify(1, EventClass.Module, 'ts.add');
 }
 
@@ -58,16 +56,42 @@ export function addMany(call: Call): void {
       const time = parseTime(call, i + 1);
       const series = seriesAt(call.db, call.write(i));
       if (series === undefined) throw NO_SERIES;
-      if (store(call, i, series, time, value, undefined) && call.propagating)
-        stored.push(series.name, `${time}`, args.text(i + 2));
+      if (!store(call, i, series, time, value, undefined) || !call.propagating) continue;
+      if (usesDefaultPolicy(series)) {
+        propagateSamples(call, stored.splice(0));
+        propagateSample(call, series, time, args.text(i + 2), undefined);
+      } else stored.push(series.name, `${time}`, args.text(i + 2));
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
       reply.error(error);
     }
   }
-  for (let i = 0; i < stored.length; i += PROPAGATED_AT_ONCE)
-    call.propagateAs('TS.MADD', ...stored.slice(i, i + PROPAGATED_AT_ONCE));
+  propagateSamples(call, stored);
   for (let i = 1; i < args.count; i += 3) call.notify(i, EventClass.Module, 'ts.add');
+}
+
+/** Only series from older RedisTimeSeries dumps have no policy. A replica's default may be another. */
+function usesDefaultPolicy({ timeline }: Series): boolean {
+  return timeline.settings.duplicatePolicy === undefined;
+}
+
+function propagateSample(
+  call: Call,
+  series: Series,
+  time: number,
+  value: string,
+  asked: DuplicatePolicy | undefined,
+): void {
+  const { values } = call.server.config;
+  const policy = asked ?? (usesDefaultPolicy(series) ? values['ts-duplicate-policy'] : undefined);
+  const option = policy === undefined ? [] : ['ON_DUPLICATE', policy];
+  call.propagateAs('TS.ADD', series.name, `${time}`, value, ...option);
+}
+
+/** @param samples key, timestamp and value of each */
+function propagateSamples(call: Call, samples: readonly string[]): void {
+  for (let i = 0; i < samples.length; i += PROPAGATED_AT_ONCE)
+    call.propagateAs('TS.MADD', ...samples.slice(i, i + PROPAGATED_AT_ONCE));
 }
 
 export function increment(call: Call, sign: 1 | -1): void {

@@ -120,14 +120,18 @@ function merge(call: Call): void {
   valueChanged(call, 1, result);
 }
 
-/** What a replayed MERGE or QUANTILE (see `add`) compresses stays so. That changes nothing of the saved form. */
+/** Compresses a digest for good. That changes nothing of the saved form. */
 function compressed(call: Call, digest: TDigest): Centroids {
-  const nodes = digest.read();
-  if (isReplayed(call)) {
-    digest.become(nodes);
-    call.db.settle(digest);
-  }
-  return nodes;
+  digest.become(digest.read());
+  call.db.settle(digest);
+  return digest.nodes;
+}
+
+/** A replayed QUANTILE marks where the master has compressed (see `add`), and is propagated further. */
+function nodesForQuantiles(call: Call, digest: TDigest): Centroids {
+  if (!isReplayed(call) || digest.nodes.unmerged === 0) return digest.read();
+  call.dirty++;
+  return compressed(call, digest);
 }
 
 /** Answers each number behind the key. */
@@ -150,7 +154,9 @@ function quantiles(call: Call): void {
     if (q < 0 || q > 1) throw error('quantile should be in [0,1]');
     return q;
   };
-  answerEach(call, parse, (digest, q) => call.reply.double(quantile(compressed(call, digest), q)));
+  answerEach(call, parse, (digest, q) =>
+    call.reply.double(quantile(nodesForQuantiles(call, digest), q)),
+  );
 }
 
 function shares(call: Call): void {

@@ -14,6 +14,7 @@ import type { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { isObeyed } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import type { Message } from './idempotent.js';
@@ -28,7 +29,6 @@ import {
 } from './idempotent.js';
 import { parseNewId } from './ids.js';
 import { writeStream } from './lookup.js';
-import { mustObey } from './propagate.js';
 import { POLICY_ARG } from './references.js';
 import { replyId } from './reply.js';
 import { TRIM_ARGS, TrimOptions } from './trim-options.js';
@@ -121,7 +121,7 @@ export const xadd: CommandSpec = {
       }
     }
     const source = idAt < args.count ? parseSource(args, idAt) : FROM_CLOCK;
-    if (idmpAt !== 0 && source !== FROM_CLOCK && !mustObey(call)) throw IDMP_WITH_ID;
+    if (idmpAt !== 0 && source !== FROM_CLOCK && !isObeyed(call.client)) throw IDMP_WITH_ID;
     trim?.checkStrategy();
     trim?.checkLimit();
     const first = idAt + 1;

@@ -3,9 +3,9 @@ import { type Counter, counter } from '../../keyspace/stream/counter.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { isObeyed } from '../../server/api/client.js';
 import { untilNul } from '../../text/c-string.js';
 import { parseId, tryId } from './ids.js';
-import { mustObey } from './propagate.js';
 
 const BAD_MIN_IDLE = new ReplyError('ERR Invalid min-idle-time argument for XCLAIM');
 const BAD_IDLE = new ReplyError('ERR Invalid IDLE option argument for XCLAIM');
@@ -59,7 +59,7 @@ export function parseClaimOptions(call: Call): ClaimOptions {
       deliveredMs = now - idleMs;
     } else if (more && args.is(i, 'TIME')) {
       deliveredMs = args.int(++i, BAD_TIME);
-      isReplayed = mustObey(call);
+      isReplayed = isObeyed(call.client);
     } else if (more && args.is(i, 'RETRYCOUNT')) {
       const count = counter(args.int64(++i, BAD_RETRY_COUNT));
       retryCount = count < 0 ? undefined : count;

@@ -19,13 +19,13 @@ import type { Args } from '../../resp/args.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { isObeyed } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import type { ArgSpec } from '../../server/api/declaration.js';
 import { oneKey } from '../key-specs.js';
 import { contentName } from './content-name.js';
 import { parseId } from './ids.js';
 import { writeStream } from './lookup.js';
-import { mustObey } from './propagate.js';
 import { replyId } from './reply.js';
 
 const TWICE = new ReplyError('ERR syntax error, IDMP/IDMPAUTO specified multiple times');
@@ -86,7 +86,9 @@ export function answerRepeat(call: Call, stream: Stream | undefined, message: Me
   const { producer, name } = message;
   if (stream?.idempotency === undefined) return false;
   // Redis propagates `*` for repeats alone, which they stay however late the log is read.
-  const id = mustObey(call) ? stream.lastId : stream.idempotency.find(producer, name, call.now);
+  const id = isObeyed(call.client)
+    ? stream.lastId
+    : stream.idempotency.find(producer, name, call.now);
   if (id === undefined) return false;
   stream.idempotency.duplicates++;
   replyId(call.reply, id);
@@ -220,12 +222,12 @@ export const xidmprecord: CommandSpec = {
     if (stream === undefined) throw NO_SUCH_KEY;
     const known = stream.idempotency?.producers.get(producer)?.get(name);
     const isKnown = known?.compare(id) === 0;
-    if (!mustObey(call)) {
+    if (!isObeyed(call.client)) {
       if (!hasEntry(stream, id)) throw NO_ENTRY;
       if (known !== undefined && !isKnown) throw OTHER_ENTRY;
     }
     call.reply.ok();
-    if (isKnown && !mustObey(call)) return;
+    if (isKnown && !isObeyed(call.client)) return;
     call.dirty++;
     if (isKnown) {
       stream.idempotency!.duplicates++;

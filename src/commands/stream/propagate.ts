@@ -18,15 +18,9 @@ import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import type { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Call } from '../../server/api/call.js';
-import { isObeyed } from '../../server/api/client.js';
 
 /** A poll that delivers nothing is propagated at most this often, so that idle consumers cause few writes. */
 const POLL_PROPAGATION_MS = 60_000;
-
-/** Whether the command was propagated to here: by a master, through the log, or with a slot that moves. */
-export function mustObey(call: Call): boolean {
-  return isObeyed(call.client);
-}
 
 /** Has nothing propagated but what `propagateAs` is given. */
 export function propagateOnlyEffects(call: Call): void {

@@ -5,9 +5,9 @@ import type { StreamId } from '../../keyspace/stream/stream-id.js';
 import { trimStream } from '../../keyspace/stream/trim.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { isObeyed } from '../../server/api/client.js';
 import type { ArgSpec } from '../../server/api/command.js';
 import { parseId } from './ids.js';
-import { mustObey } from './propagate.js';
 import type { Policy } from './references.js';
 import { policyAt, trimByPolicy } from './references.js';
 
@@ -108,7 +108,7 @@ export class TrimOptions {
 
   /** Refuses a LIMIT of an exact trim, except from those that must be obeyed. */
   checkLimit(): void {
-    if (this.hasLimit && !this.isApproximate && !mustObey(this.call)) throw LIMIT_OF_EXACT;
+    if (this.hasLimit && !this.isApproximate && !isObeyed(this.call.client)) throw LIMIT_OF_EXACT;
   }
 
   private takePolicy(i: number): number {
@@ -130,7 +130,7 @@ export class TrimOptions {
   }
 
   private effectiveLimit(): number {
-    if (mustObey(this.call) || !this.isApproximate) return 0;
+    if (isObeyed(this.call.client) || !this.isApproximate) return 0;
     if (this.hasLimit) return this.limit;
     const limit = DEFAULT_LIMIT_NODES * this.call.keyspace.limits.streamNodeMaxEntries;
     return limit <= 0 ? DEFAULT_LIMIT : Math.min(limit, DEFAULT_LIMIT_MAX);

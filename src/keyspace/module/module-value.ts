@@ -69,6 +69,17 @@ export abstract class ModuleValue implements PlacedValue<Database> {
     return this.save(out);
   }
 
+  /**
+   * State that later writes depend on, and that the module's format has no room for. RDB files carry it in an AUX
+   * field before the key, which other servers ignore.
+   */
+  extraState(): Uint8Array | undefined {
+    return undefined;
+  }
+
+  /** Called after loading. State that does not fit the value is ignored: a tool may have removed its key. */
+  restoreExtraState(_state: Buffer): void {}
+
   /** Other keys that a write to this one changes, or whose writes change it. Names are latin1. */
   linkedKeys(_db: Database): string[] {
     return [];

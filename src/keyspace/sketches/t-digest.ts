@@ -3,7 +3,11 @@
  *
  * In Redis, reading or saving compresses the nodes, and that changes later results a little. Here it makes a
  * compressed `view` and leaves `nodes` alone. The next write goes on from the view, and can tell replicas so.
+ *
+ * RedisBloom's format holds only compressed nodes. The uncompressed ones are saved as extra state, so that a copy
+ * that was loaded from a snapshot reacts to the replication stream or the AOF exactly as the original does.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { type ModuleLoad, ModuleValue, type ModuleWriter } from '../module/module-value.js';
 import { Centroids } from './centroids.js';
 import { isCount, OBJECT_BYTES, sumOf } from './sizes.js';
@@ -52,6 +56,34 @@ export class TDigest extends ModuleValue {
 
   override digest(out: ModuleWriter): Generator<void> {
     return saveNodes(this.nodes.compressed(), out);
+  }
+
+  /** Doubles: merged nodes, compressions, all means, all weights. */
+  override extraState(): Uint8Array | undefined {
+    const { compressions, means, merged, unmerged, weights } = this.nodes;
+    if (unmerged === 0) return undefined;
+    return new Uint8Array(new Float64Array([merged, compressions].concat(means, weights)).buffer);
+  }
+
+  override restoreExtraState(state: Buffer): void {
+    if (state.length % 16 !== 0) return;
+    const numbers = new Float64Array(new Uint8Array(state).buffer);
+    const saved = this.nodes;
+    const nodes = saved.copy();
+    const count = numbers.length / 2 - 1;
+    [nodes.merged = 0, nodes.compressions = 0] = numbers;
+    nodes.means = Array.from(numbers.subarray(2, 2 + count));
+    nodes.weights = Array.from(numbers.subarray(2 + count));
+    nodes.mergedWeight = sumOf(nodes.weights.slice(0, nodes.merged), Number);
+    const isSound =
+      count < nodes.capacity &&
+      isCount(nodes.merged, 0, count - 1) &&
+      nodes.weights.every((weight) => isCount(weight, 1)) &&
+      nodes.means.every(Number.isFinite) &&
+      isDeepStrictEqual(nodes.compressed(), saved);
+    if (!isSound) return;
+    this.nodes = nodes;
+    this.view = saved;
   }
 }
 

@@ -42,7 +42,14 @@ import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { writeArray } from './array-value.js';
 import type { ChunkWriter } from './chunk-writer.js';
-import { NodeContainer, RDB_VERSION_MIN, RdbOpcode, RdbType, RdbVersion } from './format.js';
+import {
+  EXTRA_STATE_AUX,
+  NodeContainer,
+  RDB_VERSION_MIN,
+  RdbOpcode,
+  RdbType,
+  RdbVersion,
+} from './format.js';
 import { PartWriter } from './module-parts.js';
 import { hasOwnActiveTimes } from './needed-version.js';
 import {
@@ -115,6 +122,7 @@ export class EntryEncoder {
   /** Begins with an entry; the one before must be done. */
   begin(db: Database, e: number): void {
     const { out } = this;
+    if (db.kind(e) === Kind.Module) this.writeExtraState(db.objectOf(e) as ModuleValue);
     if (db.isVolatile(e)) {
       const at = db.expiry(e);
       out.byte(RdbOpcode.ExpireTimeMs);
@@ -151,6 +159,15 @@ export class EntryEncoder {
   finish(): void {
     // A value may also yield for time, as a JSON document does.
     while (!this.step(ALL));
+  }
+
+  private writeExtraState(value: ModuleValue): void {
+    const state = value.extraState();
+    if (state === undefined) return;
+    const { out } = this;
+    out.byte(RdbOpcode.Aux);
+    out.text(EXTRA_STATE_AUX);
+    out.string(state, 0, state.length);
   }
 
   private writeUsage(db: Database, e: number): void {

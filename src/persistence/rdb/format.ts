@@ -73,6 +73,9 @@ export const RdbOpcode = {
   Eof: 255,
 } as const;
 
+/** The AUX field that holds `ModuleValue.extraState` of the next key. */
+export const EXTRA_STATE_AUX = 'respd-value-state';
+
 /** How a string that has no length of its own is kept. */
 export const RdbString = { Int8: 0, Int16: 1, Int32: 2, Lzf: 3 } as const;
 

@@ -19,10 +19,12 @@ import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { LooseValue } from '../../keyspace/loose-value.js';
+import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { BATCHED_MAX_BYTES, EntryBatch, FRESH_CLOCK } from './entry-batch.js';
 import { RdbFault, SHORT } from './fault.js';
 import {
+  EXTRA_STATE_AUX,
   ModuleOpcode,
   moduleName,
   NO_EXPIRY,
@@ -112,6 +114,7 @@ export class RdbReader extends ItemReader {
   private hasExpiry = false;
   private idle = DOUBLE_FIELD;
   private uses = NONE;
+  private extraState: Buffer | undefined = undefined;
 
   constructor(private readonly options: RdbReaderOptions) {
     super(new RdbInput(options.totalBytes, options.checksSum ?? true));
@@ -279,10 +282,10 @@ export class RdbReader extends ItemReader {
     const { first, second } = this.context;
     this.input.string(first);
     this.input.string(second);
-    this.options.onNote?.(
-      Buffer.from(first.view()).toString('latin1'),
-      Buffer.from(second.view()).toString('latin1'),
-    );
+    const name = Buffer.from(first.view()).toString('latin1');
+    const value = Buffer.from(second.view());
+    if (name === EXTRA_STATE_AUX) this.extraState = value;
+    else this.options.onNote?.(name, value.toString('latin1'));
   }
 
   private readFunctions(): void {
@@ -341,7 +344,11 @@ export class RdbReader extends ItemReader {
 
   /** Gives the value that was read to its key. */
   private store(): void {
-    const { db, options, value } = this;
+    const { db, extraState, options, value } = this;
+    if (extraState !== undefined) {
+      if (value.kind === Kind.Module) (value.object as ModuleValue).restoreExtraState(extraState);
+      this.extraState = undefined;
+    }
     if (value.kind === Kind.None) {
       this.empty++;
       options.onEmpty?.(Buffer.from(this.key.view()));

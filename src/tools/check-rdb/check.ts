@@ -21,6 +21,7 @@ import { Keyspace } from '../../keyspace/keyspace.js';
 import { LooseValue } from '../../keyspace/loose-value.js';
 import { RdbFault } from '../../persistence/rdb/fault.js';
 import {
+  EXTRA_STATE_AUX,
   ModuleOpcode,
   moduleName,
   NO_EXPIRY,
@@ -278,6 +279,7 @@ export class RdbCheck extends ItemReader {
     this.input.string(first);
     this.input.string(second);
     const name = latin1(first);
+    if (name === EXTRA_STATE_AUX) return;
     const value = latin1(second);
     this.info(`AUX FIELD ${untilNul(name)} = '${untilNul(value)}'`);
     this.options.onNote?.(name, value);
