@@ -2,6 +2,7 @@
 import type { Client } from '../server/api/client.js';
 import { ipOf } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
+import { NodeFlag } from './bus/packet.js';
 import { type NodeFacts, nodeFacts } from './node-line.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterView } from './state/view.js';
@@ -28,6 +29,17 @@ export function endpointOf({ hostname, ip }: NodeFacts, { values }: Config): str
     default:
       return undefined;
   }
+}
+
+/**
+ * Whether clients would be sent to an IP address that is no longer the node's. This node may have taken it over
+ * itself, and would then redirect them in a loop.
+ */
+export function isAddressLost(node: ClusterNode, view: ClusterView, { values }: Config): boolean {
+  if (values['cluster-preferred-endpoint-type'] !== 'ip') return false;
+  const own = nodeFacts(view, view.myself);
+  const isOwn = node.ip === own.ip && node.port === own.port && node.busPort === own.busPort;
+  return isOwn || node.is(NodeFlag.NoAddress);
 }
 
 /** The port of the kind that the client uses. */

@@ -57,13 +57,16 @@ export class Explainer {
   }
 
   private *ofSlots(): Generator<string> {
-    const { facts, myself, slots } = this.view;
+    const { disputed, facts, myself, slots } = this.view;
     const all = toSlots([{ from: 0, to: SLOT_COUNT - 1 }]);
     const free = all.filter((slot) => slots.owners[slot] === undefined);
     if (free.length > 0) {
       yield `Nobody serves ${named(free)}. Send CLUSTER ADDSLOTSRANGE to a master, or run ${FIX}.`;
     }
     if (!myself.isMaster) return;
+    if (disputed.length > 0) {
+      yield `This node does not serve ${named(toSlots(disputed))}: another master claims the same under the same epoch, and this node can't save a new one. Repair its disk, or send CLUSTER BUMPEPOCH to the other master.`;
+    }
     for (const [way, open] of [
       ['to', slots.migrating],
       ['from', slots.importing],

@@ -7,7 +7,7 @@ import type { PausesApi } from '../server/api/pauses.js';
 import { Served, type SlotRoutes } from '../server/api/slot-routes.js';
 import type { Config } from '../server/config/config.js';
 import { SlotRouter } from '../server/execution/slot-router.js';
-import { endpointOf, factsFor, portFor } from './endpoints.js';
+import { endpointOf, factsFor, isAddressLost, portFor } from './endpoints.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import { MIN_PATIENCE_MS } from './state/cluster-state.js';
 import type { ClusterView } from './state/view.js';
@@ -46,6 +46,7 @@ export class Routes implements SlotRoutes {
     const who = master === myself ? Served.All : Served.Readers;
     for (let slot = 0; slot < SLOT_COUNT; slot++) if (owners[slot] === master) served[slot] = who;
     for (const slot of slots.migrating.keys()) served[slot] = Served.Nobody;
+    for (const { from, to } of view.disputed) served.fill(Served.Nobody, from, to + 1);
     for (const hold of this.held.values())
       for (const slot of hold.slots) served[slot] = Served.Nobody;
   }
@@ -84,7 +85,7 @@ export class Routes implements SlotRoutes {
   }
 
   hasOwner(slot: number): boolean {
-    return this.view.slots.owners[slot] !== undefined;
+    return this.view.slots.owners[slot] !== undefined && !this.view.isDisputed(slot);
   }
 
   isMine(slot: number): boolean {
@@ -104,8 +105,9 @@ export class Routes implements SlotRoutes {
     return this.view.myself.isMaster && this.view.slots.importing.has(slot);
   }
 
-  ownerAddress(slot: number, client: Client): string {
-    return this.addressOf(this.view.slots.owners[slot]!, client);
+  ownerAddress(slot: number, client: Client): string | undefined {
+    const owner = this.view.slots.owners[slot]!;
+    return isAddressLost(owner, this.view, this.config) ? undefined : this.addressOf(owner, client);
   }
 
   targetAddress(slot: number, client: Client): string {

@@ -93,3 +93,23 @@ test('with tls-cluster the bus wants a certificate, and clients are told ports o
   const [error] = await once(connectTls({ ...tls, port: a.busPort }).resume(), 'error');
   expect(error.message).toContain('certificate required');
 });
+
+test('a master that can not save the epoch that would break a tie stops serving the slot', async () => {
+  const dirs = [opened.folder(), opened.folder()];
+  const start = (i: number, slots: string) => {
+    const line = `${'ab'[i]!.repeat(40)} :0@0 myself,master - 0 0 1 connected ${slots}`;
+    writeFileSync(join(dirs[i]!, 'nodes.conf'), `${line}\nvars currentEpoch 1 lastVoteEpoch 0\n`);
+    return nodes.start({ dir: dirs[i], 'cluster-node-timeout': 10_000 });
+  };
+  const a = await start(0, '0-5061');
+  const b = await start(1, '5061-16383');
+  mkdirSync(join(dirs[0]!, 'nodes.conf.tmp'));
+  await a.ask(`CLUSTER MEET 127.0.0.1 ${b.server.port} ${b.busPort}`);
+  await nodes.untilUp();
+  expect(await a.ask('SET bar 1')).toBe('-CLUSTERDOWN Hash slot not served');
+  expect(await a.text('CLUSTER EXPLAIN')).toContain('does not serve slot 5061');
+  expect([await a.ask('SET b 1'), await b.ask('SET bar 2')]).toEqual(['+OK', '+OK']);
+  await nodes.until(a, 'GET bar', `MOVED 5061 ${b.address}`);
+  const updates = /update_sent:(\d+)/.exec(await b.text('CLUSTER INFO'))![1];
+  expect(Number(updates)).toBeLessThan(100);
+});

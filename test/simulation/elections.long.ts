@@ -30,14 +30,22 @@ describeScenario(clusterStates, 5000);
 describeScenario(clusterServers, 20);
 describeScenario(sentinels, 5000);
 
+/** A seed's faults depend on the list of kinds. These seeds were found with the shorter one. */
+const olderStates: typeof clusterStates = {
+  ...clusterStates,
+  faultKinds: clusterStates.faultKinds.filter((kind) => !['fill', 'reuse', 'tie'].includes(kind)),
+};
+
 it.each([
+  [1971, 'a tie with a full disk starts no flood of UPDATEs'],
+  [7892, 'nor does another'],
   [95_045, 'a master learns from third nodes of a slot that went without a new epoch'],
   [127_042, 'a replica that slept learns of the last slot of its dead master'],
   [155_968, 'so does one whose disk was full'],
   [319_158, 'a new master judges whom it had suspected as a replica'],
   [348_696, 'gossip does not replace the ping that clears a failure'],
 ])('Seed %i: %s', async (seed) => {
-  expect((await runSeeds(clusterStates, seed, seed)).failure).toBeUndefined();
+  expect((await runSeeds(olderStates, seed, seed)).failure).toBeUndefined();
 });
 
 it('In a cluster of 100 the bus takes each node at most 2 % of a core', () => {

@@ -30,6 +30,8 @@ export type FaultKind =
   | 'jump'
   /** There is no room left on the disk. */
   | 'full'
+  /** nodes.conf cannot be written for the rest of the run, even after all other faults have ended. */
+  | 'fill'
   /** A sync takes up to half a second. */
   | 'lag'
   /** This server is to be the master. */
@@ -38,6 +40,10 @@ export type FaultKind =
   | 'torn'
   /** Two servers come back with new addresses, or with each other's. */
   | 'move'
+  /** A server dies, and another one restarts at its address. The first comes back later, at the other's. */
+  | 'reuse'
+  /** Two masters claim the same slots under the same epoch, and their disks may fill up right then. */
+  | 'tie'
   /** An admin has a node of a cluster take its master's place, … */
   | 'failover'
   /** … moves slots to it, … */
@@ -75,7 +81,7 @@ const SLOWEST = 2000;
 const JUMP_MS = 20_000;
 const LAST_FREE_BYTES = 100;
 const LONGEST_SYNC_US = 500_000;
-const TAKES_TWO: readonly FaultKind[] = ['cut', 'half', 'slow', 'reset', 'move'];
+const TAKES_TWO: readonly FaultKind[] = ['cut', 'half', 'slow', 'reset', 'move', 'reuse', 'tie'];
 
 /** What can go wrong, and with whom. */
 export interface FaultRange {
@@ -212,7 +218,10 @@ export class Faults {
         target.leads?.();
         return () => {};
       case 'torn':
+      case 'fill':
       case 'move':
+      case 'reuse':
+      case 'tie':
       case 'failover':
       case 'reshard':
       case 'forget':

@@ -74,9 +74,11 @@ export class Network {
     return (target, onReady) => this.connect(host, target.host, target.port, onReady);
   }
 
-  connect(from: Host, address: string, port: number, onReady: () => void): Duplex {
-    const to = this.world.hosts.find((host) => host.address === address);
-    if (to === undefined) throw new Error(`${from.name} connects to ${address}, which is nobody`);
+  /** @param name an address, or a host's name */
+  connect(from: Host, name: string, port: number, onReady: () => void): Duplex {
+    const to = this.world.hosts.find((host) => host.address === name || host.name === name);
+    if (to === undefined) throw new Error(`${from.name} connects to ${name}, which is nobody`);
+    const { address } = to;
     const [near, far] = SimulatedSocket.pair(this, [from, this.nextPort++], [to, port]);
     // A process whose power has failed within an event runs on to the end of that.
     if (!from.hasPower) return near;
@@ -84,7 +86,7 @@ export class Network {
     near.once('ready', onReady);
     this.send(near, () => {
       const listener = this.listeners.get(`${address}:${port}`);
-      if (!to.isUp || listener === undefined) {
+      if (!to.isUp || to.address !== address || listener === undefined) {
         this.send(far, () => near.refused());
         return;
       }

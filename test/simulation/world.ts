@@ -37,7 +37,7 @@ export class Host {
   busyUntilUs = 0;
   /** What its date is wrong by. */
   wallOffsetMs = 0;
-  readonly address: string;
+  address: string;
   /** From when until when it has slept, in µs. */
   private readonly sleepTimes: (readonly [number, number])[] = [];
 

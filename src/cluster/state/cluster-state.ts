@@ -27,6 +27,7 @@ import { Receiver } from './receive.js';
 import { ReplicaMigration } from './replica-migration.js';
 import { Roles } from './roles.js';
 import { Standing } from './standing.js';
+import { Ties } from './ties.js';
 import { ClusterView } from './view.js';
 import { Votes } from './votes.js';
 
@@ -47,7 +48,7 @@ export class ClusterState {
   private readonly pings: Pings;
   private readonly probe: MasterProbe;
   private readonly receiver: Receiver;
-  private readonly standing: Standing;
+  private readonly ties: Ties;
   /** When there was an input last. */
   private lastMs = 0;
   private ticks = 0;
@@ -74,7 +75,7 @@ export class ClusterState {
     this.manual = manual;
     this.election = election;
     this.failures = failures;
-    this.standing = new Standing(view, roles, claims);
+    this.ties = new Ties(view);
     this.health = new Health(view);
     this.pings = new Pings(view, messages, failures, addresses);
     this.probe = new MasterProbe(view, messages);
@@ -92,7 +93,8 @@ export class ClusterState {
       messages,
       probe: this.probe,
       roles,
-      standing: this.standing,
+      standing: new Standing(view, roles, claims, this.ties),
+      ties: this.ties,
       votes,
     });
   }
@@ -123,7 +125,7 @@ export class ClusterState {
   private everySecond(): void {
     const { view } = this;
     this.pings.pingOldest();
-    this.standing.outrankFailed();
+    this.ties.retry();
     // A replica may be new, or have restarted.
     if (view.slots.hasOpen) this.messages.tellOpenSlots();
     if (view.isSaveOwed) view.save();
@@ -191,6 +193,7 @@ export class ClusterState {
   /** The end of an input: what it has changed is kept and told. */
   private settle(): void {
     const { view } = this;
+    this.ties.review();
     if (view.isChanged || view.isNewborn) this.health.update();
     const { unsaved } = view;
     view.unsaved = 'no';

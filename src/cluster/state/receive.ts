@@ -20,6 +20,7 @@ import type { Messages } from './messages.js';
 import { mirrorOpenSlots } from './open-slots.js';
 import type { Roles } from './roles.js';
 import type { Standing } from './standing.js';
+import type { Ties } from './ties.js';
 import type { ClusterView } from './view.js';
 import type { Votes } from './votes.js';
 
@@ -39,6 +40,7 @@ export interface ReceiverParts {
   readonly probe: MasterProbe;
   readonly roles: Roles;
   readonly standing: Standing;
+  readonly ties: Ties;
   readonly votes: Votes;
 }
 
@@ -60,7 +62,7 @@ export class Receiver {
     const sender = link.isInbound ? this.callerOf(header, link) : this.answererOf(packet, link);
     if (sender !== undefined) {
       view.currentEpoch = Math.max(view.currentEpoch, epoch);
-      this.heard(sender, header, link);
+      this.heard(sender, packet, link);
       this.dispatch(packet, sender, link);
     }
     if (!link.isInbound || (type !== 'ping' && type !== 'meet')) return;
@@ -107,20 +109,22 @@ export class Receiver {
   }
 
   /** What each packet tells. */
-  private heard(sender: ClusterNode, header: Header, link: BusLink): void {
-    const { manual, standing, view } = this.parts;
+  private heard(sender: ClusterNode, { header, type }: Packet, link: BusLink): void {
+    const { claims, manual, standing, view } = this.parts;
     sender.dataReceivedMs = view.nowMs;
     sender.offset = header.offset;
     sender.offsetMs = view.nowMs;
     sender.isRespd = header.isRespd;
     sender.flags = (sender.flags & ~NodeFlag.NoFailover) | (header.flags & NodeFlag.NoFailover);
     if ((header.messageFlags & MessageFlag.Extensions) !== 0) sender.flags |= NodeFlag.Extensions;
-    standing.take(sender, header, link);
+    standing.take(sender, header);
+    // Two nodes that disagree would otherwise exchange UPDATEs without pause.
+    if (type !== 'update') claims.correct(sender, header, link);
     manual.heard(sender, header);
   }
 
   private dispatch(packet: Packet, sender: ClusterNode, link: BusLink): void {
-    const { claims, election, failures, manual, view, votes } = this.parts;
+    const { claims, election, failures, manual, ties, view, votes } = this.parts;
     switch (packet.type) {
       case 'ping':
       case 'pong':
@@ -146,7 +150,9 @@ export class Receiver {
         return;
       case 'update': {
         const owner = this.member(packet.node);
-        if (owner !== undefined) claims.hearOf(owner, packet.configEpoch, packet.slots);
+        if (owner === undefined) return;
+        claims.hearOf(owner, packet.configEpoch, packet.slots);
+        ties.heardOf(owner, packet.configEpoch, packet.slots);
         return;
       }
       // Messages for clients are delivered by who has the clients; those of modules have no reader here.

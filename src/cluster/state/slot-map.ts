@@ -21,6 +21,11 @@ export function slotRanges(map: Uint8Array): SlotRange[] {
   return ranges;
 }
 
+/** The slots that both maps name. */
+export function commonRanges(a: Uint8Array, b: Uint8Array): SlotRange[] {
+  return slotRanges(a.map((bits, i) => bits & b[i]!));
+}
+
 /** @returns the first slot after `from` whose bit is another, or `limit` if none comes before that */
 export function runEnd(map: Uint8Array, from: number, limit: number): number {
   const bits = hasSlot(map, from) ? 0xff : 0;

@@ -6,9 +6,10 @@
  */
 import { type Header, NodeFlag } from '../bus/packet.js';
 import type { Claims } from './claims.js';
-import type { BusLink, ClusterNode } from './cluster-node.js';
+import type { ClusterNode } from './cluster-node.js';
 import type { Roles } from './roles.js';
 import { slotRanges } from './slot-map.js';
+import type { Ties } from './ties.js';
 import type { ClusterView } from './view.js';
 
 export class Standing {
@@ -16,12 +17,12 @@ export class Standing {
     private readonly view: ClusterView,
     private readonly roles: Roles,
     private readonly claims: Claims,
+    private readonly ties: Ties,
   ) {}
 
-  take(sender: ClusterNode, header: Header, link: BusLink): void {
+  take(sender: ClusterNode, header: Header): void {
     if (header.master === '') this.ofMaster(sender, header);
     else this.ofReplica(sender, header);
-    this.claims.correct(sender, header, link);
   }
 
   private ofMaster(sender: ClusterNode, { configEpoch, slots }: Header): void {
@@ -31,7 +32,7 @@ export class Standing {
       this.roles.setShard(sender, this.view.facts.newId());
     }
     this.claims.apply(sender, configEpoch, slots);
-    if (this.view.myself.id < sender.id) this.mendCollision(sender);
+    this.ties.heard(sender, slots);
   }
 
   private ofReplica(sender: ClusterNode, header: Header): void {
@@ -62,25 +63,6 @@ export class Standing {
     if (top === replica) return;
     view.log('notice', `This node's master has become a replica. It follows ${top} now.`);
     roles.follow(top);
-  }
-
-  /** A failed master mends no collision. Slots that both claim would stay with it, for some. */
-  outrankFailed(): void {
-    const { all, myself } = this.view;
-    if (!myself.isVoter) return;
-    for (const node of all) if (node.isMaster && node.is(NodeFlag.Failed)) this.mendCollision(node);
-  }
-
-  /** Two masters must not have one epoch. If both live, the one with the smaller id takes a new one. */
-  private mendCollision(other: ClusterNode): void {
-    const { view } = this;
-    const { myself } = view;
-    if (!myself.isMaster || other.configEpoch !== myself.configEpoch) return;
-    if (!view.takeEpoch(view.currentEpoch + 1)) return;
-    view.log(
-      'verbose',
-      `configEpoch collision with node ${other}. configEpoch set to ${myself.configEpoch}`,
-    );
   }
 }
 

@@ -23,6 +23,8 @@ export class ClusterView {
   /** The same as a list. It is replaced and never changed: nodes may go while it is walked. */
   all: readonly ClusterNode[] = [];
   readonly slots = new SlotTable();
+  /** Slots of this node that it does not serve: another master claims them under the same epoch (ties.ts). */
+  disputed: readonly SlotRange[] = [];
   /** Nodes that gossip must not bring back, and until when. */
   readonly bans = new Map<string, number>();
   myself: ClusterNode;
@@ -123,6 +125,10 @@ export class ClusterView {
   }
 
   // ---- slots
+
+  isDisputed(slot: number): boolean {
+    return this.disputed.some(({ from, to }) => from <= slot && slot <= to);
+  }
 
   give(ranges: readonly SlotRange[], node: ClusterNode): void {
     // Where masters have replicas, a new one with slots is to have some, too.

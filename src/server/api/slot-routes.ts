@@ -14,6 +14,7 @@ export interface SlotRoutes {
   readonly validUntilMs: number;
   /** Whether the cluster is up. */
   readonly isUp: boolean;
+  /** False also while this node and another master both claim the slot, and neither has won. */
   hasOwner(slot: number): boolean;
   isMine(slot: number): boolean;
   /** Whether this is a replica of the slot's owner. */
@@ -25,8 +26,9 @@ export interface SlotRoutes {
   holds(slot: number, bits: number): boolean;
   /** Whether any slot is held. */
   readonly isHolding: boolean;
-  /** `host:port`, as redirections name the slot's owner, or the node that it is on its way to. */
-  ownerAddress(slot: number, client: Client): string;
+  /** `host:port` of the slot's owner, for a redirection; undefined: another node has taken its address. */
+  ownerAddress(slot: number, client: Client): string | undefined;
+  /** `host:port` of the node that the slot is on its way to. */
   targetAddress(slot: number, client: Client): string;
 }
 

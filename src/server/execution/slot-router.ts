@@ -153,7 +153,8 @@ export class SlotRouter {
   }
 
   private moved(slot: number, client: ClientImpl): string {
-    return `MOVED ${slot} ${this.routes.ownerAddress(slot, client)}`;
+    const address = this.routes.ownerAddress(slot, client);
+    return address === undefined ? NOT_SERVED : `MOVED ${slot} ${address}`;
   }
 }
 

@@ -7,6 +7,8 @@ import type { Host } from '../world.js';
 export const TIMEOUT_MS = 2000;
 /** All is in order so long after the healing: 2.5 T and a second, two ranks, three split votes. */
 export const HEALED_MS = 2.5 * TIMEOUT_MS + 1000 + 2 * 1000 + 3 * 4 * TIMEOUT_MS;
+/** Full disks outlast all other faults by so long. */
+export const STILL_FULL_MS = 3 * TIMEOUT_MS;
 
 export class Layout {
   readonly ids: readonly string[];

@@ -4,7 +4,7 @@ import type { Draws } from '../random.js';
 import { TIMEOUT_MS } from './layout.js';
 
 const HANDOVERS: readonly FaultKind[] = ['failover', 'reshard'];
-const OUTAGES: readonly FaultKind[] = ['kill', 'power', 'torn', 'isolate', 'sleep'];
+const OUTAGES: readonly FaultKind[] = ['kill', 'power', 'torn', 'isolate', 'sleep', 'reuse'];
 const HANDOVER_MS = 10;
 const CHANCE = 0.4;
 

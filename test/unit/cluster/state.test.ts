@@ -327,3 +327,41 @@ describe('the probe of a master', () => {
     expect(onConfirmed).not.toHaveBeenCalled();
   });
 });
+
+describe('two masters that claim a slot under one epoch', () => {
+  /** @returns the two, the one with the smaller id first */
+  function tie({ a, b }: { a: Machine; b: Machine }): Machine[] {
+    for (const master of [a, b]) master.command('takes 0', (admin) => admin.takeSlots([0], 0));
+    return [a, b].sort((x, y) => (x.id < y.id ? -1 : 1));
+  }
+
+  it('leave it to the one that can save, also after the other disk is repaired', () => {
+    const all = cluster();
+    const [smaller, greater] = tie(all) as [Machine, Machine];
+    smaller.disk.staysFull = true;
+    all.group.run(TIMEOUT_MS / 2);
+    expect([smaller.owns(0), smaller.serves(0), greater.serves(0)]).toEqual([true, false, true]);
+    all.group.run(2 * TIMEOUT_MS);
+    smaller.disk.staysFull = false;
+    all.agree();
+    expect(greater.serves(0)).toBe(true);
+  });
+
+  it('both stop serving it while neither can save', () => {
+    const all = cluster();
+    const pair = tie(all);
+    for (const { disk } of pair) disk.staysFull = true;
+    all.group.run(3 * TIMEOUT_MS);
+    expect(pair.map((master) => master.serves(0))).toEqual([false, false]);
+    for (const { disk } of pair) disk.staysFull = false;
+    all.agree();
+  });
+
+  it('break the tie through a third node if they cannot reach each other', () => {
+    const all = cluster();
+    cut(all.group, all.a, [all.b]);
+    const pair = tie(all);
+    all.group.run(4 * TIMEOUT_MS);
+    expect(pair.filter((master) => master.serves(0))).toHaveLength(1);
+  });
+});

@@ -13,6 +13,11 @@ export const serverBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
     view.outputs.dropSlots = () => {};
   },
 
+  /** A replica syncs with whoever answers at its master's address. */
+  trustsAddress({ server }) {
+    Object.defineProperty(server.replication.link, 'identity', { get: () => undefined, set() {} });
+  },
+
   /** The source of a move writes on while the target takes the slots. */
   noHold({ cluster }) {
     cluster['parts'].routes.hold = () => {};

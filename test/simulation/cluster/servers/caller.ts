@@ -39,14 +39,15 @@ export class Caller {
   route(
     address: string,
     words: readonly string[],
-    then: (reply: Reply, address: string) => void,
+    then: (reply: Reply, address: string, host: Host) => void,
     left = MOST_REDIRECTS,
   ): void {
+    const host = this.host.world.hosts.find((each) => each.address === address)!;
     this.call(address, words, (reply) => {
       const next = reply instanceof Error ? MOVED.exec(reply.message)?.[1] : undefined;
       if (next === address) throw new Violation(`C9: ${address} sends a client to itself`);
       if (next === undefined || left === 0) {
-        then(reply, address);
+        then(reply, address, host);
         return;
       }
       this.redirects++;

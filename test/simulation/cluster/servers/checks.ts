@@ -7,14 +7,14 @@
  *     C7    A master has keys only of slots that it owns, imports or is emptying, and counts them rightly.
  *     W1    No write is there twice.
  */
-import { Violation } from '../../world.js';
+import { type Host, Violation } from '../../world.js';
 import type { ClusterServer } from './cluster-server.js';
 import type { Receipt, Writer } from './writer.js';
 
 /** A replica has asked for votes, since its master has failed. */
 interface Failover {
   readonly atUs: number;
-  readonly masterAddress: string;
+  readonly master: Host;
   /** What the replica had, of the keys that were its master's or on their way there. */
   readonly texts: ReadonlyMap<Writer, string>;
 }
@@ -51,7 +51,7 @@ export class DataChecks {
       return replica.view.slots.ownerOf(slot) === head || master.text(key) !== '';
     });
     const texts = new Map(affected.map((writer) => [writer, replica.text(writer.key)]));
-    this.failovers.push({ atUs: replica.host.world.nowUs, masterAddress: head.ip, texts });
+    this.failovers.push({ atUs: replica.host.world.nowUs, master: master.host, texts });
   }
 
   /** After each turn of a server. */
@@ -76,19 +76,19 @@ export class DataChecks {
     if (found.size < items.length) throw new Violation(`W1: ${writer.key} has an item twice`);
     for (const receipt of writer.receipts) {
       if (found.has(receipt.item) || this.mayBeLost(receipt, writer)) continue;
-      const { address, isReplicated, item, sentUs } = receipt;
+      const { host, isReplicated, item, sentUs } = receipt;
       throw new Violation(
-        `${isReplicated ? 'WAIT' : 'C6'}: slot ${writer.slot} lacks ${item}, which ${address} has ` +
+        `${isReplicated ? 'WAIT' : 'C6'}: slot ${writer.slot} lacks ${item}, which ${host.name} has ` +
           `acknowledged after ${Math.floor(sentUs / 1000)} ms`,
       );
     }
   }
 
-  private mayBeLost({ address, isReplicated, item, sentUs }: Receipt, writer: Writer): boolean {
+  private mayBeLost({ host, isReplicated, item, sentUs }: Receipt, writer: Writer): boolean {
     if (isReplicated) return false;
-    return this.failovers.some(({ atUs, masterAddress, texts }) => {
+    return this.failovers.some(({ atUs, master, texts }) => {
       const isLacking = texts.get(writer)?.includes(item) === false;
-      return isLacking && (sentUs < atUs || address === masterAddress);
+      return isLacking && (sentUs < atUs || host === master);
     });
   }
 }

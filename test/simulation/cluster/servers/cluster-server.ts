@@ -18,6 +18,8 @@ export class ClusterServer extends WholeServer {
   /** The fault that waits for the next save. */
   tear: Fault | undefined = undefined;
   tornSaves = 0;
+  /** Whether nodes.conf cannot be written. */
+  staysFull = false;
   private step = 0;
 
   constructor(network: Network, host: Host, layout: Layout) {
@@ -26,7 +28,7 @@ export class ClusterServer extends WholeServer {
       appendonly: true,
       appendfsync: 'always',
       'cluster-enabled': true,
-      'cluster-announce-ip': host.address,
+      'cluster-announce-hostname': host.name,
       'cluster-announce-port': SERVER_PORT,
       'cluster-announce-bus-port': BUS_PORT,
       'cluster-node-timeout': TIMEOUT_MS,
@@ -40,7 +42,19 @@ export class ClusterServer extends WholeServer {
     this.disk.onOperation = (path) => {
       if (this.isReady && (this.step > 0 || path.startsWith(FILE))) this.saves();
       if (!host.hasPower) throw failure('EIO');
+      if (this.staysFull && path.startsWith(`${FILE}.tmp`)) throw failure('ENOSPC');
     };
+  }
+
+  override start(): void {
+    Object.assign(this.directives, { 'cluster-announce-ip': this.host.address });
+    super.start();
+  }
+
+  startsAfter(ms: number): void {
+    this.host.world.after(ms * 1000, undefined, 'start', () => {
+      if (!this.host.isUp) this.start();
+    });
   }
 
   get cluster(): Cluster {
@@ -56,14 +70,12 @@ export class ClusterServer extends WholeServer {
   }
 
   private saves(): void {
-    const { host, tear } = this;
+    const { tear } = this;
     if (tear === undefined || ++this.step <= tear.size * SAVE_STEPS) return;
     this.tear = undefined;
     this.step = 0;
     this.tornSaves++;
     this.dies(true);
-    host.world.after(tear.forMs * 1000, undefined, 'start', () => {
-      if (!host.isUp) this.start();
-    });
+    this.startsAfter(tear.forMs);
   }
 }

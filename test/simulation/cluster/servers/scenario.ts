@@ -9,7 +9,8 @@ import { Network } from '../../network.js';
 import { Draws } from '../../random.js';
 import type { Bug, Counts, Scenario } from '../../scenario.js';
 import { type Host, Violation, type World } from '../../world.js';
-import { HEALED_MS, Layout } from '../layout.js';
+import { HEALED_MS, Layout, STILL_FULL_MS } from '../layout.js';
+import { PacketBound } from '../packet-bound.js';
 import { sharpen } from '../sharpen.js';
 import { serverBugs } from './bugs.js';
 import { Caller } from './caller.js';
@@ -58,6 +59,8 @@ export const clusterServers: Scenario<ClusterServer> = {
     'reshard',
     'reshard',
     'reshard',
+    'fill',
+    'reuse',
   ],
   lengthMs: LENGTH_MS,
   sharpen,
@@ -77,6 +80,8 @@ class ServersRun {
   private readonly clientHost: Host;
   private readonly faults: Faults;
   private readonly checks: DataChecks;
+  private readonly bound = new PacketBound();
+  private reuses = 0;
 
   constructor(
     private readonly world: World,
@@ -99,6 +104,7 @@ class ServersRun {
       server.undergoes = (fault) => this.act(server, fault);
       server.onMade = () => {
         plant(server);
+        this.countPackets(server, layout);
         server.afterEachTurn(() => this.checks.checkKeys(server));
       };
     }
@@ -109,10 +115,20 @@ class ServersRun {
     const receipts = writers.flatMap((writer) => writer.receipts);
     return {
       ...checks.counts,
+      reuses: this.reuses,
       writes: receipts.length,
       waits: receipts.filter(({ isReplicated }) => isReplicated).length,
       redirects: writers.reduce((sum, { caller }) => sum + caller.redirects, 0),
       tornSaves: servers.reduce((sum, { tornSaves }) => sum + tornSaves, 0),
+    };
+  }
+
+  private countPackets({ host, view: { outputs } }: ClusterServer, layout: Layout): void {
+    const { send } = outputs;
+    outputs.send = (link, packet) => {
+      const to = this.servers[layout.indexOf(link.node?.id ?? '') ?? -1];
+      if (to !== undefined) this.world.attempt(() => this.bound.count(host, to.host));
+      send(link, packet);
     };
   }
 
@@ -134,6 +150,8 @@ class ServersRun {
     const { servers, writers } = this;
     const { head, slots } = server.view;
     if (fault.kind === 'torn') server.tear = fault;
+    else if (fault.kind === 'fill') server.staysFull = true;
+    else if (fault.kind === 'reuse') this.reuse(server, servers[fault.b]!, fault.forMs);
     else if (fault.kind === 'failover') {
       this.order(
         servers.find(({ view }) => view.myself.master?.id === head.id),
@@ -149,6 +167,14 @@ class ServersRun {
     }
   }
 
+  private reuse(dead: ClusterServer, heir: ClusterServer, forMs: number): void {
+    for (const server of [dead, heir]) server.dies(false);
+    [dead.host.address, heir.host.address] = [heir.host.address, dead.host.address];
+    heir.startsAfter(0);
+    dead.startsAfter(forMs);
+    this.reuses++;
+  }
+
   private order(server: ClusterServer | undefined, command: string): void {
     if (server === undefined) return;
     this.world.milestone(server.host, `is sent CLUSTER ${command}`);
@@ -161,6 +187,9 @@ class ServersRun {
     const { servers, world, writers } = this;
     for (const server of servers) server.tear = undefined;
     this.faults.heal();
+    if (servers.some(({ staysFull }) => staysFull))
+      await world.run(world.nowUs + STILL_FULL_MS * 1000);
+    for (const server of servers) server.staysFull = false;
     for (const writer of writers) writer.stop();
     world.milestone(undefined, '=== all is well from here on');
     const awakeUs = Math.max(world.nowUs, ...servers.map(({ host }) => host.busyUntilUs));

@@ -1,7 +1,7 @@
 /** A client that appends numbered items to one key, wherever that is, and notes what it was promised. */
 import { keySlot } from '../../../../src/keyspace/key-slot.js';
 import type { Draws } from '../../random.js';
-import type { SimulatedEvent } from '../../world.js';
+import type { Host, SimulatedEvent } from '../../world.js';
 import type { Caller } from './caller.js';
 
 const GAP_US = 80_000;
@@ -16,6 +16,7 @@ export interface Receipt {
   readonly sentUs: number;
   /** Who has acknowledged it. */
   readonly address: string;
+  readonly host: Host;
   /** Whether WAIT has said that a replica has it. */
   isReplicated: boolean;
 }
@@ -65,10 +66,10 @@ export class Writer {
     caller.route(
       this.address ?? draws.pick(this.addresses),
       ['APPEND', key, item],
-      (reply, address) => {
+      (reply, address, host) => {
         this.address = reply instanceof Error ? undefined : address;
         if (reply instanceof Error) this.resume();
-        else this.acknowledged({ item, sentUs, address, isReplicated: false });
+        else this.acknowledged({ item, sentUs, address, host, isReplicated: false });
       },
     );
   }

@@ -57,7 +57,20 @@ export const stateBugs: Readonly<Record<string, Bug<Machine>>> = {
 
   /** Equal epochs stay equal. */
   keepsCollision({ state }) {
-    state['standing']['mendCollision'] = () => {};
+    state['ties']['breakTie'] = () => {};
+  },
+
+  /** A master serves slots whose tie it cannot break. */
+  servesDisputed({ view }) {
+    view.isDisputed = () => false;
+  },
+
+  /** An UPDATE is answered by an UPDATE. */
+  echoesUpdates({ state }) {
+    const receiver = state['receiver'];
+    const heard = receiver['heard'];
+    receiver['heard'] = (sender, { header }, link) =>
+      heard.call(receiver, sender, { type: 'mfstart', header }, link);
   },
 
   /** An election that fails is the last. */

@@ -3,6 +3,8 @@ import type { Draws } from '../../random.js';
 
 export class OneFile {
   freeBytes = Number.POSITIVE_INFINITY;
+  /** Whether it is full whatever `heal` does. */
+  staysFull = false;
   /** How long a sync takes, in µs. */
   syncUs = 0;
   private synced: string;
@@ -21,7 +23,7 @@ export class OneFile {
 
   /** @returns false: there is no room */
   write(text: string): boolean {
-    if (text.length > this.freeBytes) return false;
+    if (this.staysFull || text.length > this.freeBytes) return false;
     this.text = text;
     return true;
   }

@@ -16,7 +16,7 @@ export function lackOfService(group: Group): string | undefined {
     if (!view.isUp) return `C9: the cluster is down on ${host.name}`;
     for (const slot of group.slots) {
       const owner = group.withId(view.slots.ownerOf(slot)?.id);
-      if (!owner?.host.isUp || !owner.owns(slot)) {
+      if (!owner?.host.isUp || !owner.serves(slot)) {
         return `C9: ${host.name} sends slot ${slot} to ${owner?.host.name}, which does not serve it`;
       }
     }

@@ -105,6 +105,10 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
     return this.view.slots.ownerOf(slot) === this.view.myself;
   }
 
+  serves(slot: number): boolean {
+    return this.owns(slot) && !this.view.isDisputed(slot);
+  }
+
   // ---- its life
 
   start(): void {
@@ -147,6 +151,8 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
     if (masterIp === undefined) return;
     const master = network.machines.find(({ ip }) => ip === masterIp);
     if (!master?.isAwake || !network.isSound(host, master.host)) return;
+    // As the handshake does, with CLUSTER MYID.
+    if (master.id !== this.view.head.id) return;
     this.offset = master.offset;
     this.hasMastersData = true;
     this.masterSeenMs = this.nowMs;

@@ -10,7 +10,7 @@ const WAYS = ['plain', 'plain', 'force', 'takeover'] as const;
 const STEP_US = 5000;
 
 export class Operator {
-  readonly counts = { reshards: 0, forgotten: 0 };
+  readonly counts = { reshards: 0, forgotten: 0, reuses: 0, ties: 0 };
   /** Nodes that were taken out. */
   readonly removed = new Set<Machine>();
   /** Slots that SETSLOT has opened. */
@@ -25,7 +25,10 @@ export class Operator {
     const { forMs, kind, size } = fault;
     const pick = <T>(list: readonly T[]) => list[Math.floor(size * list.length)]!;
     if (kind === 'torn') machine.tearsForMs = forMs;
+    else if (kind === 'fill') machine.disk.staysFull = true;
     else if (kind === 'move') this.move(machine, fault);
+    else if (kind === 'reuse') this.reuse(machine, fault);
+    else if (kind === 'tie') this.tie(pick(this.group.parcels), machine, fault);
     else if (kind === 'reshard') this.reshard(pick(this.group.parcels), machine);
     else if (kind === 'forget') this.remove(machine, this.group.machines[fault.b]!);
     else this.failOver(machine, pick(WAYS));
@@ -47,6 +50,31 @@ export class Operator {
       if (size < 0.5) machine.ip = `10.0.1.${++this.addresses}`;
       machine.startsAfter(forMs);
     }
+  }
+
+  private reuse(dead: Machine, { b, forMs }: Fault): void {
+    const heir = this.group.machines[b]!;
+    [dead.ip, heir.ip] = [heir.ip, dead.ip];
+    for (const machine of [dead, heir]) machine.dies(false);
+    heir.start();
+    dead.startsAfter(forMs);
+    this.counts.reuses++;
+  }
+
+  /** As when an import ends while its source takes a new epoch. `b` picks the full disks: none, either or both. */
+  private tie(parcel: SlotRange, rival: Machine, { b }: Fault): void {
+    const owner = this.group.live.find((machine) => machine.owns(parcel.from));
+    if (owner === undefined || owner === rival) return;
+    const pair = [owner, rival];
+    if (!pair.every(({ acceptsWrites }) => acceptsWrites)) return;
+    const before = Math.max(...pair.map(({ view }) => view.currentEpoch));
+    for (const [i, machine] of pair.entries()) {
+      machine.command(`takes ${parcel.from}-${parcel.to}`, (admin) =>
+        admin.takeSlots(toSlots([parcel]), before),
+      );
+      machine.disk.staysFull ||= ((b >> i) & 1) === 1;
+    }
+    this.counts.ties++;
   }
 
   /** One slot goes by SETSLOT, as redis-cli moves it; several go at once, as after MIGRATESLOTS. */

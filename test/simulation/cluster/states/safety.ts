@@ -10,11 +10,13 @@
  *     C4   A slot passes only to a greater epoch, unless its owner has given it up or an admin says so.
  *     C5   See writers.ts.
  *     C10  A forgotten node stays away while its ban lasts.
+ *     C11  See packet-bound.ts.
  */
 import type { Packet } from '../../../../src/cluster/bus/packet.js';
 import type { ClusterNode } from '../../../../src/cluster/state/cluster-node.js';
 import { hasSlot } from '../../../../src/cluster/state/slot-map.js';
 import { Violation } from '../../world.js';
+import { PacketBound } from '../packet-bound.js';
 import type { Group } from './group.js';
 import type { Machine, Watcher } from './machine.js';
 import { Writers } from './writers.js';
@@ -38,6 +40,7 @@ export class Safety implements Watcher {
   private readonly pasts: readonly Past[];
   private readonly winners = new Map<string, Machine>();
   private readonly writers: Writers;
+  private readonly bound = new PacketBound();
 
   constructor(private readonly group: Group) {
     this.pasts = group.machines.map(() => new Past());
@@ -58,6 +61,7 @@ export class Safety implements Watcher {
   sent({ host }: Machine, { header, type }: Packet, to: Machine): void {
     const past = this.pasts[host.index]!;
     const { configEpoch, currentEpoch } = header;
+    this.bound.count(host, to.host);
     if (header.master === '') {
       if (configEpoch < past.sentEpoch) {
         throw new Violation(`C3: ${host.name} sends epoch ${configEpoch} after ${past.sentEpoch}`);

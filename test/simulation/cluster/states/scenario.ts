@@ -3,12 +3,14 @@
  * always, liveness.ts what must come about in the end.
  *
  *     start ──> faults ──> even seeds: a majority is healed, and must serve ──> all are healed, and must agree
+ *
+ * If a disk stays full, everything else is healed first and runs for a while, with the safety checks alone.
  */
 import { type Fault, Faults } from '../../faults.js';
 import { Draws } from '../../random.js';
 import type { Bug, Counts, Scenario } from '../../scenario.js';
 import { Violation, type World } from '../../world.js';
-import { HEALED_MS } from '../layout.js';
+import { HEALED_MS, STILL_FULL_MS } from '../layout.js';
 import { sharpen } from '../sharpen.js';
 import { stateBugs } from './bugs.js';
 import { Group, speakAsRedis70 } from './group.js';
@@ -54,6 +56,9 @@ export const clusterStates: Scenario<Machine> = {
     'reshard',
     'reshard',
     'reshard',
+    'fill',
+    'reuse',
+    'tie',
   ],
   lengthMs: LENGTH_MS,
   sharpen,
@@ -107,6 +112,7 @@ class StatesRun {
   heal(): void {
     const { group, operator, world } = this;
     for (const machine of group.machines) machine.tearsForMs = 0;
+    if (group.machines.some(({ disk }) => disk.staysFull)) this.healDisksLast();
     if (world.seed % 2 === 0) this.healMajority();
     if (world.failure !== undefined) return;
     for (const machine of group.machines) machine.staysDown = operator.removed.has(machine);
@@ -118,6 +124,14 @@ class StatesRun {
       return disorder(group);
     });
     if (amiss !== undefined) this.fail(amiss);
+  }
+
+  private healDisksLast(): void {
+    const { group, world } = this;
+    this.faults.heal();
+    world.milestone(undefined, '=== all is well but the full disks');
+    group.run(STILL_FULL_MS);
+    for (const { disk } of group.machines) disk.staysFull = false;
   }
 
   /** As many stay broken, or break now, as the cluster should be able to do without. */

@@ -106,7 +106,7 @@ export class Writers {
     for (const other of machines) {
       if (other === machine) return undefined;
       if (!other.acceptsWrites || !network.isSound(machine.host, other.host)) continue;
-      for (const slot of slots) if (machine.owns(slot) && other.owns(slot)) return other;
+      for (const slot of slots) if (machine.serves(slot) && other.serves(slot)) return other;
     }
     return undefined;
   }

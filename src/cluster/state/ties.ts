@@ -1,0 +1,110 @@
+/**
+ * Two masters with the same configEpoch. The one with the smaller id takes a new epoch, which needs a write of
+ * nodes.conf. If that fails and both claim some slots, they would both accept writes for them. So:
+ *
+ * - A master that has failed to break such a tie stops serving the slots that both claim (`view.disputed`).
+ * - The master with the greater id breaks the tie itself after a node timeout. It has been the only writer, and must
+ *   not lose the slots whenever the other's disk is repaired.
+ */
+import { NodeFlag } from '../bus/packet.js';
+import type { ClusterNode } from './cluster-node.js';
+import { commonRanges } from './slot-map.js';
+import type { ClusterView } from './view.js';
+
+/** A tie in which the other master claims slots of this one. */
+interface Contest {
+  readonly epoch: number;
+  readonly sinceMs: number;
+  claimed: Uint8Array;
+  /** Whether this node has tried to take a new epoch. */
+  isStuck: boolean;
+}
+
+export class Ties {
+  private readonly contests = new Map<ClusterNode, Contest>();
+
+  constructor(private readonly view: ClusterView) {}
+
+  /** A master has said which slots it claims under its configEpoch. */
+  heard(other: ClusterNode, claimed: Uint8Array): void {
+    const { myself } = this.view;
+    if (!this.isTied(other)) return;
+    if (this.overlaps(claimed)) this.contest(other, claimed);
+    else {
+      this.contests.delete(other);
+      if (myself.id < other.id) this.breakTie(other);
+    }
+  }
+
+  /** A third node has said so, in an UPDATE: the two masters may not reach each other. */
+  heardOf(other: ClusterNode, epoch: number, claimed: Uint8Array): void {
+    const isCurrent = epoch === other.configEpoch;
+    if (isCurrent && this.isTied(other) && this.overlaps(claimed)) this.contest(other, claimed);
+  }
+
+  /** Once a second. A failed master breaks no tie, so some nodes would go on giving it slots that both claim. */
+  retry(): void {
+    const { all, myself } = this.view;
+    if (!myself.isVoter) return;
+    for (const node of all) {
+      if (node.is(NodeFlag.Failed) || this.contests.get(node)?.isStuck) this.breakTie(node);
+    }
+  }
+
+  /** At the end of each input: drops contests that are over, and updates `view.disputed`. */
+  review(): void {
+    const { contests, view } = this;
+    if (contests.size === 0 && view.disputed.length === 0) return;
+    for (const [other, { epoch }] of contests) {
+      const isOpen = this.isTied(other) && other.configEpoch === epoch && view.nodes.has(other.id);
+      if (!isOpen) contests.delete(other);
+    }
+    const disputed = [...contests.values()]
+      .filter(({ isStuck }) => isStuck)
+      .flatMap(({ claimed }) => commonRanges(view.myself.slots, claimed));
+    if (JSON.stringify(disputed) === JSON.stringify(view.disputed)) return;
+    if (view.disputed.length === 0) {
+      view.log(
+        'warning',
+        'Another master claims slots of this node under the same configEpoch, and a new epoch ' +
+          "can't be saved. These slots are not served until the tie is broken.",
+      );
+    }
+    view.disputed = disputed;
+    view.isChanged = true;
+  }
+
+  private isTied(other: ClusterNode): boolean {
+    const { myself } = this.view;
+    return myself.isMaster && other.isMaster && other.configEpoch === myself.configEpoch;
+  }
+
+  private overlaps(claimed: Uint8Array): boolean {
+    return commonRanges(this.view.myself.slots, claimed).length > 0;
+  }
+
+  private contest(other: ClusterNode, claimed: Uint8Array): void {
+    const { myself, nowMs, settings } = this.view;
+    const contest = this.contests.get(other) ?? {
+      epoch: other.configEpoch,
+      sinceMs: nowMs,
+      claimed,
+      isStuck: false,
+    };
+    // The packet's buffer may be reused.
+    contest.claimed = Uint8Array.from(claimed);
+    this.contests.set(other, contest);
+    if (myself.id > other.id && nowMs - contest.sinceMs <= settings.nodeTimeoutMs) return;
+    contest.isStuck = true;
+    this.breakTie(other);
+  }
+
+  private breakTie(other: ClusterNode): void {
+    const { view } = this;
+    if (!this.isTied(other) || !view.takeEpoch(view.currentEpoch + 1)) return;
+    view.log(
+      'verbose',
+      `configEpoch collision with node ${other}. configEpoch set to ${view.myself.configEpoch}`,
+    );
+  }
+}
