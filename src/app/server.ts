@@ -141,6 +141,8 @@ export class Server implements ServerApi {
   private readonly onStopped: (exitCode: number) => void;
   /** What the server is made of, in the order in which the cron looks after it. */
   private readonly parts: readonly ServerPart[];
+  /** From `listen` to `begin`: a shutdown must not save, since the data may not be loaded yet. */
+  private isStarting = false;
   private stopping: Promise<void> | undefined = undefined;
 
   constructor(options: ServerOptions) {
@@ -320,7 +322,7 @@ export class Server implements ServerApi {
       data: this.storage.keeper,
       log,
       pauses: this.pauses,
-      lacksData: () => this.loading.isActive || this.mode === 'sentinel',
+      lacksData: () => this.isStarting || this.loading.isActive || this.mode === 'sentinel',
       isBusy: () => this.scripting.isSuspended,
       isCronPaused: () => this.cron.paused || this.scripting.isSuspended,
       stop: () => this.stop(),
@@ -452,13 +454,18 @@ export class Server implements ServerApi {
    *   be used, LoadError when nodes.conf can't; nothing is left open then
    */
   async listen(): Promise<void> {
-    this.cluster?.restore();
-    await this.network.open();
+    const { cluster, network } = this;
+    this.isStarting = true;
+    if (cluster === undefined) return network.open();
+    await cluster.lock.acquire();
     try {
-      await this.cluster?.listen();
+      cluster.restore();
+      await network.open();
+      await cluster.listen();
     } catch (error) {
-      this.cluster!.stop();
-      await this.network.close();
+      cluster.stop();
+      cluster.lock.release();
+      await network.close();
       throw error;
     }
   }
@@ -474,6 +481,7 @@ export class Server implements ServerApi {
 
   /** Begins with what is done now and then; last of the start. */
   begin(): void {
+    this.isStarting = false;
     this.advice.atStart();
     this.cron.start();
     this.cluster?.begin();
@@ -492,6 +500,7 @@ export class Server implements ServerApi {
       for (const part of this.parts) part.stop?.();
       const closed = this.network.close();
       this.storage.finish();
+      this.cluster?.lock.release();
       this.turn.finish();
       this.clients.closeAll();
       await closed;
@@ -507,6 +516,7 @@ export class Server implements ServerApi {
     return new (onDemand(Cluster))({
       ...this,
       disk: options.hasFiles === false ? undefined : (options.disk ?? nodeDisk),
+      exit: (code) => void this.stop(code),
       keepsProcess: options.keepsProcess ?? true,
       memory: this.memory,
       routes,

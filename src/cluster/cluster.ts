@@ -7,7 +7,7 @@
  *                                           ├──> Routes       which commands are served here
  *                                           └──> SlotMoves    whole slots that come and go; keys of lost ones
  *
- * Its life: `restore` (who it was), `listen`, then the data are loaded, then `begin`. It talks to nobody before
+ * Its life: `lock`, `restore` (who it was), `listen`, then the data are loaded, then `begin`. It talks to nobody before
  * that: a master that loads for long is to be replaced.
  */
 import type { Duplex } from 'node:stream';
@@ -27,6 +27,7 @@ import { sendClientsOn } from './displaced-clients.js';
 import { Explainer } from './explain.js';
 import { SlotMoves } from './moves/slot-moves.js';
 import { NodeRole } from './node-role.js';
+import { NodesLock } from './nodes-lock.js';
 import { NodesStore } from './nodes-store.js';
 import type { ClusterParts } from './parts.js';
 import { Reports } from './reports.js';
@@ -41,6 +42,7 @@ export class Cluster implements ClusterApi, ServerPart {
   readonly state: ClusterState;
   readonly reports: Reports;
   readonly moves: SlotMoves;
+  readonly lock: NodesLock;
   private readonly bus: Bus;
   private readonly listener: BusListener;
   private readonly role: NodeRole;
@@ -73,7 +75,8 @@ export class Cluster implements ClusterApi, ServerPart {
     this.state = new ClusterState(this.outputs(), this.role, settings);
     const { view } = this.state;
     this.moves = new SlotMoves(parts, this.state);
-    this.store = new NodesStore(parts, view, this.moves.strays);
+    this.lock = new NodesLock(parts, this.listener);
+    this.store = new NodesStore(parts, view, this.moves.strays, this.lock);
     this.reports = new Reports(this.state, this.bus, config);
     this.explainer = new Explainer(this.state, this.store, this.moves);
     routes.update(view);
@@ -94,10 +97,10 @@ export class Cluster implements ClusterApi, ServerPart {
     this.parts.routes.update(view);
   }
 
-  /** @throws ListenError, TlsConfigError; LoadError: another node has the file */
+  /** @throws ListenError, TlsConfigError */
   async listen(): Promise<void> {
     await this.listener.open();
-    await this.store.lock(this.listener.address);
+    this.lock.renew();
   }
 
   begin(): void {
@@ -126,7 +129,6 @@ export class Cluster implements ClusterApi, ServerPart {
     this.timer = undefined;
     this.bus.closeAll();
     void this.listener.close();
-    this.store.unlock();
   }
 
   /** Takes a connection of the bus that is no socket of its own. */

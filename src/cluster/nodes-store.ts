@@ -1,9 +1,6 @@
 /**
  * nodes.conf on the disk (its text: nodes-file.ts). A node that can't write it says so and serves on; what
  * depends on the file, a vote above all, is left undone.
- *
- * Two nodes must not share the file, and Node.js can't lock one. So `nodes.conf.lock` names the process and the
- * bus port of who has it, and counts while that process lives and that port answers. After a crash it is taken over.
  */
 import { dirname, resolve } from 'node:path';
 import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
@@ -13,6 +10,7 @@ import { systemErrorText } from '../text/system-error.js';
 import { NEWBORN_LINE } from './birth.js';
 import type { StrayKeys } from './moves/stray-keys.js';
 import { NodesFileError, readNodes, writeNodes } from './nodes-file.js';
+import type { NodesLock } from './nodes-lock.js';
 import type { ClusterParts } from './parts.js';
 import type { ClusterView } from './state/view.js';
 
@@ -26,18 +24,16 @@ export class NodesStore {
   /** Why the last write has failed; undefined: it has not. */
   failure: string | undefined = undefined;
   private isStale = false;
-  private hasLock = false;
   private readonly path: string;
-  private readonly lockPath: string;
 
   constructor(
     private readonly parts: ClusterParts,
     private readonly view: ClusterView,
     private readonly strays: StrayKeys,
+    private readonly lock: NodesLock,
   ) {
     const { values } = parts.config;
     this.path = resolve(values.dir, values['cluster-config-file']);
-    this.lockPath = `${this.path}.lock`;
   }
 
   // ---- reading
@@ -106,6 +102,7 @@ export class NodesStore {
     const { disk, log } = this.parts;
     this.isStale = false;
     if (disk === undefined) return true;
+    if (this.lock.isLost) return false;
     const strays = this.strays.toString();
     const text = writeNodes(this.view) + (strays === '' ? '' : `vars straySlots ${strays}\n`);
     const before = this.failure;
@@ -137,61 +134,8 @@ export class NodesStore {
   saveIfStale(): void {
     if (this.isStale) this.write(this.view.isSaveOwed ? 'power failure' : 'crash');
   }
-
-  // ---- the lock
-
-  /** @param own where this node's bus listens @throws LoadError: another node has the file */
-  async lock(own: { readonly host: string; readonly port: number }): Promise<void> {
-    const { disk, log } = this.parts;
-    if (disk === undefined) return;
-    try {
-      const [pid, host = '', port] = this.textOf(this.lockPath).split(/\s/);
-      const isOther = host !== own.host || Number(port) !== own.port;
-      if (isOther && isAlive(Number(pid)) && (await this.answers(host, Number(port)))) {
-        throw cannotStart(
-          `Sorry, the cluster configuration file ${this.path} is already used by a different Redis ` +
-            `Cluster node (process ${pid}). Give each node a dir or a cluster-config-file of its own.`,
-        );
-      }
-      replaceSmallFile(
-        disk,
-        this.lockPath,
-        Buffer.from(`${process.pid} ${own.host} ${own.port}\n`),
-      );
-      this.hasLock = true;
-    } catch (error) {
-      if (error instanceof LoadError) throw error;
-      log.warning(`Could not lock the cluster config file ${this.path}: ${systemErrorText(error)}`);
-    }
-  }
-
-  unlock(): void {
-    try {
-      if (this.hasLock) this.parts.disk!.remove(this.lockPath);
-    } catch {
-      // The next node takes it over.
-    }
-  }
-
-  private answers(host: string, port: number): Promise<boolean> {
-    return new Promise((done) => {
-      const stream = this.parts.dial({ host, port, tls: false }, () => {
-        done(true);
-        stream.destroy();
-      });
-      stream.on('error', () => done(false));
-    });
-  }
 }
 
 function cannotStart(reason: string): LoadError {
   return new LoadError(reason, reason);
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    return pid > 0 && process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
 }

@@ -44,6 +44,8 @@ export interface ClusterParts {
   readonly routes: Routes;
   readonly scripting: Scripting;
   readonly turn: Turn;
+  /** Stops the server without saving. */
+  exit(code: number): void;
   /** In [0, 1). */
   random(): number;
   /** So many random bytes, as hexadecimal digits. */

@@ -21,6 +21,7 @@ import {
   utimesSync,
   writeSync,
 } from 'node:fs';
+import { type FlockResult, tryFlock } from '../platform/flock.js';
 import { fileError } from '../text/system-error.js';
 import {
   type Appending,
@@ -73,6 +74,8 @@ export interface Disk {
   /** Has the file's content on the disk. */
   sync(fd: number): void;
   syncLater(fd: number, done: Done): void;
+  /** Takes an exclusive lock that lasts until `close`. A disk that no other process sees has none. */
+  tryLock?(fd: number): FlockResult;
   close(fd: number): void;
   rename(from: string, to: string): void;
   /** Has a folder's entries on the disk: files that are new, or have another name. */
@@ -130,6 +133,7 @@ export function diskWith(appending: Appending): Disk {
     truncate: (fd, size) => ftruncateSync(fd, size),
     sync: (fd) => fdatasyncSync(fd),
     syncLater: (fd, done) => fdatasync(fd, done),
+    tryLock: tryFlock,
     close: (fd) => closeSync(fd),
     rename: (from, to) => renameSync(from, to),
     syncFolder,
