@@ -40,9 +40,10 @@ export class ClusterServer extends WholeServer {
     });
     this.disk.put(FILE, layout.fileOf(host));
     this.disk.onOperation = (path) => {
+      if (this.staysFull && this.step === 0 && path.startsWith(`${FILE}.tmp`))
+        throw failure('ENOSPC');
       if (this.isReady && (this.step > 0 || path.startsWith(FILE))) this.saves();
       if (!host.hasPower) throw failure('EIO');
-      if (this.staysFull && path.startsWith(`${FILE}.tmp`)) throw failure('ENOSPC');
     };
   }
 
