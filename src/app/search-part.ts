@@ -41,6 +41,10 @@ export class SearchPart implements ServerPart, ModuleDataOwner {
     cron.every(0, () => this.made?.cron());
   }
 
+  roleChanged(): void {
+    this.made?.restartIdleTimers();
+  }
+
   save(): ModuleData[] {
     return this.made?.save() ?? [];
   }

@@ -272,7 +272,10 @@ export class Server implements ServerApi {
       memory: () => this.upkeep.eviction,
       scripts: () => this.scripting,
       panic: (message) => this.debug.crash({ kind: 'panic', message }),
-      onRole: options.onRole ?? (() => {}),
+      onRole: () => {
+        this.searchPart.roleChanged();
+        options.onRole?.();
+      },
     });
     this.scripting = makeScripting(
       this,

@@ -125,6 +125,12 @@ export class Search implements KeyspaceObserver {
     this.schedule();
   }
 
+  /** After a promotion: the queries that kept TEMPORARY indexes alive went to the old master. */
+  restartIdleTimers(): void {
+    const now = this.parts.clock.monotonicNow();
+    for (const index of this.indexes.values()) index.usedMs = now;
+  }
+
   // ---- dumps
 
   save(): ModuleData[] {

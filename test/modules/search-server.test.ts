@@ -82,6 +82,21 @@ test.each(['disabled', 'swapdb'])("a replica has its master's indexes alone (%s)
   expect(await replica.ask('DBSIZE')).toBe(':0');
 });
 
+test('a TEMPORARY index that was in use on the master survives a promotion', async () => {
+  const master = await start({ clock: 'manual' }, [
+    'FT.CREATE idx TEMPORARY 6 SCHEMA t TEXT',
+    'HSET a t b',
+  ]);
+  const replica = await start({ clock: 'manual' }, [`REPLICAOF 127.0.0.1 ${master.server.port}`]);
+  await expect.poll(replica.keys).toBe('[:1 "a"]');
+  replica.server.advance(10_000);
+  await replica.run('REPLICAOF NO ONE');
+  replica.server.advance(5000);
+  expect(await replica.ask('DBSIZE')).toBe(':1');
+  replica.server.advance(2000);
+  await expect.poll(() => replica.ask('DBSIZE')).toBe(':0');
+});
+
 test('a dump has the layout of RediSearch, and one of a later version is carried along', async () => {
   const options = { dir: opened.folder(), rdbchecksum: false };
   const file = join(options.dir, 'dump.rdb');
