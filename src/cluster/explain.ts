@@ -3,7 +3,7 @@
  * nobody: it compares what this node knows with what each other node has last said of itself.
  */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
-import { type Header, NodeFlag } from './bus/packet.js';
+import { type Header, MessageFlag, NodeFlag } from './bus/packet.js';
 import type { SlotMoves } from './moves/slot-moves.js';
 import { nodeFacts } from './node-line.js';
 import type { NodesStore } from './nodes-store.js';
@@ -113,6 +113,10 @@ export class Explainer {
       yield `${name} has no working replica: nobody could take its slots over.`;
     }
     const said = this.lastWords.get(node);
+    const saysDiverged = said?.isRespd && (said.messageFlags & MessageFlag.Diverged) !== 0;
+    if (node === this.view.myself ? this.view.facts.isDiverged : saysDiverged) {
+      yield `${name} has diverged from its master: it could not apply a command. It ranks last in an election until it has resynchronized. Its log and INFO replication name the command.`;
+    }
     if (said === undefined) return;
     if (said.isClusterOk !== isUp) {
       yield `${name} last said that the cluster is ${isUp ? 'down' : 'up'}. Send it CLUSTER NODES to see its view.`;

@@ -90,8 +90,14 @@ export class NodeRole implements ServerFacts {
     const { config, replication } = this.parts;
     // With a factor of 0 the operator wants a master at any price, also one that has lost its data.
     const takesAny = config.values['cluster-replica-validity-factor'] === 0;
-    if (replication.position === undefined && !takesAny) return false;
+    // Diverged data are better than none. Their offset is 0, so every other replica goes first.
+    const hasData = replication.position !== undefined || replication.applier.divergence.hasData;
+    if (!hasData && !takesAny) return false;
     return this.seenSinceFollowedMs !== undefined || this.master?.shardId === this.dataShard;
+  }
+
+  get isDiverged(): boolean {
+    return this.parts.replication.applier.divergence.isActive;
   }
 
   get masterSeenMs(): number | undefined {

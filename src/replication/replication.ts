@@ -86,6 +86,7 @@ export interface ReplicationParts {
 }
 
 const FAILING_OVER = new ReplyError("NOMASTERLINK Can't SYNC while failing over");
+const DIVERGED = new ReplyError("NOMASTERLINK Can't SYNC while diverged from my master");
 const NOT_A_REPLICA = new ReplyError("ERR PSYNC FAILOVER can't be sent to a master.");
 const OTHER_HISTORY = new ReplyError('ERR PSYNC FAILOVER replid must match my replid.');
 const NO_MASTER_LINK = new ReplyError("NOMASTERLINK Can't SYNC while not connected with my master");
@@ -243,6 +244,7 @@ export class Replication implements ReplicationApi, ServerPart {
   /** Why nobody can begin to follow this server now; undefined: somebody can. */
   private whyNoReplicas(): ReplyError | undefined {
     if (this.failover.state !== 'no-failover') return FAILING_OVER;
+    if (this.applier.divergence.isActive) return DIVERGED;
     return this.isReplica && this.link.state !== 'connected' ? NO_MASTER_LINK : undefined;
   }
 

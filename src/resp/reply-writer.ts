@@ -163,6 +163,12 @@ export class ReplyWriter {
     this.line(45, LINE_BREAK.test(text) ? onOneLine(text) : text);
   }
 
+  /** The text of the first error among the replies from `size` on: one of them, or an element of a flat array. */
+  firstErrorFrom(size: number): string {
+    const text = this.buf.toString('latin1', this.start + size, this.pos);
+    return /^-(.*)\r$/m.exec(text)?.[1] ?? '';
+  }
+
   /** An error that was counted already: a script passes on what one of its commands has said. */
   repeatedError(text: string): void {
     this.errors++;

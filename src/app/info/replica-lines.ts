@@ -31,10 +31,19 @@ export function* replicaLines({ clock, config, replication }: InfoContext): Gene
   if (isUp) yield ['master_link_up_since_seconds', seconds(nowMs - link.upSinceMs)];
   else yield ['master_link_down_since_seconds', seconds(downMs)];
   yield ['total_disconnect_time_sec', seconds(link.pastDownMs + (downMs ?? 0))];
-  yield ['slave_priority', values['replica-priority']];
+  const { command, count, isActive, resyncInMs } = applier.divergence;
+  const priority = values['replica-priority'];
+  yield ['slave_priority', isActive && priority !== 0 ? LAST_PRIORITY : priority];
   yield ['slave_read_only', values['replica-read-only'] ? 1 : 0];
   yield ['replica_announced', values['replica-announced'] ? 1 : 0];
+  yield ['replica_diverged', isActive ? 1 : 0];
+  yield ['replica_divergences', count];
+  if (command === undefined) return;
+  yield ['replica_diverged_command', command];
+  yield ['replica_resync_in_seconds', Math.ceil(resyncInMs / 1000)];
 }
 
+/** Sentinels promote the lowest priority first, and never 0. This is the greatest that they parse. */
+const LAST_PRIORITY = 2 ** 31 - 1;
 /** What Redis says while the data are of no place in a history. */
 const NO_OFFSET = 1;

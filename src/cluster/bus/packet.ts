@@ -40,6 +40,8 @@ export const NodeFlag = {
 export const MessageFlag = {
   /** The master has paused its clients: a replica is taking over by hand. */
   Paused: 1,
+  /** respd only: the sender is a replica that has diverged from its master. */
+  Diverged: 0x80,
   /** A vote is asked for though the master is up. */
   ForceVote: 2,
   /** Extensions follow, or the sender could read them. */

@@ -114,7 +114,10 @@ export class Messages {
       flags: myself.flags,
       isRespd: true,
       isClusterOk: isUp,
-      messageFlags: messageFlags | (this.isPaused ? MessageFlag.Paused : 0),
+      messageFlags:
+        messageFlags |
+        (this.isPaused ? MessageFlag.Paused : 0) |
+        (facts.isDiverged ? MessageFlag.Diverged : 0),
     };
   }
 

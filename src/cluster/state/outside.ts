@@ -41,6 +41,8 @@ export interface ServerFacts {
   readonly offset: number;
   /** Whether its data are of its master's history, as after a synchronization or a restart. */
   readonly hasMastersData: boolean;
+  /** Whether it has failed to apply a command of its master, and has not resynchronized yet. */
+  readonly isDiverged?: boolean;
   /** When something came last from its master, by the monotonic clock; undefined: never. */
   readonly masterSeenMs: number | undefined;
   hasKeys(): boolean;

@@ -30,6 +30,7 @@ import {
   limitBytes,
   propagateWords,
   replyInfo,
+  replyItemError,
   store,
 } from './shared.js';
 
@@ -106,7 +107,8 @@ function addItem(call: Call, filter: BloomFilter, i: number): boolean {
   const { args, reply } = call;
   const outcome = filter.add(args.buf, args.off(i), args.len(i), limitBytes(call));
   if (outcome === Outcome.Full || outcome === Outcome.TooBig) {
-    reply.error(outcome === Outcome.Full ? FULL : CANNOT_GROW);
+    if (outcome === Outcome.Full) replyItemError(call, FULL);
+    else reply.error(CANNOT_GROW);
     return false;
   }
   reply.bool(outcome === Outcome.Added);

@@ -13,6 +13,7 @@ import {
   findWord,
   limitBytes,
   replyInfo,
+  replyItemError,
   store,
 } from './shared.js';
 
@@ -71,7 +72,7 @@ function incrementBy(call: Call): void {
   reply.array(args.count / 2 - 1);
   for (let i = 2; i < args.count; i += 2) {
     const estimate = sketch.raise(args.buf, args.off(i), args.len(i), args.int(i + 1));
-    if (estimate === MAX_COUNTER) reply.error(error('INCRBY overflow'));
+    if (estimate === MAX_COUNTER) replyItemError(call, error('INCRBY overflow'));
     else reply.int(estimate);
   }
   valueChanged(call, 1, sketch);

@@ -22,6 +22,12 @@ export function isReplayed(call: Call): boolean {
   return call.keepsDue;
 }
 
+/** Answers one item with an error that follows from the data alone. The master had it too, so a replay has not failed. */
+export function replyItemError(call: Call, error: ReplyError): void {
+  if (isReplayed(call)) call.reply.nil();
+  else call.reply.error(error);
+}
+
 export function checkSteps(call: Call, steps: number): void {
   if (steps > MAX_STEPS && !isReplayed(call)) throw TOO_MANY_STEPS;
 }

@@ -14,6 +14,7 @@ import {
   limitBytes,
   propagateWords,
   replyInfo,
+  replyItemError,
   store,
 } from './shared.js';
 
@@ -88,7 +89,7 @@ function incrementBy(call: Call): void {
   checkSteps(call, STEPS_PER_DRAW * draws * topK.shape.depth);
   reply.array(args.count / 2 - 1);
   for (let i = 2; i < end; i += 2) addItem(call, topK, i, args.int(i + 1));
-  for (let i = end; i < args.count; i += 2) reply.error(BAD_INCREMENT);
+  for (let i = end; i < args.count; i += 2) replyItemError(call, BAD_INCREMENT);
   if (end > 2) valueChanged(call, 1, topK);
   if (end > 2 && end < args.count) propagateWords(call, end);
 }

@@ -7,7 +7,8 @@
  *
  * The offset counts bytes that are applied: a command's when it is done, those of a transaction at its
  * EXEC. So the place is always one between two changes, and when the connection breaks, what had not
- * come whole is dropped and asked for again. Only a stream that can't be right makes the place worthless.
+ * come whole is dropped and asked for again. Only a stream that can't be right, or a command that
+ * fails here (divergence.ts), makes the place worthless.
  *
  * The stream waits while clients are paused, a script runs long, or a snapshot encodes a large value that the
  * next commands will change.
@@ -29,6 +30,7 @@ import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { type DiskGate, type Gate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
+import type { Divergence } from './divergence.js';
 import { ExecScout } from './exec-scout.js';
 import type { StreamCommands } from './stream-commands.js';
 import type { SyncedOffset } from './synced-offset.js';
@@ -39,6 +41,7 @@ export interface StreamApplierParts {
   readonly commands: StreamCommands;
   readonly config: Config;
   readonly disk: DiskGate;
+  readonly divergence: Divergence;
   readonly gate: Gate;
   readonly log: Log;
   readonly pauses: Pauses;
@@ -47,7 +50,7 @@ export interface StreamApplierParts {
   readonly slices: Pick<TimeSlices<ClientImpl>, 'isOver'>;
   /** What this server's own replicas get: the same bytes. */
   readonly stream: ReplicationStream;
-  database(index: number): ClientImpl['db'];
+  readonly databases: readonly ClientImpl['db'][];
   /** Has all replicas of this server come anew: what they know of its history is no longer so. */
   dropReplicas(): void;
   /** So many bytes have come from the master. */
@@ -86,8 +89,29 @@ export class StreamApplier implements RequestRunner {
   /** What to ask a master for: the data are those of this place. Undefined: they are of none. */
   get position(): StreamPosition | undefined {
     const { id, offset } = this.parts.stream.history;
-    const db = this.client?.db.index ?? this.selected;
-    return this.isPlaced ? { id, offset, db } : undefined;
+    return this.isPlaced ? { id, offset, db: this.streamDb } : undefined;
+  }
+
+  private get streamDb(): number {
+    const { client, selected } = this;
+    return client === undefined || this.parts.commands.lacksDatabase ? selected : client.db.index;
+  }
+
+  get divergence(): Divergence {
+    return this.parts.divergence;
+  }
+
+  /** A command of the master was not applied. */
+  diverge(command: string): void {
+    if (this.divergence.isActive) return;
+    this.divergence.begin(command);
+    this.forgetPlace();
+  }
+
+  /** Whether the connection is to be replaced by one that asks for all data. */
+  get needsResync(): boolean {
+    const { divergence } = this;
+    return divergence.isActive && divergence.resyncInMs === 0;
   }
 
   /**
@@ -128,6 +152,7 @@ export class StreamApplier implements RequestRunner {
    */
   begin(transport: Transport, rest: Buffer, at: StreamPosition, peer?: Peer): void {
     const { dropReplicas, stream } = this.parts;
+    this.divergence.end();
     stream.history.adopt(at.id, at.offset);
     dropReplicas();
     stream.reset();
@@ -156,24 +181,25 @@ export class StreamApplier implements RequestRunner {
   leave(): void {
     const { client } = this;
     if (client === undefined) return;
-    this.forget(client);
+    this.forget();
     client.close(false);
   }
 
   private connect(transport: Transport, rest: Buffer, peer: Peer = IN_PROCESS): void {
-    const { clients, database } = this.parts;
+    const { clients, commands, databases } = this.parts;
     this.leave();
     const client = clients.addMaster(transport, peer, this);
-    client.db = database(this.selected);
+    commands.lacksDatabase = this.selected >= databases.length;
+    client.db = databases[this.selected] ?? databases[0]!;
     this.client = client;
     this.onSwitched();
     this.acknowledge();
     if (rest.length > 0) clients.receiveFromMaster(client, rest, rest.length);
   }
 
-  private forget(client: ClientImpl): void {
+  private forget(): void {
+    this.selected = this.streamDb;
     this.client = undefined;
-    this.selected = client.db.index;
     this.scout?.reset();
     this.onSwitched();
   }
@@ -184,7 +210,7 @@ export class StreamApplier implements RequestRunner {
 
   onGone(client: ClientImpl): void {
     if (client !== this.client) return;
-    this.forget(client);
+    this.forget();
     this.onLost('Connection with master lost.');
   }
 
@@ -194,7 +220,7 @@ export class StreamApplier implements RequestRunner {
     if (client === undefined) return;
     const { isLogged, synced } = this.parts;
     const words = ['REPLCONF', 'ACK', String(this.safeOffset())];
-    if (isLogged()) words.push('FACK', String(synced.offset));
+    if (isLogged() && !this.divergence.isActive) words.push('FACK', String(synced.offset));
     client.queueReply([encodeRequest(...words)]);
   }
 
@@ -205,6 +231,7 @@ export class StreamApplier implements RequestRunner {
   private safeOffset(): number {
     const { config, disk, gate, log, stream } = this.parts;
     const { offset } = stream.history;
+    if (this.divergence.isActive) return this.safe;
     if (!gate.has(ServerGate.DiskFailing) || disk.refusal === undefined) {
       this.isUnsafe = false;
       this.safe = offset;

@@ -31,6 +31,8 @@ export interface CommandStream {
   begin(transport: Transport, rest: Buffer, at: StreamPosition, peer: Peer): void;
   resume(transport: Transport, rest: Buffer, id: string | undefined, peer: Peer): void;
   leave(): void;
+  /** Whether the replica has diverged, and it is time for a full sync. */
+  readonly needsResync: boolean;
 }
 
 export interface MasterLinkParts extends ConnectionParts {
@@ -131,6 +133,11 @@ export class MasterLink {
     const now = this.parts.clock.monotonicNow();
     if (this.state === 'connect') {
       if (now >= this.retryMs) this.connect('Connecting to');
+      return;
+    }
+    if (this.isConnected && this.parts.commands.needsResync) {
+      this.parts.commands.leave();
+      this.lost();
       return;
     }
     this.checkSilence();

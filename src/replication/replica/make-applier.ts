@@ -17,6 +17,7 @@ import type { Propagation } from '../../server/propagation/propagation.js';
 import type { Stats } from '../../server/stats.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import { StreamApplier } from './apply.js';
+import { Divergence } from './divergence.js';
 import { StreamCommands, type UnhurriedScripts } from './stream-commands.js';
 import { SyncedOffset } from './synced-offset.js';
 
@@ -37,6 +38,8 @@ export interface ApplierHost {
   readonly slices: TimeSlices<ClientImpl>;
   readonly stats: Stats;
   readonly storage: Storage;
+  /** In [0, 1). */
+  random(): number;
   memory(): MemoryGate;
   scripts(): UnhurriedScripts;
   /** Ends the server: it has come to something that must not be. */
@@ -58,15 +61,20 @@ export function makeApplier(
     sequence: () => propagation.sequence,
     syncedSequence: () => storage.appendOnly.file.syncedSequence,
   });
-  return new StreamApplier({
+  const applier: StreamApplier = new StreamApplier({
     clients: host.clients,
     clock: host.clock,
     commands: new StreamCommands({
       ...host,
       waiting: () => host.blocking,
-      onError: (error, command) => tellError(host, error, command),
+      onError(error, command = '<unknown>') {
+        if (isDivergence(host, error, command)) applier.diverge(command);
+        tellError(host, error, command);
+      },
+      onSkipped: (command) => applier.diverge(command),
     }),
     disk: storage.diskErrors,
+    divergence: new Divergence(host),
     gate: host.gate,
     log: host.log,
     pauses: host.pauses,
@@ -76,18 +84,24 @@ export function makeApplier(
     synced,
     config: host.config,
     isLogged: () => storage.appendOnly.file.state === 'on',
-    database: (index) => keyspace.databases[index] ?? keyspace.databases[0]!,
+    databases: keyspace.databases,
     dropReplicas,
     countRead,
   });
+  return applier;
+}
+
+/** Whether an error shows that this replica has not done what its master has. */
+function isDivergence({ config }: ApplierHost, error: string, command: string): boolean {
+  // Redis before 7 replicates a script also when it has failed after a write.
+  if (command === 'eval' || command === 'evalsha') return /^(NOSCRIPT|OOM)/.test(error);
+  if (config.values['replica-read-only']) return true;
+  // The clients of a writable replica may have changed the key. A full sync would delete what they wrote.
+  return command === 'select' || command === '<unknown>' || error.startsWith('OOM');
 }
 
 /** A master's command has failed here: the data may differ from now on. */
-function tellError(
-  { config, log, panic, stats }: ApplierHost,
-  error: string,
-  command = '<unknown>',
-) {
+function tellError({ config, log, panic, stats }: ApplierHost, error: string, command: string) {
   stats.unexpectedErrorReplies++;
   log.warning(
     '== CRITICAL == This replica is sending an error to its master: ' +

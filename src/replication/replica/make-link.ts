@@ -46,6 +46,7 @@ export function makeLink(
   const takeover = new Takeover({
     ...host,
     onReplacing() {
+      applier.divergence.hasData = false;
       applier.forgetPlace();
       dropReplicas();
     },

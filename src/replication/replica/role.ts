@@ -91,12 +91,16 @@ export class Role implements ReplicaGate {
   /** The server is a master from now on. */
   lead(): void {
     if (!this.isReplica) return;
-    const { applier, dropReplicas, pauses, stream } = this.parts;
+    const { applier, dropReplicas, log, pauses, stream } = this.parts;
     this.isReplica = false;
     this.hasData = false;
     applier.leave();
     applier.forgetPlace();
-    stream.history.shift();
+    if (applier.divergence.isActive) {
+      log.warning('Promoted with diverged data: every replica needs a full resynchronization.');
+      stream.history.renew();
+    } else stream.history.shift();
+    applier.divergence.end();
     dropReplicas();
     stream.setRelay(false);
     this.markRedirected();

@@ -5,7 +5,7 @@
  * error means that the data differ from the master's, and is told. No key is found expired, for the
  * master's clock alone decides, and nothing waits: what a waiting client got is in the stream, too.
  * Otherwise they are commands like others: counted and timed, told to whoever listens, passed on to the
- * append-only file.
+ * append-only file. After a SELECT that has failed, commands are skipped until one succeeds.
  *
  *     SET a 1 | MULTI | INCR a | SET b 2 | EXEC | REPLCONF GETACK *
  *     begins and ends by itself | a unit        | the caller's business
@@ -27,6 +27,7 @@ import {
   checkArity,
   type Gate,
   type MemoryGate,
+  mayWrite,
   OUT_OF_MEMORY,
   ServerGate,
   unknownCommand,
@@ -55,6 +56,8 @@ export interface StreamCommandsParts {
   waiting(): { readonly hasReady: boolean; serve(): void };
   /** A command has answered with an error. @param command its name; undefined: there is none such */
   onError(error: string, command: string | undefined): void;
+  /** A write was skipped, because the stream is in a database that this server lacks. */
+  onSkipped(command: string): void;
 }
 
 const NESTED = 'ERR MULTI calls can not be nested';
@@ -62,12 +65,15 @@ const NESTED = 'ERR MULTI calls can not be nested';
 export class StreamCommands {
   /** Whether a transaction is under way. */
   isInUnit = false;
+  /** Whether the stream is in a database that this server lacks. */
+  lacksDatabase = false;
 
   private readonly args: Args;
   private readonly reply: ReplyWriter;
   private readonly multi: RegisteredCommand | undefined;
   private readonly exec: RegisteredCommand | undefined;
   private readonly replconf: RegisteredCommand | undefined;
+  private readonly select: RegisteredCommand | undefined;
 
   constructor(private readonly parts: StreamCommandsParts) {
     const { call, commands, execution } = parts;
@@ -76,6 +82,7 @@ export class StreamCommands {
     this.multi = commands.byOriginalName('multi');
     this.exec = commands.byOriginalName('exec');
     this.replconf = commands.byOriginalName('replconf');
+    this.select = commands.byOriginalName('select');
   }
 
   /** Looks up what the batch's reader has parsed. */
@@ -204,6 +211,8 @@ export class StreamCommands {
     } else if (this.isInUnit && (command === this.exec || command === this.multi)) {
       if (command === this.exec) this.endUnit();
       else reply.error(NESTED);
+    } else if (this.lacksDatabase && command !== this.select) {
+      if (mayWrite(command)) this.parts.onSkipped(command.fullName);
     } else if (!checkArity(command, args, reply)) {
       execution.commandStats.rejected(command);
     } else if (gate.bits === 0) {
@@ -211,6 +220,7 @@ export class StreamCommands {
     } else {
       this.executeNoted(client, command);
     }
+    if (command === this.select) this.lacksDatabase = reply.errors !== errors;
     if (reply.errors !== errors) this.tellError(command);
     reply.truncate(0);
     if (gate.has(ServerGate.KeysAwaited) && !this.isInUnit) this.serveOthers();
@@ -244,8 +254,7 @@ export class StreamCommands {
   }
 
   private tellError(command: RegisteredCommand | undefined): void {
-    const { buf, pos, start } = this.reply;
-    this.parts.onError(buf.toString('latin1', start + 1, pos - 2), command?.fullName);
+    this.parts.onError(this.reply.firstErrorFrom(0), command?.fullName);
   }
 
   /** Serves clients that wait for what a command has brought. */

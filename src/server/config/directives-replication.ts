@@ -81,7 +81,9 @@ export const replicationDirectives = {
     about: 'Sentinels promote the replica with the lowest number; with 0 never this one.',
   }),
   'propagation-error-behavior': oneOf(['ignore', 'panic', 'panic-on-replicas'], 'ignore', {
-    about: 'What a command that fails on a replica, or in the AOF, leads to.',
+    about:
+      'Whether a command that fails on a replica, or in the AOF, ends the server. With ignore, a ' +
+      'replica goes on and resynchronizes.',
   }),
   'replica-ignore-disk-write-errors': yesNo('no', {
     about: 'Take commands of the master although the own disk cannot be written.',

@@ -229,7 +229,14 @@ export class AofLogLoad implements LoadSource {
 
   private settle(command: RegisteredCommand, error: string | undefined): void {
     this.left = this.parts.scripts().isReplayLeft ? command : undefined;
-    if (error !== undefined) this.tellError(command.fullName, error);
+    if (error === undefined) return;
+    // The commands that follow would change another database.
+    if (command.fullName === 'select')
+      this.fail(
+        `SELECT ${this.batch!.args.text(1)} fails (${error}) reading the append only file ` +
+          `${this.load.fileName}. Check the directives 'databases' and 'cluster-enabled'.`,
+      );
+    else this.tellError(command.fullName, error);
   }
 
   private tellError(command: string, error: string): void {

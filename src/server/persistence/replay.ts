@@ -73,9 +73,7 @@ export class LogReplay {
       reply.truncate(size);
       this.parts.runner.failed(thrown, command, reply);
     }
-    if (reply.errors !== errors) {
-      error = reply.buf.toString('latin1', reply.start + size + 1, reply.pos - 2);
-    }
+    if (reply.errors !== errors) error = reply.firstErrorFrom(size);
     reply.truncate(size);
     return error;
   }

@@ -29,6 +29,24 @@ const LEAST_RIGHTS = {
 };
 
 describeWithRedis('Sentinels', () => {
+  test.each<Kind>(['redis', 'respd'])(
+    'of %s pass over a replica that has diverged',
+    async (kind) => {
+      const all = await Installation.start(opened, {
+        servers: OURS,
+        sentinels: [kind, kind],
+      });
+      const [master, diverged, sound] = all.servers;
+      await diverged.text('CONFIG SET replica-priority 1 replica-ignore-maxmemory no maxmemory 1');
+      await master.text('CONFIG SET repl-diskless-sync-delay 1000');
+      await master.text('SET a 1');
+      await diverged.until('INFO replication', 'replica_diverged:1');
+      await sound.until('GET a', '1');
+      await master.close();
+      await all.sentinels[0].until('SENTINEL GET-MASTER-ADDR-BY-NAME mymaster', `${sound.port}`);
+    },
+  );
+
   test.each<Kind[]>([
     ['respd', 'redis', 'redis'],
     ['respd', 'respd', 'redis'],

@@ -174,6 +174,18 @@ test('a command that fails is told of, and those behind it run', async () => {
   expect(rig.server.stats.unexpectedErrorReplies).toBe(3);
 });
 
+test('a stream that begins in a database which is missing here changes no other', async () => {
+  const { applier } = rig.server.replication;
+  applier.leave();
+  applier.keepPlace(99);
+  master = FakeMaster.resume(rig);
+  await send('PING');
+  expect(applier.position?.db).toBe(99);
+  await send('SET a 1');
+  expect(await rig.ask(client, 'DBSIZE')).toBe(':0');
+  expect(applier.divergence.command).toBe('set');
+});
+
 test('its commands are counted and passed on to the append-only file', async () => {
   const seen: string[] = [];
   rig.server.propagation.feed(

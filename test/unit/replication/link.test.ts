@@ -19,6 +19,7 @@ const SNAPSHOT = 'REDIS0009 and so on';
 class FakeCommands implements CommandStream {
   onLost: (why: string) => void = () => {};
   master: { lastInteractionMs: number } | undefined = undefined;
+  readonly needsResync = false;
   readonly told: unknown[] = [];
 
   constructor(private readonly now: () => number) {}

@@ -326,6 +326,11 @@ describe('An append-only log', () => {
     expect(lines.at(-1)).toMatch(/^Unknown command 'BLA' reading the append only file appendonly/);
   });
 
+  test('with a database that the server lacks ends the start', async () => {
+    writeLog('SET a 1', 'SELECT 99', 'FLUSHDB');
+    await expect(loadLog()).rejects.toThrow(/SELECT 99 fails .* 'databases'/);
+  });
+
   test('with a command that fails is reported, and gone on with', async () => {
     writeLog('SET a x', 'INCR a', 'SET b y');
     const client = await loadLog();

@@ -1,0 +1,70 @@
+/**
+ * Whether this replica has failed to apply a command of its master, and when it is to resynchronize.
+ *
+ * From the failure until a full sync has completed, the replica has no replication offset: it acknowledges nothing
+ * new, serves no replicas of its own, and ranks last for promotion. The first full sync starts at once. If the
+ * replica diverges again soon, the delay doubles, since each full sync costs the master a snapshot. Meanwhile the
+ * stream is applied as far as possible, so that the other keys stay current.
+ */
+import type { Clock } from '../../server/api/clock.js';
+import type { Log } from '../../server/api/log.js';
+
+const FIRST_DELAY_MS = 1000;
+const MAX_DELAY_MS = 300_000;
+/** After so long without a failure, the next one counts as the first. */
+const RESET_MS = 2 * MAX_DELAY_MS;
+
+export interface DivergenceParts {
+  readonly clock: Pick<Clock, 'monotonicNow'>;
+  readonly log: Log;
+  /** In [0, 1). */
+  random(): number;
+}
+
+export class Divergence {
+  /** The command that failed first; undefined: the replica has not diverged. */
+  command: string | undefined = undefined;
+  /** Whether the diverged data are still there: no full sync has begun to replace them. */
+  hasData = false;
+  /** Divergences since the start. */
+  count = 0;
+  private inARow = 0;
+  /** By the monotonic clock. */
+  private resyncMs = 0;
+  private endedMs = 0;
+
+  constructor(private readonly parts: DivergenceParts) {}
+
+  get isActive(): boolean {
+    return this.command !== undefined;
+  }
+
+  /** Milliseconds until the full sync is due; 0: it is. */
+  get resyncInMs(): number {
+    return Math.max(0, this.resyncMs - this.parts.clock.monotonicNow());
+  }
+
+  begin(command: string): void {
+    const { clock, log, random } = this.parts;
+    const nowMs = clock.monotonicNow();
+    if (nowMs - this.endedMs > RESET_MS) this.inARow = 0;
+    const longestMs = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** this.inARow);
+    const delayMs = this.inARow++ === 0 ? 0 : Math.round(longestMs * (0.5 + random() / 2));
+    this.command = command;
+    this.hasData = true;
+    this.count++;
+    this.resyncMs = nowMs + delayMs;
+    log.warning(
+      `This replica has diverged from its master: it could not apply '${command}'. It ranks last for ` +
+        `promotion until a full resynchronization, which starts in ${delayMs} ms.`,
+    );
+  }
+
+  /** A full sync has completed, or the server has been promoted. */
+  end(): void {
+    if (!this.isActive) return;
+    this.command = undefined;
+    this.hasData = false;
+    this.endedMs = this.parts.clock.monotonicNow();
+  }
+}
