@@ -10,6 +10,8 @@ export interface WriteOptions extends EncoderSettings {
   readonly compresses?: boolean;
   /** Bytes of a step of a big collection. */
   readonly stepBytes?: number;
+  /** Runs between two steps. */
+  readonly betweenSteps?: () => void;
 }
 
 /** All keys of a keyspace as a file. */
@@ -26,7 +28,7 @@ export function writeRdb(keyspace: Keyspace, options: WriteOptions = {}): Buffer
     for (let e = 1; e < db.dict.entryTop; e++) {
       if (!db.dict.isUsed(e)) continue;
       encoder.begin(db, e);
-      while (!encoder.step(step));
+      while (!encoder.step(step)) options.betweenSteps?.();
     }
   }
   file.end();

@@ -9,6 +9,8 @@ export class RdbFault extends Error {
   key: Buffer | undefined = undefined;
   /** Whether the data end too early. */
   isCutShort = false;
+  /** Whether `rdb-repair-streams` would go on here. */
+  isTornStream = false;
 
   constructor(
     readonly reason: string,

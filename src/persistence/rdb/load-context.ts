@@ -27,6 +27,10 @@ export class LoadContext {
   readonly templates = new Map<number, readonly Buffer[]>();
   /** Told of a value that is kept unread. */
   onUnread: ((type: string, version: number) => void) | undefined = undefined;
+  /** Whether to look for pending lists that are longer than they say (torn-stream.ts). */
+  looksForTears = false;
+  /** If set, a torn consumer group is repaired and reported here. @param orphans entries whose owner is unknown */
+  onRepair: ((group: Uint8Array, orphans: number) => void) | undefined = undefined;
   /** Where the parts of a module's value are gathered. */
   moduleParts: ChunkWriter | undefined = undefined;
 

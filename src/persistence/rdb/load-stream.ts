@@ -21,6 +21,7 @@ import { checkListpack } from './check-listpack.js';
 import { RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import type { LoadContext } from './load-context.js';
+import { adoptOrphans, groupListGoesOn, isIdNext, listGoesOn } from './torn-stream.js';
 import type { ValueLoader } from './value-loader.js';
 
 const Stage = {
@@ -38,6 +39,9 @@ const Stage = {
   End: 11,
 };
 
+const WITHOUT_CONSUMER = 'Stream CG PEL entry without consumer';
+const NOT_IN_GROUP = 'Consumer entry not found in group global PEL';
+
 export class StreamLoader implements ValueLoader {
   private stage = Stage.Begin;
   private readonly stream: Stream;
@@ -50,6 +54,8 @@ export class StreamLoader implements ValueLoader {
   private pending = 0;
   /** Pending entries of the group that a consumer has taken, or that were released. */
   private owned = 0;
+  /** Whether the group is being repaired (torn-stream.ts). */
+  private isTorn = false;
   private readonly released = new Set<number>();
   /** Producers, and messages of this one, still to come. */
   private producers = 0;
@@ -105,6 +111,11 @@ export class StreamLoader implements ValueLoader {
           this.pending--;
           return;
         }
+        if (this.hasSurplusPending(input)) {
+          this.torn(input, WITHOUT_CONSUMER);
+          this.readPending(input);
+          return;
+        }
         this.consumers = input.elements(1);
         this.nextConsumer(input);
         return;
@@ -115,11 +126,11 @@ export class StreamLoader implements ValueLoader {
         if (this.pending === 0) this.nextConsumer(input);
         return;
       case Stage.ReleasedCount:
-        this.pending = input.elements(ID_KEY_BYTES);
+        this.pending = this.readListLength(input);
         this.stage = Stage.Released;
         return;
       case Stage.Released:
-        if (this.pending > 0) this.readReleased(input);
+        if (this.pending > 0 && !this.endsEarly(input)) this.readReleased(input);
         else this.endGroup(input);
         return;
       case Stage.IdmpLimits:
@@ -129,8 +140,8 @@ export class StreamLoader implements ValueLoader {
         this.readIdmp(input);
         return;
       default:
-        this.readOwned(input);
-        if (--this.pending === 0) this.nextConsumer(input);
+        if (this.hasMoreOwned(input)) this.readOwned(input);
+        else this.nextConsumer(input);
     }
   }
 
@@ -193,14 +204,17 @@ export class StreamLoader implements ValueLoader {
     this.group = stream.addGroup(copyOf(first.view()), this.id, read);
     this.pending = pending;
     this.owned = 0;
+    this.isTorn = false;
     this.groups--;
   }
 
   private readPending(input: RdbInput): void {
     const { group, key, stream } = this;
-    this.readKey(input);
+    const at = input.take(ID_KEY_BYTES);
     const time = input.int64();
     const times = counter(input.signedExact());
+    // Only now: until the item is whole, `key` is the one before it.
+    this.copyKey(input, at);
     if (group.pending(key) !== NOT_FOUND)
       throw input.fault('Duplicated global PEL entry loading stream consumer group');
     const address = group.addUnowned(key, time);
@@ -213,7 +227,7 @@ export class StreamLoader implements ValueLoader {
     input.string(first);
     const seen = input.int64();
     const active = this.type >= RdbType.StreamListpacks3 ? input.int64() : seen;
-    const pending = input.elements(ID_KEY_BYTES);
+    const pending = this.readListLength(input);
     if (group.consumers.find(first.buf, first.off, first.len) !== undefined) {
       throw input.fault('Duplicate stream consumer detected.');
     }
@@ -222,16 +236,31 @@ export class StreamLoader implements ValueLoader {
     this.pending = pending;
   }
 
+  private hasSurplusPending(input: RdbInput): boolean {
+    const { context, group, key, stream } = this;
+    return context.looksForTears && group.pel.size > 0 && groupListGoesOn(input, stream, key);
+  }
+
+  private hasMoreOwned(input: RdbInput): boolean {
+    if (this.pending > 0) return !this.endsEarly(input);
+    if (!this.context.looksForTears || !listGoesOn(input, this.stream, this.group, this.key))
+      return false;
+    this.torn(input, NOT_IN_GROUP);
+    return true;
+  }
+
   private readOwned(input: RdbInput): void {
     const { group, key } = this;
     this.readKey(input);
+    this.pending--;
     const address = group.pending(key);
-    if (address === NOT_FOUND) throw input.fault('Consumer entry not found in group global PEL');
-    if (group.ownerOf(address) !== undefined) {
-      throw input.fault('Duplicated consumer PEL entry loading a stream consumer group');
+    if (address === NOT_FOUND) this.torn(input, NOT_IN_GROUP);
+    else if (group.ownerOf(address) !== undefined) {
+      this.torn(input, 'Duplicated consumer PEL entry loading a stream consumer group');
+    } else {
+      group.give(key, address, this.consumer);
+      this.owned++;
     }
-    group.give(key, address, this.consumer);
-    this.owned++;
   }
 
   /** To the next consumer, or if there is none to the next group. */
@@ -246,19 +275,50 @@ export class StreamLoader implements ValueLoader {
     const { group, key, released } = this;
     this.readKey(input);
     const address = group.pending(key);
-    if (address === NOT_FOUND || group.ownerOf(address) !== undefined || released.has(address))
-      throw input.fault('a released entry is not pending, has a consumer, or is there twice');
+    this.pending--;
+    if (address === NOT_FOUND || group.ownerOf(address) !== undefined || released.has(address)) {
+      this.torn(input, 'a released entry is not pending, has a consumer, or is there twice');
+      return;
+    }
     released.add(address);
     group.release(key, address);
     this.owned++;
-    this.pending--;
   }
 
   private endGroup(input: RdbInput): void {
-    if (this.owned !== this.group.pel.size) {
-      throw input.fault('Stream CG PEL entry without consumer');
+    const { group } = this;
+    const orphans = group.pel.size - this.owned;
+    if (orphans > 0) {
+      this.torn(input, WITHOUT_CONSUMER);
+      adoptOrphans(group, this.released);
     }
+    if (this.isTorn) this.context.onRepair!(group.name, orphans);
     this.nextGroup();
+  }
+
+  /** Notes that the group's lists disagree. @throws RdbFault unless it is to be repaired */
+  private torn(input: RdbInput, reason: string): void {
+    this.isTorn = true;
+    if (this.context.onRepair !== undefined) return;
+    const fault = input.fault(reason);
+    fault.isTornStream = true;
+    throw fault;
+  }
+
+  /** In a repair: whether a list of IDs is shorter than its length says. */
+  private endsEarly(input: RdbInput): boolean {
+    const mayRepair = this.context.onRepair !== undefined && Number.isFinite(input.remaining);
+    if (!mayRepair || isIdNext(input, this.stream, this.group)) return false;
+    this.isTorn = true;
+    return true;
+  }
+
+  /** Of a list that may be shorter than that, if it is torn. */
+  private readListLength(input: RdbInput): number {
+    const length = input.count();
+    if (length * ID_KEY_BYTES > input.remaining && input.doubtsCounts)
+      this.torn(input, `${length} elements are announced, more than there can be`);
+    return length;
   }
 
   private nextGroup(): void {
@@ -303,7 +363,10 @@ export class StreamLoader implements ValueLoader {
   }
 
   private readKey(input: RdbInput): void {
-    const at = input.take(ID_KEY_BYTES);
+    this.copyKey(input, input.take(ID_KEY_BYTES));
+  }
+
+  private copyKey(input: RdbInput, at: number): void {
     for (let i = 0; i < ID_KEY_BYTES; i++) this.key[i] = input.buf[at + i]!;
   }
 }

@@ -67,6 +67,8 @@ export interface RdbReaderOptions {
   onExpired?(db: number, key: Buffer): void;
   /** A value of a module's type, or a version of it, that is not known: it is kept as it is. */
   onUnread?(key: Uint8Array, type: string, version: number): void;
+  /** If given, torn consumer groups are repaired: see LoadContext. */
+  onRepair?(key: Uint8Array, group: Uint8Array, orphans: number): void;
   /** What a module has written besides keys. */
   onModuleData?(data: ModuleData): void;
   /** The file has things that are not kept; told once. */
@@ -124,6 +126,10 @@ export class RdbReader extends ItemReader {
     this.context.db = this.db;
     this.context.isDeep = options.isDeep ?? false;
     this.context.onUnread = (type, version) => options.onUnread?.(this.key.view(), type, version);
+    const { onRepair } = options;
+    if (onRepair === undefined) return;
+    this.context.looksForTears = true;
+    this.context.onRepair = (group, orphans) => onRepair(this.key.view(), group, orphans);
   }
 
   /** Leaves nothing undone of what was read. */

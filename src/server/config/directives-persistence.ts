@@ -35,6 +35,11 @@ export const snapshotDirectives = {
       '7.2, 12 for 7.4. auto: the oldest from 10 on that has all that is to be saved. 9 and 10 drop fields ' +
       'of streams, with a warning. Replicas that do not send their version get this one.',
   }),
+  'rdb-repair-streams': yesNo('no', {
+    about:
+      'Load an RDB file or AOF base in which the pending lists of a consumer group are inconsistent, ' +
+      'and log each group that is repaired.',
+  }),
   'sanitize-dump-payload': oneOf(['no', 'yes', 'clients'], 'no', {
     about:
       'Check the inner structure of everything that comes in by RDB or RESTORE. clients: only ' +

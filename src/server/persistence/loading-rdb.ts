@@ -9,6 +9,7 @@ import type { Disk } from '../../persistence/disk.js';
 import type { RdbFault } from '../../persistence/rdb/fault.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { RdbReader, type RdbReaderOptions } from '../../persistence/rdb/reader.js';
+import { RECOVERY_CONSUMER, TORN_STREAM_ADVICE } from '../../persistence/rdb/torn-stream.js';
 import { quoteBytes } from '../../text/quote.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Clock } from '../api/clock.js';
@@ -84,6 +85,7 @@ export class RdbIntake {
       onLeftOut: (what) =>
         parts.log.warning(`Left out of the data, for respd can't use it: ${what}`),
       onUnread: (key, type, version) => this.unread(key, `'${type}' (version ${version})`),
+      onRepair: values['rdb-repair-streams'] ? this.repaired.bind(this) : undefined,
       onModuleData: (data) => void this.moduleData.push(data),
       onFunctions: (code) => parts.loadFunctions(code, options.replaces),
     };
@@ -107,6 +109,16 @@ export class RdbIntake {
     this.parts.log.warning(
       `respd has no commands for keys of the module type ${type}, such as ${quoteBytes(key)}. ` +
         'Nothing is lost: they are written again with each save.',
+    );
+  }
+
+  private repaired(key: Uint8Array, group: Uint8Array, orphans: number): void {
+    // The data are no longer exactly those of that offset.
+    this.position = { ...this.position, id: '' };
+    this.parts.log.warning(
+      `Repaired the pending list of group ${quoteBytes(group)} of stream ${quoteBytes(key)}. Entries that were ` +
+        `delivered during the save may be delivered again. ${orphans} entries without a consumer were given to ` +
+        `'${RECOVERY_CONSUMER}'. Run BGSAVE, or BGREWRITEAOF, to replace the damaged file.`,
     );
   }
 
@@ -155,9 +167,9 @@ export class RdbIntake {
 const QUIET_NOTES = new Set(['lua', 'redis-bits']);
 
 /** Where a fault is, of which key, and why: in one sentence. */
-export function describeFault({ key, offset, reason }: RdbFault): string {
+export function describeFault({ isTornStream, key, offset, reason }: RdbFault): string {
   const whose = key === undefined ? '' : ` (key ${quoteBytes(key)})`;
-  return `offset ${offset}${whose} -> ${reason}`;
+  return `offset ${offset}${whose} -> ${reason}${isTornStream ? `. ${TORN_STREAM_ADVICE}` : ''}`;
 }
 
 export interface RdbFileOptions {
@@ -275,7 +287,8 @@ export class RdbFileLoad implements LoadSource {
     log.warning(`[offset ${fault.offset}] ${fault.reason}`);
     if (fault.key !== undefined)
       log.warning(`[additional info] Reading key ${quoteBytes(fault.key)}`);
-    log.warning(`${this.path} can't be loaded: mend it with redis-check-rdb, or move it away.`);
+    if (!fault.isTornStream)
+      log.warning(`${this.path} can't be loaded: mend it with redis-check-rdb, or move it away.`);
     const lastWords = 'Terminating server after rdb file reading failure.';
     return { kind: 'failed', reason: `${this.path} is damaged: ${what}`, lastWords };
   }

@@ -128,6 +128,7 @@ export class RdbCheck extends ItemReader {
     const keyspace = new Keyspace({ databases: 1, random: options.random });
     this.context.db = keyspace.databases[0]!;
     this.context.isDeep = true;
+    this.context.looksForTears = true;
   }
 
   get totalBytes(): number {

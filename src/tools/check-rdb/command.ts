@@ -102,13 +102,14 @@ function check(
 }
 
 function faultToJson(fault: RdbReportFault): object {
-  const { cause, doing, key, offset, reason, type } = fault;
+  const { advice, cause, doing, key, offset, reason, type } = fault;
   return {
     offset,
     reason,
     doing,
     ...(key !== undefined && { key: textOf(key) }),
     ...(type >= 0 && { type: TYPE_NAMES[type] ?? 'unknown' }),
+    ...(advice !== undefined && { advice }),
     ...(cause !== undefined && { cause: systemErrorText(cause) }),
   };
 }

@@ -14,6 +14,7 @@
 import type { Disk } from '../../persistence/disk.js';
 import { RdbFault } from '../../persistence/rdb/fault.js';
 import { TYPE_NAMES } from '../../persistence/rdb/format.js';
+import { TORN_STREAM_ADVICE } from '../../persistence/rdb/torn-stream.js';
 import { untilNul } from '../../text/c-string.js';
 import { type Doing, RdbCheck } from './check.js';
 import type { RdbSummary } from './summary.js';
@@ -51,6 +52,8 @@ export interface RdbReportFault {
   readonly doing: Doing;
   readonly key: Buffer | undefined;
   readonly type: number;
+  /** What the user can do about it, if that is known. */
+  readonly advice: string | undefined;
   /** What reading the file has failed for, if it has. */
   readonly cause: unknown;
 }
@@ -122,12 +125,13 @@ function readAll({ files, onProgress }: RdbCheckHost, fd: number, check: RdbChec
 
 function faultOf(check: RdbCheck, cause: unknown): RdbReportFault {
   const { doing, fault, faultText, keyType } = check;
-  const { key, offset } = fault ?? new RdbFault('');
-  return { offset, reason: faultText, doing, key, type: keyType, cause };
+  const { isTornStream, key, offset } = fault ?? new RdbFault('');
+  const advice = isTornStream ? TORN_STREAM_ADVICE : undefined;
+  return { offset, reason: faultText, doing, key, type: keyType, advice, cause };
 }
 
 function printFault(print: (text: string) => void, fault: RdbReportFault): void {
-  const { doing, key, offset, reason, type } = fault;
+  const { advice, doing, key, offset, reason, type } = fault;
   print('--- RDB ERROR DETECTED ---\n');
   print(infoLine(offset, reason));
   print(`[additional info] While doing: ${doing}\n`);
@@ -137,6 +141,7 @@ function printFault(print: (text: string) => void, fault: RdbReportFault): void 
   if (type >= 0) {
     print(`[additional info] Reading type ${type} (${TYPE_NAMES[type] ?? 'unknown'})\n`);
   }
+  if (advice !== undefined) print(`[additional info] ${advice}\n`);
 }
 
 function infoLine(offset: number, text: string): string {
