@@ -2,8 +2,8 @@
  * Messages that are added only once: XADD's options IDMP and IDMPAUTO; XCFGSET; XIDMPRECORD.
  *
  * A replica must not apply its own `stream-idmp-*` defaults, so a stream's first message is propagated as XCFGSET
- * and XIDMPRECORD. A duplicate is propagated as an XIDMPRECORD of the known message: respd counts it, Redis
- * ignores it.
+ * and XIDMPRECORD. A duplicate is propagated as an XCFGSET of the unchanged IDMP-MAXSIZE alone: respd counts it,
+ * Redis ignores it. The XADD itself would add an entry where the message has expired.
  */
 
 import { hasEntry } from '../../keyspace/stream/edges.js';
@@ -92,11 +92,8 @@ export function answerRepeat(call: Call, stream: Stream | undefined, message: Me
   if (id === undefined) return false;
   stream.idempotency.duplicates++;
   replyId(call.reply, id);
-  const known = stream.idempotency.producers.get(producer)?.get(name);
-  if (known !== undefined) {
-    call.dirty++;
-    propagateRecord(call, message, known);
-  }
+  call.dirty++;
+  call.propagateAs('XCFGSET', call.args.bytes(1), 'IDMP-MAXSIZE', `${stream.idempotency.maxSize}`);
   return true;
 }
 
@@ -109,20 +106,16 @@ export function isFirstMessage(stream: Stream | undefined): boolean {
 export function propagateFirstMessage(
   call: Call,
   stream: Stream,
-  message: Message,
+  { producer, name }: Message,
   id: StreamId,
 ): void {
   propagateLimits(call, stream.idempotency!);
-  propagateRecord(call, message, id);
+  call.propagateAs('XIDMPRECORD', call.args.bytes(1), producer, name, id.toString());
 }
 
 function propagateLimits(call: Call, { durationS, maxSize }: Idempotency): void {
   const limits = ['IDMP-DURATION', String(durationS), 'IDMP-MAXSIZE', String(maxSize)];
   call.propagateAs('XCFGSET', call.args.bytes(1), ...limits);
-}
-
-function propagateRecord(call: Call, { producer, name }: Message, id: StreamId): void {
-  call.propagateAs('XIDMPRECORD', call.args.bytes(1), producer, name, id.toString());
 }
 
 export function remember(
@@ -179,13 +172,22 @@ export const xcfgset: CommandSpec = {
     const before = Idempotency.of(stream, call.db.limits);
     const [durationS = before.durationS, maxSize = before.maxSize] = parseSettings(call.args);
     call.reply.ok();
-    if (durationS === before.durationS && maxSize === before.maxSize) return;
+    if (durationS === before.durationS && maxSize === before.maxSize) {
+      if (!isDuplicateMark(call) || before.isUnused) return;
+      before.duplicates++;
+      call.dirty++;
+      return;
+    }
     const after = before.withLimits(durationS, maxSize);
     keep(call, stream, after);
     call.dirty++;
     propagateLimits(call, after);
   },
 };
+
+function isDuplicateMark({ args, client }: Call): boolean {
+  return isObeyed(client) && args.count === 4 && args.is(2, 'IDMP-MAXSIZE');
+}
 
 /** In the order of SETTINGS. */
 function parseSettings(args: Args): (number | undefined)[] {
@@ -227,12 +229,8 @@ export const xidmprecord: CommandSpec = {
       if (known !== undefined && !isKnown) throw OTHER_ENTRY;
     }
     call.reply.ok();
-    if (isKnown && !isObeyed(call.client)) return;
+    if (isKnown) return;
     call.dirty++;
-    if (isKnown) {
-      stream.idempotency!.duplicates++;
-      return;
-    }
     const isFirst = isFirstMessage(stream);
     remember(call, stream, { producer, name }, id);
     if (isFirst) propagateFirstMessage(call, stream, { producer, name }, id);
