@@ -68,13 +68,6 @@ function countOne(call: Call): void {
   const counted = count(db.buf, db.off, db.len);
   if (Number.isNaN(counted)) throw CORRUPTED;
   cacheCount(db.buf, db.off, counted);
-  tellCached(call);
+  call.changedWithoutEvent(1);
   reply.int64(BigInt(counted));
-}
-
-/** A change that has no notification. */
-function tellCached(call: Call): void {
-  call.dirty++;
-  const { args, db, keyspace } = call;
-  if (keyspace.observed) keyspace.observers.keyChanged(db, args.view(1), 'command');
 }

@@ -24,12 +24,7 @@ export function valueAt<Value extends ModuleValue>(
 
 /** The value at argument `i` has changed. @param event the name of its notification, if it has one */
 export function valueChanged(call: Call, i: number, value: ModuleValue, event?: string): void {
-  const { args, db, keyspace } = call;
-  db.settle(value);
-  if (event !== undefined) {
-    call.changed(i, EventClass.Module, event);
-    return;
-  }
-  call.dirty++;
-  if (keyspace.observed) keyspace.observers.keyChanged(db, args.view(i), 'command');
+  call.db.settle(value);
+  if (event === undefined) call.changedWithoutEvent(i);
+  else call.changed(i, EventClass.Module, event);
 }

@@ -268,6 +268,13 @@ export class Call {
     if (this.keyspace.observed) this.changedKey(this.db, this.args.view(i), eventClass, event);
   }
 
+  /** As `changed`, for a change that has no keyspace notification. */
+  changedWithoutEvent(i: number): void {
+    this.dirty++;
+    const { keyspace } = this;
+    if (keyspace.observed) keyspace.observers.keyChanged(this.db, this.args.view(i), 'command');
+  }
+
   /** As `changed`, without counting a change, for a key that is no argument. */
   changedKey(db: Database, key: Uint8Array, eventClass: number, event: string): void {
     if (!this.keyspace.observed) return;
