@@ -1,6 +1,7 @@
 /** Tests that all types of modules share: tables of replies, and what the server does with any value. */
 import { describe, expect, test } from 'vitest';
 import { splitArgs } from '../../src/text/quote.js';
+import { MutationGuard } from './mutation-guard.js';
 import { Opened } from './opened.js';
 import { type RespClient, showReply } from './resp-client.js';
 import { seeded } from './seeded.js';
@@ -18,7 +19,7 @@ type Wanted = string | RegExp;
 /** A line alone must not fail. The second reply is that of RESP3, where it differs. */
 export type Row = string | [line: string, reply: Wanted, inResp3?: Wanted];
 
-/** Runs the rows on an empty server, in both protocols. @param commands which of them must come up */
+/** Runs the rows on an empty server, in both protocols, under the mutation guard. @param commands which of them must come up */
 export function describeReplies(
   title: string,
   rows: readonly Row[],
@@ -27,7 +28,9 @@ export function describeReplies(
   describe(title, () => {
     const opened = new Opened();
     test.each([2, 3])('in RESP%i', async (resp) => {
-      const client = await opened.client(await opened.server(OPTIONS));
+      const server = await opened.server(OPTIONS);
+      const client = await opened.client(server);
+      const guard = new MutationGuard(server.server);
       await client.send('HELLO', resp);
       const unseen = new Set(commands.map(({ name }) => name));
       for (const row of rows) {
@@ -39,6 +42,7 @@ export function describeReplies(
         else answer.toBe(resp === 2 ? wanted : wanted.replace(/null-(bulk|array)/g, 'null'));
       }
       expect([...unseen]).toEqual([]);
+      expect(guard.violations).toEqual([]);
     });
   });
 }

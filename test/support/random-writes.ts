@@ -38,6 +38,8 @@ export interface RandomWritesOptions {
   /** Where arguments come from, in place of good and bad values of every sort. */
   readonly values?: (random: Random) => Values;
   readonly keysPerGroup?: number;
+  /** Also sends every command that only reads keys. */
+  readonly withAllReads?: boolean;
 }
 
 export class RandomWrites {
@@ -47,7 +49,8 @@ export class RandomWrites {
   private readonly cumulative: readonly number[];
   private readonly payload = makePayload();
 
-  constructor({ seed, sends = () => true, values, keysPerGroup = 5 }: RandomWritesOptions) {
+  constructor(options: RandomWritesOptions) {
+    const { seed, sends = () => true, values, keysPerGroup = 5, withAllReads } = options;
     const random = new Random(seed);
     this.random = random;
     const all = formsOf(coreCommands);
@@ -55,7 +58,9 @@ export class RandomWrites {
     const own = groups.filter(hasKeysOfItsOwn);
     const source = values?.(random) ?? new Values(random, own, keysPerGroup, 20);
     this.generator = new RequestGenerator(random, source, NEWEST);
-    this.forms = all.filter((form) => isSent(form) && sends(form));
+    this.forms = all.filter(
+      (form) => (isSent(form) || (withAllReads && isRead(form))) && sends(form),
+    );
     let sum = 0;
     this.cumulative = this.forms.map(({ name }) => (sum += WEIGHTS[name] ?? 1));
   }
@@ -86,6 +91,10 @@ export class RandomWrites {
 function isSent({ name, spec }: Form): boolean {
   if (READERS.has(name)) return true;
   return spec.flags.includes('write') && spec.group !== 'scripting' && !LEFT_OUT.has(name);
+}
+
+function isRead({ spec }: Form): boolean {
+  return spec.flags.includes('readonly') && spec.group !== 'scripting';
 }
 
 function hasKeys({ spec }: Form): boolean {

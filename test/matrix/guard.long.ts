@@ -1,0 +1,82 @@
+/** Every command under the mutation guard: the matrix's cases, and generated requests with wrong arguments too. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { commandsOf } from '../../src/app/mode.js';
+import { formsOf } from '../differential/forms.js';
+import { MutationGuard } from '../support/mutation-guard.js';
+import { Opened } from '../support/opened.js';
+import { RandomWrites } from '../support/random-writes.js';
+import { START_MS } from './fixtures.js';
+import { CASES, runStep, Samples, Workload } from './workload.js';
+
+const opened = new Opened();
+let samples: Samples;
+
+beforeAll(async () => {
+  samples = await Samples.make();
+});
+afterAll(() => samples.close());
+
+async function start() {
+  const server = await opened.server({
+    clock: 'manual',
+    startMs: START_MS,
+    'proto-max-bulk-len': '1mb',
+    databases: 5,
+    debugArena: false,
+  });
+  return { server, client: await opened.client(server) };
+}
+
+test('every write command has a case that changes something, and announces each change', async () => {
+  const propagated = new Set<string>();
+  const violations: string[] = [];
+  for (const line of Object.values(CASES).flat()) {
+    const { server, client } = await start();
+    const workload = new Workload({ seed: 1, cases: [line], samples, randomSteps: 0 });
+    await workload.prepare(client);
+    const guard = new MutationGuard(server.server);
+    for (const step of workload.steps) await runStep(client, step);
+    server.advance(200);
+    await client.send('PING');
+    if (guard.propagated.size === 0) violations.push(`${line}: changes nothing`);
+    for (const name of guard.propagated) propagated.add(name);
+    violations.push(...guard.violations);
+    await opened.closeLast();
+    await opened.closeLast();
+  }
+  expect(violations).toEqual([]);
+  const writes = formsOf(commandsOf({})).filter(({ spec }) => spec.flags.includes('write'));
+  expect(writes.map(({ name }) => name).filter((name) => !propagated.has(name))).toEqual([]);
+});
+
+test.each([1, 2])('generated reads and writes announce each change: seed %i', async (seed) => {
+  const { server, client } = await start();
+  const guard = new MutationGuard(server.server);
+  const writes = new RandomWrites({ seed, keysPerGroup: 2, withAllReads: true });
+  for (let i = 0; i < 3000; i++) {
+    await client.pipeline(writes.next());
+    if (i % 50 === 0) server.advance(100);
+    // Long strings pile up, and each check serializes them.
+    if (i % 500 === 499) await client.send('FLUSHALL');
+  }
+  expect(guard.violations).toEqual([]);
+});
+
+describe('the guard itself', () => {
+  test.each([
+    ['and the snapshot was not told', 'read', true],
+    ['and WATCH was not told', 'write', false],
+    ['and was not propagated', 'write', false],
+  ])('reports a handler that changed a value, %s', async (fault, lookup, announces) => {
+    const { server, client } = await start();
+    await client.send('SET', 'k', 'v');
+    const guard = new MutationGuard(server.server);
+    server.server.commands.byName('append').run = (call) => {
+      call.db.resizeString(call[lookup](1), 5);
+      if (announces) call.changed(1, 0, 'append');
+      call.reply.ok();
+    };
+    await client.send('APPEND', 'k', 'x');
+    expect(guard.violations).toContain(`APPEND k x: 'k' changed, ${fault}`);
+  });
+});
