@@ -9,6 +9,8 @@ export type Request = readonly Arg[];
 
 /** When every server of the matrix starts, in Unix ms. */
 export const START_MS = 1_800_000_000_000;
+/** The hash tag before all keys of a workload that stays in one slot. */
+export const ONE_SLOT = '{one}';
 const DAY_MS = 86_400_000;
 const PADDING_COUNT = 140;
 
@@ -114,9 +116,9 @@ export const COPIED: Readonly<Record<string, (key: string, size: Size) => Reques
 export const SCHEMA =
   'SCHEMA title TEXT tags TAG n NUMERIC SORTABLE v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2';
 
-/** An index with an alias and a synonym group. Its documents have no hash tag: they lie in many slots. */
+/** An index with an alias and a synonym group. Its documents lie in many slots, if the workload has many. */
 function index(name: string, size: Size): Request[] {
-  const prefix = `doc:${name.replace(/[{}]/g, '')}:`;
+  const prefix = `doc:${name.startsWith(ONE_SLOT) ? name : name.replace(/[{}]/g, '')}:`;
   return [
     ['FT.CREATE', name, 'PREFIX', 1, prefix, ...SCHEMA.split(' ')],
     ['FT.ALIASADD', `${name}:alias`, name],

@@ -33,6 +33,13 @@ const SOME_OF_EACH = ['RPUSH @list a', 'XADD @stream * f v', 'FT.ALTER @index SC
 /** Core cases whose keys no command can rebuild: with them, a rewrite always writes an RDB preamble. */
 const NEEDS_PREAMBLE = /@(array|json|tdigest|source)/;
 
+interface Shape {
+  /** The cases to run; by default all. */
+  readonly only?: readonly string[];
+  readonly oneDatabase?: boolean;
+  readonly oneSlot?: boolean;
+}
+
 const opened = new Opened();
 let samples: Samples;
 
@@ -54,16 +61,13 @@ describe.each([
   let runs = 0;
 
   /** Each test has a seed of its own, which does not depend on the tests that ran before it. */
-  function scenario(
-    title: string,
-    play: (stage: Stage) => Promise<void>,
-    only = cases,
-    inCluster = false,
-  ) {
+  function scenario(title: string, play: (stage: Stage) => Promise<void>, shape: Shape = {}) {
+    const { oneDatabase, oneSlot, only = cases } = shape;
     const seed = SEED * 100 + runs++;
-    const beside = flushes ? SOME_OF_EACH : inCluster ? [] : CASES.databases;
+    const beside = flushes ? SOME_OF_EACH : oneDatabase ? [] : CASES.databases;
     test(`${title} (seed ${seed})`, async () => {
-      const workload = new Workload({ seed, cases: [...only, ...beside], samples, randomSteps });
+      const all = [...only, ...beside];
+      const workload = new Workload({ seed, cases: all, samples, randomSteps, oneSlot });
       // After a flush, the other cases find no keys.
       if (flushes) for (const step of workload.steps) step.mayFail ||= beside.includes(step.line);
       await play(new Stage(opened, workload));
@@ -129,17 +133,17 @@ describe.each([
           await readBack(restarted.client, REPLAYED),
         );
       },
-      preamble ? cases : plain,
-      !preamble,
+      preamble ? {} : { only: plain, oneDatabase: true },
     );
   }
 
-  scenario('BACKUP', async (stage) => {
+  scenario('BACKUP, with all cases at once', async (stage) => {
     const node = await stage.startPrepared({ dir: opened.folder(), ...SLOW_SNAPSHOT });
     const state = async () => textOf((await node.client.send('BACKUP', 'STATUS')).items[1]);
     await succeed(node.client, 'BACKUP START');
     await stage.until(async () => (await state()) === 'snapshotting', 1);
-    await stage.play(node);
+    await Promise.all(stage.startAtOnce(node));
+    await stage.play(node, stage.workload.sharedSteps);
     expect(await state()).toBe('snapshotting');
     await stage.until(async () => (await state()) === 'incrementing');
     await succeed(node.client, 'BACKUP SEAL');
@@ -265,13 +269,16 @@ describe.each([
       expect(source.server.keys()).toEqual([]);
       expectSame(after, await readBack(target.client, options));
     },
-    cases,
-    true,
+    { oneDatabase: true },
   );
 
-  for (const share of [0.5, 1]) {
+  for (const [title, share, oneSlot] of [
+    ['half of the slots copied', 0.5, false],
+    ['all slots copied', 1, false],
+    ['half of one slot copied, and all cases at once', 0.5, true],
+  ] as const) {
     scenario(
-      `MIGRATESLOTS with ${share * 100} % of the keys copied`,
+      `MIGRATESLOTS with ${title}`,
       async (stage) => {
         const options = {
           ...COMMON,
@@ -282,15 +289,14 @@ describe.each([
         const cluster = opened.keep(await createCluster({ ...options, masters: 2, replicas: 0 }));
         const migration = await SlotMigration.prepare(stage, cluster);
         await migration.copy(share);
-        await migration.play();
+        await (oneSlot ? migration.playAtOnce() : migration.play());
         const read = { ...REPLAYED, keysOnly: true };
         const expected = await readBack(migration.source.client, read);
         await migration.finish(flushes);
         expect(migration.source.server.keys()).toEqual([]);
         expectSame(expected, await readBack(migration.target.client, read));
       },
-      cases,
-      true,
+      { oneDatabase: true, oneSlot },
     );
   }
 

@@ -66,6 +66,20 @@ export class SlotMigration {
     await this.resumeWhile(() => true);
   }
 
+  /** Every case meets the copy where it stands: those that do not wait for it run before it goes on. */
+  async playAtOnce(): Promise<void> {
+    const { source, stage } = this;
+    let running = stage.workload.ownSteps.length;
+    const done = Promise.all(
+      stage.startAtOnce(source).map((step) => step.finally(() => running--)),
+    );
+    done.catch(() => {});
+    await stage.until(() => Number(info(source, 'blocked_clients')) === running, 0);
+    await this.resumeWhile(() => true);
+    await done;
+    await stage.play(source, stage.workload.sharedSteps);
+  }
+
   /** @param mayHaveFailed whether the workload may have ended the migration, as FLUSHALL does */
   async finish(mayHaveFailed: boolean): Promise<void> {
     await this.cluster.resume(this.cluster.nodes[1]);

@@ -1,9 +1,10 @@
 /** The servers of one run of the matrix. They share a manual clock, which moves only when the run says so. */
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { expect } from 'vitest';
+import { connectInside } from '../../src/app/own-connection.js';
 import type { CreateServerOptions, RespdServer } from '../../src/index.js';
 import type { Opened } from '../support/opened.js';
-import type { RespClient } from '../support/resp-client.js';
+import { RespClient } from '../support/resp-client.js';
 import { START_MS } from './fixtures.js';
 import { differences, type Facts } from './read-back.js';
 import { runStep, type Step, type Workload } from './workload.js';
@@ -87,6 +88,13 @@ export class Stage {
       await this.advance(1);
     }
     for (let i = 0; i < 3; i++) await this.advance(100);
+  }
+
+  /** Starts all steps that have keys of their own, each on its own connection. */
+  startAtOnce({ server }: Node): Promise<void>[] {
+    return this.workload.ownSteps.map((step) =>
+      runStep(this.opened.keep(new RespClient(connectInside(server.server).near)), step),
+    );
   }
 
   /** Moves the clock until something holds. @param stepMs 0: only real time passes */

@@ -17,7 +17,15 @@ import { Random } from '../differential/random.js';
 import { type Arg, RespClient, showReply } from '../support/resp-client.js';
 import { CORE_CASES, DATABASE_CASES, FLUSH_CASES } from './cases/core.js';
 import { MODULE_CASES } from './cases/modules.js';
-import { BUILT, COPIED, libraryCode, libraryName, type Request, type Size } from './fixtures.js';
+import {
+  BUILT,
+  COPIED,
+  libraryCode,
+  libraryName,
+  ONE_SLOT,
+  type Request,
+  type Size,
+} from './fixtures.js';
 
 const linesOf = (text: string) => text.split('\n').filter((line) => line !== '');
 
@@ -78,10 +86,13 @@ export interface WorkloadOptions {
   readonly samples: Samples;
   /** Steps on shared keys. */
   readonly randomSteps: number;
+  /** Whether all keys lie in one hash slot; by default each case has its own. */
+  readonly oneSlot?: boolean;
 }
 
 export class Workload {
-  readonly steps: Step[] = [];
+  readonly ownSteps: Step[] = [];
+  readonly sharedSteps: Step[] = [];
   /** The keys to make before the first step, by name. */
   private readonly fixtures = new Map<string, { type: string; size: Size; db: number }>();
   private readonly random: Random;
@@ -94,14 +105,18 @@ export class Workload {
       SIZES.map((size) => ({ line, size, tag: `${size}${i}` })),
     );
     for (const { line, size, tag } of random.shuffled(own)) {
-      this.steps.push({ line, requests: this.requestsOf(line, size, tag), mayFail: false });
+      this.ownSteps.push({ line, requests: this.requestsOf(line, size, tag), mayFail: false });
     }
     for (let i = 0; i < randomSteps; i++) {
       const line = random.pick(cases);
       const size = random.pick(SIZES);
       const requests = this.requestsOf(line, size, `shared-${size}${random.below(3)}`);
-      this.steps.push({ line, requests: this.wrapped(line, requests), mayFail: true });
+      this.sharedSteps.push({ line, requests: this.wrapped(line, requests), mayFail: true });
     }
+  }
+
+  get steps(): Step[] {
+    return [...this.ownSteps, ...this.sharedSteps];
   }
 
   /** Makes the keys that the steps expect. */
@@ -124,7 +139,7 @@ export class Workload {
   private requestsOf(line: string, size: Size, tag: string): Request[] {
     const named = line
       .replace(KEY, (_, type, number, db = 0) => {
-        const key = `{${tag}}${type}${number}`;
+        const key = `${this.options.oneSlot ? ONE_SLOT : ''}{${tag}}${type}${number}`;
         this.fixtures.set(key, { type, size, db: Number(db) });
         return key;
       })
