@@ -8,6 +8,8 @@
  * The TIME of a replayed claim is also the consumer's seen-time and active-time. The third form is sent where
  * that is not enough: TIME is the seen-time, and the active-time is IDLE before it. No entry has the ID 0-0, so
  * Redis accepts the command and claims nothing.
+ *
+ * Keys and group names are not copied: the effects are queued before the request's buffer is reused.
  */
 import {
   type Consumer,
@@ -43,14 +45,14 @@ export function propagateClaim(
   const owner = group.ownerOf(address);
   if (owner === undefined) {
     // A released entry that is no longer in the stream.
-    call.propagateAs('XACK', args.bytes(key), args.bytes(groupName), id.toString());
+    call.propagateAs('XACK', args.view(key), args.view(groupName), id.toString());
     propagateGroupId(call, key, groupName, group);
     return;
   }
   call.propagateRequest([
     'XCLAIM',
-    args.bytes(key),
-    args.bytes(groupName),
+    args.view(key),
+    args.view(groupName),
     owner.name,
     '0',
     id.toString(),
@@ -78,7 +80,7 @@ export function propagateGroupId(
   if (!call.propagating) return;
   const { args } = call;
   const id = group.lastId.toString();
-  call.propagateAs('XGROUP', 'SETID', args.bytes(key), args.bytes(groupName), id);
+  call.propagateAs('XGROUP', 'SETID', args.view(key), args.view(groupName), id);
   if (group.entriesRead !== ENTRIES_READ_UNKNOWN) propagateEntriesRead(call, key, groupName, group);
 }
 
@@ -91,7 +93,7 @@ export function propagateEntriesRead(
 ): void {
   if (!call.propagating) return;
   const { args } = call;
-  const request = ['XGROUP', 'SETID', args.bytes(key), args.bytes(groupName), lastId.toString()];
+  const request = ['XGROUP', 'SETID', args.view(key), args.view(groupName), lastId.toString()];
   if (entriesRead !== ENTRIES_READ_UNKNOWN) request.push('ENTRIESREAD', String(entriesRead));
   call.propagateRequest(request);
 }
@@ -105,13 +107,7 @@ export function propagateConsumer(
 ): void {
   if (!call.propagating) return;
   const { args } = call;
-  call.propagateAs(
-    'XGROUP',
-    'CREATECONSUMER',
-    args.bytes(key),
-    args.bytes(groupName),
-    consumer.name,
-  );
+  call.propagateAs('XGROUP', 'CREATECONSUMER', args.view(key), args.view(groupName), consumer.name);
   propagateTimes(call, key, groupName, consumer);
 }
 
@@ -127,8 +123,8 @@ export function propagateTimes(
   consumer.propagatedSeenTime = seenTime;
   call.propagateRequest([
     'XCLAIM',
-    args.bytes(key),
-    args.bytes(groupName),
+    args.view(key),
+    args.view(groupName),
     name,
     '0',
     '0-0',
