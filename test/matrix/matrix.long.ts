@@ -4,7 +4,7 @@
  *
  * guard.long.ts checks that the cases cover the command table. MATRIX_SEED picks another seed.
  */
-import { cpSync, existsSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createCluster } from '../../src/index.js';
@@ -126,6 +126,8 @@ describe.each([
         const options = { dir, appendonly: true, 'aof-use-rdb-preamble': preamble };
         const node = await stage.startPrepared({ ...options, ...SLOW_SNAPSHOT });
         await rewriteDuring(stage, node, () => stage.play(node));
+        const base = readdirSync(join(dir, 'appendonlydir')).findLast((name) => /base/.test(name));
+        if (!flushes) expect(base).toMatch(preamble ? /rdb$/ : /aof$/);
         const restarted = await restartFrom(stage, dir, { appendonly: true });
         expect(info(restarted, 'unexpected_error_replies')).toBe('0');
         expectSame(
@@ -154,18 +156,31 @@ describe.each([
     expectSame(await readBack(node.client, REPLAYED), await readBack(restored.client, REPLAYED));
   });
 
-  for (const diskless of [true, false]) {
-    scenario(`full sync ${diskless ? 'by socket' : 'by file'}`, async (stage) => {
-      const options = { dir: opened.folder(), 'repl-diskless-sync': diskless, ...SLOW_SNAPSHOT };
-      const master = await stage.startPrepared(options);
-      const replica = await startReplica(stage, master);
-      await stage.until(() => info(master, 'rdb_bgsave_in_progress') === '1', 1);
-      await stage.play(master);
-      if (!flushes) expect(info(replica, 'master_link_status')).toBe('down');
-      // FLUSHALL cancels the save, and the replica asks again.
-      await stage.caughtUp(master, replica, flushes ? undefined : 1);
-      expectSame(await readBack(master.client, REPLAYED), await readBack(replica.client, REPLAYED));
-    });
+  const plainStreams = cases.filter((line) => line.startsWith('X') && !/IDMP|XNACK/.test(line));
+  for (const [title, diskless, shape] of [
+    ['by socket', true, {}],
+    ['by file', false, {}],
+    // Nothing else raises the RDB version then.
+    ['by socket, of streams alone', true, { only: plainStreams, oneDatabase: true }],
+  ] as const) {
+    scenario(
+      `full sync ${title}`,
+      async (stage) => {
+        const options = { dir: opened.folder(), 'repl-diskless-sync': diskless, ...SLOW_SNAPSHOT };
+        const master = await stage.startPrepared(options);
+        const replica = await startReplica(stage, master);
+        await stage.until(() => info(master, 'rdb_bgsave_in_progress') === '1', 1);
+        await stage.play(master);
+        if (!flushes) expect(info(replica, 'master_link_status')).toBe('down');
+        // FLUSHALL cancels the save, and the replica asks again.
+        await stage.caughtUp(master, replica, flushes ? undefined : 1);
+        expectSame(
+          await readBack(master.client, REPLAYED),
+          await readBack(replica.client, REPLAYED),
+        );
+      },
+      shape,
+    );
   }
 
   scenario(

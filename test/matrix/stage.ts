@@ -38,8 +38,8 @@ export const OTHER_DEFAULTS: CreateServerOptions = {
   'cf-max-iterations': 2,
 };
 
-/** Makes a snapshot take 20 ms of the manual clock for each key, so that it outlasts the workload. */
-export const SLOW_SNAPSHOT: CreateServerOptions = { 'rdb-key-save-delay': 20_000 };
+/** Makes a snapshot take 50 ms of the manual clock for each key, so that it outlasts the workload. */
+export const SLOW_SNAPSHOT: CreateServerOptions = { 'rdb-key-save-delay': 50_000 };
 
 const PATIENCE_MS = 60_000;
 
