@@ -1,6 +1,7 @@
 /** What a server is made with: its configuration, and what it has of the world around it. */
 import type { Disk } from '../persistence/disk.js';
 import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
+import type { HeapGauge } from '../platform/heap-gauge.js';
 import type { ScriptEngine } from '../scripting/engine.js';
 import type { CommandSpec } from '../server/api/command.js';
 import type { ServerClock } from '../server/clock.js';
@@ -43,6 +44,10 @@ export interface ServerOptions {
   keepsProcess?: boolean;
   /** How much may wait for clients that do not read; by default a share of memory. For tests. */
   outputBudgetBytes?: number;
+  /** Whether V8's heap is the server's alone: it is the program, not a library in one. */
+  ownsHeap?: boolean;
+  /** By default that of the process. For tests. */
+  heapGauge?: HeapGauge;
   /** Path of the program, for INFO. */
   executable?: string;
   /** The scripting languages it has; by default all there are. For tests. */

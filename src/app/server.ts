@@ -292,7 +292,7 @@ export class Server implements ServerApi {
       isScriptSuspended: () => this.scripting.isSuspended,
     });
     this.longReads = new LongReads({ call, clock, config, resumed, mustWait });
-    this.upkeep = makeUpkeep(this);
+    this.upkeep = makeUpkeep(this, options);
     config.isLoading = () => this.loading.isActive;
     this.spareFiles = new SpareFiles(log);
     this.acceptPolicy = new AcceptPolicy({

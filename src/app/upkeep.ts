@@ -5,6 +5,7 @@
  *     MemoryTracker   how much is in use, for what          Eviction        before a command, above maxmemory
  *     ExpireCycle     keys that are due and not asked for   Maintenance     tables that grow or shrink
  *     Defragmenter    blocks that are moved together        CollectionMemory  arenas of big collections
+ *     HeapGuard       before a command, near V8's heap limit
  */
 
 import { CollectionMemory } from '../keyspace/collection-memory.js';
@@ -19,6 +20,7 @@ import type { Config } from '../server/config/config.js';
 import type { Cron } from '../server/cron.js';
 import type { Gate } from '../server/execution/gate.js';
 import { Eviction } from '../server/memory/eviction.js';
+import { HeapGuard, type HeapGuardParts } from '../server/memory/heap-guard.js';
 import { type MemoryOverheads, MemoryTracker } from '../server/memory/memory.js';
 import type { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import type { Propagation } from '../server/propagation/propagation.js';
@@ -30,6 +32,10 @@ export interface UpkeepParts {
   readonly clock: ServerClock;
   readonly config: Config;
   readonly gate: Gate;
+  readonly heap: Omit<
+    HeapGuardParts,
+    'clock' | 'config' | 'gate' | 'keyspace' | 'usedBytes' | 'isHeld' | 'settle'
+  >;
   readonly keyspace: Keyspace;
   readonly latency: LatencyMonitor;
   /** What is in memory beside data and clients. */
@@ -46,6 +52,7 @@ export interface UpkeepParts {
 export class Upkeep {
   readonly memory: MemoryTracker;
   readonly eviction: Eviction;
+  readonly heap: HeapGuard;
   readonly defragmenter: Defragmenter;
   readonly expireCycle: ExpireCycle;
   private readonly collectionMemory: CollectionMemory;
@@ -63,6 +70,7 @@ export class Upkeep {
       () => clock.now(),
     );
     this.eviction = this.makeEviction();
+    this.heap = this.makeHeapGuard();
     this.maintenance = new Maintenance(keyspace, {
       micros: () => clock.micros(),
       rehashes: () => config.values.activerehashing,
@@ -78,6 +86,7 @@ export class Upkeep {
     cron.every(0, () => this.maintenance.run());
     cron.every(100, () => this.maintenance.tendCollector());
     cron.every(0, () => this.collectionMemory.run());
+    cron.every(0, () => this.heap.tend());
     cron.every(1000, () => this.defragmenter.check());
     cron.every(SAMPLE_PERIOD_MS, () => {
       this.memory.sample();
@@ -126,6 +135,20 @@ export class Upkeep {
       latency,
       defer: (go) => clock.defer(go),
       sendDue: () => turn.end(),
+    });
+  }
+
+  private makeHeapGuard(): HeapGuard {
+    const { clock, config, gate, heap, keyspace, pauses, propagation } = this.parts;
+    return new HeapGuard({
+      ...heap,
+      clock,
+      config,
+      gate,
+      keyspace,
+      usedBytes: () => this.memory.recentUsed(clock.micros() / 1000),
+      isHeld: () => pauses.isPaused('eviction'),
+      settle: () => propagation.settle(),
     });
   }
 

@@ -3,6 +3,7 @@ import type { Routes } from '../cluster/routes.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { nodeDisk } from '../persistence/disk.js';
 import { ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
+import { processHeap } from '../platform/heap-gauge.js';
 import { onDemand } from '../platform/on-demand.js';
 import type { Replication } from '../replication/replication.js';
 import { ReplyWriter } from '../resp/reply-writer.js';
@@ -25,7 +26,7 @@ import type { Config } from '../server/config/config.js';
 import type { CommandListeners } from '../server/execution/command-processor.js';
 import { CrossProtocolGuard } from '../server/execution/cross-protocol.js';
 import { Execution } from '../server/execution/execution.js';
-import { type Gate, type GateParts, ServerGate } from '../server/execution/gate.js';
+import { type Gate, type GateParts, OUT_OF_MEMORY, ServerGate } from '../server/execution/gate.js';
 import type { ServerLifecycle } from '../server/lifecycle.js';
 import type { ServerLog } from '../server/log.js';
 import type { Migrations } from '../server/migration/migrations.js';
@@ -144,6 +145,9 @@ function makeGateParts(server: WiredServer): GateParts {
     get memory() {
       return server.upkeep.eviction;
     },
+    get heap() {
+      return server.upkeep.heap;
+    },
     get disk() {
       return server.storage.diskErrors;
     },
@@ -197,6 +201,7 @@ export function makeStorage(server: WiredServer, options: ServerOptions): Storag
     position: () => server.replication.position,
     usedBytes: () => server.memory.used(),
     sampleMemory: () => server.memory.sample(),
+    heapFailure: () => server.upkeep.heap.loadFailure(),
     makeClient: () => clients.makeInternal(),
     dropTransaction: (client) => server.transactions.reset(client),
     onUnexpectedError: (command) => panicOnError(server, command),
@@ -216,7 +221,7 @@ function panicOnError(server: WiredServer, command: string): void {
   server.debug.crash({ kind: 'panic', message });
 }
 
-export function makeUpkeep(server: WiredServer): Upkeep {
+export function makeUpkeep(server: WiredServer, options: ServerOptions): Upkeep {
   const { scripting } = server;
   return new Upkeep({
     clients: server.clients,
@@ -224,11 +229,21 @@ export function makeUpkeep(server: WiredServer): Upkeep {
     config: server.config,
     gate: server.gate,
     keyspace: server.keyspace,
+    heap: {
+      gauge: options.heapGauge ?? processHeap,
+      isShared: options.ownsHeap !== true,
+      log: server.log,
+      isReplica: () => server.replication.role.isReplica,
+      isScriptRunning: () => scripting.isSuspended,
+      onCritical: (isCritical) => server.tracking.followHeap(isCritical),
+      stop: () => server.clock.defer(() => void server.stop(1)),
+    },
     latency: server.latency,
     overheads: {
       scripts: () => scripting.cache.size,
       scriptBytes: () => scripting.cache.bytes,
       functionBytes: () => scripting.functions.bytes,
+      tableBytes: () => server.pubsub.bytes + server.acl.bytes,
       logBytes: () => server.appendOnly.bufferBytes,
       backlog: server.replication.backlog,
     },
@@ -298,6 +313,7 @@ export function makeClients(server: WiredServer, { outputBudgetBytes }: ServerOp
     queryBufferLimit: () => config.values['client-query-buffer-limit'],
     outputLimits: () => config.values['client-output-buffer-limit'],
     backlogBytes: () => config.values['repl-backlog-size'],
+    heap: () => server.upkeep.heap,
     onInputGrew: (bytes) => server.upkeep.eviction.noteInput(bytes),
     watchedKeys: (client) => server.watches.countOf(client),
     stateBytes: (client) => server.watches.bytesOf(client),
@@ -324,7 +340,8 @@ export function makeScripting(
     nested: server.execution.nested,
     resumed: server.execution.resumed,
     log: server.log,
-    memory: () => server.upkeep.eviction,
+    memoryRefusal: () =>
+      server.upkeep.eviction.isOutOfMemory ? OUT_OF_MEMORY : server.upkeep.heap.writeRefusal,
     pauses: server.pauses,
     propagation: server.propagation,
     slots: server.routes && new ScriptSlots(server.routes.router),

@@ -10,6 +10,7 @@
  * can read: standard input and pipes can be read only once, and may hold passwords.
  */
 import { spawn } from 'node:child_process';
+import { heapFlags } from './heap-size.js';
 
 /** Set for the second process. */
 const CHILD_MARK = 'RESPD_DAEMON_CHILD';
@@ -26,7 +27,8 @@ export function isDaemonChild(): boolean {
  * @param workingDirectory where this process began
  */
 export function daemonize(workingDirectory: string, filesRead: FilesRead): Promise<void> {
-  const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+  const args = [...process.execArgv, ...heapFlags(), ...process.argv.slice(1)];
+  const child = spawn(process.execPath, args, {
     cwd: workingDirectory,
     detached: true,
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],

@@ -4,9 +4,13 @@
  * cache can run code in the server.
  */
 import Module from 'node:module';
+import { setFlagsFromString } from 'node:v8';
 import { builtFile } from '../platform/built-file.js';
 import { IS_NODE } from '../platform/runtime.js';
 import { loadCached } from './code-cache.js';
+
+// V8 takes cached code only under the flags that it was made with. This one has done its work by now.
+if (IS_NODE) setFlagsFromString('--max-old-space-size=0');
 
 if (IS_NODE && !loadCached(builtFile('server.cjs'))) {
   const newer = Module as { enableCompileCache?(folder: string): void };

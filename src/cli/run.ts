@@ -32,11 +32,12 @@ import { fileErrorText, systemErrorText } from '../text/system-error.js';
 import { WebFace } from '../web/web-face.js';
 import { logFirstSteps, logStart } from './banner.js';
 import { collectAlone } from './collector.js';
-import { inlineMore } from './compiler.js';
+import { forgetFlushedCode, inlineMore } from './compiler.js';
 import { ConfigInput } from './config-input.js';
 import { endBySignal, Failures } from './crash.js';
 import { daemonize, filesOfParent, isDaemonChild, tellParent } from './daemon.js';
 import { checkDebugger, keepDebuggerClosed } from './debugger.js';
+import { enlargeHeap } from './heap-size.js';
 import { isLaunched, joinLauncher } from './launched.js';
 import { OomScore } from './oom-score.js';
 import { PidFile } from './pid-file.js';
@@ -92,6 +93,7 @@ async function runServer(request: RunRequest): Promise<void> {
   keepDebuggerClosed();
   collectAlone();
   inlineMore();
+  forgetFlushedCode();
   const workingDirectory = process.cwd();
   const input = new ConfigInput(nodeFiles(), isDaemonChild() ? await filesOfParent() : undefined);
   const { config, extras } = readConfig(request, input);
@@ -100,6 +102,9 @@ async function runServer(request: RunRequest): Promise<void> {
     await daemonize(workingDirectory, input.filesRead);
     return;
   }
+  const heapAdvice = request.isSentinel
+    ? undefined
+    : enlargeHeap(values, workingDirectory, input.filesRead.keys());
   const log = openServerLog(config, request);
   const refusal = request.isSentinel ? sentinelFileRefusal(request.configFile) : undefined;
   if (refusal !== undefined) fail(log, refusal);
@@ -116,6 +121,7 @@ async function runServer(request: RunRequest): Promise<void> {
     clock: new RealClock(),
     configFile: request.configFile,
     isSentinel: request.isSentinel,
+    ownsHeap: true,
     executable: process.argv[1],
     supervisedBy: supervisor.kind,
     onCrash: (signal) => endBySignal(signal, log),
@@ -139,6 +145,7 @@ async function runServer(request: RunRequest): Promise<void> {
   }
   logStart(server, request);
   for (const warning of extras.warnings) log.warning(warning);
+  if (heapAdvice !== undefined) log.notice(heapAdvice);
   const failures = new Failures(server, log);
   handleSignals(server, log);
   showProgress(server, log);

@@ -10,6 +10,7 @@
  * A collection holds a turn for 2 ms or more. But the first detached buffer makes V8 throw its compiled code
  * away, and that holds a busy server's turns for 10.
  */
+import { beginIncrementalCollection } from '../platform/heap-gauge.js';
 import { SEGMENT_BYTES } from './arena.js';
 import type { BigArray } from './release.js';
 import { abandon, clearScratch } from './scratch.js';
@@ -26,8 +27,6 @@ const QUIET_TICKS = 5;
 const SECOND_TRY_TICKS = 20;
 /** … and what is there even now is released. */
 const LAST_TICKS = 35;
-/** V8 begins a collection when buffers have grown by 64 MiB since the last one. */
-const PRESSURE_BYTES = 65 * 1024 * 1024;
 
 type Watched = WeakRef<ArrayBufferLike>;
 
@@ -81,12 +80,8 @@ export class CollectorRelease {
   }
 }
 
-/** Has V8 begin a collection, which it does in small steps. The buffer is never touched: it takes no memory. */
+/** Has V8 begin a collection that frees what only scratch objects refer to, too. */
 export function beginCollection(): void {
   clearScratch();
-  try {
-    Buffer.allocUnsafeSlow(PRESSURE_BYTES);
-  } catch {
-    // V8 has collected all it could before it gave up.
-  }
+  beginIncrementalCollection();
 }

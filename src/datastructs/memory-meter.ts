@@ -18,13 +18,21 @@ export class MemoryMeter {
   /** Above it there is too much; infinite: no limit. */
   private limit = DOUBLE_FIELD;
   /** Where `onFull` is called: the limit; infinite after the call, until a limit is set again. */
+  private fullAt = DOUBLE_FIELD;
+  /** Likewise for `onMilestone`. */
+  private milestoneAt = DOUBLE_FIELD;
+  /** The lower of the two, so that `add` compares once. */
   private alarmAt = DOUBLE_FIELD;
   /** Told once that the limit is exceeded; `setLimit` has it told again. */
   onFull: () => void = () => {};
+  /** Told once that the count has grown by what `setMilestone` was given. */
+  onMilestone: () => void = () => {};
 
   constructor() {
     this.usedBytes = 0;
     this.limit = Number.POSITIVE_INFINITY;
+    this.fullAt = Number.POSITIVE_INFINITY;
+    this.milestoneAt = Number.POSITIVE_INFINITY;
     this.alarmAt = Number.POSITIVE_INFINITY;
   }
 
@@ -48,12 +56,23 @@ export class MemoryMeter {
   /** Sets the limit, and tells if it is exceeded, now or later. @param bytes infinite: none */
   setLimit(bytes: number): void {
     this.limit = bytes;
-    this.alarmAt = bytes;
-    if (this.usedBytes > bytes) this.tell();
+    this.fullAt = bytes;
+    this.tell();
+  }
+
+  /** @param bytes beyond what is used now */
+  setMilestone(bytes: number): void {
+    this.milestoneAt = this.usedBytes + bytes;
+    this.alarmAt = Math.min(this.fullAt, this.milestoneAt);
   }
 
   private tell(): void {
-    this.alarmAt = Number.POSITIVE_INFINITY;
-    this.onFull();
+    const isFull = this.usedBytes > this.fullAt;
+    const isPastMilestone = this.usedBytes > this.milestoneAt;
+    if (isFull) this.fullAt = Number.POSITIVE_INFINITY;
+    if (isPastMilestone) this.milestoneAt = Number.POSITIVE_INFINITY;
+    this.alarmAt = Math.min(this.fullAt, this.milestoneAt);
+    if (isFull) this.onFull();
+    if (isPastMilestone) this.onMilestone();
   }
 }

@@ -54,7 +54,7 @@ const COMPRESSED = 2;
 
 const FIRST_NODES = 4;
 /** Of the objects of one list: about what V8 takes for them. */
-const OBJECT_BYTES = 320;
+const OBJECT_BYTES = 520;
 
 /** An end of a list, and the direction towards it. */
 export const ListEnd = { Head: 0, Tail: 1 } as const;

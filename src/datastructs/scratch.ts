@@ -9,6 +9,11 @@ import type { BigArray } from './release.js';
 
 type Fields = Record<string, unknown>;
 
+/** A scratch object, or a part of one, that refers to the value it was last used on, which may be deleted. */
+export interface HoldsValue {
+  forgetValue(): void;
+}
+
 /** Objects between a scratch object and a view: a collection that it was opened on, and that one's dict. */
 const DEPTH = 2;
 /** V8 keeps arrays up to this size in its heap. */
@@ -28,7 +33,7 @@ export function abandon(array: BigArray): void {
   ABANDONED.add(array.buffer);
 }
 
-/** Has all scratch objects let go of what was abandoned. */
+/** Has all scratch objects let go of what was abandoned. None may be in use. */
 export function clearScratch(): void {
   let level = new Set(SCRATCH);
   for (let depth = 0; depth <= DEPTH; depth++) {
@@ -40,6 +45,7 @@ export function clearScratch(): void {
 
 /** @param parts gets the objects that it refers to */
 function clearFields(object: Fields, parts: Set<object>): void {
+  (object as Partial<HoldsValue>).forgetValue?.();
   for (const name of Object.keys(object)) {
     const value = object[name];
     if (typeof value !== 'object' || value === null || Array.isArray(value)) continue;

@@ -704,7 +704,7 @@ export class Database {
   }
 
   /** Looks at some objects of flushed keys, and discards the memory of a big one. @returns whether there were any */
-  private disposeFlushed(): boolean {
+  disposeFlushed(): boolean {
     const table = this.flushed.at(-1);
     if (table === undefined) return false;
     for (let i = Math.min(table.top, DISPOSED_AT_ONCE); i > 0; i--) {

@@ -45,6 +45,8 @@ export interface ScriptEngine {
 
 /** Something that can be run: a script, or a function of a library. */
 export interface Script {
+  /** The memory of its compiled code, about; for a function, that of its whole library. */
+  readonly bytes?: number;
   /**
    * Begins a run. Nothing of it has run yet when this returns.
    * @param args a request, whose arguments from `firstKey` on are `keyCount` keys and the rest; they

@@ -8,6 +8,7 @@
  *
  * A list begins with its length, and `x?` is a list of at most one. Most strings end with a zero byte.
  */
+
 import { ChunkWriter } from '../persistence/rdb/chunk-writer.js';
 import { ModuleOpcode, moduleId, moduleVersion, RdbOpcode } from '../persistence/rdb/format.js';
 import { type ModuleData, ModuleDataWhen } from '../persistence/rdb/module-data.js';
@@ -25,6 +26,7 @@ import {
   VectorSpec,
 } from './schema.js';
 import { LANGUAGES } from './text/languages.js';
+import { WordSet } from './words.js';
 
 /** Versions of the layout, by what came with them. respd writes that of Vamana: Redis 8.2's. */
 const Since = {
@@ -60,7 +62,7 @@ const TIER_THRESHOLD = 1024;
 /** The opcode, the module's id, and when it is read. */
 const HEAD_BYTES = 12;
 
-type Dictionaries = Map<string, Set<string>>;
+type Dictionaries = Map<string, WordSet>;
 
 class Writer extends PartWriter {
   numbers(...all: (number | boolean)[]): void {
@@ -163,7 +165,7 @@ export function loadDictionaries(data: ModuleData): Dictionaries {
     input.double();
     return text;
   };
-  const all = input.rest(() => [input.text(), new Set(input.list(word))] as const);
+  const all = input.rest(() => [input.text(), new WordSet(input.list(word))] as const);
   return new Map(all.filter(([, words]) => words.size > 0));
 }
 
@@ -221,10 +223,10 @@ export function loadDefinitions(data: ModuleData): Definition[] {
     definition.indexesAll = input.version >= Since.IndexAll && input.unsigned() === 1;
     if (bits & Has.StopWords) definition.stopWords = new Set(input.texts());
     if (bits & Has.Synonyms)
-      input.list(() => definition.synonyms.set(input.text(), new Set(input.texts())));
+      input.list(() => definition.synonyms.join(input.text(), input.texts()));
     const idleMs = input.unsigned();
     if (bits & Has.IdleTime) definition.temporaryMs = idleMs;
-    definition.aliases = new Set(input.texts());
+    definition.aliases = new WordSet(input.texts());
     return definition;
   });
 }

@@ -2,6 +2,7 @@
  * What FT.CREATE says of an index. Bits, and places in lists, are those of dumps.
  * Here and in all of search, a string has one character per byte.
  */
+import { Synonyms, WordSet } from './words.js';
 
 export const FIELD_TYPES = ['TEXT', 'NUMERIC', 'GEO', 'TAG', 'VECTOR', 'GEOSHAPE'] as const;
 export const NUMBER_TYPES = ['FLOAT32', 'FLOAT64', 'BFLOAT16', 'FLOAT16', 'INT8', 'UINT8'] as const;
@@ -78,8 +79,8 @@ export class Definition {
   indexesAll = false;
   stopWords: Set<string> | undefined = undefined;
   /** The groups of each word. */
-  readonly synonyms = new Map<string, Set<string>>();
-  aliases = new Set<string>();
+  readonly synonyms = new Synonyms();
+  aliases = new WordSet();
 
   constructor(readonly name: string) {}
 }

@@ -5,12 +5,13 @@
  * that were noted before it: so it sees every write that was answered. Indexes are of database 0, whichever keys
  * SWAPDB puts there.
  */
-import { getHeapStatistics } from 'node:v8';
+
 import Denque from 'denque';
 import type { Database } from '../keyspace/database.js';
 import type { KeyspaceObserver } from '../keyspace/events.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { ModuleData } from '../persistence/rdb/module-data.js';
+import { HeapMark, processHeap } from '../platform/heap-gauge.js';
 import { Cursors } from './aggregate/cursors.js';
 import { SearchIndex } from './indexing/search-index.js';
 import { entryOf, textAt } from './indexing/source.js';
@@ -19,6 +20,7 @@ import { checkLimit } from './limits.js';
 import type { Work } from './pace.js';
 import { loadDefinitions, loadDictionaries, saveAll } from './saved.js';
 import type { Definition } from './schema.js';
+import type { WordSet } from './words.js';
 
 export interface SearchParts {
   readonly keyspace: Keyspace;
@@ -33,11 +35,10 @@ const SLICE_MICROS = 1500;
 /** With more noted keys than this a slice goes on: writers are slowed to the pace of indexing. */
 const NOTED_MAX = 250_000;
 const EXPIRED_AT_ONCE = 1000;
-const WORD_BYTES = 64;
 
 export class Search implements KeyspaceObserver {
   readonly indexes = new Map<string, SearchIndex>();
-  readonly dictionaries = new Map<string, Set<string>>();
+  readonly dictionaries = new Map<string, WordSet>();
   readonly cursors = new Cursors();
   private readonly noted = new Denque<string>();
   /** Of the last write to each noted key. */
@@ -47,9 +48,6 @@ export class Search implements KeyspaceObserver {
   private taken = 0;
   private accountedBytes = 0;
   private accountedMicros = 0;
-  private vectorBytes = 0;
-  /** A full heap would end the process. */
-  private readonly heapMax = getHeapStatistics().heap_size_limit / 2;
   private isScheduled = false;
 
   constructor(private readonly parts: SearchParts) {}
@@ -91,12 +89,8 @@ export class Search implements KeyspaceObserver {
   account(): void {
     const { keyspace } = this.parts;
     let bytes = this.cursors.bytes;
-    this.vectorBytes = 0;
-    for (const index of this.indexes.values()) {
-      bytes += index.bytes;
-      this.vectorBytes += index.vectorBytes;
-    }
-    for (const { size } of this.dictionaries.values()) bytes += size * WORD_BYTES;
+    for (const index of this.indexes.values()) bytes += index.bytes;
+    for (const words of this.dictionaries.values()) bytes += words.bytes;
     keyspace.meter.add(bytes - this.accountedBytes);
     this.accountedBytes = bytes;
     this.accountedMicros = this.parts.clock.micros();
@@ -187,8 +181,7 @@ export class Search implements KeyspaceObserver {
   // ---- indexing
 
   private make(definition: Definition): SearchIndex {
-    const hasRoom = () => this.accountedBytes - this.vectorBytes < this.heapMax;
-    return new SearchIndex(definition, this.parts.clock.monotonicNow(), hasRoom);
+    return new SearchIndex(definition, this.parts.clock.monotonicNow(), heapHasRoom);
   }
 
   private build(definitions: Definition[]): void {
@@ -286,4 +279,10 @@ export class Search implements KeyspaceObserver {
     this.drop(index);
     this.parts.expired(index.definition.name);
   }
+}
+
+/** Writes are refused long before; this stops a scan or a backlog of keys, which no command carries. */
+function heapHasRoom(): boolean {
+  processHeap.look();
+  return !processHeap.isAbove(HeapMark.Exhausted);
 }

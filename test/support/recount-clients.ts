@@ -9,18 +9,22 @@ import type { Rax } from '../../src/datastructs/rax.js';
 import type { ClientImpl } from '../../src/server/clients/client.js';
 import type { OutputBudget } from '../../src/server/clients/output-budget.js';
 import type { OutputQueue } from '../../src/server/clients/output-queue.js';
+import type { LibraryEntry } from '../../src/server/scripting/libraries.js';
+import type { CachedScript } from '../../src/server/scripting/script-cache.js';
 import { Recount, type Recounted } from './recount.js';
 
 /** What is said of objects without buffers: a client, its channels, a queued command, … */
 const CLIENT_BYTES = 4096;
 const SUBSCRIPTIONS_BYTES = 208;
-const TOPIC_BYTES = 72;
+const SUBSCRIPTION_BYTES = 72;
+const TOPIC_BYTES = 300;
 const QUEUED_BYTES = 896;
-const WATCH_BYTES = 512;
-const PREFIX_BYTES = 128;
+const WATCH_BYTES = 440;
+const PREFIX_BYTES = 880;
 const NAME_BYTES = 200;
 const OWNERS_BYTES = 8;
 const OWNER_BYTES = 32;
+const OWNER_SET_BYTES = 128;
 const SCRIPT_BYTES = 200;
 const LIBRARY_BYTES = 200;
 const FUNCTION_BYTES = 150;
@@ -39,7 +43,7 @@ interface ClientInside {
 }
 
 interface ServerInside {
-  watches: { byClient: Map<unknown, Map<string, unknown>> };
+  watches: { byClient: Map<unknown, Map<string, { key: Buffer }>> };
 }
 
 /** Counts all that a server has in memory beside its keyspace. */
@@ -59,7 +63,11 @@ export function recountClients(server: Server): Recounted {
   }
   for (const [budget, bytes] of budgets) check.expectEqual('all output', budget.used, bytes);
   check.expectEqual('all clients', server.memory.clients(), clients);
-  const others = trackingBytes(server, check) + scriptBytes(server, check) + logBytes(server);
+  const others =
+    trackingBytes(server, check) +
+    scriptBytes(server, check) +
+    tableBytes(server) +
+    logBytes(server);
   const { usedBytes } = server.keyspace;
   check.expectEqual('all of used_memory', server.memory.used(), usedBytes + clients + others);
   return { bytes: clients + others, faults: check.faults };
@@ -79,14 +87,30 @@ function clientBytes(client: ClientImpl, server: Server): number {
   bytes += client.transport.buffered + (client.blockedBy?.requestBytes ?? 0);
   for (const { args } of client.transaction?.queue ?? []) bytes += QUEUED_BYTES + args.span;
   if (client.subscriptions !== undefined) bytes += SUBSCRIPTIONS_BYTES;
-  for (const { name } of client.subscriptions?.all() ?? []) bytes += TOPIC_BYTES + name.length;
+  for (const { name } of client.subscriptions?.all() ?? [])
+    bytes += SUBSCRIPTION_BYTES + name.length;
   for (const prefix of client.tracking?.joined ?? []) bytes += PREFIX_BYTES + prefix.bytes.length;
   for (const [title, { fields }] of client.fieldsets?.byName ?? []) {
     bytes += NAME_BYTES + title.length;
     for (const { name } of fields) bytes += NAME_BYTES + name.length;
   }
   const { watches } = server as unknown as ServerInside;
-  return bytes + (watches.byClient.get(client)?.size ?? 0) * WATCH_BYTES;
+  for (const [name, { key }] of watches.byClient.get(client) ?? []) {
+    bytes += WATCH_BYTES + name.length + key.length;
+  }
+  return bytes;
+}
+
+/** Channels and patterns, each once, and ACL users. */
+function tableBytes({ acl, clients }: Server): number {
+  const topics = new Set(
+    [...clients.all()].flatMap((one) => [...(one.subscriptions?.all() ?? [])]),
+  );
+  const { users } = acl as unknown as { users: Map<string, { bytes: number }> };
+  let bytes = 0;
+  for (const { name } of topics) bytes += TOPIC_BYTES + name.length;
+  for (const [name, user] of users) if (name !== 'default') bytes += user.bytes;
+  return bytes;
 }
 
 /** The table of tracked keys. */
@@ -99,7 +123,7 @@ function trackingBytes(server: Server, check: Recount): number {
   check.tree(table.keys, (place) => {
     const owners = table.owners[place]!;
     items += typeof owners === 'number' ? 1 : owners.size;
-    if (typeof owners !== 'number') bytes += owners.size * OWNER_BYTES;
+    if (typeof owners !== 'number') bytes += OWNER_SET_BYTES + owners.size * OWNER_BYTES;
   });
   bytes += check.arena(table.keys.arena);
   check.expectEqual('tracked items', table.items, items);
@@ -110,16 +134,17 @@ function trackingBytes(server: Server, check: Recount): number {
 /** Cached scripts and libraries. */
 function scriptBytes(server: Server, check: Recount): number {
   const { cache } = server.scripting as unknown as {
-    cache: { bySha: Map<string, { name: string; source: string }>; bytes: number };
+    cache: { bySha: Map<string, CachedScript>; bytes: number };
   };
   let cached = 0;
-  for (const { name, source } of cache.bySha.values()) {
-    cached += SCRIPT_BYTES + name.length + source.length;
+  for (const { name, script, source } of cache.bySha.values()) {
+    cached += SCRIPT_BYTES + name.length + source.length + (script.bytes ?? 0);
   }
   check.expectEqual('cached scripts', cache.bytes, cached);
   let libraries = 0;
   for (const { name, source, functions } of server.scripting.functions.libraries()) {
     libraries += LIBRARY_BYTES + name.length + source.length;
+    libraries += (functions[0] as LibraryEntry).script.bytes ?? 0;
     for (const one of functions) {
       libraries += FUNCTION_BYTES + one.name.length + (one.description?.length ?? 0);
     }

@@ -41,9 +41,13 @@ const UNIT_BYTES = 8;
 /** The class of pages that belong to a block longer than one. */
 const LARGE_PAGE = 255;
 const LONGEST_SMALL_BLOCK = 32768;
-/** What objects without tables are said to take on the JavaScript heap. */
+/** What objects are said to take on the JavaScript heap, beside their tables. */
 const STREAM_BYTES = 820;
-const LIST_BYTES = 320;
+const LIST_BYTES = 520;
+const SET_BYTES = 720;
+const HASH_BYTES = 770;
+const FIELD_TTLS_BYTES = 800;
+const ZSET_BYTES = 2050;
 /** A list's node: eight words. */
 const NODE_WORDS = 8;
 const NODE_BLOCK = 2;
@@ -179,14 +183,15 @@ export class Recount {
 
   private ownOf(object: OwnedObject, shared: Arena): number {
     if (object instanceof LargeString) return object.buf.byteLength;
-    if (object instanceof DictSet) return this.hashed(object.dict, shared);
+    if (object instanceof DictSet) return SET_BYTES + this.hashed(object.dict, shared);
     if (object instanceof HashTable) {
       const { deadlines: table } = object as unknown as { deadlines: ExpiryTable | undefined };
-      return this.hashed(object.dict, shared) + (table === undefined ? 0 : deadlines(table));
+      const ttls = table === undefined ? 0 : FIELD_TTLS_BYTES + deadlines(table);
+      return HASH_BYTES + this.hashed(object.dict, shared) + ttls;
     }
     if (object instanceof ZsetSkiplist) {
       const { pages } = object.list as unknown as { pages: Pages };
-      return this.hashed(object.dict, shared) + sum(pages.doubles);
+      return ZSET_BYTES + this.hashed(object.dict, shared) + sum(pages.doubles);
     }
     if (object instanceof Quicklist) return this.list(object, shared);
     if (object instanceof Stream) return this.stream(object, shared);

@@ -6,6 +6,7 @@
 import { tmpdir } from 'node:os';
 import { Duplex } from 'node:stream';
 import { Server } from '../../src/app/server.js';
+import type { ServerOptions } from '../../src/app/server-options.js';
 import { ManualClock } from '../../src/server/clock.js';
 import { Config } from '../../src/server/config/config.js';
 import type { DirectiveOptions } from '../../src/server/config/directives.js';
@@ -76,7 +77,11 @@ export class SlowRig {
   readonly workers = new InProcessLauncher();
   private readonly clients: SlowClient[] = [];
 
-  constructor(directives: DirectiveOptions = {}, outputBudgetBytes?: number) {
+  constructor(
+    directives: DirectiveOptions = {},
+    outputBudgetBytes?: number,
+    options: Partial<ServerOptions> = {},
+  ) {
     const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
     for (const [name, value] of Object.entries(directives)) {
       config.initialize(name as 'databases', value as number);
@@ -85,7 +90,7 @@ export class SlowRig {
     const log = { ...silentLog, notice: say, warning: say };
     const { clock, workers } = this;
     const parts = { config, clock, log, workers };
-    this.server = new Server({ ...parts, debugArena: true, outputBudgetBytes });
+    this.server = new Server({ ...parts, debugArena: true, outputBudgetBytes, ...options });
     this.server.cron.start();
   }
 

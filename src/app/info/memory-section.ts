@@ -1,6 +1,7 @@
 /** INFO memory: what is used, for what, and what the process takes beyond that. */
 
 import os from 'node:os';
+import { v8Heap } from '../../platform/v8-heap.js';
 import { ALLOCATOR } from '../../server/api/server.js';
 import { recent } from '../../server/recent.js';
 import { humanBytes } from '../../text/memory-units.js';
@@ -55,6 +56,8 @@ export const memorySection: InfoSection = {
     yield ['mem_clients_normal', report.clientBytes];
     yield ['mem_cluster_links', cluster?.linkBytes ?? 0];
     yield ['mem_aof_buffer', report.logBytes];
+    yield ['js_heap_used', v8Heap.usedBytes()];
+    yield ['js_heap_limit', Number.isFinite(v8Heap.limitBytes) ? v8Heap.limitBytes : 0];
     yield ['mem_allocator', ALLOCATOR];
     yield ['active_defrag_running', defragmenter.effort];
     yield ['lazyfree_pending_objects', keyspace.pendingPieces];

@@ -12,6 +12,8 @@ import { Tokens } from './tokens.js';
 
 const CURSOR = { count: 1000, idleMs: 300_000 };
 const HIT_BYTES = 72;
+/** A suspended pipeline with its plan (measured). */
+const CURSOR_BYTES = 5000;
 
 export function* aggregate(request: Request): Work<Answer> {
   const { call, index, pace, tokens } = request;
@@ -60,7 +62,7 @@ export function* aggregate(request: Request): Work<Answer> {
     idleMs,
     total,
     usedMs: 0,
-    bytes: hits.length * HIT_BYTES,
+    bytes: CURSOR_BYTES + hits.length * HIT_BYTES,
   });
 }
 

@@ -105,7 +105,6 @@ export function updateSynonyms(call: Call): void {
   const group = tokens.text();
   // Queries look synonyms up, so there never is a scan.
   tokens.take('SKIPINITIALSCAN');
-  for (const word of tokens.each(() => folded(tokens.text())))
-    synonyms.set(word, (synonyms.get(word) ?? new Set<string>()).add(group));
+  for (const word of tokens.each(() => folded(tokens.text()))) synonyms.join(word, [group]);
   changed(call);
 }

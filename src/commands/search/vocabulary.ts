@@ -1,4 +1,5 @@
 /** Commands about the words of an index, and dictionaries: FT.TAGVALS, FT.SPELLCHECK, FT.DICT*. */
+
 import { ReplyError } from '../../resp/reply-error.js';
 import { TagField } from '../../search/indexing/fields.js';
 import { checkLimit } from '../../search/limits.js';
@@ -6,6 +7,7 @@ import { best, Pace, type Work } from '../../search/pace.js';
 import { childrenOf, type Node } from '../../search/query/tree.js';
 import { nearTo } from '../../search/text/words.js';
 import { compareValues } from '../../search/value.js';
+import { WordSet } from '../../search/words.js';
 import type { Call } from '../../server/api/call.js';
 import { currentIndex } from './access.js';
 import { type Answer, Double, Unordered } from './answers.js';
@@ -37,7 +39,7 @@ export function changeDictionary(call: Call, change: 'add' | 'delete'): void {
   const { search } = call.server;
   const [name, ...given] = Tokens.of(call.args, 1).all;
   for (const { length } of given) checkLimit('bytes in a suggestion', length);
-  const words = search.dictionaries.get(name) ?? new Set();
+  const words = search.dictionaries.get(name) ?? new WordSet();
   const before = words.size;
   for (const word of given) words[change](word);
   if (words.size === 0) search.dictionaries.delete(name);

@@ -15,7 +15,7 @@ export const INDEX_MAX = UINT64_MAX - 1n;
 
 export type ArrayElement = readonly [index: bigint, value: Buffer];
 
-const ARRAY_BYTES = 120;
+const ARRAY_BYTES = 380;
 
 export class SparseArray extends ModuleValue {
   readonly typeName = ARRAY_TYPE;

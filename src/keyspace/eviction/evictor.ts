@@ -10,6 +10,7 @@
 import { idleSeconds, lfuCounter } from '../access-clock.js';
 import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
+import { isObject, Kind } from '../kinds.js';
 import { EvictionCandidates } from './candidates.js';
 
 export type EvictionOrder = 'none' | 'lru' | 'lrm' | 'lfu' | 'ttl' | 'random';
@@ -19,10 +20,14 @@ export interface EvictorSettings {
   lfuDecayMinutes(): number;
   /** `maxmemory-samples` */
   samples(): number;
+  /** Whether only keys may go whose value has objects on V8's heap. */
+  readonly takesObjectsOnly?: boolean;
 }
 
 /** Draws that are looked at together. */
 const DRAWS_AT_ONCE = 16;
+/** The most draws that are spent on finding one key with objects. */
+const OBJECT_DRAWS_MAX = 4096;
 const LFU_MAX = 255;
 /** Beyond all times of expiry. */
 const LATEST = Number.MAX_SAFE_INTEGER;
@@ -62,6 +67,8 @@ export class Evictor {
   choose(): number {
     if (this.order === 'none') return 0;
     if (this.order === 'lfu') this.decayMinutes = this.settings.lfuDecayMinutes();
+    // The first try may find only candidates that are out of date.
+    if (this.settings.takesObjectsOnly) return this.chooseObject() || this.chooseObject();
     return this.order === 'random' ? this.chooseAny() : this.chooseBest();
   }
 
@@ -93,6 +100,37 @@ export class Evictor {
       return this.isVolatileOnly
         ? db.expires.entryOf(Math.floor(random() * count))
         : db.dict.randomEntry(random);
+    }
+    return 0;
+  }
+
+  private chooseObject(): number {
+    const { candidates, keyspace } = this;
+    const samples = this.settings.samples();
+    for (const db of keyspace.databases) {
+      for (let i = 0; i < samples; i++) {
+        const e = this.drawObject(db);
+        if (e === 0) break;
+        const score = this.order === 'random' ? keyspace.random() : this.scoreOf(db, e);
+        candidates.offer(db, e, score);
+      }
+    }
+    const e = candidates.take();
+    this.database = candidates.database;
+    return e;
+  }
+
+  /** @returns 0: none was found */
+  private drawObject(db: Database): number {
+    const { random } = this.keyspace;
+    const count = this.countOf(db);
+    if (count === 0 || db.objects.size === 0) return 0;
+    for (let left = Math.min(OBJECT_DRAWS_MAX, 16 * count); left > 0; left--) {
+      const e = this.isVolatileOnly
+        ? db.expires.entryOf(Math.floor(random() * count))
+        : db.dict.randomEntry(random);
+      const kind = db.kind(e);
+      if (isObject(kind) && kind !== Kind.StringLarge) return e;
     }
     return 0;
   }

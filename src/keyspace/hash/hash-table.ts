@@ -21,6 +21,10 @@ import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { BLOCK_SLOTS, ExpiryTable } from '../expiry-table.js';
 import { type BigArray, type FieldOwner, type Ledger, NO_LEDGER } from '../object-table.js';
 
+/** This object with its dict, and a table of field TTLs, on V8's heap (measured). */
+const OBJECT_BYTES = 770;
+const DEADLINES_BYTES = 800;
+
 /** Fields with which a hash leaves its own arena again. */
 const MOVE_BACK_FIELDS = OWN_ARENA_MEMBERS / 2;
 
@@ -51,8 +55,8 @@ export class HashTable implements FieldOwner, TableOwner {
 
   get memoryBytes(): number {
     const blocks = this.ownArena === undefined ? 0 : this.ownArena.usedBytes;
-    const deadlines = this.deadlines === undefined ? 0 : this.deadlines.bytes;
-    return this.dict.tableBytes + blocks + deadlines;
+    const deadlines = this.deadlines === undefined ? 0 : DEADLINES_BYTES + this.deadlines.bytes;
+    return OBJECT_BYTES + this.dict.tableBytes + blocks + deadlines;
   }
 
   tablesChanged(): void {

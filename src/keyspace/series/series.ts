@@ -14,8 +14,8 @@ import { DUPLICATE_POLICIES, ENCODINGS } from './words.js';
 
 export const SERIES_VERSION = 9;
 // What the objects take on the heap, about; a label with its place in the index.
-const SERIES_BYTES = 400;
-const LABEL_BYTES = 160;
+const SERIES_BYTES = 760;
+const LABEL_BYTES = 200;
 const RULE_BYTES = 400;
 
 export class Series extends ModuleValue {

@@ -16,6 +16,9 @@ import type { SipHasher } from '../../datastructs/siphash.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
 
+/** This object, its dict and their typed arrays on V8's heap (measured). */
+const OBJECT_BYTES = 720;
+
 /** The table shrinks when it has more than so many buckets for a member (as Redis's does). */
 const MIN_FILL = 10;
 
@@ -49,7 +52,7 @@ export class DictSet implements OwnedObject, TableOwner {
 
   get memoryBytes(): number {
     const { dict } = this;
-    return dict.tableBytes + (this.ownsArena ? dict.arena.usedBytes : 0);
+    return OBJECT_BYTES + dict.tableBytes + (this.ownsArena ? dict.arena.usedBytes : 0);
   }
 
   tablesChanged(): void {

@@ -23,6 +23,8 @@ const SEED_HIGH = 0xc6a4a793 | 0;
 const SEED_LOW = 0x5bd1e995;
 const NARROW_SEED = 0x9747b28c | 0;
 
+const SHAPE_BYTES = 450;
+
 /** What there is to know of a layer. */
 export interface BloomShape {
   readonly capacity: number;
@@ -54,6 +56,11 @@ export class BloomFilter extends LayeredFilter {
 
   get typeName(): string {
     return 'MBbloom--';
+  }
+
+  /** With each layer's shape and divisors. */
+  override get memoryBytes(): number {
+    return super.memoryBytes + SHAPE_BYTES * this.shapes.length;
   }
 
   get isScaling(): boolean {

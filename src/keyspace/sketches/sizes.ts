@@ -1,7 +1,7 @@
 /** What the sketches have in common about sizes. */
 
 /** What an object with a typed array costs in the heap, roughly. */
-export const OBJECT_BYTES = 200;
+export const OBJECT_BYTES = 300;
 /** Of one array, whatever the configuration allows: its places are 32-bit integers. */
 export const MAX_ARRAY_BYTES = 2 ** 31 - 1;
 

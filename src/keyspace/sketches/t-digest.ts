@@ -29,7 +29,7 @@ export class TDigest extends ModuleValue {
 
   /** With room for the arrays to grow, and for a view. */
   get memoryBytes(): number {
-    return OBJECT_BYTES + 24 * this.nodes.means.length;
+    return 2 * OBJECT_BYTES + 24 * this.nodes.means.length;
   }
 
   /** The nodes, compressed. */

@@ -13,12 +13,13 @@
  */
 import { Listpack } from '../../datastructs/listpack.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import type { HoldsValue } from '../../datastructs/scratch.js';
 import { DELETED, fieldCountAt, readId, SAME_FIELDS } from './macro-node.js';
 import { NodeStore } from './node-store.js';
 import type { Stream } from './stream.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
 
-export class EntryCursor {
+export class EntryCursor implements HoldsValue {
   /** The entry's ID. */
   readonly id = new StreamId();
   /** Number of its fields. */
@@ -55,6 +56,10 @@ export class EntryCursor {
 
   constructor() {
     this.lp = new Listpack(this.node);
+  }
+
+  forgetValue(): void {
+    this.stream = undefined!;
   }
 
   /** Looks at a stream; `begin` must follow. */

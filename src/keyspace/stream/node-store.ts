@@ -11,6 +11,7 @@ import { blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/arena
 import { ByteRange, type ByteStore } from '../../datastructs/byte-store.js';
 import { copyBytes } from '../../datastructs/move-bytes.js';
 import type { Rax } from '../../datastructs/rax.js';
+import type { HoldsValue } from '../../datastructs/scratch.js';
 import { readWord } from '../../datastructs/words.js';
 import type { StreamHome } from './home.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
@@ -28,7 +29,7 @@ export interface NodeOwner {
   roomFor(length: number): number;
 }
 
-export class NodeStore implements ByteStore {
+export class NodeStore implements ByteStore, HoldsValue {
   readonly range = new ByteRange();
   address = 0;
   /** The node's key: the ID that its entries' IDs are relative to. */
@@ -58,6 +59,10 @@ export class NodeStore implements ByteStore {
     this.locate();
     this.range.len = readWord(this.range.buf, this.range.off);
     return this;
+  }
+
+  forgetValue(): void {
+    this.stream = undefined!;
   }
 
   resize(len: number): void {

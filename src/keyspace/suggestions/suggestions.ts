@@ -14,6 +14,7 @@ export interface Suggestion {
 
 const HEAD = 2;
 const ENTRY_BYTES = 160;
+const DICTIONARY_BYTES = 420;
 const Since = { Payloads: 1, Counts: 2 };
 
 export function lettersOf(text: string): string {
@@ -27,7 +28,7 @@ function bytesOf({ text, payload }: Suggestion): number {
 export class Suggestions extends ModuleValue {
   readonly typeName = 'trietype0';
   readonly version = Since.Payloads;
-  memoryBytes = ENTRY_BYTES;
+  memoryBytes = DICTIONARY_BYTES;
   size = 0;
   private readonly byHead = new Map<string, Map<string, Suggestion>>();
 

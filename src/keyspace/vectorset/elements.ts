@@ -14,7 +14,7 @@ export const MAX_DIMENSIONS = 65_536;
 export const M = { least: 4, usual: 16, most: 4096 } as const;
 export const DEFAULT_LINK_EF = 200;
 /** What the objects take on the heap, about. */
-const SET_BYTES = 2500;
+const SET_BYTES = 3850;
 const ELEMENT_BYTES = 150;
 
 /** What the first VADD decides. */

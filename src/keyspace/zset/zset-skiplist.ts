@@ -17,6 +17,9 @@ import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
 import type { MemberBound, MemberRange, ScoreRange, Zset } from './zset.js';
 
+/** This object, its dict, its skip list and their typed arrays on V8's heap (measured). */
+const OBJECT_BYTES = 2050;
+
 export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   accountedBytes = 0;
   ledger: Ledger = NO_LEDGER;
@@ -183,7 +186,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
 
   get memoryBytes(): number {
     const own = this.ownsArena ? this.dict.arena.usedBytes : 0;
-    return this.dict.tableBytes + this.list.bytes + own;
+    return OBJECT_BYTES + this.dict.tableBytes + this.list.bytes + own;
   }
 
   tablesChanged(): void {

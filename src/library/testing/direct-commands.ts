@@ -1,6 +1,6 @@
 /**
- * Commands for the program that has the server: they run at once, without a connection, and pass no gate. What they
- * change reaches replicas, the append-only file and waiting clients like any other change.
+ * Commands for the program that has the server: they run at once, without a connection, and pass no gate but the heap's.
+ * What they change reaches replicas, the append-only file and waiting clients like any other change.
  */
 import Parser from 'redis-parser';
 import type { Server } from '../../app/server.js';
@@ -10,7 +10,7 @@ import { ReplyWriter } from '../../resp/reply-writer.js';
 import { CommandBit } from '../../server/api/command-table.js';
 import type { ClientImpl } from '../../server/clients/client.js';
 import type { RegisteredCommand } from '../../server/command-table/command-table.js';
-import { READ_ONLY, unknownCommand } from '../../server/execution/gate.js';
+import { READ_ONLY, ServerGate, unknownCommand } from '../../server/execution/gate.js';
 import {
   type Argument,
   argumentBytes,
@@ -83,6 +83,7 @@ export class DirectCommands {
     if (database === undefined) throw new CommandError('ERR DB index is out of range');
     client.db = database;
     clock.tick();
+    this.checkHeap(command, args);
     writer.open(false);
     call.nested(() => {
       call.args = args;
@@ -93,6 +94,14 @@ export class DirectCommands {
       execution.processor.invoke(client, command, args, 'again');
     });
     turn.schedule();
+  }
+
+  private checkHeap(command: RegisteredCommand, args: Args): void {
+    const { gate, upkeep } = this.server;
+    upkeep.heap.noteInput(args.buf.length);
+    if (!gate.has(ServerGate.HeapLimited)) return;
+    const error = upkeep.heap.refusal(command, args, (command.bits & CommandBit.DenyOom) !== 0);
+    if (error !== undefined) throw new CommandError(error);
   }
 
   private takeReply(): Reply {

@@ -32,6 +32,10 @@ import { type EnvCell, LuaError, LuaFunction, LuaTable } from './value.js';
 /** A chunk of bytecode begins so. PUC's parser, which it is given to, says this of it. */
 const SIGNATURE = '\x1b';
 
+/** What any chunk takes, and what each character of its JavaScript adds, in bytes (measured). */
+const CHUNK_BYTES = 1000;
+const CODE_FACTOR = 3;
+
 /** A chunk that was compiled: its main function can be made any number of times. */
 export interface Compiled {
   readonly name: string;
@@ -43,6 +47,8 @@ export interface Compiled {
   readonly caches: FieldCache[];
   readonly records: Record[];
   readonly sites: Site[];
+  /** What it takes on V8's heap, about. */
+  readonly bytes: number;
 }
 
 /**
@@ -75,6 +81,7 @@ export function compile(
       caches: out.fieldNames.map((field) => new FieldCache(field)),
       records: out.records.map((keys) => new Record(keys)),
       sites: out.sites,
+      bytes: CHUNK_BYTES + CODE_FACTOR * code.length,
     };
   } catch (error) {
     throw tooComplex(error, chunk);

@@ -184,10 +184,15 @@ class TracedScript implements Script {
 
 /** A script of EVAL: its arguments are globals. */
 class LuaScript implements Script {
+  readonly bytes: number;
+
+  /** @param fn which has just been compiled */
   constructor(
     private readonly state: ScriptState,
     private readonly fn: LuaFunction,
-  ) {}
+  ) {
+    this.bytes = state.lua.compiledBytes;
+  }
 
   start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution {
     this.state.setArguments(args, firstKey, keyCount);
@@ -201,6 +206,8 @@ class FunctionState extends State {
   private readonly loading: LibraryApi;
   private readonly metatable = new LuaTable();
   private readonly api = new LuaTable();
+  /** Of the library that is being loaded. */
+  private libraryBytes = 0;
 
   constructor(options: LuaEngineOptions, random: LuaRandom) {
     super(options, random);
@@ -210,7 +217,7 @@ class FunctionState extends State {
       api.set(globals.keyAt(at), globals.valueAt(at));
     }
     api.setString('_G', api);
-    this.loading = new LibraryApi(lua, (fn) => new LuaLibraryFunction(this, fn));
+    this.loading = new LibraryApi(lua, (fn) => new LuaLibraryFunction(this, fn, this.libraryBytes));
     addCommon(this.loading.redis, lua, options.version, (level, text) =>
       this.loading.host?.log(level, text),
     );
@@ -230,6 +237,7 @@ class FunctionState extends State {
   load(source: string, host: LibraryHost): Execution {
     const { lua, loading, metatable } = this;
     const fn = this.compile(source, LIBRARY_CHUNK, this.env, false);
+    this.libraryBytes = lua.compiledBytes;
     loading.host = host;
     metatable.setString('__index', loading.globals);
     const home: ExecutionHome = {
@@ -277,6 +285,7 @@ class LuaLibraryFunction implements Script {
   constructor(
     private readonly state: State,
     private readonly fn: LuaFunction,
+    readonly bytes: number,
   ) {}
 
   start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution {

@@ -24,7 +24,7 @@ import { compile, makeMain } from './compile.js';
 import { CompiledCache } from './compiled-cache.js';
 import { namesEnvironments } from './frames.js';
 import type { Interpreter, Iterators, Passing, Run } from './interpreter.js';
-import { CHECK_BYTES, type Heap, MemoryLimit, v8Heap } from './memory.js';
+import { CHECK_BYTES, type Heap, MemoryLimit, scriptHeap } from './memory.js';
 import { indexMeta, lessMeta } from './metamethods.js';
 import { numberToString } from './number-text.js';
 import { callError, index, less, metamethod } from './operators.js';
@@ -116,13 +116,15 @@ export class Lua implements Interpreter {
   private readonly chunks = new Map<string, WeakRef<Chunk>>();
   private readonly forgotten = new FinalizationRegistry<string>((name) => this.chunks.delete(name));
   private readonly compiled = new CompiledCache();
+  /** The memory of the chunk that was compiled last. */
+  compiledBytes = 0;
   private chunkCount = 0;
   private readonly librarySite = new LibrarySite(this);
   private readonly addresses = new WeakMap<object, number>();
   private addressCount = 0;
 
   constructor(options: LuaOptions = {}) {
-    this.heap = options.heap ?? v8Heap();
+    this.heap = options.heap ?? scriptHeap;
     this.pace = new Pace(options.micros ?? (() => performance.now() * 1000));
     this.memory = new MemoryLimit(options.memoryLimit ?? DEFAULT_MEMORY_LIMIT, this.heap);
   }
@@ -517,6 +519,7 @@ export class Lua implements Interpreter {
       if (isKept) this.compiled.add(source, compiled);
     }
     this.spend(compiled.sites.length);
+    this.compiledBytes = compiled.bytes;
     return makeMain(this, compiled, env, tracer);
   }
 

@@ -2,18 +2,21 @@
  * How much a script may have in memory. What it allocates is only counted; when the count has grown by
  * CHECK bytes, the heap itself is looked at, for most of what was counted may be garbage by then.
  */
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { getHeapStatistics } from 'node:v8';
+import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
+import { v8Heap } from '../../platform/v8-heap.js';
 
 export interface Heap {
   /** Bytes in use. */
   used(): number;
   /** Collects garbage, all of it. */
   collect(): void;
+  /** Whether so many bytes more keep clear of V8's limit, whoever has filled the heap. */
+  hasRoomFor(bytes: number): boolean;
 }
 
 /** Bytes counted after which the heap is looked at. */
-export const CHECK_BYTES = 16 * 1024 * 1024;
+export const CHECK_BYTES = Math.min(16 * 1024 * 1024, v8Heap.limitBytes / 64);
 
 export class MemoryLimit {
   /** Bytes in use when the script began; negative: not known yet. */
@@ -41,7 +44,7 @@ export class MemoryLimit {
    * @returns whether it has what it may have
    */
   isExceeded(counted: number, wanted: number): boolean {
-    if (wanted > this.limit) return true;
+    if (wanted > this.limit || !this.heap.hasRoomFor(wanted)) return true;
     const used = this.heap.used();
     if (this.before < 0) this.before = Math.max(0, used - (counted - wanted));
     if (used + wanted - this.before <= this.collectAt) return false;
@@ -54,19 +57,14 @@ export class MemoryLimit {
 }
 
 /** The heap of this process. */
-export function v8Heap(): Heap {
-  let collect: (() => void) | undefined;
-  return {
-    used: () => {
-      const { used_heap_size, external_memory } = getHeapStatistics();
-      return used_heap_size + external_memory;
-    },
-    collect: () => {
-      if (collect === undefined) {
-        setFlagsFromString('--expose-gc');
-        collect = runInNewContext('gc') as () => void;
-      }
-      collect();
-    },
-  };
-}
+export const scriptHeap: Heap = {
+  used: () => {
+    const { used_heap_size, external_memory } = getHeapStatistics();
+    return used_heap_size + external_memory;
+  },
+  collect: () => v8Heap.collect('major'),
+  hasRoomFor: (bytes) => {
+    processHeap.lookInCommand();
+    return !processHeap.isAbove(HeapMark.Exhausted, bytes);
+  },
+};

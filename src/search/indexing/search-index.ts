@@ -24,11 +24,9 @@ const CLASSES = {
   GEOSHAPE: ShapeField,
 };
 /** About what these take in V8's heap. */
-const BYTES = { index: 4096, doc: 280, field: 56, value: 28 };
+const BYTES = { index: 5700, doc: 280, field: 56, value: 28 };
 
-const NO_ROOM = new ReplyError(
-  'Indexes take half of the JavaScript heap: raise --max-old-space-size',
-);
+const NO_ROOM = new ReplyError('The JavaScript heap is full: raise --max-old-space-size');
 
 export class SearchIndex {
   readonly fields: Field[] = [];
@@ -67,17 +65,10 @@ export class SearchIndex {
   }
 
   get bytes(): number {
+    const { aliases, synonyms } = this.definition;
     return this.fields.reduce(
       (sum, { bytes }) => sum + bytes,
-      BYTES.index + this.docBytes + this.terms.bytes,
-    );
-  }
-
-  /** The part of `bytes` that is outside of the JavaScript heap. */
-  get vectorBytes(): number {
-    return this.fields.reduce(
-      (sum, field) => sum + (field instanceof VectorField ? field.bytes : 0),
-      0,
+      BYTES.index + aliases.bytes + synonyms.bytes + this.docBytes + this.terms.bytes,
     );
   }
 

@@ -109,6 +109,8 @@ export class Acl implements AclApi {
   readonly defaultUser: User;
   /** Who may do everything, for good: the server that this one follows. Nobody can log in as it. */
   readonly superuser: User;
+  /** Memory of all users but the default one. */
+  bytes = 0;
   private users = new Map<string, User>();
   private readonly commands: CommandIndex;
   private readonly context: RuleContext;
@@ -425,6 +427,7 @@ export class Acl implements AclApi {
       const user = this.users.get(name);
       if (user === undefined) continue;
       this.users.delete(name);
+      this.bytes -= user.bytes;
       this.endClientsOf(user, by);
       deleted++;
     }
@@ -434,6 +437,7 @@ export class Acl implements AclApi {
   /** Puts a user in its place: what refers to an older one of that name follows. */
   private replace(name: string, draft: User): void {
     const user = this.users.get(name) ?? new User(name, draft.root);
+    if (name !== DEFAULT_USER) this.bytes += draft.bytes - (this.users.get(name)?.bytes ?? 0);
     user.become(draft);
     this.users.set(name, user);
     this.updateGates();
@@ -509,7 +513,11 @@ export class Acl implements AclApi {
     this.users = users;
     this.defaultUser.become(users.get(DEFAULT_USER) ?? this.makeUser(DEFAULT_USER));
     users.set(DEFAULT_USER, this.defaultUser);
-    for (const user of users.values()) user.settle();
+    this.bytes = -this.defaultUser.bytes;
+    for (const user of users.values()) {
+      user.settle();
+      this.bytes += user.bytes;
+    }
     for (const user of before.values()) if (user !== this.defaultUser) this.endClientsOf(user, by);
     this.updateGates();
     return undefined;

@@ -9,6 +9,11 @@ import { USER_FLAGS, type UserFlag } from '../api/acl.js';
 import type { AclUser } from '../api/client.js';
 import type { Selector } from './selector.js';
 
+/** What a user, a selector apart from its table, and a password or rule take, in bytes (measured). */
+const USER_BYTES = 300;
+const SELECTOR_BYTES = 700;
+const RULE_BYTES = 200;
+
 export class User implements AclUser {
   isOn = false;
   /** Whether any password will do. */
@@ -31,6 +36,16 @@ export class User implements AclUser {
 
   get root(): Selector {
     return this.selectors[0]!;
+  }
+
+  /** The memory that it takes, about. */
+  get bytes(): number {
+    let bytes = USER_BYTES + this.name.length + RULE_BYTES * this.passwords.length;
+    for (const { allowed, channels, commandRules, keys } of this.selectors) {
+      bytes += SELECTOR_BYTES + allowed.length + RULE_BYTES * commandRules.length;
+      for (const { text } of [...keys, ...channels]) bytes += RULE_BYTES + 2 * text.length;
+    }
+    return bytes;
   }
 
   /** A user with the same rights, to try changes on. */

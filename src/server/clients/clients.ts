@@ -49,6 +49,8 @@ export interface ClientsParts {
   outputLimits(): OutputLimitValues;
   /** `repl-backlog-size`, bytes. */
   backlogBytes(): number;
+  /** Watches V8's heap, and has to know how much may be about to run. */
+  heap(): { noteInput(bytes: number): void; readonly hasGivenUp: boolean };
   /** A client's buffer for a request that has not come whole has so many bytes now. */
   onInputGrew(bytes: number): void;
   /** Memory that others keep for a client, in bytes. */
@@ -460,6 +462,9 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     client.totalReads++;
     stats.readsProcessed++;
     if ((client.flags & CLOSING) !== 0) return;
+    const heap = this.parts.heap();
+    heap.noteInput(length + client.inEnd - client.inStart);
+    if (heap.hasGivenUp) return;
     const { totalRequests } = client;
     if (length > SMALL_READ && slices.isCrowded) client.endSlice();
     if (client.inEnd === client.inStart && (client.flags & WAITING) === 0) {

@@ -16,6 +16,8 @@ import type { Subscriptions } from '../api/subscriptions.js';
 /** A client's own tables, and one entry in them and in the topic's set, in bytes (measured). */
 const TABLES_BYTES = 208;
 const ENTRY_BYTES = 72;
+/** A topic with its set and its entry in the table, apart from its name, in bytes (measured). */
+const TOPIC_BYTES = 300;
 const NONE: ReadonlyMap<string, TopicImpl> = new Map();
 
 export class TopicImpl implements Topic {
@@ -34,6 +36,8 @@ const RECENT = 256;
 
 /** What anybody listens to, of one kind. */
 export class TopicTable {
+  /** What the topics take, beyond what their subscribers are charged. */
+  bytes = 0;
   private readonly topics = new Map<string, TopicImpl>();
   /** Spares a name that is published to again and again from being made a string. */
   private readonly recent = new Array<TopicImpl | undefined>(RECENT).fill(undefined);
@@ -68,6 +72,7 @@ export class TopicTable {
     if (topic === undefined) {
       topic = new TopicImpl(this.kind, Buffer.from(name), key);
       this.topics.set(key, topic);
+      this.bytes += TOPIC_BYTES + name.length;
     }
     return topic;
   }
@@ -76,7 +81,7 @@ export class TopicTable {
   leave(topic: TopicImpl, client: Client): void {
     topic.subscribers.delete(client);
     if (topic.subscribers.size > 0) return;
-    this.topics.delete(topic.key);
+    if (this.topics.delete(topic.key)) this.bytes -= TOPIC_BYTES + topic.name.length;
     const at = recentPlace(topic.name, 0, topic.name.length);
     if (this.recent[at] === topic) this.recent[at] = undefined;
   }

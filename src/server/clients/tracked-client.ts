@@ -13,7 +13,7 @@ interface Waiting {
 export type TrackedPrefix<C extends Waiting> = Prefix<TrackedClient<C>, C>;
 
 /** What a prefix of a client takes besides its bytes: its places in the tables, about. */
-const PREFIX_BYTES = 128;
+const PREFIX_BYTES = 880;
 
 export class TrackedClient<C extends Waiting> implements ClientTracking {
   redirect = 0;

@@ -105,6 +105,7 @@ export class Execution {
       processor,
       clock,
       gate,
+      gateParts: parts.gateParts,
       runner,
       stats,
     });

@@ -47,6 +47,8 @@ export const ServerGate = {
   Intercepted: 1 << 13,
   /** The sizes of requests and replies are noted (observability/traffic.ts). */
   Measured: 1 << 14,
+  /** V8's heap may be near its limit (memory/heap-guard.ts). */
+  HeapLimited: 1 << 15,
 } as const;
 
 /** The server's gate: which of these bits are set. */
@@ -72,6 +74,7 @@ export interface GateParts {
   /** Undefined: the server is no node of a cluster. */
   readonly router: SlotRouter | undefined;
   readonly memory: MemoryGate;
+  readonly heap: HeapGate;
   readonly disk: DiskGate;
   readonly scripts: ScriptGate;
   readonly pauses: PauseGate;
@@ -120,6 +123,16 @@ export interface MemoryGate {
   /** Makes room, as far as that is possible. */
   relieve(): void;
   readonly isOutOfMemory: boolean;
+}
+
+/** Asked while ServerGate.HeapLimited is set. Each answers with the error, or undefined. */
+export interface HeapGate {
+  /** Makes room first, as far as that is possible. @param needsMemory as for `maxmemory` */
+  refusal(command: Command, args: Args, needsMemory: boolean): string | undefined;
+  /** For a command of a script or transaction that is under way. */
+  nestedRefusal(command: Command): string | undefined;
+  /** For the first write of a script. */
+  readonly writeRefusal: string | undefined;
 }
 
 /** Asked only of clients whose user may not do everything. */
@@ -207,6 +220,9 @@ export function passGate(
   if (routed !== 'run') return routed;
   if ((gate & ServerGate.MemoryLimited) !== 0) {
     if (!checkMemory(parts, client, command, bits, reply)) return 'rejected';
+  }
+  if ((gate & ServerGate.HeapLimited) !== 0) {
+    if (!checkHeap(parts, client, command, args, bits, reply)) return 'rejected';
   }
   if ((gate & ServerGate.DiskFailing) !== 0) {
     if (!checkDisk(parts, command, bits, reply)) return 'rejected';
@@ -310,12 +326,29 @@ function checkMemory(
   reply: ReplyWriter,
 ): boolean {
   memory.relieve();
-  if (!memory.isOutOfMemory) return true;
-  // What is queued takes memory, too.
-  const isQueued = client.transaction !== undefined && !ENDS_TRANSACTION.has(command.fullName);
-  if (!isQueued && (bits & CommandBit.DenyOom) === 0) return true;
+  if (!memory.isOutOfMemory || !needsMemory(client, command, bits)) return true;
   reply.error(refusal(command, OUT_OF_MEMORY));
   return false;
+}
+
+function checkHeap(
+  { heap }: GateParts,
+  client: ClientImpl,
+  command: Command,
+  args: Args,
+  bits: number,
+  reply: ReplyWriter,
+): boolean {
+  const error = heap.refusal(command, args, needsMemory(client, command, bits));
+  if (error === undefined) return true;
+  reply.error(refusal(command, error));
+  return false;
+}
+
+function needsMemory(client: ClientImpl, command: Command, bits: number): boolean {
+  // What is queued takes memory, too.
+  const isQueued = client.transaction !== undefined && !ENDS_TRANSACTION.has(command.fullName);
+  return isQueued || (bits & CommandBit.DenyOom) !== 0;
 }
 
 /** Disk: nothing is changed that can't be kept; PING tells whoever watches over the server. */

@@ -8,7 +8,7 @@ import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
-import { ClientGate } from '../api/client.js';
+import { ClientFlag, ClientGate } from '../api/client.js';
 import type { ClientImpl } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
@@ -16,7 +16,7 @@ import type { Stats } from '../stats.js';
 import type { CommandProcessor } from './command-processor.js';
 import type { CommandRunner } from './command-runner.js';
 import type { CommandStats } from './command-stats.js';
-import type { Gate } from './gate.js';
+import { type Gate, type GateParts, ServerGate } from './gate.js';
 
 export interface NestedCommandsParts {
   readonly acl: Acl;
@@ -25,6 +25,7 @@ export interface NestedCommandsParts {
   readonly processor: CommandProcessor;
   readonly clock: ServerClock;
   readonly gate: Gate;
+  readonly gateParts: Pick<GateParts, 'heap'>;
   readonly runner: CommandRunner;
   readonly stats: Stats;
 }
@@ -45,6 +46,10 @@ export class NestedCommands {
       }
     }
     const { errors } = reply;
+    if (this.lacksHeap(client, command, reply)) {
+      reply.errors = errors;
+      return;
+    }
     const isTimed = !commandStats.isSampled(command, args);
     const begin = isTimed ? clock.micros() : 0;
     call.args = args;
@@ -73,8 +78,9 @@ export class NestedCommands {
     const isTimed = !commandStats.isSampled(command, args);
     const begin = isTimed ? clock.micros() : 0;
     call.args = args;
-    if ((gate.bits | client.gate) !== 0) processor.invoke(client, command, args, 'script');
-    else runner.run(client, command, call, reply);
+    if ((gate.bits | client.gate) === 0) runner.run(client, command, call, reply);
+    else if (this.lacksHeap(client, command, reply)) return 0;
+    else processor.invoke(client, command, args, 'script');
     stats.commandsProcessed++;
     if (isTimed) {
       const usec = clock.micros() - begin;
@@ -84,5 +90,19 @@ export class NestedCommands {
     }
     commandStats.estimate(command);
     return 0;
+  }
+
+  /**
+   * `maxmemory` lets a script or transaction finish once it has begun, but V8 would not. Writes the error.
+   * What a master or the AOF says is not refused: the heap guard ends that load or replica instead.
+   */
+  private lacksHeap(client: ClientImpl, command: RegisteredCommand, reply: ReplyWriter): boolean {
+    const { commandStats, gate, gateParts } = this.parts;
+    if (!gate.has(ServerGate.HeapLimited) || (client.flags & ClientFlag.Master) !== 0) return false;
+    const error = gateParts.heap.nestedRefusal(command);
+    if (error === undefined) return false;
+    reply.error(error);
+    commandStats.rejected(command);
+    return true;
   }
 }

@@ -1,11 +1,12 @@
 /**
  * How much memory the server uses, has used at most, and for what.
  *
- * `used` is what data, tables and client buffers hold, counted by those who hold it; it is exact,
- * because the arena knows its blocks to the byte. What Node.js itself takes is apart: it is not the
+ * `used` is what data, tables and client buffers hold, counted by those who hold it; the arenas
+ * know their blocks to the byte, and objects on V8's heap are charged their measured size. What Node.js itself takes is apart: it is not the
  * data's, and `maxmemory` shall limit data as it does in Redis. It shows in the resident size.
  */
 
+import { clearScratch } from '../../datastructs/scratch.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DatabaseMemory, MemoryApi, MemoryReport } from '../api/server.js';
 import { recent } from '../recent.js';
@@ -19,9 +20,11 @@ export interface MemoryOverheads {
   readonly collections: { readonly wastedBytes: number };
   /** How many scripts are cached. */
   scripts(): number;
-  /** Scripts that are cached, and functions with their libraries: their sources and names. */
+  /** Scripts that are cached, and functions with their libraries: their sources and compiled code. */
   scriptBytes(): number;
   functionBytes(): number;
+  /** Channels, patterns and ACL users. */
+  tableBytes(): number;
   /** What waits to be written to the append-only file. */
   logBytes(): number;
   /** What is kept of the replication stream, and what of it beyond `repl-backlog-size`, for replicas. */
@@ -49,8 +52,9 @@ export class MemoryTracker implements MemoryApi {
   }
 
   used(): number {
-    const { backlog, functionBytes, logBytes, scriptBytes } = this.overheads;
-    const others = scriptBytes() + functionBytes() + logBytes() + backlog.memoryBytes;
+    const { backlog, functionBytes, logBytes, scriptBytes, tableBytes } = this.overheads;
+    const others =
+      scriptBytes() + functionBytes() + tableBytes() + logBytes() + backlog.memoryBytes;
     return this.keyspace.meter.usedBytes + this.clientBytes() + others;
   }
 
@@ -69,6 +73,12 @@ export class MemoryTracker implements MemoryApi {
     if (Math.abs(now - this.sampledAtMs) < pauseMs) return;
     this.sampledAtMs = now;
     this.sampledBytes = this.bytesToSample();
+  }
+
+  /** As `used`, but cheap enough for each command. @param now in ms */
+  recentUsed(now: number): number {
+    this.refresh(now);
+    return this.keyspace.meter.usedBytes + this.sampledBytes;
   }
 
   peak(): number {
@@ -111,6 +121,7 @@ export class MemoryTracker implements MemoryApi {
    */
   purge(): void {
     for (const db of this.keyspace.databases) while (db.trim());
+    clearScratch();
     (globalThis as { gc?: () => void }).gc?.();
   }
 
@@ -126,7 +137,7 @@ export class MemoryTracker implements MemoryApi {
     const scripts = scriptBytes();
     const functions = functionBytes();
     let overheadBytes = startupBytes + clientBytes + waiting + scripts + functions;
-    overheadBytes += backlog.memoryBytes;
+    overheadBytes += backlog.memoryBytes + this.overheads.tableBytes();
     let keys = 0;
     for (const db of databases) {
       overheadBytes += db.mainTableBytes + db.expiresBytes;
@@ -161,9 +172,9 @@ export class MemoryTracker implements MemoryApi {
   }
 
   private bytesToSample(): number {
-    const { backlog, functionBytes, scriptBytes } = this.overheads;
+    const { backlog, functionBytes, scriptBytes, tableBytes } = this.overheads;
     const backlogBytes = backlog.memoryBytes - backlog.excessBytes;
-    return this.clientBytes() + scriptBytes() + functionBytes() + backlogBytes;
+    return this.clientBytes() + scriptBytes() + functionBytes() + tableBytes() + backlogBytes;
   }
 
   /** Tables of the databases that have keys. */

@@ -68,6 +68,8 @@ export interface LoadingParts {
   sendDue(): void;
   /** Called now and then, for statistics of memory. */
   sample(): void;
+  /** Why V8's heap can take no more, which it has logged; undefined: it can. */
+  heapFailure(): string | undefined;
 }
 
 /** Longest slice, in microseconds. */
@@ -223,6 +225,8 @@ export class Loading {
       const items = source.itemsRead;
       const outcome = source.step(Math.min(PIECE_BYTES, interval));
       if (outcome !== undefined) return outcome;
+      const reason = this.parts.heapFailure();
+      if (reason !== undefined) return { kind: 'failed', reason };
       this.owed += (source.itemsRead - items) * delay;
       if (this.owed >= PAUSE_MICROS || source.bytesRead - from >= interval) return undefined;
     } while (source.isWaiting !== true && clock.micros() < until);

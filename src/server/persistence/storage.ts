@@ -83,6 +83,8 @@ export interface StorageParts {
   /** Memory in use, in bytes; and has it looked at. */
   usedBytes(): number;
   sampleMemory(): void;
+  /** As in LoadingParts. */
+  heapFailure(): string | undefined;
   /** A client without a connection. */
   makeClient(): ClientImpl;
   /** Has a client forget the transaction that it is in. */
@@ -287,6 +289,7 @@ export class Storage {
       },
       sendDue: () => turn.end(),
       sample: sampleMemory,
+      heapFailure: this.parts.heapFailure,
     });
   }
 

@@ -40,6 +40,11 @@ export class Pubsub implements PubsubApi {
     this.message = new Message(parts.messages);
   }
 
+  /** Memory of all channels and patterns. */
+  get bytes(): number {
+    return this.channels.bytes + this.patterns.bytes + this.shardChannels.bytes;
+  }
+
   topics(kind: TopicKind): ReadonlyMap<string, TopicImpl> {
     return this.tableOf(kind).all;
   }

@@ -18,7 +18,7 @@ const BAD_NAME =
   'Library names can only contain letters, numbers, or underscores(_) and must be at least one ' +
   'character long';
 const NAME = /^[a-zA-Z0-9_]+$/;
-/** What a library and a function take beside their texts, in bytes (the order of it). */
+/** What a library and a function take beside their texts and code, in bytes (the order of it). */
 const LIBRARY_BYTES = 200;
 const FUNCTION_BYTES = 150;
 
@@ -51,7 +51,8 @@ export class Library implements LibraryInfo {
   }
 
   get bytes(): number {
-    let bytes = LIBRARY_BYTES + this.name.length + this.source.length;
+    const [any] = this.byName.values();
+    let bytes = LIBRARY_BYTES + this.name.length + this.source.length + (any?.script.bytes ?? 0);
     for (const { name, description } of this.byName.values()) {
       bytes += FUNCTION_BYTES + name.length + (description?.length ?? 0);
     }
@@ -74,16 +75,11 @@ const LOAD_SLICE_US = 5000;
 
 export class Libraries {
   readonly byName = new Map<string, Library>();
+  bytes = 0;
   private readonly functions = new Map<string, LibraryEntry>();
 
   get functionCount(): number {
     return this.functions.size;
-  }
-
-  get bytes(): number {
-    let bytes = 0;
-    for (const library of this.byName.values()) bytes += library.bytes;
-    return bytes;
   }
 
   /** A function by its name in any case. */
@@ -115,6 +111,7 @@ export class Libraries {
 
   add(library: Library): void {
     this.byName.set(library.name, library);
+    this.bytes += library.bytes;
     for (const entry of library.byName.values()) {
       const key = entry.name.toLowerCase();
       if (!this.functions.has(key)) this.functions.set(key, entry);
@@ -123,6 +120,7 @@ export class Libraries {
 
   remove(library: Library): void {
     this.byName.delete(library.name);
+    this.bytes -= library.bytes;
     for (const entry of library.byName.values()) {
       const key = entry.name.toLowerCase();
       if (this.functions.get(key) === entry) this.functions.delete(key);

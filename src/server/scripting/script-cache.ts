@@ -15,7 +15,7 @@ export const SHA1_LENGTH = 40;
 const NAME_WORDS = SHA1_LENGTH / 4;
 /** A larger buffer is not held on to, in bytes. */
 const VIEWED_MAX = 1024 * 1024;
-/** What a cached script takes beside its source and name, in bytes (the order of it). */
+/** What a cached script takes beside its source, name and code, in bytes (the order of it). */
 const OVERHEAD_BYTES = 200;
 
 export class CachedScript {
@@ -48,7 +48,7 @@ export class CachedScript {
   }
 
   get bytes(): number {
-    return this.source.length + this.name.length + OVERHEAD_BYTES;
+    return this.source.length + this.name.length + OVERHEAD_BYTES + (this.script.bytes ?? 0);
   }
 }
 

@@ -27,7 +27,6 @@ import type { Log } from '../api/log.js';
 import type { PropagationApi } from '../api/propagation.js';
 import type { ClientImpl } from '../clients/client.js';
 import type { CommandTableImpl, RegisteredCommand } from '../command-table/command-table.js';
-import { OUT_OF_MEMORY } from '../execution/gate.js';
 import type { NestedCommands } from '../execution/nested-commands.js';
 import type { Stats } from '../stats.js';
 import type { ScriptSlots } from './script-slots.js';
@@ -76,8 +75,8 @@ export class ScriptCalls implements ScriptHost {
   isReadonly = false;
   /** Whether it may run what needs memory when there is none. */
   allowsOom = false;
-  /** Whether there was none when it was begun. */
-  isOutOfMemory = false;
+  /** The error, if there was none when it was begun. */
+  memoryRefusal: string | undefined = undefined;
   /** Whether the server's data were too old to be served then. */
   private isStale = false;
   /** Whether it has run a command that writes. */
@@ -196,10 +195,8 @@ export class ScriptCalls implements ScriptHost {
     if (this.hasWritten || (bits & CommandBit.Write) === 0) return undefined;
     const refusal = this.isObeyed ? undefined : this.parts.refusals.ofCommand();
     if (refusal !== undefined) return refusal;
-    const hasMemory = !this.isOutOfMemory || this.allowsOom || this.isObeyed;
-    if (!hasMemory && (bits & CommandBit.DenyOom) !== 0) {
-      return `-${OUT_OF_MEMORY}`;
-    }
+    const hasMemory = this.memoryRefusal === undefined || this.allowsOom || this.isObeyed;
+    if (!hasMemory && (bits & CommandBit.DenyOom) !== 0) return `-${this.memoryRefusal}`;
     this.hasWritten = true;
     return undefined;
   }

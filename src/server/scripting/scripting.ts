@@ -33,7 +33,7 @@ import type { ClientImpl } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import type { CommandTableImpl, RegisteredCommand } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
-import { type Gate, type MemoryGate, type ScriptGate, ServerGate } from '../execution/gate.js';
+import { type Gate, type ScriptGate, ServerGate } from '../execution/gate.js';
 import type { NestedCommands } from '../execution/nested-commands.js';
 import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
 import type { ServerLog } from '../log.js';
@@ -93,7 +93,8 @@ export interface ScriptingParts {
   readonly nested: NestedCommands;
   readonly resumed: ResumedCommands;
   readonly log: ServerLog;
-  readonly memory: () => MemoryGate;
+  /** The error for a command that needs memory, while there is none. */
+  memoryRefusal(): string | undefined;
   readonly pauses: PausesApi;
   readonly propagation: PropagationApi;
   readonly refusals: WriteRefusals;
@@ -284,7 +285,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   ): void {
     if (this.execution !== undefined) throw NESTED;
     const { calls } = this;
-    calls.isOutOfMemory = this.parts.memory().isOutOfMemory;
+    calls.memoryRefusal = this.parts.memoryRefusal();
     const isDeclared = (flags & ScriptFlag.Undeclared) === 0;
     const client = call.client as ClientImpl;
     // What a master or a log says was allowed once.
@@ -338,7 +339,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       if (alone !== undefined) throw new ReplyError(alone);
     }
     const needsMemory = (flags & (ScriptFlag.AllowOom | ScriptFlag.NoWrites)) === 0;
-    if (needsMemory && this.calls.isOutOfMemory) throw OUT_OF_MEMORY;
+    if (needsMemory && this.calls.memoryRefusal !== undefined) throw OUT_OF_MEMORY;
   }
 
   /** Runs it on until it is done or due to pause. @returns whether it is done */

@@ -23,6 +23,8 @@ export type Owners = number | ReadonlySet<number>;
 /** What a number and a member of a set take in V8, about. */
 const PLACE_BYTES = 8;
 const MEMBER_BYTES = 32;
+/** A set itself takes as much as so many members. */
+const SET_MEMBERS = 4;
 
 export class TrackingTable {
   /** Clients of all keys, each counted for each of its keys. */
@@ -31,7 +33,7 @@ export class TrackingTable {
   private keys = new Rax(this.arena);
   private owners: (number | Set<number>)[] = [];
   private vacant: number[] = [];
-  /** Members of all sets. */
+  /** Members of all sets, and SET_MEMBERS for each. */
   private members = 0;
   private readonly sweep = new RaxIterator();
   /** The last key that was given out by `next`. */
@@ -66,7 +68,7 @@ export class TrackingTable {
     if (typeof owners === 'number') {
       if (owners === id) return;
       this.owners[place] = new Set([owners, id]);
-      this.accountMembers(2);
+      this.accountMembers(SET_MEMBERS + 2);
     } else {
       if (owners.has(id)) return;
       owners.add(id);
@@ -86,7 +88,7 @@ export class TrackingTable {
       this.items--;
     } else {
       this.items -= owners.size;
-      this.accountMembers(-owners.size);
+      this.accountMembers(-SET_MEMBERS - owners.size);
     }
     return owners;
   }

@@ -60,6 +60,8 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   private pending: { readonly to: Tracked; readonly message: Invalidation }[] = [];
   /** `tracking-table-max-keys`; 0: no limit. */
   private maxKeys = 0;
+  /** A second limit, while V8's heap is short. */
+  private heapMaxKeys = Number.POSITIVE_INFINITY;
   /** Times in a row that evicting was not enough. */
   private exceeded = 0;
 
@@ -303,7 +305,14 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     this.checkSize();
   }
 
+  /** Each time the heap is found critical the table is halved. */
+  followHeap(isCritical: boolean): void {
+    this.heapMaxKeys = isCritical ? Math.floor(this.table.size / 2) : Number.POSITIVE_INFINITY;
+    this.checkSize();
+  }
+
   private get isFull(): boolean {
+    if (this.table.size > this.heapMaxKeys) return true;
     return this.maxKeys > 0 && this.table.size > this.maxKeys && this.tracked.size > 0;
   }
 

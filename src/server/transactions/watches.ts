@@ -14,8 +14,8 @@ import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { type Client, ClientFlag } from '../api/client.js';
 
-/** What a watch takes: its object, key, and entries in two maps (measured: 290 to 440, and the key). */
-const WATCH_BYTES = 512;
+/** What a watch takes beside its key: its object, and entries in two maps (measured: 290 to 440). */
+const WATCH_BYTES = 440;
 
 interface Watch {
   readonly client: Client;
@@ -28,6 +28,7 @@ interface Watch {
 export class Watches implements KeyspaceObserver {
   private readonly byKey = new Map<string, Set<Watch>>();
   private readonly byClient = new Map<Client, Map<string, Watch>>();
+  private readonly keyBytes = new Map<Client, number>();
   private readonly broken = new Set<Client>();
 
   constructor(
@@ -46,6 +47,7 @@ export class Watches implements KeyspaceObserver {
     if (mine.has(name)) return;
     const watch: Watch = { client, database: db.index, key: bytes, wasDue };
     mine.set(name, watch);
+    this.keyBytes.set(client, (this.keyBytes.get(client) ?? 0) + bytes.length + name.length);
     const others = this.byKey.get(name);
     if (others === undefined) this.byKey.set(name, new Set([watch]));
     else others.add(watch);
@@ -66,7 +68,7 @@ export class Watches implements KeyspaceObserver {
 
   /** Memory that a client's watches take, in bytes. */
   bytesOf(client: Client): number {
-    return this.countOf(client) * WATCH_BYTES;
+    return this.countOf(client) * WATCH_BYTES + (this.keyBytes.get(client) ?? 0);
   }
 
   /** Ends all watches of a client. */
@@ -79,6 +81,7 @@ export class Watches implements KeyspaceObserver {
       if (watches.size === 0) this.byKey.delete(name);
     }
     this.byClient.delete(client);
+    this.keyBytes.delete(client);
     this.broken.delete(client);
     client.flags &= ~ClientFlag.WatchBroken;
     if (this.byKey.size === 0) this.keyspace.removeObserver(this);

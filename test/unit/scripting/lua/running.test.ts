@@ -81,7 +81,11 @@ describe('A script that takes memory', () => {
     let collected = 0;
     const rig = new LuaRig({
       memoryLimit: 64 * 1024 * 1024,
-      heap: { used: () => (used += 20 * 1024 * 1024), collect: () => void collected++ },
+      heap: {
+        used: () => (used += 20 * 1024 * 1024),
+        collect: () => void collected++,
+        hasRoomFor: () => true,
+      },
     });
     return { rig, collected: () => collected };
   };
@@ -115,6 +119,7 @@ describe('A script that takes memory', () => {
     const heap = {
       used: () => 1000 + (collected > 0 ? 0 : 2 ** 30),
       collect: () => void collected++,
+      hasRoomFor: () => true,
     };
     const rig = new LuaRig({ memoryLimit: 2 ** 20 * 64, heap });
     expect(rig.run('for i = 1, 400000 do local t = {i} end return 1')).toBe('1');

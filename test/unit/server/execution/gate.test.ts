@@ -29,6 +29,7 @@ function makeScene() {
   const parts = {
     acl: { refusal: () => 'NOPERM no' },
     memory: { relieve() {}, isOutOfMemory: true },
+    heap: { refusal: () => 'OOM heap', nestedRefusal: () => undefined, writeRefusal: undefined },
     disk: { refusal: 'MISCONF full' },
     scripts: { isSuspended: true, isAnswering: true, busyError: 'BUSY script', bitsOf: () => 0 },
     pauses: { holds: () => true },

@@ -1,0 +1,88 @@
+/**
+ * Sizes V8's heap for the machine or container. Node's default is half of the memory and at most 4 GiB, which
+ * some three million small collections fill.
+ *
+ * The limit is fixed when Node.js starts, so the program needs a second start to change it. A daemon has
+ * one anyway. Otherwise the process replaces itself (execve, since Node.js 22.15), which keeps its pid,
+ * parent and standard streams. That doubles the time to start, so it is done only where the configuration
+ * or the data call for it. A limit that the user has given always stays.
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+import { HeapMark } from '../platform/heap-gauge.js';
+import { nodeFlags, v8Heap } from '../platform/v8-heap.js';
+import type { DirectiveValues } from '../server/config/directives.js';
+import { machineMemory } from '../server/config/machine-memory.js';
+import { humanBytes } from '../text/memory-units.js';
+
+const USER_LIMIT = /--max[-_](?:old[-_]space|heap)[-_]size/;
+/** A smaller gain is not worth a flag. */
+const GAIN_MIN = 1.25;
+/** Loaded, a file of tiny collections takes up to so many times its size. */
+const LOAD_FACTOR = 100;
+
+/** The flags that give a new Node.js process a heap as large as the memory; none if this one's will do. */
+export function heapFlags(
+  flags = nodeFlags(),
+  limitBytes = v8Heap.limitBytes,
+  usableBytes = machineMemory().usableBytes,
+): string[] {
+  if (USER_LIMIT.test(flags) || usableBytes < GAIN_MIN * limitBytes) return [];
+  return [`--max-old-space-size=${Math.floor(usableBytes / 1024 ** 2)}`];
+}
+
+/**
+ * Starts the program again with a larger heap if it may need one, and does not return then.
+ * @param workingDirectory where the process began; it is in `dir` now
+ * @param configFiles all that was read, which must be there to be read again
+ * @returns a line for the log, if it may need one and can't have it
+ */
+export function enlargeHeap(
+  values: DirectiveValues,
+  workingDirectory: string,
+  configFiles: Iterable<string>,
+): string | undefined {
+  const [flag] = mayOutgrowHeap(values) ? heapFlags() : [];
+  if (flag === undefined) return undefined;
+  const { execve } = process as { execve?(file: string, args: string[]): never };
+  const directory = process.cwd();
+  // An IPC channel would not survive.
+  if (execve !== undefined && process.send === undefined) {
+    try {
+      process.chdir(workingDirectory);
+      if ([...configFiles].every((path) => isAbsolute(path) && statSync(path).isFile())) {
+        const { argv, execArgv, execPath } = process;
+        execve(execPath, [execPath, ...execArgv, flag, ...argv.slice(1)]);
+      }
+    } catch {
+      // Not on this platform, or not permitted.
+    }
+    process.chdir(directory);
+  }
+  return (
+    `Node's heap is limited to ${humanBytes(v8Heap.limitBytes)}, which millions of small collections can ` +
+    `fill. To use all of the memory, start with NODE_OPTIONS=${flag}`
+  );
+}
+
+/** A replica, and a service without `maxmemory`, have to take whatever comes. */
+function mayOutgrowHeap(values: DirectiveValues): boolean {
+  const roomBytes = HeapMark.Full * v8Heap.limitBytes;
+  if (values.replicaof !== null) return true;
+  if (values.maxmemory > 0) return values.maxmemory > roomBytes;
+  return values.supervised !== 'no' || storedBytes(values) * LOAD_FACTOR > roomBytes;
+}
+
+/** The size of what the start will load. */
+function storedBytes({ appenddirname, appendonly, dbfilename }: DirectiveValues): number {
+  try {
+    const files =
+      appendonly && existsSync(appenddirname)
+        ? readdirSync(appenddirname).map((name) => join(appenddirname, name))
+        : [dbfilename];
+    return files.reduce((sum, file) => sum + statSync(file).size, 0);
+  } catch {
+    // There is none, or the load will say what is wrong.
+    return 0;
+  }
+}

@@ -1,0 +1,86 @@
+/** V8's heap of this thread: its limit, its size, and garbage collection on request. */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { resourceLimits } from 'node:worker_threads';
+import { IS_NODE } from './runtime.js';
+
+export interface Heap {
+  /** The most that long-lived objects may take before V8 aborts the process; infinite: unknown. */
+  readonly limitBytes: number;
+  /** Live objects and garbage. */
+  usedBytes(): number;
+  /** Collects garbage and returns when that is done. `minor`: only in the young generation. */
+  collect(type: 'minor' | 'major'): void;
+}
+
+type Collect = (options?: { type: 'minor' }) => void;
+
+const MIB = 1024 * 1024;
+/** The largest young generation that a Node.js has by default: three semi-spaces of 64 MiB. */
+const YOUNG_MAX_BYTES = 192 * MIB;
+/** A default heap has no larger share for it. */
+const YOUNG_MAX_SHARE = 0.25;
+
+let collect: Collect | undefined;
+
+export const v8Heap: Heap = {
+  limitBytes: IS_NODE
+    ? oldSpaceLimit(getHeapStatistics().heap_size_limit, nodeFlags(), resourceLimits)
+    : Number.POSITIVE_INFINITY,
+  usedBytes: () => getHeapStatistics().used_heap_size,
+  collect(type) {
+    collect ??= prepareCollector();
+    // Node.js 20 takes any argument for `minor`.
+    if (type === 'minor') collect({ type });
+    else collect();
+  },
+};
+
+/** The flags that Node.js was started with; of two that conflict, the later one wins. */
+export function nodeFlags(): string {
+  return `${process.env.NODE_OPTIONS ?? ''} ${process.execArgv.join(' ')}`;
+}
+
+/**
+ * The limit of the old generation. V8 reports only the sum of both generations' limits, of which the
+ * young one may be most: 96 of 160 MiB with `--max-old-space-size=64` on Node.js 26.
+ */
+export function oldSpaceLimit(
+  totalBytes: number,
+  flags: string,
+  worker: { readonly maxOldGenerationSizeMb?: number },
+): number {
+  const semiSpace = flagBytes(flags, 'max-semi-space-size');
+  // V8 may round a semi-space up to a power of two.
+  const youngMax = semiSpace === undefined ? YOUNG_MAX_BYTES : 6 * semiSpace;
+  const stated = [
+    flagBytes(flags, 'max-old-space-size'),
+    (worker.maxOldGenerationSizeMb ?? 0) * MIB,
+  ];
+  // A flag that does not fit the total is not in effect: NODE_OPTIONS may have changed since the start.
+  const inEffect = stated.find(
+    (bytes = 0) => bytes > 0 && bytes < totalBytes && totalBytes - bytes <= youngMax,
+  );
+  if (inEffect !== undefined) return inEffect;
+  if (semiSpace !== undefined && 3 * semiSpace < totalBytes) return totalBytes - 3 * semiSpace;
+  return totalBytes - Math.min(YOUNG_MAX_BYTES, totalBytes * YOUNG_MAX_SHARE);
+}
+
+/** The last value of a flag that is given in MiB. V8 takes `_` for `-`. */
+function flagBytes(flags: string, name: string): number | undefined {
+  const all = flags.replaceAll('_', '-').matchAll(new RegExp(`--${name}=(\\d+)`, 'g'));
+  const value = [...all].at(-1)?.[1];
+  return value === undefined ? undefined : Number(value) * MIB;
+}
+
+function prepareCollector(): Collect {
+  // V8 aborts after four slow collections in a row that leave 80 % in use, and would count ours.
+  setFlagsFromString('--no-detect-ineffective-gcs-near-heap-limit');
+  const { gc } = globalThis as { gc?: Collect };
+  if (gc !== undefined) return gc;
+  setFlagsFromString('--expose-gc');
+  const exposed = runInNewContext('gc') as Collect;
+  // Contexts that the host makes later must not get a `gc`.
+  setFlagsFromString('--no-expose-gc');
+  return exposed;
+}

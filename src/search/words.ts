@@ -1,0 +1,39 @@
+/** Words that clients add without bound (dictionaries, aliases, synonyms), with the heap that they take. */
+
+/** An empty Set with its entry in a Map, and a word apart from its letters, in bytes (measured). */
+const SET_BYTES = 190;
+const WORD_BYTES = 52;
+
+export class WordSet extends Set<string> {
+  bytes = SET_BYTES;
+
+  constructor(words: Iterable<string> = []) {
+    // Set's own constructor would call `add` before `bytes` exists.
+    super();
+    for (const word of words) this.add(word);
+  }
+
+  override add(word: string): this {
+    if (!this.has(word)) this.bytes += WORD_BYTES + word.length;
+    return super.add(word);
+  }
+
+  override delete(word: string): boolean {
+    if (this.has(word)) this.bytes -= WORD_BYTES + word.length;
+    return super.delete(word);
+  }
+}
+
+/** The groups of each word. */
+export class Synonyms extends Map<string, WordSet> {
+  bytes = 0;
+
+  join(word: string, groups: readonly string[]): void {
+    const known = this.get(word);
+    const all = known ?? new WordSet();
+    this.bytes += known === undefined ? word.length : -known.bytes;
+    for (const group of groups) all.add(group);
+    this.bytes += all.bytes;
+    this.set(word, all);
+  }
+}

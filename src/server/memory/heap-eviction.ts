@@ -1,0 +1,75 @@
+/**
+ * Evicts keys to relieve V8's heap, by `maxmemory-policy`.
+ *
+ * Only keys whose value is an object can help: strings and listpacks are in the arenas. What one of them
+ * frees is not known before the next full collection, so the remedy is a cap on their number, lowered
+ * with each measurement that finds the heap full. Under a steady load it stays, and each new such key
+ * replaces an old one.
+ */
+import { Evictor } from '../../keyspace/eviction/evictor.js';
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { Config } from '../config/config.js';
+
+/** Evicted in one go, beyond twice the keys that were added since the last. */
+const KEYS_AT_ONCE = 64;
+
+export class HeapEviction {
+  private readonly evictor: Evictor;
+  private maxObjects = Number.POSITIVE_INFINITY;
+  private lastObjects = 0;
+
+  constructor(
+    private readonly keyspace: Keyspace,
+    config: Config,
+  ) {
+    const { values } = config;
+    this.evictor = new Evictor(keyspace, {
+      lfuDecayMinutes: () => values['lfu-decay-time'],
+      samples: () => values['maxmemory-samples'],
+      takesObjectsOnly: true,
+    });
+    config.follow(['maxmemory-policy'], (now) => {
+      this.evictor.policy = now['maxmemory-policy'];
+    });
+  }
+
+  /** Whether there is a cap. */
+  get isOn(): boolean {
+    return this.maxObjects !== Number.POSITIVE_INFINITY;
+  }
+
+  /** Sets the cap so as to free `excessBytes` of `liveBytes`; lifts it if the keys do not hold that much. */
+  aim(excessBytes: number, liveBytes: number): void {
+    let objectBytes = 0;
+    for (const db of this.keyspace.databases) objectBytes += db.objectBytes;
+    const share = excessBytes / Math.min(objectBytes, liveBytes);
+    this.lastObjects = this.objects;
+    if (share < 1 && !this.evictor.isIdle)
+      this.maxObjects = Math.floor(this.lastObjects * (1 - share));
+    else this.lift();
+  }
+
+  lift(): void {
+    this.maxObjects = Number.POSITIVE_INFINITY;
+  }
+
+  /** Evicts some keys beyond the cap. @returns false: there are such, and the policy lets none go */
+  run(): boolean {
+    const { evictor, keyspace, objects } = this;
+    const quota = KEYS_AT_ONCE + 2 * Math.max(0, objects - this.lastObjects);
+    this.lastObjects = objects;
+    for (let left = Math.min(objects - this.maxObjects, quota); left > 0; left--) {
+      const e = evictor.choose();
+      if (e === 0) return false;
+      keyspace.evict(evictor.database!, e);
+      this.lastObjects--;
+    }
+    return true;
+  }
+
+  private get objects(): number {
+    let count = 0;
+    for (const db of this.keyspace.databases) count += db.objects.size;
+    return count;
+  }
+}

@@ -1,0 +1,211 @@
+/** Servers near V8's heap limit: scripts, loads, replicas and hosts of the library. None may abort. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { describe, expect, test } from 'vitest';
+import { heapFlags } from '../../src/cli/heap-size.js';
+import { v8Heap } from '../../src/platform/v8-heap.js';
+import { distFile } from '../support/dist.js';
+import { Opened } from '../support/opened.js';
+import { ask, run, text } from '../support/resp-client.js';
+import { ServerProcess } from '../support/server-process.js';
+import { HEAP_LOADS } from './heap-loads.js';
+import { addAll, addUntilRefused, info, REFUSAL, REMEDY, withHeap } from './small-heap.js';
+
+const SMALL_MB = 32;
+const SETS = HEAP_LOADS.find(({ name }) => name === 'sets')!;
+const FILL_SCRIPT = `for i = 1, ARGV[1] do redis.call('SADD', 'k' .. i, string.rep('v', 100)) end`;
+const ENTRYPOINT = fileURLToPath(new URL('../../deploy/entrypoint.sh', import.meta.url));
+const opened = new Opened();
+
+function spawn(heapMb: number, dir: string, ...args: string[]): ServerProcess {
+  const server = withHeap(heapMb, dir, ...args);
+  opened.keep({ close: () => server.kill() });
+  return server;
+}
+
+const start = (heapMb: number, ...args: string[]) =>
+  opened.process(spawn(heapMb, opened.folder(), ...args));
+
+describe('a full heap', () => {
+  test('is relieved by eviction though maxmemory is far away, and strings are spared', async () => {
+    const [client, server] = await start(
+      64,
+      '--maxmemory',
+      '1gb',
+      '--maxmemory-policy',
+      'allkeys-lru',
+    );
+    await run(client, 'SET oldest v');
+    await addAll(client, SETS, 0, 80_000);
+    expect(server.output).toMatch(/keys are evicted.*--max-old-space-size=128/);
+    expect(await text(client, 'GET oldest')).toBe('v');
+  });
+
+  test('leaves reads, deletes and subscriptions working, and takes writes again after a flush', async () => {
+    const [client, server] = await start(SMALL_MB);
+    await addUntilRefused(async () => client, SETS);
+    expect(await text(client, 'SCARD k1')).toBe(':1');
+    expect(await text(client, 'DEL k1')).toBe(':1');
+    expect(await ask(opened.keep(await server.connect()), 'SUBSCRIBE c')).not.toMatch(/OOM/);
+    expect(await client.send('EVAL', FILL_SCRIPT, 0, 1)).toMatchObject({
+      text: expect.stringMatching(REFUSAL),
+    });
+    await run(client, 'FLUSHALL ASYNC');
+    await addAll(client, SETS, 0, 4000);
+  });
+
+  test.each([
+    { what: 'keys', script: FILL_SCRIPT },
+    { what: 'tables', script: 'local t = {} for i = 1, ARGV[1] do t[i] = {i} end' },
+  ])('ends a script that makes $what without end', async ({ script }) => {
+    const [client] = await start(SMALL_MB);
+    await addAll(client, SETS, 0, 4000);
+    expect(await client.send('EVAL', script, 0, 1e8)).toMatchObject({
+      text: expect.stringMatching(/OOM|not enough memory/),
+    });
+    expect(await text(client, 'PING')).toBe('+PONG');
+  });
+
+  test('refuses the rest of a transaction that would pass the limit', async () => {
+    const [client] = await start(SMALL_MB);
+    const adds = Array.from({ length: 10_000 }, (_, i) => ['VADD', `k${i}`, 'VALUES', 1, 1, 'e']);
+    const replies = await client.pipeline([['MULTI'], ...adds, ['EXEC']]);
+    expect(replies.at(-1)!.raw.toString()).toMatch(/^\*10000\r\n:1\r\n[\s\S]*-OOM /);
+  });
+
+  test('refuses one request that would pass the limit by itself', async () => {
+    const [client] = await start(SMALL_MB);
+    const keys = Array.from({ length: 200_000 }, (_, i) => `k${i}`);
+    const [{ raw }] = await client.pipeline([['WATCH'].concat(keys)]);
+    expect(raw.toString()).toMatch(REFUSAL);
+  });
+
+  test('shrinks the tracking table', async () => {
+    const [client, server] = await start(SMALL_MB, '--tracking-table-max-keys', '0');
+    const readers = [client, opened.keep(await server.connect())];
+    for (const reader of readers) await run(reader, 'CLIENT TRACKING ON');
+    const total = 150_000;
+    for (let from = 0; from < total; from += 1000) {
+      const keys = Array.from({ length: 1000 }, (_, i) => `k${from + i}`);
+      for (const reader of readers)
+        expect(await text(reader, `EXISTS ${keys.join(' ')}`)).toBe(':0');
+    }
+    expect(await info(client, 'tracking_total_keys')).toBeLessThan(total);
+  });
+});
+
+describe('data that do not fit', () => {
+  async function expectClearEnd(server: ServerProcess): Promise<void> {
+    expect(await server.ended).toEqual({ code: 1, signal: null });
+    expect(server.output).toMatch(/data do not fit into the JavaScript heap/);
+    expect(server.output).toMatch(REMEDY);
+  }
+
+  test.each([
+    { file: 'an RDB file', args: [], save: 'SAVE' },
+    { file: 'an AOF', args: ['--appendonly', 'yes'], save: 'WAITAOF 1 0 0' },
+  ])('end the load of $file with a message', async ({ args, save }) => {
+    const [client, writer] = await start(512, ...args);
+    await addAll(client, SETS, 0, 40_000);
+    await run(client, save);
+    await writer.kill();
+    await expectClearEnd(spawn(SMALL_MB, writer.dir, ...args));
+    // They take more than is allowed for writes here, and still load.
+    const [reader] = await opened.process(spawn(56, writer.dir, ...args));
+    expect(await text(reader, 'DBSIZE')).toBe(':40000');
+  });
+
+  test.each([
+    { when: 'in a full sync', before: 40_000, load: 'disabled' },
+    { when: 'in a diskless full sync', before: 40_000, load: 'swapdb' },
+    { when: 'in the replication stream', before: 0, load: 'disabled' },
+  ])('stop a replica $when with a message', async ({ before, load }) => {
+    const master = await opened.server({ debugArena: false, 'repl-diskless-sync-delay': 0 });
+    const client = await opened.client(master);
+    await addAll(client, SETS, 0, before);
+    const follows = ['--replicaof', '127.0.0.1', `${master.port}`, '--repl-diskless-load', load];
+    const replica = spawn(SMALL_MB, opened.folder(), ...follows);
+    if (before === 0) await replica.logs(/Finished with success/);
+    await addAll(client, SETS, before, 40_000);
+    await expectClearEnd(replica);
+  });
+});
+
+describe('in library mode', () => {
+  /** Runs a host that holds `hostShare` of its heap and then adds up to `keys` sets. */
+  function runHost(hostShare: number, keys: number): string {
+    const program = `
+      import { getHeapStatistics } from 'node:v8';
+      import { createServer } from '${pathToFileURL(distFile('index.js'))}';
+      const server = await createServer();
+      const own = [];
+      for (gc(); getHeapStatistics().used_heap_size < ${hostShare * 128 * 2 ** 20}; gc()) {
+        own.push(new Array(500_000).fill(0));
+      }
+      let outcome = 'all stored';
+      try {
+        for (let i = 0; i < ${keys}; i++) await server.call('SADD', 'k' + i, 'v'.repeat(100));
+      } catch (error) {
+        outcome = error.message;
+      }
+      console.log(outcome, own.length > 0);
+      await server.close();`;
+    const flags = ['--max-old-space-size=128', '--expose-gc', '--input-type=module'];
+    return execFileSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' });
+  }
+
+  test("the host's objects count towards the limit", () => {
+    expect(runHost(0.55, 1e6)).toMatch(REFUSAL);
+  });
+
+  test('a server with little data works in a host whose heap is nearly full', () => {
+    expect(runHost(0.75, 500)).toBe('all stored true\n');
+  });
+});
+
+describe("the heap's size", () => {
+  const LARGE_MAXMEMORY = ['--maxmemory', `${2 * v8Heap.limitBytes}`];
+  const [sized] = heapFlags('');
+  const sizedBytes = Number(sized?.split('=')[1]) * 2 ** 20;
+  const startWith = (NODE_OPTIONS: string, ...args: string[]) =>
+    opened.process(ServerProcess.withEnvironment({ NODE_OPTIONS }, opened.folder(), ...args));
+
+  test.runIf(sized)(
+    'follows the memory where maxmemory needs it, or the log has the flag',
+    async () => {
+      const [client, server] = await startWith('', ...LARGE_MAXMEMORY);
+      if ('execve' in process) expect(await info(client, 'js_heap_limit')).toBe(sizedBytes);
+      else expect(server.output).toContain(`NODE_OPTIONS=${sized}`);
+      expect(await info(client, 'process_id')).toBe(server.pid);
+      expect(await server.kill('SIGTERM')).toEqual({ code: 0, signal: null });
+    },
+  );
+
+  test.runIf(sized)('of a daemon follows the memory', async () => {
+    const dir = opened.folder();
+    const args = ['--daemonize', 'yes', '--pidfile', join(dir, 'pid')];
+    const parent = ServerProcess.withEnvironment({ NODE_OPTIONS: '' }, dir, ...args);
+    expect((await parent.ended).code).toBe(0);
+    const client = await parent.connect();
+    const limit = await info(client, 'js_heap_limit');
+    client.write('SHUTDOWN', 'NOSAVE');
+    await client.closed();
+    expect(limit).toBe(sizedBytes);
+  });
+
+  test("is the user's where one is given", async () => {
+    const [client] = await startWith('--max-old-space-size=100', ...LARGE_MAXMEMORY);
+    expect(await info(client, 'js_heap_limit')).toBe(100 * 2 ** 20);
+  });
+
+  test.runIf(process.platform === 'linux')("is set by the image's entrypoint", () => {
+    const optionsAfter = (NODE_OPTIONS: string) =>
+      execFileSync('sh', [ENTRYPOINT, 'printenv', 'NODE_OPTIONS'], {
+        encoding: 'utf8',
+        env: { ...process.env, NODE_OPTIONS },
+      });
+    expect(optionsAfter('--no-warnings')).toMatch(/^--no-warnings --max-old-space-size=\d{3,}\n$/);
+    expect(optionsAfter('--max-old-space-size=100')).toBe('--max-old-space-size=100\n');
+  });
+});

@@ -1,0 +1,134 @@
+/** The heap guard's decisions, on a heap whose size the test sets. Real heaps: test/memory. */
+import { afterEach, describe, expect, test } from 'vitest';
+import { heapFlags } from '../../../src/cli/heap-size.js';
+import { HeapGauge } from '../../../src/platform/heap-gauge.js';
+import { oldSpaceLimit } from '../../../src/platform/v8-heap.js';
+import { type SlowClient, SlowRig } from '../../support/slow-client.js';
+
+const MB = 1024 * 1024;
+const GB = 1024 * MB;
+const OOM = /^-OOM .*--max-old-space-size/;
+const LONG = 'v'.repeat(100);
+
+/** Sizes are in percent of the limit. */
+class FakeHeap {
+  readonly limitBytes = MB;
+  live = 10;
+  garbage = 0;
+  fullCollections = 0;
+
+  usedBytes(): number {
+    return ((this.live + this.garbage) * this.limitBytes) / 100;
+  }
+
+  collect(type: 'minor' | 'major'): void {
+    if (type === 'minor') return;
+    this.garbage = 0;
+    this.fullCollections++;
+  }
+}
+
+describe('the guard', () => {
+  let rig: SlowRig;
+  let heap: FakeHeap;
+  let client: SlowClient;
+  const ask = (request: string) => rig.ask(client, request);
+
+  function start(policy = 'noeviction'): void {
+    heap = new FakeHeap();
+    const options = { heapGauge: new HeapGauge(heap), ownsHeap: true };
+    rig = new SlowRig({ 'maxmemory-policy': policy as 'noeviction' }, undefined, options);
+    client = rig.connect();
+  }
+
+  async function addSets(count: number, ttl = false): Promise<void> {
+    for (let i = 0; i < count; i++) {
+      client.send(`SADD ${ttl}${i} ${LONG}\r\n${ttl ? `EXPIRE ${ttl}${i} 999\r\n` : ''}`);
+    }
+    await expect.poll(() => ask('ECHO done')).toContain('done');
+    await rig.settle();
+  }
+
+  afterEach(() => rig.close());
+
+  test('collects nothing below the first mark, and takes garbage for no reason to refuse', async () => {
+    start();
+    heap.live = 60;
+    await rig.advance(1000);
+    expect(heap.fullCollections).toBe(0);
+    heap.garbage = 35;
+    await rig.advance(1000);
+    expect(heap.fullCollections).toBe(1);
+    expect(await ask('SET k v')).toBe('+OK\r\n');
+  });
+
+  test('refuses writes first and tables later, and logs it once', async () => {
+    start();
+    heap.live = 73;
+    await rig.advance(100);
+    expect(await ask('SET k v')).toMatch(OOM);
+    expect(await ask('WATCH k')).toBe('+OK\r\n');
+    heap.live = 80;
+    await rig.advance(100);
+    expect(await ask('WATCH l')).toMatch(OOM);
+    expect(await ask('DEL k')).toBe(':0\r\n');
+    expect(rig.logged.filter((line) => line.includes('--max-old-space-size=2'))).toHaveLength(1);
+  });
+
+  test('takes writes again once objects have become garbage', async () => {
+    start();
+    heap.live = 73;
+    await rig.advance(100);
+    expect(await ask('SET k v')).toMatch(OOM);
+    [heap.live, heap.garbage] = [43, 30];
+    await expect.poll(() => ask('SET k v')).toBe('+OK\r\n');
+  });
+
+  test.each(['volatile-lru', 'volatile-random', 'volatile-ttl'])(
+    'evicts by %s only keys with a TTL that have objects',
+    async (policy) => {
+      start(policy);
+      await addSets(300);
+      await addSets(300, true);
+      await ask('SET string v EX 1000');
+      heap.live = 73;
+      await rig.advance(1000);
+      expect(await ask('SET k v')).toBe('+OK\r\n');
+      expect(await ask('EXISTS string')).toBe(':1\r\n');
+      const [, keys, expires] = /keys=(\d+),expires=(\d+)/.exec(await ask('INFO keyspace'))!;
+      expect(Number(keys) - Number(expires)).toBe(301);
+      expect(Number(expires)).toBeGreaterThan(100);
+      expect(Number(expires)).toBeLessThan(250);
+    },
+  );
+
+  test('evicts nothing where the keys are not what fills the heap', async () => {
+    start('allkeys-lru');
+    await addSets(50);
+    heap.live = 73;
+    await rig.advance(1000);
+    expect(await ask('SET k v')).toMatch(OOM);
+    expect(await ask('DBSIZE')).toBe(':50\r\n');
+  });
+});
+
+test.each([
+  { total: 112, flags: '--max-old-space-size=64', old: 64 },
+  { total: 160, flags: '--max-old-space-size=500 --max_old_space_size=64', old: 64 },
+  { total: 4144, flags: '', old: 3952 },
+  { total: 4144, flags: '--max-old-space-size=64', old: 3952 },
+  { total: 4864, flags: '--max-semi-space-size=256', old: 4096 },
+  { total: 256, flags: '', old: 192 },
+])('a heap of $total MiB under "$flags" has $old for old objects', ({ total, flags, old }) => {
+  expect(oldSpaceLimit(total * MB, flags, {})).toBe(old * MB);
+});
+
+test("a worker's heap is that of its resourceLimits", () => {
+  expect(oldSpaceLimit(80 * MB, '', { maxOldGenerationSizeMb: 32 })).toBe(32 * MB);
+});
+
+test('the heap is sized for the memory, unless the user has sized it or little is gained', () => {
+  expect(heapFlags('', 4 * GB, 64 * GB)).toEqual(['--max-old-space-size=65536']);
+  expect(heapFlags('--max_old_space_size=100', 100 * MB, 64 * GB)).toEqual([]);
+  expect(heapFlags('', 4 * GB, 4.5 * GB)).toEqual([]);
+});
