@@ -8,6 +8,7 @@ import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import { isObeyed } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { parseId } from './ids.js';
@@ -143,6 +144,8 @@ export const xsetid: CommandSpec = {
     const { args } = call;
     const id = parseId(args, 2);
     const maxDeletedId = new StreamId();
+    // A Redis 7.0 master accepts an ID below the greatest deleted one.
+    const checksDeleted = !isObeyed(call.client);
     let added: Counter | undefined;
     for (let i = 3; i < args.count; i += 2) {
       if (i + 1 >= args.count) throw SYNTAX_ERROR;
@@ -151,12 +154,12 @@ export const xsetid: CommandSpec = {
         if (added < 0) throw NEGATIVE_ADDED;
       } else if (args.is(i, 'MAXDELETEDID')) {
         parseId(args, i + 1, maxDeletedId);
-        if (id.compare(maxDeletedId) < 0) throw BELOW_GIVEN_DELETED;
+        if (checksDeleted && id.compare(maxDeletedId) < 0) throw BELOW_GIVEN_DELETED;
       } else throw SYNTAX_ERROR;
     }
     const stream = writeStream(call, 1);
     if (stream === undefined) throw NO_SUCH_KEY;
-    if (id.compare(stream.maxDeletedId) < 0) throw BELOW_DELETED;
+    if (checksDeleted && id.compare(stream.maxDeletedId) < 0) throw BELOW_DELETED;
     if (stream.length > 0) {
       if (id.compare(lastEntryId(stream, new StreamId())) < 0) throw BELOW_LAST;
       if (added !== undefined && added < stream.length) throw ADDED_BELOW_LENGTH;
