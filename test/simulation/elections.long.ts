@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { clusterServers } from './cluster/servers/scenario.js';
 import { busCost } from './cluster/states/cost.js';
 import { clusterStates } from './cluster/states/scenario.js';
+import type { Fault } from './faults.js';
 import { runSeeds } from './run-seeds.js';
 import { runScenario, type Scenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
@@ -46,6 +47,17 @@ it.each([
   [348_696, 'gossip does not replace the ping that clears a failure'],
 ])('Seed %i: %s', async (seed) => {
   expect((await runSeeds(olderStates, seed, seed)).failure).toBeUndefined();
+});
+
+it('A replica that slept through an import is not elected without its keys', async () => {
+  const faults: Fault[] = [
+    { kind: 'sleep', atMs: 1136, forMs: 10_754, a: 3, b: 1, size: 0.75 },
+    { kind: 'reshard', atMs: 6198, forMs: 1, a: 0, b: 2, size: 0.75 },
+    { kind: 'sleep', atMs: 11_757, forMs: 3529, a: 0, b: 4, size: 0.5 },
+  ];
+  const { counts, failure } = await runScenario(clusterServers, 3442, { faults });
+  expect(failure).toBeUndefined();
+  expect(counts).toMatchObject({ failedMoves: 1, failovers: 1 });
 });
 
 it('In a cluster of 100 the bus takes each node at most 2 % of a core', () => {

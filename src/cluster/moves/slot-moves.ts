@@ -172,7 +172,7 @@ export class SlotMoves implements SlotMovesApi {
   }
 
   beginImport(client: Client, name: string, sourceId: string, ranges: string): number {
-    const { pauses, replication } = this.parts;
+    const { pauses } = this.parts;
     const { myself, nodes } = this.view;
     this.requireReadyFor('IMPORT');
     if (pauses.isPaused('writes')) refuse('Writes are paused on the target');
@@ -182,6 +182,7 @@ export class SlotMoves implements SlotMovesApi {
     if (slots.some((slot) => this.view.slots.owners[slot] !== source)) {
       refuse('Target node does not agree about current slot ownership');
     }
+    const replicas = this.replicasToAwait(source);
     // One that was cancelled a moment ago is not to stand in the way.
     for (const move of this.running) move.changed();
     this.dropRequest(name);
@@ -192,7 +193,23 @@ export class SlotMoves implements SlotMovesApi {
     this.running = [new SlotImport(this.parts, plan, client, this.strays), ...this.running];
     // Half of a key must not go, nor one whose life the source is about to lengthen.
     pauses.set('slot import', { waits: 'eviction' });
-    return replication.replicas.facts().filter(({ state }) => state === 'online').length;
+    return replicas;
+  }
+
+  /**
+   * How many replicas the source can wait for. If its data are replicated, a disconnected one counts too: it could
+   * come back, be elected without the slots' keys, and lose writes that WAIT has confirmed at the source.
+   */
+  private replicasToAwait(source: ClusterNode): number {
+    const { myself } = this.view;
+    const online = this.parts.replication.replicas
+      .facts()
+      .filter(({ state }) => state === 'online');
+    if (online.length > 0 || source.replicas.size === 0) return online.length;
+    if (myself.replicas.size > 0 && myself.workingReplicas === 0) {
+      refuse('All replicas of the target are down. Restart one, or CLUSTER FORGET them');
+    }
+    return myself.replicas.size;
   }
 
   /** The source has begun a move: if this node has asked for it, the request is done. */
