@@ -38,6 +38,8 @@ export const GOALS = {
   turnMs: 5,
   /** A turn while a big value is freed. */
   freeingTurnMs: 1,
+  /** Another client's PING while a writer waits for a snapshot to encode its large value. */
+  firstWritePingMs: 20,
   /** CPU time per request with `io-threads 2`, as a part of that with 1. */
   threads: { mainThread: 0.35, mainThreadWithTls: 0.2, total: 1.3 },
   /** Until the first PONG: of a process, and of each `createServer()` after the first. */

@@ -13,6 +13,7 @@ import { benchBloom } from './bloom.mjs';
 import { benchCalm } from './calm.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchFailover } from './failover.mjs';
+import { benchFirstWrite } from './first-write.mjs';
 import { benchHitRates } from './hit-rates.mjs';
 import { benchIdle } from './idle.mjs';
 import { benchJobs } from './jobs.mjs';
@@ -63,6 +64,7 @@ const MODES = {
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),
   pauses: ({ keys = 10_000_000 }) => benchPauses({ keys }),
   calm: ({ keys = 10_000_000 }) => benchCalm({ members: keys }),
+  'first-write': ({ keys = 1_000_000 }) => benchFirstWrite({ members: keys }),
   'hit-rates': ({ keys = 1_000_000 }) => benchHitRates({ accesses: keys }),
   upkeep: ({ keys = 5_000_000 }) => benchUpkeep({ keys }),
   series: benchSeries,
@@ -99,7 +101,7 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --requests N         so many requests per run instead
   --keys N             keys for memory, persist, load and sync [2000000] and pauses [10000000],
                        SETs for append [1000000], commands for replay [325000],
-                       members for members [1000000] and calm [10000000],
+                       members for members and first-write [1000000] and calm [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000]
   --json FILE          write all numbers there as well
   --max-ratio          exit 1 when a goal of bench/goals.mjs is missed
