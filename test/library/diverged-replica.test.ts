@@ -107,6 +107,9 @@ test('in a cluster it is explained, and elected only if no other replica is left
   const nodes = new Nodes(opened);
   const [master, other] = await nodes.masters(3);
   const replicas = [await nodes.replicaOf(master), await nodes.replicaOf(master)];
+  // Until its master's first extension arrives, a replica has a provisional shard id.
+  const shardId = await master.text('CLUSTER MYSHARDID');
+  for (const replica of replicas) await nodes.until(replica, 'CLUSTER MYSHARDID', shardId);
   // With equal offsets, the smaller id would win.
   const [diverged, sound] = replicas.sort((a, b) => (a.id < b.id ? -1 : 1));
   await run(diverged.client, 'CONFIG SET replica-ignore-maxmemory no maxmemory 1');
