@@ -181,13 +181,18 @@ export class HeapGuard implements HeapGate {
 
   private isRefused({ fullName }: Command, args: Args, needsMemory: boolean): boolean {
     if (needsMemory ? this.isFull : this.isAbove(HeapMark.Critical)) return true;
+    return KEEPS_ARGUMENTS.has(fullName) && !this.hasRoomForArguments(args);
+  }
+
+  private hasRoomForArguments(args: Args): boolean {
     const { gauge } = this.parts;
-    if (this.isNegligible || !KEEPS_ARGUMENTS.has(fullName)) return false;
     let bytes = 0;
     for (let i = 1; i < args.count; i++) bytes += ARGUMENT_BYTES + args.len(i);
-    if (bytes <= gauge.roomBytes) return false;
+    // The marks take care of small requests.
+    if (bytes < NEGLIGIBLE_SHARE * gauge.limitBytes) return true;
+    if (gauge.usedBytes + bytes <= HeapMark.Exhausted * gauge.limitBytes) return true;
     gauge.measure();
-    return gauge.isAbove(HeapMark.Exhausted, bytes);
+    return !gauge.isAbove(HeapMark.Exhausted, bytes);
   }
 
   private refuse(): string {
