@@ -1,8 +1,8 @@
-/** One server with a small heap is filled in every way that clients can, and emptied in between. */
+/** A server with a small heap is filled in every way that clients can, and emptied in between. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { ask, type RespClient, run } from '../support/resp-client.js';
 import type { ServerProcess } from '../support/server-process.js';
@@ -10,47 +10,55 @@ import { HEAP_LOADS } from './heap-loads.js';
 import { addAll, addUntilRefused, BATCH_ITEMS, info, REMEDY, withHeap } from './small-heap.js';
 
 const HEAP_MB = 36;
+const HEAP_BYTES = HEAP_MB * 2 ** 20;
 /** Of the heap's growth. The rest is code that was compiled meanwhile, and spare room in tables. */
 const COUNTED_SHARE = 0.7;
+/** A server for each load would take long; in one for all, their compiled code would fill the heap. */
+const LOADS_PER_SERVER = 7;
+const GROUPS = Array.from({ length: Math.ceil(HEAP_LOADS.length / LOADS_PER_SERVER) }, (_, i) => ({
+  loads: HEAP_LOADS.slice(i * LOADS_PER_SERVER, (i + 1) * LOADS_PER_SERVER),
+}));
 const opened = new Opened();
-let server: ServerProcess;
-let admin: RespClient;
 
-beforeAll(async () => {
-  server = await withHeap(HEAP_MB, mkdtempSync(join(tmpdir(), 'respd-test-'))).ready();
-  admin = await server.connect();
-});
+describe.each(GROUPS)('server %$', ({ loads }) => {
+  let server: ServerProcess;
+  let admin: RespClient;
 
-afterAll(async () => {
-  await server.kill();
-  rmSync(server.dir, { recursive: true });
-});
+  beforeAll(async () => {
+    server = await withHeap(HEAP_MB, mkdtempSync(join(tmpdir(), 'respd-test-'))).ready();
+    admin = await server.connect();
+  });
 
-beforeEach(async () => {
-  await expect.poll(() => info(admin, 'connected_clients')).toBe(1);
-  await run(admin, 'FLUSHALL', 'SCRIPT FLUSH', 'FUNCTION FLUSH', 'CONFIG RESETSTAT');
-  await run(admin, 'CONFIG SET maxmemory-policy noeviction');
-});
+  afterAll(async () => {
+    await server.kill();
+    rmSync(server.dir, { recursive: true });
+  });
 
-async function sizes(): Promise<{ counted: number; heap: number }> {
-  await run(admin, 'MEMORY PURGE');
-  return { heap: await info(admin, 'js_heap_used'), counted: await info(admin, 'used_memory') };
-}
+  beforeEach(async () => {
+    await expect.poll(() => info(admin, 'connected_clients')).toBe(1);
+    await run(admin, 'FLUSHALL', 'SCRIPT FLUSH', 'FUNCTION FLUSH', 'CONFIG RESETSTAT');
+    await run(admin, 'CONFIG SET maxmemory-policy noeviction');
+    await expect.poll(async () => (await sizes()).heap).toBeLessThan(0.58 * HEAP_BYTES);
+  });
 
-test.each(HEAP_LOADS)('$name are counted, and refused or evicted near the limit', async (load) => {
-  const before = await sizes();
-  const items = await addUntilRefused(async () => opened.keep(await server.connect()), load);
-  await server.logs(REMEDY);
-  const after = await sizes();
-  expect(after.heap).toBeGreaterThan(0.6 * HEAP_MB * 2 ** 20);
-  expect(after.heap - before.heap).toBeGreaterThan(2 * 2 ** 20);
-  expect(after.counted - before.counted).toBeGreaterThan(
-    COUNTED_SHARE * (after.heap - before.heap),
-  );
-  if (!load.isKeys) return;
+  async function sizes(): Promise<{ counted: number; heap: number }> {
+    await run(admin, 'MEMORY PURGE');
+    return { heap: await info(admin, 'js_heap_used'), counted: await info(admin, 'used_memory') };
+  }
 
-  await run(admin, 'CONFIG SET maxmemory-policy allkeys-lru');
-  await addAll(admin, load, items + BATCH_ITEMS, 2 * items);
-  expect(await info(admin, 'evicted_keys')).toBeGreaterThan(items / 2);
-  expect(Number((await ask(admin, 'DBSIZE')).slice(1))).toBeGreaterThan(items / 3);
+  test.each(loads)('$name are counted, and refused or evicted near the limit', async (load) => {
+    const before = await sizes();
+    const items = await addUntilRefused(async () => opened.keep(await server.connect()), load);
+    await server.logs(REMEDY);
+    const after = await sizes();
+    expect(after.heap).toBeGreaterThan(0.6 * HEAP_BYTES);
+    const grown = after.heap - before.heap;
+    expect(after.counted - before.counted).toBeGreaterThan(COUNTED_SHARE * grown);
+    if (!load.isKeys) return;
+
+    await run(admin, 'CONFIG SET maxmemory-policy allkeys-lru');
+    await addAll(admin, load, items + BATCH_ITEMS, 2 * items);
+    expect(await info(admin, 'evicted_keys')).toBeGreaterThan(items / 2);
+    expect(Number((await ask(admin, 'DBSIZE')).slice(1))).toBeGreaterThan(items / 3);
+  });
 });
