@@ -7,7 +7,7 @@
 
 /** Shorter buffers are cheap to get. */
 const SPARE_MIN_BYTES = 32 * 1024;
-const SPARE_MAX_BYTES = 8 * 1024 * 1024;
+export const SPARE_MAX_BYTES = 8 * 1024 * 1024;
 /** Of all together. */
 const TOTAL_MAX_BYTES = 32 * 1024 * 1024;
 /** To look through more would take longer than it saves. */

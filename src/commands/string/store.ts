@@ -3,7 +3,10 @@
  *
  * Allocates nothing (SET, GET, MSET and MGET stand on it); guarded by `npm run bench`.
  */
+import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/spare-buffers.js';
 import { EventClass } from '../../keyspace/events.js';
+import { Kind } from '../../keyspace/kinds.js';
+import { LargeString } from '../../keyspace/object-table.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
 
@@ -22,9 +25,30 @@ export function storeArgument(
 ): number {
   const { args } = call;
   const at = args.base + value;
-  if (e === 0) return call.addString(key, args.buf, args.offs[at]!, args.lens[at]!);
+  const len = args.lens[at]!;
+  if (len > SPARE_MAX_BYTES && fitsWell(len, args.buf) && call.client.dropsInputAfter(args)) {
+    return storeWithoutCopy(call, key, e, value, keepTtl);
+  }
+  if (e === 0) return call.addString(key, args.buf, args.offs[at]!, len);
   if (call.keyspace.tellsReplaced) tellReplaced(call, key, e);
-  call.db.setString(e, args.buf, args.offs[at]!, args.lens[at]!, keepTtl);
+  call.db.setString(e, args.buf, args.offs[at]!, len, keepTtl);
+  return e;
+}
+
+/** A value that fills the query buffer keeps that buffer, as in Redis: a copy would double the memory. */
+function storeWithoutCopy(
+  call: Call,
+  key: number,
+  e: number,
+  value: number,
+  keepTtl: boolean,
+): number {
+  const { args } = call;
+  const off = args.off(value);
+  const large = new LargeString(args.buf.subarray(off, off + args.len(value)), args.len(value));
+  if (e === 0) return call.addObject(key, Kind.StringLarge, large);
+  if (call.keyspace.tellsReplaced) tellReplaced(call, key, e);
+  call.db.setObject(e, Kind.StringLarge, large, keepTtl);
   return e;
 }
 

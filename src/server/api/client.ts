@@ -4,6 +4,7 @@
  */
 
 import type { Database } from '../../keyspace/database.js';
+import type { Args } from '../../resp/args.js';
 import type { ClientTracking } from './client-tracking.js';
 import type { Fieldsets } from './fieldsets.js';
 import type { PayloadReading } from './persistence.js';
@@ -159,6 +160,8 @@ export interface Client {
   /** Goes on; `write` may write the delayed reply first. */
   unblock(write?: (reply: import('../../resp/reply-writer.js').ReplyWriter) => void): void;
   readonly blockedBy: BlockReason | undefined;
+  /** Whether the buffer of these arguments is dropped after this request, so that a value may keep it. */
+  dropsInputAfter(args: Args): boolean;
   /** What is made for its next request (`CommandSpec.prepare`), until that is answered. */
   prepared: PayloadReading | undefined;
   fieldsets: Fieldsets | undefined;

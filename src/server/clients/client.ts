@@ -12,8 +12,9 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { SpareBuffers } from '../../datastructs/spare-buffers.js';
+import { SPARE_MAX_BYTES, SpareBuffers } from '../../datastructs/spare-buffers.js';
 import type { Database } from '../../keyspace/database.js';
+import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { RequestProgress } from '../../resp/request-reader.js';
 import type { User } from '../acl/user.js';
@@ -303,6 +304,14 @@ export class ClientImpl implements Client {
     if (this.inBuf.length <= INPUT_KEEP_MAX) return;
     SPARE_INPUT.add(Buffer.from(this.inBuf.buffer));
     this.inBuf = NO_BYTES;
+  }
+
+  dropsInputAfter(args: Args): boolean {
+    const { inBuf } = this;
+    // A master's bytes are passed on to this server's replicas afterwards.
+    if (args.buf !== inBuf || (this.flags & ClientFlag.Master) !== 0) return false;
+    const last = args.count - 1;
+    return inBuf.length > SPARE_MAX_BYTES && args.off(last) + args.len(last) + 2 === this.inEnd;
   }
 
   /** The cron's look at the input buffer: gives back what it has too much of. */

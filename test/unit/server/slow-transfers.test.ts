@@ -85,6 +85,26 @@ describe('the query buffer', () => {
     expect(await rig.ask(client, '')).toBe('+OK\r\n');
   });
 
+  test.each([
+    { follows: '', copies: 1 },
+    { follows: 'DEL other\r\n', copies: 2 },
+  ])('becomes the value unless another request follows in it: $follows', async (row) => {
+    rig = new SlowRig();
+    const client = rig.connect();
+    const allocated = countAllocations();
+    client.send(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${9 * MB}\r\n`);
+    await sendBytes(client, 9 * MB);
+    client.send(`\r\n${row.follows}`);
+    await vi.waitUntil(() => client.text.startsWith('+OK'), { interval: 1 });
+    expect(Math.floor(allocated() / (9 * MB))).toBe(row.copies);
+    const other = rig.connect();
+    // The client's next request must not land in the value.
+    await rig.ask(client, `ECHO ${'x'.repeat(100)}`);
+    expect(await rig.ask(other, 'APPEND k end')).toBe(`:${9 * MB + 3}\r\n`);
+    expect(await rig.ask(other, 'GETRANGE k 0 3')).toBe('$4\r\nvvvv\r\n');
+    expect(await rig.ask(other, 'GETRANGE k -4 -1')).toBe('$4\r\nvend\r\n');
+  });
+
   test('grows geometrically for a request of many long arguments', async () => {
     rig = new SlowRig();
     const client = rig.connect();
