@@ -51,6 +51,15 @@ export class Slice {
     return lp.attach(this.values).copies();
   }
 
+  /** Shows each element in place, without a copy. `visit` must not use any slice. */
+  forEach(visit: (index: bigint, buf: Uint8Array, off: number, len: number) => void): void {
+    let rank = 0;
+    for (let p = lp.attach(this.values).first(); p !== 0; p = lp.next(p)) {
+      lp.read(p);
+      visit(this.indexes[rank++]!, lp.buf, lp.off, lp.len);
+    }
+  }
+
   set(index: bigint, value: Uint8Array): void {
     const { count } = this;
     const rank = this.rank(index);

@@ -22,10 +22,12 @@ export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArr
   out.count(array.count);
   out.count(array.next === 0n ? 0 : 1);
   if (array.next > 0n) out.countSigned(array.next - 1n);
-  for (const [index, value] of array.elements()) {
-    out.countSigned(index);
-    out.count(Tag.String);
-    out.string(value, 0, value.length);
+  for (const slice of array.slices) {
+    slice.forEach((index, buf, off, len) => {
+      out.countSigned(index <= Number.MAX_SAFE_INTEGER ? Number(index) : index);
+      out.count(Tag.String);
+      out.string(buf, off, len);
+    });
     if (out.length >= limit.at) yield;
   }
 }
