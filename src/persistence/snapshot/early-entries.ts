@@ -27,11 +27,11 @@ export class SideEncoder {
     this.writer = format.entries(this.out);
   }
 
-  /** Encodes about one chunk. @returns how many bytes that was */
-  step(): number {
+  /** Encodes about so many bytes. @returns how many it was */
+  step(stepBytes: number): number {
     const { out, writer } = this;
     const before = out.length;
-    const isDone = writer.step(CHUNK_BYTES - before);
+    const isDone = writer.step(Math.min(stepBytes, CHUNK_BYTES - before));
     const bytes = out.length - before;
     if (isDone || out.length >= CHUNK_BYTES) this.chunks.push(out.detach());
     return bytes;

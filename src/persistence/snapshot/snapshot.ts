@@ -36,8 +36,10 @@ import { EarlyEntries, SideEncoder } from './early-entries.js';
 import type { EntryWriter, SnapshotFormat } from './format.js';
 import type { SnapshotSink } from './sink.js';
 
-/** The sink gets this much at a time; a step of a big collection is as long. */
+/** The sink gets this much at a time. */
 const CHUNK_BYTES = 64 * 1024;
+/** Of a large value, between two looks at the clock: some milliseconds at worst, while the code is still cold. */
+const STEP_BYTES = 8 * 1024;
 /** Entries between two looks at the clock. */
 const ENTRIES_PER_LOOK = 16;
 /** A value up to this size in memory is encoded in well under a millisecond: no writer waits for it. */
@@ -218,16 +220,16 @@ export class Snapshot {
     }
   }
 
-  /** Encodes about one chunk. @returns whether the entry is complete */
+  /** Encodes one step. @returns whether the entry is complete */
   private stepPartial(partial: PartialEntry): boolean {
     const { early, partials } = this;
     const { cut, side } = partial;
     if (side === undefined) {
-      const isDone = this.walker.step(CHUNK_BYTES);
+      const isDone = this.walker.step(STEP_BYTES);
       this.flushIfFull();
       if (!isDone) return false;
     } else {
-      this.copiedBytes += side.step();
+      this.copiedBytes += side.step(STEP_BYTES);
       if (!side.writer.isDone) return false;
       this.select(early.tail, cut);
       early.append(side.takeChunks());
