@@ -82,7 +82,11 @@ export class HandlerRig {
     const clock = { monotonicMs: this.now };
     const server = { clock, config, blocking, persistence } as unknown as ServerApi;
     this.call = new Call(server, this.keyspace, this.reply);
-    this.call.client = { flags: 0, db: this.keyspace.databases[0] } as Client;
+    this.call.client = {
+      flags: 0,
+      db: this.keyspace.databases[0],
+      dropsInputAfter: () => false,
+    } as Client;
     this.call.propagating = true;
   }
 
