@@ -1,6 +1,7 @@
 /**
- * Most test files share a process with others, so that the server is read and compiled once: that halves
- * the time. What replaces modules, or measures the heap or the time of its process, is alone.
+ * The default suite (`npm test`). Most test files share a worker process, so the server's modules are
+ * loaded once, which halves the run time. Files that mock modules, or measure their process's heap or
+ * timing, are listed in ALONE and run isolated.
  */
 import { defineConfig } from 'vitest/config';
 
@@ -13,7 +14,7 @@ const ALONE = [
   'test/unit/server/observability/slow-commands.test.ts',
 ];
 
-/** These start many servers, of respd and others, or a browser: the second suite has them. */
+/** These files start many servers or a browser, so they run in the long suite instead. */
 export const LONG = [
   'test/interchange/**/*.test.ts',
   'test/crash/{damage,no-room,snapshot-worker,take-away}.test.ts',

@@ -1,6 +1,6 @@
 /**
- * The second suite: what takes minutes by its nature, and tests of the first one at full length.
- * `npm run test:long`; CI runs both.
+ * The long suite (`npm run test:long`): tests that take minutes, and some randomized tests of the default
+ * suite with more iterations. CI runs both suites.
  */
 import { defineConfig } from 'vitest/config';
 import { LONG } from './vitest.config.js';

@@ -1,4 +1,4 @@
-/** Part of the build: caches the code that a start runs (src/cli/code-cache.ts). */
+/** Build step: starts a server once and writes V8's code cache for server.cjs (src/cli/code-cache.ts). */
 import { createRequire } from 'node:module';
 import { writeCache } from '../build/cli/code-cache.js';
 
@@ -9,7 +9,7 @@ await writeCache(require.resolve('../dist/server.cjs'), async () => {
     const server = await require('../dist/index.cjs').createServer({ data: { key: 'value' } });
     await server.close();
   } catch (error) {
-    // Some systems let a build open no socket. What has run so far is most of a start.
+    // Some build sandboxes forbid listening on a socket. Most of the startup code has run by then.
     if (error.name !== 'ListenError') throw error;
   }
 });

@@ -1,6 +1,6 @@
 /**
- * Writes the types of the public interface, and nothing else, into one file beside each library: what
- * tsc declares is spread over hundreds of files that nobody outside may rely on.
+ * Build step: bundles the types of the public API into dist/index.d.ts and dist/index.d.cts. tsc's own
+ * declarations are hundreds of files, and would expose internal types.
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -17,6 +17,6 @@ const [types] = generateDtsBundle(
   ],
   { preferredConfigPath: path('tsconfig.build.json') },
 );
-// `await using` needs it, and not every program has it among its own.
+// `await using` needs this lib, which the user's tsconfig may not include.
 const text = `/// <reference lib="esnext.disposable" />\n${types}`;
 for (const name of ['index.d.ts', 'index.d.cts']) writeFileSync(path(`dist/${name}`), text);
