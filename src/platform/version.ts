@@ -4,4 +4,4 @@
 export const REDIS_VERSION = '7.2.6';
 
 /** respd's own, package.json's; written here so that nothing is read from disk for it. */
-export const RESPD_VERSION = '0.1.0';
+export const RESPD_VERSION = '0.3.0';
