@@ -1,4 +1,6 @@
-# docker build -t respd . && docker run -p 6379:6379 -v data:/data respd
+# Build: docker build -t respd .
+# Run:   docker run -p 6379:6379 -v data:/data respd
+# See docs/operations.md for the differences from the official Redis image.
 FROM node:20-slim AS build
 WORKDIR /src
 COPY . .

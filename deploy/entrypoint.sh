@@ -1,14 +1,17 @@
 #!/bin/sh
-# As in the official image of Redis: a file or options are the server's, anything else is a command.
+# Entrypoint of the Docker image. As in the official Redis image, options or a .conf file are passed
+# to the server, and anything else is run as a command.
 case ${1:-} in
   '' | -* | *.conf) set -- redis-server "$@" ;;
 esac
-# A container's ports are closed until they are published; protected mode would refuse all who come then.
+# Turn protected mode off unless the command mentions it. It would reject every client that connects
+# through a published port, and unpublished ports are not exposed outside the container's network.
 case "$*" in
   *protected-mode*) ;;
   redis-server* | respd*) set -- "$@" --protected-mode no ;;
 esac
-# Node's heap is at most 4 GiB by default. Let it take the container's memory, unless a limit is given.
+# Node.js limits its heap to at most 4 GiB by default. Unless NODE_OPTIONS sets a limit, raise it to the
+# machine's memory or the container's cgroup limit, whichever is lower.
 case ${NODE_OPTIONS:-} in
   *--max[-_]old[-_]space[-_]size* | *--max[-_]heap[-_]size*) ;;
   *)

@@ -8,7 +8,8 @@ import { expect, test } from 'vitest';
 import { freePortRow } from '../support/programs.js';
 import { folder, ROOT, run, write } from './project.js';
 
-const PAGES = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`)];
+const DOCS = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md'));
+const PAGES = ['README.md', ...DOCS.map((name) => `docs/${name}`)];
 const EXAMPLE = /(?:<!-- (.*) -->\n)?```(\w*)\n([\s\S]*?)```/g;
 /** Each stands for a free one. */
 const PORTS = [7000, 7001, 7002, 7003, 7004, 7005, 6380, 6381, 26379];
