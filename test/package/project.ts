@@ -35,6 +35,7 @@ beforeAll(() => {
     'install',
     `./${packed.trim().split('\n').at(-1)}`,
     'ioredis',
+    'ioredis-mock@8',
     '@upstash/redis',
     'jest',
     'vitest',
