@@ -32,7 +32,7 @@ export const LOGS = /** @type {const} */ ([
  * @param {typeof LOGS[number]} log
  * @param {number} count of commands
  */
-export function writeLog(dir, { commandOf, isTransaction }, count) {
+export function openAof(dir, { commandOf, isTransaction }, count) {
   const random = numbers();
   const users = Math.ceil((count / 1000) * USERS_PER_THOUSAND);
   const commands = [encode(['SELECT', '0'])];

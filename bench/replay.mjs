@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { GOALS } from './goals.mjs';
-import { FOLDER, LOGS, writeLog } from './mixed-log.mjs';
+import { FOLDER, LOGS, openAof } from './mixed-log.mjs';
 import { machine, machineLine, table, thousands } from './report.mjs';
 import { compareStarts } from './starts.mjs';
 
@@ -21,7 +21,7 @@ export async function benchReplay({ commands, rounds }) {
   for (const log of LOGS) {
     const dir = mkdtempSync(join(tmpdir(), 'respd-bench-log-'));
     try {
-      writeLog(dir, log, commands);
+      openAof(dir, log, commands);
       const [ours, theirs] = await compareStarts(dir, FOLDER, ['--appendonly', 'yes'], rounds);
       const ratio = ours.cpu / theirs.cpu;
       rows.push({ what: log.what, ours, theirs, ratio });

@@ -51,11 +51,11 @@ export function beforeSleep(parts: BeforeSleepParts): () => void {
     expireCycle.fast();
     // A script that was left in the middle may change its mind about a key.
     if (!scripting.isSuspended) tracking.broadcast();
-    propagation.settle();
+    propagation.propagatePending();
     const heldFrom = appendOnly.isFed ? appendOnly.flush() : NOBODY;
     if (replication.hasReplicas) replication.send(heldFrom);
     if (replication.waits.count > 0) replication.waits.answer();
     turn.send(heldFrom);
-    clients.settle();
+    clients.endTurn();
   };
 }

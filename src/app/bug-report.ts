@@ -11,7 +11,7 @@
 import os from 'node:os';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import type { Args } from '../resp/args.js';
-import type { Client, ClientRegistry } from '../server/api/client.js';
+import type { ClientApi, ClientRegistry } from '../server/api/client.js';
 import type { Log } from '../server/api/log.js';
 import type { CrashCause, InfoApi } from '../server/api/server.js';
 import { quoteBytes } from '../text/quote.js';
@@ -30,7 +30,7 @@ export interface BugReportParts {
   /** `hide-user-data-from-log`: whether it keeps silent about what commands were given. */
   readonly hidesData: boolean;
   /** The client whose command ran last, and the command. */
-  readonly current: { readonly client: Client | undefined; readonly args: Args };
+  readonly current: { readonly client: ClientApi | undefined; readonly args: Args };
 }
 
 /** Writes the report; ending the process is the caller's business. */
@@ -87,7 +87,7 @@ function stackTrace(cause: CrashCause): string {
   return stack.slice(stack.indexOf('\n') + 1);
 }
 
-function clientLine(client: Client): string {
+function clientLine(client: ClientApi): string {
   return (
     `id=${client.id} addr=${client.addr} laddr=${client.laddr} fd=${client.fd} ` +
     `name=${client.name} db=${client.db.index} qbuf=${client.queryBufferBytes} ` +

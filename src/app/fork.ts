@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { ClientFlag, ClientGate } from '../server/api/client.js';
-import type { ClientImpl } from '../server/clients/client.js';
+import type { Client } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import { IN_PROCESS } from '../server/clients/peers.js';
 import { StreamTransport } from '../server/clients/transport.js';
@@ -22,7 +22,7 @@ export class Fork implements ForkedServer {
     this.keyspace = server.keyspace;
   }
 
-  join(stream: Duplex, { db, flags, gate, resp, user }: ClientImpl): void {
+  join(stream: Duplex, { db, flags, gate, resp, user }: Client): void {
     const client = this.server.clients.add(StreamTransport.over(stream), IN_PROCESS)!;
     client.flags |= flags & ClientFlag.ScriptDebug;
     client.gate = gate & ClientGate.Restricted;

@@ -1,7 +1,7 @@
 /** A connection to a server from inside its process. To the server it is a client like others. */
 import type { Duplex } from 'node:stream';
 import type { User } from '../server/acl/user.js';
-import type { ClientImpl } from '../server/clients/client.js';
+import type { Client } from '../server/clients/client.js';
 import { IN_PROCESS, type Peer } from '../server/clients/peers.js';
 import { StreamTransport } from '../server/clients/transport.js';
 import { streamPair } from '../server/stream-pair.js';
@@ -12,7 +12,7 @@ export interface OwnConnection {
   readonly near: Duplex;
   readonly far: Duplex;
   /** Undefined: it was refused, and the first reply says why. */
-  readonly client: ClientImpl | undefined;
+  readonly client: Client | undefined;
 }
 
 /** @param peer where it is said to come from @param user who it is without a password; by default as any new client */

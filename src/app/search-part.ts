@@ -68,6 +68,6 @@ export class SearchPart implements ServerPart, ModuleDataOwner {
     const { keyspace, propagation } = this.parts;
     const request = Args.from(['FT._DROPINDEXIFX', Buffer.from(name, 'latin1'), '_FORCEKEEPDOCS']);
     propagation.also(keyspace.databases[0]!, request, PropagateTo.All);
-    propagation.settle();
+    propagation.propagatePending();
   }
 }

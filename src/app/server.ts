@@ -21,7 +21,7 @@ import type { ServerApi, ServerMode } from '../server/api/server.js';
 import { Blocking } from '../server/blocking/blocking.js';
 import { LongReads } from '../server/blocking/long-reads.js';
 import { Pauses } from '../server/blocking/pauses.js';
-import type { ClientImpl } from '../server/clients/client.js';
+import type { Client } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import { MessageBuffer } from '../server/clients/message-buffer.js';
 import { IN_PROCESS, type Peer } from '../server/clients/peers.js';
@@ -29,7 +29,7 @@ import { TimeSlices } from '../server/clients/time-slices.js';
 import { StreamTransport } from '../server/clients/transport.js';
 import { Turn } from '../server/clients/turn.js';
 import type { ServerClock } from '../server/clock.js';
-import { CommandTableImpl } from '../server/command-table/command-table.js';
+import { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { Cron } from '../server/cron.js';
@@ -51,7 +51,7 @@ import { SlowCommands } from '../server/observability/slow-commands.js';
 import { SlowLog } from '../server/observability/slowlog.js';
 import { Traffic } from '../server/observability/traffic.js';
 import type { ServerPart } from '../server/part.js';
-import type { Storage } from '../server/persistence/storage.js';
+import type { Persistence } from '../server/persistence/storage.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import { Notifications } from '../server/pubsub/notifications.js';
 import { Pubsub } from '../server/pubsub/pubsub.js';
@@ -71,15 +71,15 @@ import type { Info } from './info/info.js';
 import { commandsOf, modeOf } from './mode.js';
 import { SearchPart } from './search-part.js';
 import type { ServerOptions } from './server-options.js';
-import type { Upkeep } from './upkeep.js';
+import type { DatabasesCron } from './upkeep.js';
 import {
   makeClients,
+  makeDatabasesCron,
   makeExecution,
   makeInfo,
+  makePersistence,
   makePropagation,
   makeScripting,
-  makeStorage,
-  makeUpkeep,
 } from './wiring.js';
 
 export class Server implements ServerApi {
@@ -91,7 +91,7 @@ export class Server implements ServerApi {
   readonly dial: Dial;
   readonly stats = new Stats();
   readonly keyspace: Keyspace;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly acl: Acl;
   readonly clients: Clients;
   readonly blocking: Blocking;
@@ -113,13 +113,13 @@ export class Server implements ServerApi {
   readonly pubsub: Pubsub;
   readonly tracking: Tracking;
   readonly monitors: Monitors;
-  readonly storage: Storage;
+  readonly persistence: Persistence;
   readonly replication: Replication;
   /** Undefined: it is no node of one. */
   readonly cluster: Cluster | undefined;
   /** Undefined: it is none. */
   readonly sentinel: Sentinel | undefined;
-  readonly upkeep: Upkeep;
+  readonly databasesCron: DatabasesCron;
   readonly network: Network;
   readonly spareFiles: SpareFiles;
   readonly cron: Cron;
@@ -132,7 +132,7 @@ export class Server implements ServerApi {
 
   private readonly randomBytes: (count: number) => Buffer;
   readonly routes: Routes | undefined;
-  readonly slices: TimeSlices<ClientImpl>;
+  readonly slices: TimeSlices<Client>;
   readonly watches: Watches;
   readonly clientPeaks: ClientPeaks;
   readonly replyWriter: ReplyWriter;
@@ -168,7 +168,7 @@ export class Server implements ServerApi {
     });
     this.pauses = new Pauses({ clock, gate, keyspace: this.keyspace });
     this.routes = isNode ? new (onDemand(Routes))(clock, config, this.pauses) : undefined;
-    this.commands = new CommandTableImpl(options.commands ?? commandsOf(options));
+    this.commands = new CommandTable(options.commands ?? commandsOf(options));
     this.replyWriter = new ReplyWriter((code) => stats.countError(code));
     this.call = new Call(this, this.keyspace, this.replyWriter);
     const messages = new MessageBuffer();
@@ -247,7 +247,7 @@ export class Server implements ServerApi {
     });
     const mustWait = () => this.scripting.isSuspended || this.gate.has(ServerGate.Loading);
     this.searchPart = new SearchPart(this, () => this.isStopped || mustWait());
-    this.storage = makeStorage(this, options);
+    this.persistence = makePersistence(this, options);
     this.replication = new Replication({
       blocking: this.blocking,
       call,
@@ -263,13 +263,13 @@ export class Server implements ServerApi {
       propagation: this.propagation,
       slices: this.slices,
       stats,
-      storage: this.storage,
+      persistence: this.persistence,
       turn,
       dial: this.dial,
       random: this.random,
       randomHex: (bytes) => this.randomHex(bytes),
       listeningPort: (isTls) => (isTls && this.tlsPort) || this.port,
-      memory: () => this.upkeep.eviction,
+      memory: () => this.databasesCron.eviction,
       scripts: () => this.scripting,
       panic: (message) => this.debug.crash({ kind: 'panic', message }),
       onRole: () => {
@@ -292,7 +292,7 @@ export class Server implements ServerApi {
       isScriptSuspended: () => this.scripting.isSuspended,
     });
     this.longReads = new LongReads({ call, clock, config, resumed, mustWait });
-    this.upkeep = makeUpkeep(this, options);
+    this.databasesCron = makeDatabasesCron(this, options);
     config.isLoading = () => this.loading.isActive;
     this.spareFiles = new SpareFiles(log);
     this.acceptPolicy = new AcceptPolicy({
@@ -314,7 +314,7 @@ export class Server implements ServerApi {
       files: this.spareFiles,
       makeThreads: (parts) => {
         // Started later, the launcher of workers would inherit the threads' sockets.
-        this.storage.snapshots.expect(Number.POSITIVE_INFINITY);
+        this.persistence.snapshots.expect(Number.POSITIVE_INFINITY);
         return new (onDemand(IoThreads))(parts);
       },
     });
@@ -322,7 +322,7 @@ export class Server implements ServerApi {
       clock,
       replicas: () => this.replication.lastAcks,
       timeoutMs: () => config.values['shutdown-timeout'] * 1000,
-      data: this.storage.keeper,
+      data: this.persistence.keeper,
       log,
       pauses: this.pauses,
       lacksData: () => this.isStarting || this.loading.isActive || this.mode === 'sentinel',
@@ -349,7 +349,7 @@ export class Server implements ServerApi {
       blocking: this.blocking,
       clients,
       cluster: this.cluster,
-      expireCycle: this.upkeep.expireCycle,
+      expireCycle: this.databasesCron.expireCycle,
       propagation: this.propagation,
       replication: this.replication,
       scripting: this.scripting,
@@ -366,8 +366,8 @@ export class Server implements ServerApi {
       this.acl,
       this.execution,
       this.lifecycle,
-      this.upkeep,
-      this.storage,
+      this.databasesCron,
+      this.persistence,
       this.replication,
       this.cluster ?? this.sentinel ?? {},
       this.scripting,
@@ -399,27 +399,27 @@ export class Server implements ServerApi {
   // ---- ServerApi: what is part of a part
 
   get appendOnly() {
-    return this.storage.appendOnly;
+    return this.persistence.appendOnly;
   }
 
   get backup() {
-    return this.storage.backup;
+    return this.persistence.backup;
   }
 
   get loading() {
-    return this.storage.loading;
+    return this.persistence.loading;
   }
 
   get memory() {
-    return this.upkeep.memory;
+    return this.databasesCron.memory;
   }
 
   get search() {
     return this.searchPart.search;
   }
 
-  get persistence() {
-    return this.storage.persistence;
+  get payloads() {
+    return this.persistence.payloads;
   }
 
   randomHex(bytes: number): string {
@@ -502,7 +502,7 @@ export class Server implements ServerApi {
       this.cron.stop();
       for (const part of this.parts) part.stop?.();
       const closed = this.network.close();
-      this.storage.finish();
+      this.persistence.finish();
       this.cluster?.lock.release();
       this.turn.finish();
       this.clients.closeAll();
@@ -542,7 +542,7 @@ export class Server implements ServerApi {
       clock,
       config,
       log,
-      snapshots: this.storage.snapshots,
+      snapshots: this.persistence.snapshots,
       fork: () => {
         const copies = { clock: clock.clone(), config: config.clone() };
         return new Fork(new Server({ ...copies, commands, isFork: true, log, random }));

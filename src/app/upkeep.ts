@@ -27,14 +27,14 @@ import type { Propagation } from '../server/propagation/propagation.js';
 import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
 import { applyKeyspaceConfig } from './keyspace-config.js';
 
-export interface UpkeepParts {
+export interface DatabasesCronParts {
   readonly clients: { readonly memoryBytes: number; readonly count: number };
   readonly clock: ServerClock;
   readonly config: Config;
   readonly gate: Gate;
   readonly heap: Omit<
     HeapGuardParts,
-    'clock' | 'config' | 'gate' | 'keyspace' | 'usedBytes' | 'isHeld' | 'settle'
+    'clock' | 'config' | 'gate' | 'keyspace' | 'usedBytes' | 'isHeld' | 'propagatePending'
   >;
   readonly keyspace: Keyspace;
   readonly latency: LatencyMonitor;
@@ -44,12 +44,12 @@ export interface UpkeepParts {
   readonly propagation: Propagation;
   readonly turn: Turn;
   /** Whether keys that are due are looked for (DEBUG SET-ACTIVE-EXPIRE). */
-  looksForDue(): boolean;
+  isActiveExpireOn(): boolean;
   /** Whether `maxmemory` is somebody else's affair: a replica's master's. */
   ignoresMemoryLimit(): boolean;
 }
 
-export class Upkeep {
+export class DatabasesCron {
   readonly memory: MemoryTracker;
   readonly eviction: Eviction;
   readonly heap: HeapGuard;
@@ -58,7 +58,7 @@ export class Upkeep {
   private readonly collectionMemory: CollectionMemory;
   private readonly maintenance: Maintenance;
 
-  constructor(private readonly parts: UpkeepParts) {
+  constructor(private readonly parts: DatabasesCronParts) {
     const { clients, clock, config, keyspace, overheads } = parts;
     const collections = new CollectionMemory(keyspace);
     this.collectionMemory = collections;
@@ -84,9 +84,9 @@ export class Upkeep {
     cron.every(0, () => this.expireCycle.slow());
     cron.every(0, () => this.expireOwn());
     cron.every(0, () => this.maintenance.run());
-    cron.every(100, () => this.maintenance.tendCollector());
+    cron.every(100, () => this.maintenance.collectorCron());
     cron.every(0, () => this.collectionMemory.run());
-    cron.every(0, () => this.heap.tend());
+    cron.every(0, () => this.heap.cron());
     cron.every(1000, () => this.defragmenter.check());
     cron.every(SAMPLE_PERIOD_MS, () => {
       this.memory.sample();
@@ -96,10 +96,10 @@ export class Upkeep {
 
   /** On a writable replica. */
   private expireOwn(): void {
-    const { clock, keyspace, looksForDue, propagation } = this.parts;
-    if (keyspace.ownExpiries === undefined || !looksForDue()) return;
+    const { clock, keyspace, isActiveExpireOn, propagation } = this.parts;
+    if (keyspace.ownExpiries === undefined || !isActiveExpireOn()) return;
     keyspace.ownExpiries.run(clock.now(), () => clock.micros());
-    propagation.settle();
+    propagation.propagatePending();
   }
 
   applyConfig(config: Config): void {
@@ -131,10 +131,10 @@ export class Upkeep {
       sample: () => memory.sample(),
       refresh: (now) => memory.refresh(now),
       isHeld: () => pauses.isPaused('eviction') || this.parts.ignoresMemoryLimit(),
-      settle: () => propagation.settle(),
+      propagatePending: () => propagation.propagatePending(),
       latency,
       defer: (go) => clock.defer(go),
-      sendDue: () => turn.end(),
+      sendPending: () => turn.end(),
     });
   }
 
@@ -148,7 +148,7 @@ export class Upkeep {
       keyspace,
       usedBytes: () => this.memory.recentUsed(clock.micros() / 1000),
       isHeld: () => pauses.isPaused('eviction'),
-      settle: () => propagation.settle(),
+      propagatePending: () => propagation.propagatePending(),
     });
   }
 
@@ -166,17 +166,17 @@ export class Upkeep {
   }
 
   private makeExpireCycle(): ExpireCycle {
-    const { clock, config, keyspace, latency, looksForDue, propagation } = this.parts;
+    const { clock, config, keyspace, latency, isActiveExpireOn, propagation } = this.parts;
     return new ExpireCycle(keyspace, {
       now: () => clock.now(),
       micros: () => clock.micros(),
       hz: () => config.values.hz,
       effort: () => config.values['active-expire-effort'],
-      isActive: () => looksForDue() && !keyspace.expiryHeld,
+      isActive: () => isActiveExpireOn() && !keyspace.expiryHeld,
       defer: (go) => clock.defer(go),
       onGo: (micros) => {
         latency.add('expire-cycle', micros / 1000);
-        propagation.settle();
+        propagation.propagatePending();
       },
     });
   }

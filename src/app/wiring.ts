@@ -15,13 +15,13 @@ import type { Call } from '../server/api/call.js';
 import type { ServerMode } from '../server/api/server.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Pauses } from '../server/blocking/pauses.js';
-import type { ClientImpl } from '../server/clients/client.js';
+import type { Client } from '../server/clients/client.js';
 import { Clients } from '../server/clients/clients.js';
 import { OutputBudget } from '../server/clients/output-budget.js';
 import type { TimeSlices } from '../server/clients/time-slices.js';
 import type { Turn } from '../server/clients/turn.js';
 import type { ServerClock } from '../server/clock.js';
-import type { CommandTableImpl } from '../server/command-table/command-table.js';
+import type { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
 import type { CommandListeners } from '../server/execution/command-processor.js';
 import { CrossProtocolGuard } from '../server/execution/cross-protocol.js';
@@ -37,7 +37,7 @@ import type { LatencyMonitor } from '../server/observability/latency-monitor.js'
 import type { Monitors } from '../server/observability/monitors.js';
 import type { SlowCommands } from '../server/observability/slow-commands.js';
 import type { Traffic } from '../server/observability/traffic.js';
-import { Storage } from '../server/persistence/storage.js';
+import { Persistence } from '../server/persistence/storage.js';
 import { Propagation } from '../server/propagation/propagation.js';
 import type { Pubsub } from '../server/pubsub/pubsub.js';
 import type { DebugForks } from '../server/scripting/debug-forks.js';
@@ -53,20 +53,20 @@ import type { ClientPeaks } from './info/client-peaks.js';
 import { Info } from './info/info.js';
 import type { SearchPart } from './search-part.js';
 import type { ServerOptions } from './server-options.js';
-import { Upkeep } from './upkeep.js';
+import { DatabasesCron } from './upkeep.js';
 
 /** What these parts are given of their server. */
 interface WiredServer {
   readonly acceptPolicy: AcceptPolicy;
   readonly acl: Acl;
-  readonly appendOnly: Storage['appendOnly'];
+  readonly appendOnly: Persistence['appendOnly'];
   readonly blocking: Blocking;
   readonly call: Call;
   readonly clientPeaks: ClientPeaks;
   readonly clients: Clients;
   readonly clock: ServerClock;
   readonly cluster: Cluster | undefined;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly debug: ServerDebug;
   readonly execution: Execution;
@@ -76,7 +76,7 @@ interface WiredServer {
   readonly latency: LatencyMonitor;
   readonly lifecycle: ServerLifecycle;
   readonly log: ServerLog;
-  readonly memory: Upkeep['memory'];
+  readonly memory: DatabasesCron['memory'];
   readonly migration: Migrations;
   readonly mode: ServerMode;
   readonly monitors: Monitors;
@@ -91,15 +91,15 @@ interface WiredServer {
   readonly scripting: Scripting;
   readonly searchPart: SearchPart;
   readonly sentinel: Sentinel | undefined;
-  readonly slices: TimeSlices<ClientImpl>;
+  readonly slices: TimeSlices<Client>;
   readonly startedMs: number;
   readonly stats: Stats;
-  readonly storage: Storage;
+  readonly persistence: Persistence;
   readonly tracking: Tracking;
   readonly traffic: Traffic;
   readonly transactions: Transactions;
   readonly turn: Turn;
-  readonly upkeep: Upkeep;
+  readonly databasesCron: DatabasesCron;
   readonly watches: Watches;
   stop(exitCode: number): Promise<void>;
 }
@@ -143,13 +143,13 @@ function makeGateParts(server: WiredServer): GateParts {
     router: server.routes?.router,
     pauses: server.pauses,
     get memory() {
-      return server.upkeep.eviction;
+      return server.databasesCron.eviction;
     },
     get heap() {
-      return server.upkeep.heap;
+      return server.databasesCron.heap;
     },
     get disk() {
-      return server.storage.diskErrors;
+      return server.persistence.diskErrors;
     },
     get replica() {
       return server.replication.role;
@@ -177,9 +177,9 @@ function makeListeners(server: WiredServer, crossProtocol: CrossProtocolGuard): 
   };
 }
 
-export function makeStorage(server: WiredServer, options: ServerOptions): Storage {
+export function makePersistence(server: WiredServer, options: ServerOptions): Persistence {
   const { clients } = server;
-  return new Storage({
+  return new Persistence({
     call: server.call,
     clock: server.clock,
     commands: server.commands,
@@ -201,7 +201,7 @@ export function makeStorage(server: WiredServer, options: ServerOptions): Storag
     position: () => server.replication.position,
     usedBytes: () => server.memory.used(),
     sampleMemory: () => server.memory.sample(),
-    heapFailure: () => server.upkeep.heap.loadFailure(),
+    heapFailure: () => server.databasesCron.heap.loadFailure(),
     makeClient: () => clients.makeInternal(),
     dropTransaction: (client) => server.transactions.reset(client),
     onUnexpectedError: (command) => panicOnError(server, command),
@@ -221,9 +221,9 @@ function panicOnError(server: WiredServer, command: string): void {
   server.debug.crash({ kind: 'panic', message });
 }
 
-export function makeUpkeep(server: WiredServer, options: ServerOptions): Upkeep {
+export function makeDatabasesCron(server: WiredServer, options: ServerOptions): DatabasesCron {
   const { scripting } = server;
-  return new Upkeep({
+  return new DatabasesCron({
     clients: server.clients,
     clock: server.clock,
     config: server.config,
@@ -244,13 +244,13 @@ export function makeUpkeep(server: WiredServer, options: ServerOptions): Upkeep 
       scriptBytes: () => scripting.cache.bytes,
       functionBytes: () => scripting.functions.bytes,
       tableBytes: () => server.pubsub.bytes + server.acl.bytes,
-      logBytes: () => server.appendOnly.bufferBytes,
+      aofBufferBytes: () => server.appendOnly.bufferBytes,
       backlog: server.replication.backlog,
     },
     pauses: server.pauses,
     propagation: server.propagation,
     turn: server.turn,
-    looksForDue: () => server.debug.activeExpire,
+    isActiveExpireOn: () => server.debug.activeExpire,
     ignoresMemoryLimit: () => server.replication.role.ignoresMemoryLimit,
   });
 }
@@ -265,9 +265,9 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     commands: server.commands,
     config: server.config,
     keyspace: server.keyspace,
-    loading: server.storage.dataLoading,
-    snapshots: server.storage.snapshots,
-    rdbSaves: server.storage.rdbSaves,
+    loading: server.persistence.dataLoading,
+    snapshots: server.persistence.snapshots,
+    rdbSaves: server.persistence.rdbSaves,
     appendOnly: server.appendOnly,
     memory: server.memory,
     pubsub: server.pubsub,
@@ -279,9 +279,9 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
     sentinel: server.sentinel,
     scripting: () => server.scripting.counts,
     stats: server.stats,
-    expireCycle: server.upkeep.expireCycle,
-    eviction: server.upkeep.eviction,
-    defragmenter: server.upkeep.defragmenter,
+    expireCycle: server.databasesCron.expireCycle,
+    eviction: server.databasesCron.eviction,
+    defragmenter: server.databasesCron.defragmenter,
     identity: {
       startedMs: server.startedMs,
       runId: server.runId,
@@ -290,7 +290,7 @@ export function makeInfo(server: WiredServer, options: ServerOptions): Info {
       supervised: options.supervisedBy ?? 'no',
     },
     listeners: () => server.network.listeners(),
-    isBackingUp: () => server.storage.isBackingUp,
+    isBackingUp: () => server.persistence.isBackingUp,
     shutdownAtMs: () => server.lifecycle.waitsUntilMs,
   });
 }
@@ -313,8 +313,8 @@ export function makeClients(server: WiredServer, { outputBudgetBytes }: ServerOp
     queryBufferLimit: () => config.values['client-query-buffer-limit'],
     outputLimits: () => config.values['client-output-buffer-limit'],
     backlogBytes: () => config.values['repl-backlog-size'],
-    heap: () => server.upkeep.heap,
-    onInputGrew: (bytes) => server.upkeep.eviction.noteInput(bytes),
+    heap: () => server.databasesCron.heap,
+    onInputGrew: (bytes) => server.databasesCron.eviction.noteInput(bytes),
     watchedKeys: (client) => server.watches.countOf(client),
     stateBytes: (client) => server.watches.bytesOf(client),
   });
@@ -341,12 +341,14 @@ export function makeScripting(
     resumed: server.execution.resumed,
     log: server.log,
     memoryRefusal: () =>
-      server.upkeep.eviction.isOutOfMemory ? OUT_OF_MEMORY : server.upkeep.heap.writeRefusal,
+      server.databasesCron.eviction.isOutOfMemory
+        ? OUT_OF_MEMORY
+        : server.databasesCron.heap.writeRefusal,
     pauses: server.pauses,
     propagation: server.propagation,
     slots: server.routes && new ScriptSlots(server.routes.router),
     refusals: new WriteRefusals({
-      disk: () => server.storage.diskErrors,
+      disk: () => server.persistence.diskErrors,
       replica: () => server.replication.role,
       hasReplicas: () => !server.gate.has(ServerGate.FewReplicas),
     }),
@@ -358,7 +360,7 @@ export function makeScripting(
 }
 
 /** Ends what is kept for a client whose connection has ended. */
-function forget(server: WiredServer, client: ClientImpl): void {
+function forget(server: WiredServer, client: Client): void {
   server.transactions.unwatch(client);
   server.replication.forget(client);
   server.tracking.disable(client);

@@ -11,12 +11,12 @@
 import type { CrashSignal } from '../app/debug.js';
 import type { Server } from '../app/server.js';
 import type { OpenLog } from '../server/log.js';
-import { RareLine } from '../server/rare-line.js';
+import { LogThrottle } from '../server/rare-line.js';
 
 export class Failures {
   /** Whether clients are served: until then, nothing is lost by an end, and all is said by it. */
   isServing = false;
-  private readonly rare = new RareLine();
+  private readonly throttle = new LogThrottle();
 
   constructor(
     private readonly server: Server,
@@ -39,7 +39,7 @@ export class Failures {
 
   private uncaught(error: Error): void {
     if (!this.isServing || !isOfSystem(error)) this.end(error);
-    if (!this.rare.isDue(error.message)) return;
+    if (!this.throttle.allows(error.message)) return;
     this.log.warning(`The system has failed, and the server serves on: ${error.stack}`);
   }
 }

@@ -67,10 +67,10 @@ export function enlargeHeap(
 
 /** A replica, and a service without `maxmemory`, have to take whatever comes. */
 function mayOutgrowHeap(values: DirectiveValues): boolean {
-  const roomBytes = HeapMark.Full * v8Heap.limitBytes;
+  const headroomBytes = HeapMark.Full * v8Heap.limitBytes;
   if (values.replicaof !== null) return true;
-  if (values.maxmemory > 0) return values.maxmemory > roomBytes;
-  return values.supervised !== 'no' || storedBytes(values) * LOAD_FACTOR > roomBytes;
+  if (values.maxmemory > 0) return values.maxmemory > headroomBytes;
+  return values.supervised !== 'no' || storedBytes(values) * LOAD_FACTOR > headroomBytes;
 }
 
 /** The size of what the start will load. */

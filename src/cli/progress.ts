@@ -17,6 +17,6 @@ export function showProgress(server: Server, log: ServerLog): void {
       bar = undefined;
     }
   };
-  server.storage.dataLoading.onProgress = follow('Loading');
-  server.storage.finalSave.onProgress = follow('Saving');
+  server.persistence.dataLoading.onProgress = follow('Loading');
+  server.persistence.finalSave.onProgress = follow('Saving');
 }

@@ -29,7 +29,7 @@ import { TlsConfigError } from '../server/network/tls/pem-files.js';
 import { LoadError } from '../server/persistence/loading-data.js';
 import { lowerAscii } from '../text/ascii-case.js';
 import { fileErrorText, systemErrorText } from '../text/system-error.js';
-import { WebFace } from '../web/web-face.js';
+import { HttpPort } from '../web/web-face.js';
 import { logFirstSteps, logStart } from './banner.js';
 import { collectAlone } from './collector.js';
 import { forgetFlushedCode, inlineMore } from './compiler.js';
@@ -135,7 +135,7 @@ async function runServer(request: RunRequest): Promise<void> {
   };
   fitMaxClients(config, log);
   const server = new Server(options);
-  const web = new WebFace(server);
+  const web = new HttpPort(server);
   applyRenames(server, extras);
   orConfigFailure(() => server.sentinel?.configure(extras.sentinel));
   if (request.configFile !== undefined) {

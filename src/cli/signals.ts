@@ -17,7 +17,7 @@ const REFUSED = ['SIGQUIT', 'SIGUSR2', 'SIGVTALRM', 'SIGIO', 'SIGPWR', 'SIGXCPU'
 export function handleSignals(server: Server, log: Log): void {
   const { config, lifecycle } = server;
   process.on('SIGINT', () => {
-    if (lifecycle.isDue) {
+    if (lifecycle.isShutdownPending) {
       log.warning('You insist... exiting now.');
       lifecycle.abandon();
       process.exit(1);

@@ -90,7 +90,7 @@ function run(workingDirectory: string, done: () => void): void {
       return;
     }
     stream.push(pipeline(sent++));
-    server.upkeep.expireCycle.slow();
+    server.databasesCron.expireCycle.slow();
     setImmediate(next);
   };
   setImmediate(next);

@@ -45,20 +45,20 @@ export class FirstSync {
     private readonly replication: Replication,
     private readonly state: ClusterState,
   ) {
-    replication.link.tend();
+    replication.link.cron();
   }
 
   /** At the end of each turn. @returns whether there is more to do */
-  goOn(): boolean {
+  resume(): boolean {
     const { facts, myself } = this.state.view;
     if (!myself.isMaster) {
       if (facts.offset > 0) this.state.announce();
       return facts.offset === 0;
     }
-    const { fullSyncs, replicas, upkeep } = this.replication;
-    fullSyncs.tend();
+    const { fullSyncs, replicas, replicationCron } = this.replication;
+    fullSyncs.startIfReady();
     const online = [...replicas.all()].filter(({ state }) => state === 'online').length;
-    if (online > this.pingedReplicas) upkeep.ping();
+    if (online > this.pingedReplicas) replicationCron.ping();
     this.pingedReplicas = online;
     return online < myself.replicas.size;
   }

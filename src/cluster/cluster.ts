@@ -114,7 +114,7 @@ export class Cluster implements ClusterApi, ServerPart {
 
   /** The end of a turn, before replies leave. */
   beforeSleep(): void {
-    if (this.firstSync?.goOn() === false) this.firstSync = undefined;
+    if (this.firstSync?.resume() === false) this.firstSync = undefined;
     if (this.hasNewOrders) this.store.saveIfStale();
     this.hasNewOrders = false;
     if (!this.hasNewRoutes) return;

@@ -1,5 +1,5 @@
 /** How a node is named to a client. */
-import type { Client } from '../server/api/client.js';
+import type { ClientApi } from '../server/api/client.js';
 import { ipOf } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
 import { NodeFlag } from './bus/packet.js';
@@ -9,7 +9,7 @@ import type { ClusterView } from './state/view.js';
 
 /** Where a client finds a node. One that has met no other doesn't know its own address, but the client does. */
 export function factsFor(
-  client: Client,
+  client: ClientApi,
   node: ClusterNode,
   view: ClusterView,
   { values }: Config,
@@ -43,6 +43,6 @@ export function isAddressLost(node: ClusterNode, view: ClusterView, { values }: 
 }
 
 /** The port of the kind that the client uses. */
-export function portFor(client: Client, node: NodeFacts): number {
+export function portFor(client: ClientApi, node: NodeFacts): number {
   return client.isTls ? node.tlsPort : node.port;
 }

@@ -89,8 +89,8 @@ export class Explainer {
       yield `Nobody has answered yet at ${node.ip}, bus port ${node.busPort}. Check that this port is open, too.`;
     } else if (node.is(NodeFlag.NoAddress)) {
       yield `Another node has the address of ${node.id}. Send CLUSTER MEET with its new address, or CLUSTER FORGET if it is gone.`;
-    } else if (node.is(NodeFlag.Failed)) yield `${name} has failed. ${this.cureFor(node)}`;
-    else if (node.is(NodeFlag.MaybeFailed)) {
+    } else if (node.is(NodeFlag.Fail)) yield `${name} has failed. ${this.cureFor(node)}`;
+    else if (node.is(NodeFlag.Pfail)) {
       yield `${name} does not answer this node. Other masters that say the same: ${this.state.failures.countReports(node)}. Check its process and its bus port ${node.busPort}.`;
     } else yield* this.ofWorking(node, name);
   }
@@ -98,9 +98,9 @@ export class Explainer {
   private cureFor(node: ClusterNode): string {
     if (!node.isVoter) return `It has no slots. Start it again, or send CLUSTER FORGET ${node.id}.`;
     const slots = named(slotsIn(node.slots));
-    const heir = [...node.replicas].find(({ isWorking }) => isWorking);
-    if (heir === undefined) return `No replica can take ${slots} over. Start it again.`;
-    return `Its replica ${this.name(heir)} has not taken ${slots} over yet: that node's log says why. CLUSTER FAILOVER FORCE there does it.`;
+    const successor = [...node.replicas].find(({ isWorking }) => isWorking);
+    if (successor === undefined) return `No replica can take ${slots} over. Start it again.`;
+    return `Its replica ${this.name(successor)} has not taken ${slots} over yet: that node's log says why. CLUSTER FAILOVER FORCE there does it.`;
   }
 
   private *ofWorking(node: ClusterNode, name: string): Generator<string> {

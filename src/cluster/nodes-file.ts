@@ -241,7 +241,7 @@ function addNode({ address, epoch, flags, id }: NodeRecord, view: ClusterView): 
   if (!isMyself && ip === '') node.flags |= NodeFlag.NoAddress;
   // A replica's is its master's.
   node.configEpoch = (flags & NodeFlag.Replica) === 0 ? epoch : 0;
-  node.failedMs = (flags & NodeFlag.Failed) === 0 ? 0 : nowMs;
+  node.failedMs = (flags & NodeFlag.Fail) === 0 ? 0 : nowMs;
   node.failedWithSlots = node.isMaster;
   view.add(node);
 }

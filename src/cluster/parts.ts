@@ -11,7 +11,7 @@ import type { Blocking } from '../server/blocking/blocking.js';
 import type { Clients } from '../server/clients/clients.js';
 import type { Turn } from '../server/clients/turn.js';
 import type { ServerClock } from '../server/clock.js';
-import type { CommandTableImpl } from '../server/command-table/command-table.js';
+import type { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
 import type { Cron } from '../server/cron.js';
 import type { Dial } from '../server/network/dial.js';
@@ -25,7 +25,7 @@ export interface ClusterParts {
   readonly call: Call;
   readonly clients: Clients;
   readonly clock: ServerClock;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly cron: Cron;
   readonly dial: Dial;

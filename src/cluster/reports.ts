@@ -1,6 +1,6 @@
 /** What a node tells clients of its cluster: CLUSTER INFO, NODES, SLOTS, SHARDS, LINKS. */
 import { ReplyError } from '../resp/reply-error.js';
-import type { Client } from '../server/api/client.js';
+import type { ClientApi } from '../server/api/client.js';
 import type {
   ClusterReports,
   ClusterSummary,
@@ -63,18 +63,18 @@ export class Reports implements ClusterReports {
 
   summary(): ClusterSummary {
     const { bus, view } = this;
-    let slotsFailed = 0;
-    let slotsMaybeFailed = 0;
+    let slotsFail = 0;
+    let slotsPfail = 0;
     for (const node of view.nodes.values()) {
-      if (node.is(NodeFlag.Failed)) slotsFailed += node.slotCount;
-      else if (node.is(NodeFlag.MaybeFailed)) slotsMaybeFailed += node.slotCount;
+      if (node.is(NodeFlag.Fail)) slotsFail += node.slotCount;
+      else if (node.is(NodeFlag.Pfail)) slotsPfail += node.slotCount;
     }
     return {
       isUp: view.isUp,
       slotsAssigned: view.slots.assigned,
-      slotsOk: view.slots.assigned - slotsFailed - slotsMaybeFailed,
-      slotsMaybeFailed,
-      slotsFailed,
+      slotsOk: view.slots.assigned - slotsFail - slotsPfail,
+      slotsPfail,
+      slotsFail,
       knownNodes: view.nodes.size,
       size: view.size,
       currentEpoch: view.currentEpoch,
@@ -85,17 +85,17 @@ export class Reports implements ClusterReports {
     };
   }
 
-  nodes(client: Client): string {
+  nodes(client: ClientApi): string {
     return Array.from(this.view.nodes.values(), (node) => `${this.line(node, client)}\n`).join('');
   }
 
-  replicas(id: string, client: Client): string[] {
+  replicas(id: string, client: ClientApi): string[] {
     const master = this.node(id);
     if (master.is(NodeFlag.Replica)) throw NO_MASTER;
     return replicasOf(master).map((node) => this.line(node, client));
   }
 
-  slots(client: Client): ServedRange[] {
+  slots(client: ClientApi): ServedRange[] {
     const masters = [...this.view.nodes.values()].filter(({ slotCount }) => slotCount > 0);
     const ranges = masters.flatMap((master) => {
       const replicas = replicasOf(master).filter((node) => this.healthOf(node) === 'online');
@@ -108,7 +108,7 @@ export class Reports implements ClusterReports {
     return ranges.sort((a, b) => a.from - b.from);
   }
 
-  shards(client: Client): Shard[] {
+  shards(client: ClientApi): Shard[] {
     const shards = new Map<string, ClusterNode[]>();
     for (const node of this.view.nodes.values()) {
       if (node.is(NodeFlag.Handshake)) continue;
@@ -134,7 +134,7 @@ export class Reports implements ClusterReports {
     return this.state.failures.countReports(this.node(id));
   }
 
-  private line(node: ClusterNode, client: Client): string {
+  private line(node: ClusterNode, client: ClientApi): string {
     const { config, view } = this;
     // A node that is alone names no address here, as in Redis.
     const facts = config.values['cluster-one-host']
@@ -149,7 +149,7 @@ export class Reports implements ClusterReports {
     return { id, endpoint: endpointOf(facts, this.config), ip: facts.ip, hostname: facts.hostname };
   }
 
-  private shardNode(node: ClusterNode, client: Client): ShardNode {
+  private shardNode(node: ClusterNode, client: ClientApi): ShardNode {
     const facts = factsFor(client, node, this.view, this.config);
     return {
       ...this.addressOf(node, facts),
@@ -166,7 +166,7 @@ export class Reports implements ClusterReports {
   }
 
   private healthOf(node: ClusterNode): ShardNode['health'] {
-    if (node.is(NodeFlag.Failed)) return 'fail';
+    if (node.is(NodeFlag.Fail)) return 'fail';
     return node.is(NodeFlag.Replica) && this.offsetOf(node) === 0 ? 'loading' : 'online';
   }
 }

@@ -1,6 +1,6 @@
 /** `SlotRoutes` as this node's state has it: worked out anew whenever that has changed. */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
-import type { Client } from '../server/api/client.js';
+import type { ClientApi } from '../server/api/client.js';
 import type { Clock } from '../server/api/clock.js';
 import { MAY_CHANGE } from '../server/api/command-table.js';
 import type { PausesApi } from '../server/api/pauses.js';
@@ -105,16 +105,16 @@ export class Routes implements SlotRoutes {
     return this.view.myself.isMaster && this.view.slots.importing.has(slot);
   }
 
-  ownerAddress(slot: number, client: Client): string | undefined {
+  ownerAddress(slot: number, client: ClientApi): string | undefined {
     const owner = this.view.slots.owners[slot]!;
     return isAddressLost(owner, this.view, this.config) ? undefined : this.addressOf(owner, client);
   }
 
-  targetAddress(slot: number, client: Client): string {
+  targetAddress(slot: number, client: ClientApi): string {
     return this.addressOf(this.view.slots.migrating.get(slot)!, client);
   }
 
-  private addressOf(node: ClusterNode, client: Client): string {
+  private addressOf(node: ClusterNode, client: ClientApi): string {
     const facts = factsFor(client, node, this.view, this.config);
     return `${endpointOf(facts, this.config) ?? ''}:${portFor(client, facts)}`;
   }

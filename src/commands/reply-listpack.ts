@@ -21,7 +21,7 @@ const HEADS = Int32Array.from({ length: STRING6_END - STRING6 }, (_, len) =>
 );
 const CRLF = 0x0a0d;
 /** Bytes that one of them takes at most, in the listpack or as a reply. */
-const SHORT_ROOM = 70;
+const SHORT_MAX_BYTES = 70;
 
 const SOURCE = scratch(new LastView());
 const TARGET = scratch(new LastView());
@@ -63,7 +63,7 @@ export function replyElements(
 
 /** Below this, a short string lies within the buffer's view; 0: it has none. */
 function lastPlace(last: LastView, buf: Uint8Array): number {
-  return last.finds(buf) ? buf.length - SHORT_ROOM : 0;
+  return last.finds(buf) ? buf.length - SHORT_MAX_BYTES : 0;
 }
 
 /** Writes a bulk string, and maybe some bytes behind it that mean nothing. @returns where it ends */

@@ -9,7 +9,7 @@
  *     arena     [ key length | value length | key | value ]
  *
  * A lookup costs one cache miss at each of the three. They depend on each other, but not on those
- * of another key: `warm` takes a batch of hashes and touches all buckets, then all entries, then all
+ * of another key: `prefetch` takes a batch of hashes and touches all buckets, then all entries, then all
  * blocks, so that the processor overlaps the misses of the whole batch. That, not the arithmetic, is
  * what makes a pipelined server fast.
  *
@@ -57,10 +57,10 @@ const REHASH_AHEAD = 64;
 const PAUSED_LOAD = 5;
 /** Draws for a random entry before another way is tried. */
 const RANDOM_TRIES = 100;
-/** Hashes that `warm` takes at a time. */
-export const WARM_MAX = 4096;
+/** Hashes that `prefetch` takes at a time. */
+export const PREFETCH_MAX = 4096;
 /** A collection of fewer members is in the processor's cache anyway. */
-export const WARM_SIZE = 1 << 14;
+export const PREFETCH_SIZE = 1 << 14;
 /** Members that are warmed ahead of a run of pops. */
 export const POPS_AHEAD = 32;
 
@@ -176,12 +176,12 @@ export class Dict {
 
   /**
    * Touches buckets, entries and blocks of these hashes (see above).
-   * @param count at most WARM_MAX
+   * @param count at most PREFETCH_MAX
    */
-  warm(hashes: Int32Array, count: number): void {
+  prefetch(hashes: Int32Array, count: number): void {
     const { entries } = this;
     const { bytes } = this.arena;
-    const scratch = WARM_SCRATCH;
+    const scratch = PREFETCH_SCRATCH;
     if (this.rehashAt >= 0) {
       for (let i = 0; i < count; i++) scratch[i] = this.chain(hashes[i]!);
     } else {
@@ -231,27 +231,27 @@ export class Dict {
   }
 
   /**
-   * As `warm`, for entries that are about to be removed.
-   * @param count at most WARM_MAX
+   * As `prefetch`, for entries that are about to be removed.
+   * @param count at most PREFETCH_MAX
    */
-  warmEntries(numbers: Int32Array, count: number): void {
-    for (let i = 0; i < count; i++) WARM_HASHES[i] = this.hashOf(numbers[i]!);
-    this.warm(WARM_HASHES, count);
+  prefetchEntries(numbers: Int32Array, count: number): void {
+    for (let i = 0; i < count; i++) PREFETCH_HASHES[i] = this.hashOf(numbers[i]!);
+    this.prefetch(PREFETCH_HASHES, count);
   }
 
   /**
    * Touches entries and their blocks, whose keys are about to be read.
-   * @param count at most WARM_MAX
+   * @param count at most PREFETCH_MAX
    */
-  warmKeys(numbers: Int32Array, count: number): void {
+  prefetchKeys(numbers: Int32Array, count: number): void {
     const { bytes } = this.arena;
-    for (let i = 0; i < count; i++) WARM_SCRATCH[i] = this.blockOf(numbers[i]!);
+    for (let i = 0; i < count; i++) PREFETCH_SCRATCH[i] = this.blockOf(numbers[i]!);
     let sum = 0;
     for (let i = 0; i < count; i++) {
-      const block = WARM_SCRATCH[i]!;
+      const block = PREFETCH_SCRATCH[i]!;
       sum ^= bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
     }
-    WARM_SCRATCH[SUM] = sum; // keeps the loads alive
+    PREFETCH_SCRATCH[SUM] = sum; // keeps the loads alive
   }
 
   /** Sets `buf`, `keyOff`, `keyLen`, `valOff`, `valLen` to the entry's. */
@@ -928,11 +928,11 @@ export class Dict {
 
 /** What `fetchAhead` fills, so that its loads are kept. */
 const AHEAD = new Int32Array(REHASH_AHEAD);
-/** What `warm` fills; its content means nothing between calls. */
-const WARM_SCRATCH = new Int32Array(3 * WARM_MAX + 1);
-const WARM_HASHES = new Int32Array(WARM_MAX);
-const AGAIN = WARM_MAX;
-const BLOCKS = 2 * WARM_MAX;
-const SUM = 3 * WARM_MAX;
+/** What `prefetch` fills; its content means nothing between calls. */
+const PREFETCH_SCRATCH = new Int32Array(3 * PREFETCH_MAX + 1);
+const PREFETCH_HASHES = new Int32Array(PREFETCH_MAX);
+const AGAIN = PREFETCH_MAX;
+const BLOCKS = 2 * PREFETCH_MAX;
+const SUM = 3 * PREFETCH_MAX;
 /** The second place of a block that is touched, in bytes from its begin. */
 const LINE_REACH = 39;

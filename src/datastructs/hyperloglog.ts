@@ -43,7 +43,7 @@ const VAL_MAX_VALUE = 32;
 /** How many runs are looked at for neighbours of one value after a change. */
 const MERGE_RUNS = 5;
 /** Bytes by which one change can lengthen a sparse string, generously. */
-const ROOM = 8;
+const MAX_GROWTH = 8;
 /** A scratch buffer longer than this is not kept. */
 const SCRATCH_MAX = 64 * 1024;
 
@@ -257,7 +257,7 @@ export class HyperLogLog {
       return;
     }
     if (this.scratch.length > SCRATCH_MAX) this.scratch = new Uint8Array(DENSE_BYTES);
-    if (this.scratch.length < len + ROOM) this.scratch = new Uint8Array(len + ROOM);
+    if (this.scratch.length < len + MAX_GROWTH) this.scratch = new Uint8Array(len + MAX_GROWTH);
     this.scratch.set(buf.subarray(off, off + len));
     this.buf = this.scratch;
     this.off = 0;
@@ -371,9 +371,9 @@ export class HyperLogLog {
     n = this.putRun(n, oldCode, run - at - 1);
     const growth = n - oldBytes;
     if (growth > 0 && this.len + growth > sparseMax) return false;
-    const room = this.withRoom();
-    if (growth !== 0) room.copyWithin(p + n, p + oldBytes, this.len);
-    for (let i = 0; i < n; i++) room[p + i] = sequence[i]!;
+    const buffer = this.growScratch();
+    if (growth !== 0) buffer.copyWithin(p + n, p + oldBytes, this.len);
+    for (let i = 0; i < n; i++) buffer[p + i] = sequence[i]!;
     this.len += growth;
     return true;
   }
@@ -415,9 +415,9 @@ export class HyperLogLog {
   }
 
   /** The scratch buffer, with room for one more change. */
-  private withRoom(): Uint8Array {
-    if (this.scratch.length < this.len + ROOM) {
-      const longer = new Uint8Array(2 * this.len + ROOM);
+  private growScratch(): Uint8Array {
+    if (this.scratch.length < this.len + MAX_GROWTH) {
+      const longer = new Uint8Array(2 * this.len + MAX_GROWTH);
       longer.set(this.scratch.subarray(0, this.len));
       this.scratch = longer;
       this.buf = longer;

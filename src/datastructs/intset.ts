@@ -15,7 +15,7 @@
 import type { ByteRange, ByteStore } from './byte-store.js';
 import { INT64_TEXT_BYTES, Int64Words } from './intset-value.js';
 import { moveBytes } from './move-bytes.js';
-import { readWord, writeWord } from './words.js';
+import { readUint32, writeUint32 } from './words.js';
 
 const HEADER_BYTES = 8;
 const COUNT = 4;
@@ -63,7 +63,7 @@ export class Intset {
   /** Number of members. */
   get count(): number {
     const { buf, off } = this.range;
-    return readWord(buf, off + COUNT);
+    return readUint32(buf, off + COUNT);
   }
 
   /** Bytes of a member. */
@@ -78,8 +78,8 @@ export class Intset {
     const at = off + HEADER_BYTES + index * width;
     const { found } = this;
     if (width === WIDTH16) found.low = ((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16;
-    else found.low = readWord(buf, at);
-    found.high = width === WIDTH64 ? readWord(buf, at + 4) : found.low >> 31;
+    else found.low = readUint32(buf, at);
+    found.high = width === WIDTH64 ? readUint32(buf, at + 4) : found.low >> 31;
     this.len = found.write(this.buf, 0);
   }
 
@@ -111,7 +111,7 @@ export class Intset {
     const at = HEADER_BYTES + index * width;
     moveBytes(range.buf, range.off + at + width, range.off + at, range.off + end);
     this.write(index, width, this.value.low, this.value.high);
-    writeWord(range.buf, range.off + COUNT, this.count + 1);
+    writeUint32(range.buf, range.off + COUNT, this.count + 1);
     return true;
   }
 
@@ -129,7 +129,7 @@ export class Intset {
     const width = buf[off]!;
     const at = off + HEADER_BYTES + index * width;
     moveBytes(buf, at, at + width, off + range.len);
-    writeWord(buf, off + COUNT, this.count - 1);
+    writeUint32(buf, off + COUNT, this.count - 1);
     store.resize(range.len - width);
   }
 
@@ -170,9 +170,9 @@ export class Intset {
     const at = off + HEADER_BYTES + index * width;
     // The loaded number fits the width, so up to 4 bytes the lower words can be compared.
     if (width === WIDTH16) return (((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16) - value.low;
-    if (width === WIDTH32) return readWord(buf, at) - value.low;
-    const high = readWord(buf, at + 4) - value.high;
-    return high !== 0 ? high : (readWord(buf, at) >>> 0) - (value.low >>> 0);
+    if (width === WIDTH32) return readUint32(buf, at) - value.low;
+    const high = readUint32(buf, at + 4) - value.high;
+    return high !== 0 ? high : (readUint32(buf, at) >>> 0) - (value.low >>> 0);
   }
 
   /** Makes all members wider and adds the loaded number, which needs it, at its end. */
@@ -186,12 +186,12 @@ export class Intset {
     for (let i = count - 1; i >= 0; i--) {
       const at = off + HEADER_BYTES + i * before;
       const low =
-        before === WIDTH16 ? ((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16 : readWord(buf, at);
+        before === WIDTH16 ? ((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16 : readUint32(buf, at);
       this.write(i + shift, width, low, low >> 31);
     }
     this.write(shift === 1 ? 0 : count, width, value.low, value.high);
-    writeWord(buf, off, width);
-    writeWord(buf, off + COUNT, count + 1);
+    writeUint32(buf, off, width);
+    writeUint32(buf, off + COUNT, count + 1);
   }
 
   private write(index: number, width: number, low: number, high: number): void {
@@ -202,6 +202,6 @@ export class Intset {
     if (width === WIDTH16) return;
     buf[at + 2] = low >>> 16;
     buf[at + 3] = low >>> 24;
-    if (width === WIDTH64) writeWord(buf, at + 4, high);
+    if (width === WIDTH64) writeUint32(buf, at + 4, high);
   }
 }

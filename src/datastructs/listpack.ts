@@ -26,7 +26,7 @@
 import { INT64_MAX_LENGTH, parseInt64, parseInteger, writeInteger } from '../text/int64.js';
 import type { ByteRange, ByteStore } from './byte-store.js';
 import { copyBytes, moveBytes, sameBytes } from './move-bytes.js';
-import { readWord, writeWord } from './words.js';
+import { readUint32, writeUint32 } from './words.js';
 
 /** Before the first element, whose position it therefore is. */
 export const LISTPACK_HEADER_BYTES = 6;
@@ -182,7 +182,7 @@ export class Listpack {
     } else if (b === STRING32) {
       this.buf = buf;
       this.off = at + 5;
-      this.len = readWord(buf, at + 1);
+      this.len = readUint32(buf, at + 1);
     } else if (b === INT64 && !Number.isSafeInteger(integerAt(buf, at))) {
       const text = this.integer64(p).toString();
       for (let i = 0; i < text.length; i++) this.digits[i] = text.charCodeAt(i);
@@ -217,8 +217,8 @@ export class Listpack {
     const { buf, off } = this.range;
     const at = off + p;
     if (buf[at] !== INT64) return BigInt(integerAt(buf, at));
-    const low = BigInt(readWord(buf, at + 1) >>> 0);
-    return (BigInt(readWord(buf, at + 5)) << 32n) | low;
+    const low = BigInt(readUint32(buf, at + 1) >>> 0);
+    return (BigInt(readUint32(buf, at + 5)) << 32n) | low;
   }
 
   /** Whether the element is these bytes. */
@@ -271,7 +271,7 @@ export class Listpack {
         }
       } else if (!wantsNumber) {
         const from = b === STRING32 ? 5 : 2;
-        const n = b === STRING32 ? readWord(buf, at + 1) : ((b & 15) << 8) | buf[at + 1]!;
+        const n = b === STRING32 ? readUint32(buf, at + 1) : ((b & 15) << 8) | buf[at + 1]!;
         if (n === len && sameBytes(buf, at + from, bytes, off, len)) return at - range.off;
       }
       at += elementBytes(buf, at);
@@ -320,11 +320,11 @@ export class Listpack {
    * anything else. The header is written once, at the end.
    * @param room bytes that they take at most, 10 for each besides its own
    */
-  beginAppend(room: number): void {
+  beginAppend(capacity: number): void {
     const { range, store } = this;
     this.appendAt = range.len - 1;
     this.appended = 0;
-    store.resize(range.len + room);
+    store.resize(range.len + capacity);
     this.buf = range.buf;
     this.appendAt += range.off;
   }
@@ -542,7 +542,7 @@ export class Listpack {
     }
     if (code === STRING32) {
       buf[at] = STRING32;
-      writeWord(buf, at + 1, low);
+      writeUint32(buf, at + 1, low);
       copyBytes(bytes, from, low, buf, at + 5);
     } else if (code === STRING12) {
       buf[at] = STRING12 | (low >>> 8);
@@ -567,7 +567,7 @@ export class Listpack {
     }
     buf[at] = code;
     for (let i = 1; i < this.body && i < 5; i++) buf[at + i] = low >>> ((i - 1) * 8);
-    if (code === INT64) writeWord(buf, at + 5, this.high);
+    if (code === INT64) writeUint32(buf, at + 5, this.high);
   }
 
   private countMore(more: number): void {
@@ -577,7 +577,7 @@ export class Listpack {
   }
 
   private writeLength(): void {
-    writeWord(this.range.buf, this.range.off, this.range.len);
+    writeUint32(this.range.buf, this.range.off, this.range.len);
   }
 
   private writeCount(n: number): void {
@@ -626,7 +626,9 @@ function isPaddedString(
 ): boolean {
   if (buf[at] === STRING12) return buf[at + 1] === len && sameBytes(buf, at + 2, bytes, off, len);
   return (
-    buf[at] === STRING32 && readWord(buf, at + 1) === len && sameBytes(buf, at + 5, bytes, off, len)
+    buf[at] === STRING32 &&
+    readUint32(buf, at + 1) === len &&
+    sameBytes(buf, at + 5, bytes, off, len)
   );
 }
 
@@ -640,14 +642,14 @@ export function elementBytes(buf: Uint8Array, at: number): number {
   if (b === INT24) return 5;
   if (b === INT32) return 6;
   if (b === INT64) return 10;
-  const body = b === STRING32 ? readWord(buf, at + 1) + 5 : (((b & 15) << 8) | buf[at + 1]!) + 2;
+  const body = b === STRING32 ? readUint32(buf, at + 1) + 5 : (((b & 15) << 8) | buf[at + 1]!) + 2;
   return body + backLength(body);
 }
 
 /** Writes the header of a listpack at buf[off .. off + len). */
 export function writeHeader(buf: Uint8Array, off: number, len: number, count: number): void {
   const told = Math.min(count, UNCOUNTED);
-  writeWord(buf, off, len);
+  writeUint32(buf, off, len);
   buf[off + 4] = told & 0xff;
   buf[off + 5] = told >>> 8;
 }
@@ -679,9 +681,9 @@ function integerAt(buf: Uint8Array, at: number): number {
   if (b === INT24) {
     return ((buf[at + 1]! | (buf[at + 2]! << 8) | (buf[at + 3]! << 16)) << 8) >> 8;
   }
-  const low = readWord(buf, at + 1);
+  const low = readUint32(buf, at + 1);
   if (b === INT32) return low;
-  return readWord(buf, at + 5) * 0x100000000 + (low >>> 0);
+  return readUint32(buf, at + 5) * 0x100000000 + (low >>> 0);
 }
 
 /**

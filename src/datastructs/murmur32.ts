@@ -1,5 +1,5 @@
 /** MurmurHash2 with 32 bits (Austin Appleby, public domain). */
-import { readWord } from './words.js';
+import { readUint32 } from './words.js';
 
 export const MURMUR_FACTOR = 0x5bd1e995;
 
@@ -8,7 +8,7 @@ export function murmur32(src: Uint8Array, off: number, len: number, seed: number
   const wordsEnd = off + (len & ~3);
   let hash = seed ^ len;
   for (let at = off; at < wordsEnd; at += 4) {
-    const word = Math.imul(readWord(src, at), MURMUR_FACTOR);
+    const word = Math.imul(readUint32(src, at), MURMUR_FACTOR);
     hash = Math.imul(hash, MURMUR_FACTOR) ^ Math.imul(word ^ (word >>> 24), MURMUR_FACTOR);
   }
   const rest = len & 3;

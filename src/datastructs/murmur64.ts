@@ -3,7 +3,7 @@
  *
  * 64-bit arithmetic in halves of 32 bits, held as signed integers; nothing is allocated.
  */
-import { readWord } from './words.js';
+import { readUint32 } from './words.js';
 
 /** Murmur's multiplier, 0xc6a4a7935bd1e995. */
 const M_HIGH = 0xc6a4a793 | 0;
@@ -25,8 +25,8 @@ export function murmur64(
   let low = Math.imul(len, M_LOW) ^ seedLow;
   for (let at = off; at < off + len; at += 8) {
     if (at < blocksEnd) {
-      const word = readWord(src, at);
-      const mixedHigh = productHigh(readWord(src, at + 4), word);
+      const word = readUint32(src, at);
+      const mixedHigh = productHigh(readUint32(src, at + 4), word);
       const mixedLow = Math.imul(word, M_LOW) ^ (mixedHigh >>> 15);
       high ^= productHigh(mixedHigh, mixedLow);
       low ^= Math.imul(mixedLow, M_LOW);

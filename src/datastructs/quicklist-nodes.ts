@@ -47,7 +47,7 @@ const FLAGS = 5;
 /** Where the bytes begin in the block. */
 const START = 6;
 /** Bytes of the block; of a compressed node: of its compressed form. */
-const ROOM = 7;
+const CAPACITY = 7;
 
 const PLAIN = 1;
 const COMPRESSED = 2;
@@ -87,7 +87,7 @@ export class QuicklistNodes {
   constructor(
     private arena: Arena,
     /** Up to where an end node's block is made longer than needed, in bytes. */
-    private readonly roomyBytes: number,
+    private readonly headroomMaxBytes: number,
   ) {
     this.blockSum = 0;
     this.freedBytes = 0;
@@ -104,7 +104,10 @@ export class QuicklistNodes {
   }
 
   copy(arena: Arena): QuicklistNodes {
-    const copy = new QuicklistNodes(this.ownsArena ? arena.sibling() : arena, this.roomyBytes);
+    const copy = new QuicklistNodes(
+      this.ownsArena ? arena.sibling() : arena,
+      this.headroomMaxBytes,
+    );
     copy.ownsArena = this.ownsArena;
     copy.table = this.table.slice();
     copy.top = this.top;
@@ -133,7 +136,7 @@ export class QuicklistNodes {
       const block = this.table[at + BLOCK]!;
       if (block !== NO_BLOCK && this.arena.isLeaving(block)) {
         this.adoptBlock(n, this.arena);
-        this.arena.free(block, this.table[at + ROOM]!);
+        this.arena.free(block, this.table[at + CAPACITY]!);
       }
       if (n % count === 0) yield;
     }
@@ -145,7 +148,7 @@ export class QuicklistNodes {
     if (this.ownsArena) return [...arena.takeMemory(), table];
     for (let n = this.head; n !== 0; n = this.next(n)) {
       const at = n << NODE_SHIFT;
-      arena.free(table[at + BLOCK]!, table[at + ROOM]!);
+      arena.free(table[at + BLOCK]!, table[at + CAPACITY]!);
     }
     return [];
   }
@@ -194,7 +197,7 @@ export class QuicklistNodes {
   /** Decompresses a node to `to`, leaving it as it is. */
   unpackTo(n: number, to: Uint8Array): void {
     this.locate(n);
-    unpack(this.buf, this.off, this.table[(n << NODE_SHIFT) + ROOM]!, to, 0);
+    unpack(this.buf, this.off, this.table[(n << NODE_SHIFT) + CAPACITY]!, to, 0);
   }
 
   // ---- making and linking; a node must be linked before anything else is allocated
@@ -204,9 +207,9 @@ export class QuicklistNodes {
    * @param end at which more will follow
    */
   createGrowing(bytes: number, end: ListEnd): number {
-    const room = blockBytes(this.roomy(bytes));
-    const n = this.createOf(bytes, room, 0);
-    if (end === ListEnd.Head) this.table[(n << NODE_SHIFT) + START] = room - bytes;
+    const capacity = blockBytes(this.withHeadroom(bytes));
+    const n = this.createOf(bytes, capacity, 0);
+    if (end === ListEnd.Head) this.table[(n << NODE_SHIFT) + START] = capacity - bytes;
     return n;
   }
 
@@ -245,7 +248,7 @@ export class QuicklistNodes {
     if (next !== 0) table[(next << NODE_SHIFT) + PREV] = prev;
     else this.tail = prev;
     this.length--;
-    this.freeBlock(table[at + BLOCK]!, table[at + ROOM]!);
+    this.freeBlock(table[at + BLOCK]!, table[at + CAPACITY]!);
     table[at + BLOCK] = NO_BLOCK;
     table[at + NEXT] = this.freed;
     this.freed = n;
@@ -275,7 +278,7 @@ export class QuicklistNodes {
     const at = n << NODE_SHIFT;
     const { table } = this;
     const by = len - table[at + BYTES]!;
-    if (table[at + START]! + len > table[at + ROOM]!) this.makeRoom(n, by, ListEnd.Tail);
+    if (table[at + START]! + len > table[at + CAPACITY]!) this.makeRoom(n, by, ListEnd.Tail);
     table[at + BYTES] = len;
     if (by < 0 && n !== this.head && n !== this.tail) this.fit(n);
   }
@@ -286,7 +289,7 @@ export class QuicklistNodes {
     const at = n << NODE_SHIFT;
     if ((table[at + FLAGS]! & COMPRESSED) !== 0) return;
     const bytes = table[at + BYTES]!;
-    if (!sameClass(bytes, table[at + ROOM]!)) this.relocate(n, blockBytes(bytes), 0);
+    if (!sameClass(bytes, table[at + CAPACITY]!)) this.relocate(n, blockBytes(bytes), 0);
   }
 
   // ---- compression
@@ -305,29 +308,29 @@ export class QuicklistNodes {
     const target = this.allocBlock(size);
     // Only now: the allocation may have moved it.
     const block = table[at + BLOCK]!;
-    const room = table[at + ROOM]!;
+    const capacity = table[at + CAPACITY]!;
     table[at + BLOCK] = target;
-    table[at + ROOM] = size;
+    table[at + CAPACITY] = size;
     table[at + START] = 0;
     table[at + FLAGS] = table[at + FLAGS]! | COMPRESSED;
     this.locate(n);
     copyBytes(packed, 0, size, this.buf, this.off);
-    this.freeBlock(block, room);
+    this.freeBlock(block, capacity);
   }
 
   decompress(n: number): void {
     const { table } = this;
     const at = n << NODE_SHIFT;
     if ((table[at + FLAGS]! & COMPRESSED) === 0) return;
-    const size = table[at + ROOM]!;
-    const room = blockBytes(table[at + BYTES]!);
-    const target = this.allocBlock(room);
+    const size = table[at + CAPACITY]!;
+    const capacity = blockBytes(table[at + BYTES]!);
+    const target = this.allocBlock(capacity);
     // Only now: the allocation may have moved it.
     this.locate(n);
     const { buf, off } = this;
     const source = table[at + BLOCK]!;
     table[at + BLOCK] = target;
-    table[at + ROOM] = room;
+    table[at + CAPACITY] = capacity;
     table[at + FLAGS] = table[at + FLAGS]! & ~COMPRESSED;
     this.locate(n);
     unpack(buf, off, size, this.buf, this.off);
@@ -345,8 +348,8 @@ export class QuicklistNodes {
     this.length++;
   }
 
-  private createOf(bytes: number, room: number, flags: number): number {
-    const block = this.allocBlock(room);
+  private createOf(bytes: number, capacity: number, flags: number): number {
+    const block = this.allocBlock(capacity);
     let n = this.freed;
     if (n !== 0) this.freed = this.next(n);
     else {
@@ -362,7 +365,7 @@ export class QuicklistNodes {
     table[at + COUNT] = 0;
     table[at + FLAGS] = flags;
     table[at + START] = 0;
-    table[at + ROOM] = room;
+    table[at + CAPACITY] = capacity;
     return n;
   }
 
@@ -375,8 +378,8 @@ export class QuicklistNodes {
   }
 
   /** What to ask for when so many bytes are needed and more will follow. */
-  private roomy(bytes: number): number {
-    return bytes < this.roomyBytes ? Math.min(bytes * 2, this.roomyBytes) : bytes;
+  private withHeadroom(bytes: number): number {
+    return bytes < this.headroomMaxBytes ? Math.min(bytes * 2, this.headroomMaxBytes) : bytes;
   }
 
   /**
@@ -387,11 +390,11 @@ export class QuicklistNodes {
     const { table } = this;
     const at = n << NODE_SHIFT;
     const bytes = table[at + BYTES]!;
-    const room = table[at + ROOM]!;
+    const capacity = table[at + CAPACITY]!;
     const isEnd = n === this.head || n === this.tail;
-    const wanted = blockBytes(isEnd ? this.roomy(bytes + by) : bytes + by);
-    const spare = room - bytes - by;
-    if (spare >= 0 && (wanted <= room || spare > bytes >>> 2)) this.slide(n, spare, by, end);
+    const wanted = blockBytes(isEnd ? this.withHeadroom(bytes + by) : bytes + by);
+    const spare = capacity - bytes - by;
+    if (spare >= 0 && (wanted <= capacity || spare > bytes >>> 2)) this.slide(n, spare, by, end);
     else this.relocate(n, wanted, end === ListEnd.Head ? wanted - bytes : 0);
   }
 
@@ -408,20 +411,20 @@ export class QuicklistNodes {
   }
 
   /** Gives a node another block, its bytes beginning at `start` there. */
-  private relocate(n: number, room: number, start: number): void {
-    const target = this.allocBlock(room);
+  private relocate(n: number, capacity: number, start: number): void {
+    const target = this.allocBlock(capacity);
     const { table } = this;
     const at = n << NODE_SHIFT;
     this.locate(n);
     const { buf, off } = this;
     const block = table[at + BLOCK]!;
-    const oldRoom = table[at + ROOM]!;
+    const oldCapacity = table[at + CAPACITY]!;
     table[at + BLOCK] = target;
-    table[at + ROOM] = room;
+    table[at + CAPACITY] = capacity;
     table[at + START] = start;
     this.locate(n);
     copyBytes(buf, off, table[at + BYTES]!, this.buf, this.off);
-    this.freeBlock(block, oldRoom);
+    this.freeBlock(block, oldCapacity);
   }
 
   private allocBlock(size: number): number {
@@ -457,7 +460,7 @@ export class QuicklistNodes {
     for (let n = this.head; n !== 0; n = this.next(n)) {
       const block = table[(n << NODE_SHIFT) + BLOCK]!;
       this.adoptBlock(n, from);
-      from.free(block, table[(n << NODE_SHIFT) + ROOM]!);
+      from.free(block, table[(n << NODE_SHIFT) + CAPACITY]!);
     }
   }
 
@@ -466,14 +469,14 @@ export class QuicklistNodes {
     const { table, arena } = this;
     const at = n << NODE_SHIFT;
     const block = table[at + BLOCK]!;
-    const room = table[at + ROOM]!;
-    const target = arena.alloc(room);
+    const capacity = table[at + CAPACITY]!;
+    const target = arena.alloc(capacity);
     const source = from.bytes[block >>> SEGMENT_SHIFT]!;
     const off = (block & SEGMENT_MASK) << 3;
     copyBytes(
       source,
       off,
-      room,
+      capacity,
       arena.bytes[target >>> SEGMENT_SHIFT]!,
       (target & SEGMENT_MASK) << 3,
     );

@@ -165,7 +165,7 @@ export class Quicklist {
     copyBytes(bytes, off, len, nodes.buf, nodes.off);
     nodes.setCount(n, count);
     this.count += count;
-    this.settleEnds(before);
+    this.recompressEnds(before);
   }
 
   /** Adds an element at the tail as a node of its own, whatever its length. */
@@ -405,12 +405,12 @@ export class Quicklist {
     const { nodes } = this;
     if (side === ListEnd.Head) nodes.linkBefore(n, other);
     else nodes.linkAfter(n, other);
-    this.settleEnds(other);
+    this.recompressEnds(other);
     if (n !== nodes.head && n !== nodes.tail) this.recompress(n);
   }
 
   /** After a node was linked beside `n`, which may have been an end till then. */
-  private settleEnds(n: number): void {
+  private recompressEnds(n: number): void {
     const { nodes } = this;
     if (n !== 0 && n !== nodes.head && n !== nodes.tail) nodes.fit(n);
     this.recompress(n);

@@ -30,7 +30,7 @@ const FIRST_SLOT = PAGE_UNITS - RUN_MEMBERS;
 /** Added to a slot, the word of its entry: the last entry ends where the first score begins. */
 const ENTRY = 2 * FIRST_SLOT - PAGE_UNITS;
 const LINE_WORDS = 16;
-/** Takes what `warm` loads, so that the loads are kept. */
+/** Takes what `prefetch` loads, so that the loads are kept. */
 const LOADED = new Int32Array(1);
 
 export class Runs {
@@ -92,7 +92,7 @@ export class Runs {
   }
 
   /** Loads all cache lines of these runs, side by side. */
-  warm(runs: Int32Array, count: number): void {
+  prefetch(runs: Int32Array, count: number): void {
     let sum = 0;
     for (let i = 0; i < count; i++) {
       const words = this.words[runs[i]! >>> SEGMENT_SHIFT]!;

@@ -16,7 +16,7 @@
  * Tower 0 is the head, of the first run, and higher than all. As `forward`, 0 is the end, whose fence is
  * infinity. Freed towers are chained by height and used again.
  */
-import { WARM_MAX, WARM_SIZE } from './dict.js';
+import { PREFETCH_MAX, PREFETCH_SIZE } from './dict.js';
 import { PAGE_UNITS, type Pages, pageOf, SEGMENT_MASK, SEGMENT_SHIFT } from './skiplist-pages.js';
 import { FIRST_RUN, type Runs } from './skiplist-runs.js';
 
@@ -44,10 +44,10 @@ export const Tie = { Stop: 0, Pass: 1, ByMember: 2 } as const;
 const ABOVE = new Int32Array(MAX_HEIGHT + 1);
 const PASSED = new Int32Array(MAX_HEIGHT + 1);
 
-/** The searches of `warm` that go on: number, link and level. */
-const WALK_SEARCH = new Int32Array(WARM_MAX);
-const WALK_LINK = new Int32Array(WARM_MAX + 1);
-const WALK_LEVEL = new Int32Array(WARM_MAX);
+/** The searches of `prefetch` that go on: number, link and level. */
+const WALK_SEARCH = new Int32Array(PREFETCH_MAX);
+const WALK_LINK = new Int32Array(PREFETCH_MAX + 1);
+const WALK_LEVEL = new Int32Array(PREFETCH_MAX);
 
 function linkOf(tower: number, level: number): number {
   return tower + 1 + LINK_UNITS * level;
@@ -162,9 +162,9 @@ export class Towers {
 
   /**
    * Searches for many scores at once, a tower of each in turns, so that their cache misses overlap.
-   * @param count at most WARM_MAX @param found gets the runs; where a score equals a fence, one that is near
+   * @param count at most PREFETCH_MAX @param found gets the runs; where a score equals a fence, one that is near
    */
-  warm(scores: Float64Array, count: number, found: Int32Array): void {
+  prefetch(scores: Float64Array, count: number, found: Int32Array): void {
     const { pages } = this;
     for (let i = 0; i < count; i++) {
       WALK_SEARCH[i] = i;
@@ -175,7 +175,7 @@ export class Towers {
       // The loads of a round don't depend on each other …
       let sum = 0;
       for (let i = 0; i < left; i++) sum ^= pages.word(WALK_LINK[i]!, FORWARD);
-      WALK_LINK[WARM_MAX] = sum; // keeps them alive
+      WALK_LINK[PREFETCH_MAX] = sum; // keeps them alive
       // … and here is nothing to be waited for.
       let kept = 0;
       for (let i = 0; i < left; i++) {
@@ -204,7 +204,7 @@ export class Towers {
   }
 
   /** Touches the towers that `count` will change for these runs, whose numbers it overwrites. */
-  warmAbove(runs: Int32Array, count: number): void {
+  prefetchAbove(runs: Int32Array, count: number): void {
     for (let i = 0; i < count; i++) runs[i] = this.runs.tower(runs[i]!);
     for (let level = 0; level < COLD_LEVELS; level++) {
       for (let i = 0; i < count; i++) runs[i] = this.pages.word(runs[i]!, UP);
@@ -348,7 +348,7 @@ export class Towers {
     }
     const units = linkOf(0, height);
     if (this.spare + units > this.spareEnd) {
-      const count = size < WARM_SIZE ? 1 : PAGES_IN_A_ROW;
+      const count = size < PREFETCH_SIZE ? 1 : PAGES_IN_A_ROW;
       this.spare = this.pages.cut(count);
       this.spareEnd = this.spare + count * PAGE_UNITS;
     }

@@ -23,7 +23,7 @@
  *
  * Hot: search, insert and remove allocate nothing; guarded by `npm run bench` (zadd, zpopmin).
  */
-import { type Dict, WARM_MAX } from './dict.js';
+import { type Dict, PREFETCH_MAX } from './dict.js';
 import { Pages, pageOf } from './skiplist-pages.js';
 import { FIRST_RUN, RUN_MEMBERS, Runs } from './skiplist-runs.js';
 import { Tie, Towers } from './skiplist-towers.js';
@@ -37,12 +37,12 @@ const MEMBERS_PER_PAGE = 36;
 const FIRST_PAGES = 2;
 
 const NO_BYTES = new Uint8Array(0);
-/** What `warm` searches for, and what it finds. */
-const WARM_SCORES = new Float64Array(WARM_MAX);
-const WARM_RUNS = new Int32Array(WARM_MAX);
-const WARM_ENTRIES = new Int32Array(WARM_MAX);
-/** Counts the calls of `warm`: by that a list knows whether those arrays are still its own. */
-let warmings = 0;
+/** What `prefetch` searches for, and what it finds. */
+const PREFETCH_SCORES = new Float64Array(PREFETCH_MAX);
+const PREFETCH_RUNS = new Int32Array(PREFETCH_MAX);
+const PREFETCH_ENTRIES = new Int32Array(PREFETCH_MAX);
+/** Counts the calls of `prefetch`: by that a list knows whether those arrays are still its own. */
+let prefetches = 0;
 /** Requests in a row that may have needed no search. */
 const SKIPPED_MAX = 4;
 
@@ -55,8 +55,8 @@ export class SkipList {
   private readonly pages: Pages;
   private readonly runs: Runs;
   private readonly towers: Towers;
-  /** Its last `warm`, and the searches of that which no insert has used yet. */
-  private warming = 0;
+  /** Its last `prefetch`, and the searches of that which no insert has used yet. */
+  private prefetching = 0;
   private foundFrom = 0;
   private foundEnd = 0;
 
@@ -225,46 +225,46 @@ export class SkipList {
    * Touches what changes of many members will touch, so that the cache misses overlap (see Dict.warm).
    * @param entries 0: a member that is not there
    * @param scores the score that each is going to have; NaN: not known
-   * @param count at most WARM_MAX
+   * @param count at most PREFETCH_MAX
    */
-  warm(entries: Int32Array, scores: Float64Array, count: number): void {
+  prefetch(entries: Int32Array, scores: Float64Array, count: number): void {
     const { dict, runs, towers } = this;
     let n = 0;
     for (let i = 0; i < count; i++) {
-      if (entries[i] !== 0) WARM_RUNS[n++] = pageOf(dict.meta(entries[i]!));
+      if (entries[i] !== 0) PREFETCH_RUNS[n++] = pageOf(dict.meta(entries[i]!));
     }
-    runs.warm(WARM_RUNS, n);
-    towers.warmAbove(WARM_RUNS, n);
+    runs.prefetch(PREFETCH_RUNS, n);
+    towers.prefetchAbove(PREFETCH_RUNS, n);
 
     n = 0;
-    for (let i = 0; i < count; i++) if (!Number.isNaN(scores[i])) WARM_SCORES[n++] = scores[i]!;
-    towers.warm(WARM_SCORES, n, WARM_RUNS);
-    runs.warm(WARM_RUNS, n);
-    this.warming = ++warmings;
+    for (let i = 0; i < count; i++) if (!Number.isNaN(scores[i])) PREFETCH_SCORES[n++] = scores[i]!;
+    towers.prefetch(PREFETCH_SCORES, n, PREFETCH_RUNS);
+    runs.prefetch(PREFETCH_RUNS, n);
+    this.prefetching = ++prefetches;
     this.foundFrom = 0;
     this.foundEnd = n;
 
     // Members of the same score will be compared.
     let ties = 0;
     for (let i = 0; i < n; i++) {
-      const position = runs.passScores(WARM_RUNS[i]!, WARM_SCORES[i]!, false);
-      if (position < runs.end(WARM_RUNS[i]!) && this.score(position) === WARM_SCORES[i]) {
-        WARM_ENTRIES[ties++] = runs.entry(position);
+      const position = runs.passScores(PREFETCH_RUNS[i]!, PREFETCH_SCORES[i]!, false);
+      if (position < runs.end(PREFETCH_RUNS[i]!) && this.score(position) === PREFETCH_SCORES[i]) {
+        PREFETCH_ENTRIES[ties++] = runs.entry(position);
       }
     }
-    dict.warmKeys(WARM_ENTRIES, ties);
+    dict.prefetchKeys(PREFETCH_ENTRIES, ties);
   }
 
-  /** The run of a score, if that is known without a search: the last, or what `warm` has found. Else 0. */
+  /** The run of a score, if that is known without a search: the last, or what `prefetch` has found. Else 0. */
   private knownRun(score: number): number {
     const { runs } = this;
     if (this.size > 0 && score > this.score(runs.end(runs.last) - 1)) return runs.last;
-    if (this.warming !== warmings) return 0;
+    if (this.prefetching !== prefetches) return 0;
     const end = Math.min(this.foundEnd, this.foundFrom + SKIPPED_MAX);
     for (let i = this.foundFrom; i < end; i++) {
-      if (WARM_SCORES[i] !== score) continue;
+      if (PREFETCH_SCORES[i] !== score) continue;
       this.foundFrom = i + 1;
-      return runs.encloses(WARM_RUNS[i]!, score) ? WARM_RUNS[i]! : 0;
+      return runs.encloses(PREFETCH_RUNS[i]!, score) ? PREFETCH_RUNS[i]! : 0;
     }
     return 0;
   }
@@ -308,7 +308,7 @@ export class SkipList {
     this.towers.removeBehind(run);
     this.runs.join(run);
     this.first = this.runs.first;
-    // The run that is gone may be among those that `warm` has found.
+    // The run that is gone may be among those that `prefetch` has found.
     this.foundEnd = 0;
   }
 }

@@ -45,8 +45,8 @@ export function lengthened(
 ): Int32Array<ArrayBuffer> {
   const buffer = first.buffer as ArrayBuffer;
   if (words * 4 <= buffer.byteLength) return new Int32Array(buffer, 0, words);
-  const room = words * 4 > COPIED_MAX_BYTES ? fullWords : words;
-  const longer = new Int32Array(new ArrayBuffer(room * 4), 0, words);
+  const capacity = words * 4 > COPIED_MAX_BYTES ? fullWords : words;
+  const longer = new Int32Array(new ArrayBuffer(capacity * 4), 0, words);
   longer.set(first);
   return longer;
 }

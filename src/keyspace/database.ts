@@ -23,7 +23,7 @@ import { MemoryMeter } from '../datastructs/memory-meter.js';
 import { copyBytes } from '../datastructs/move-bytes.js';
 import { type BigArray, RELEASE_MIN, release } from '../datastructs/release.js';
 import type { SipHasher } from '../datastructs/siphash.js';
-import { readWord, writeWord } from '../datastructs/words.js';
+import { readUint32, writeUint32 } from '../datastructs/words.js';
 import { isInt64 } from '../text/int64.js';
 import type { Cut } from './cut.js';
 import { EncodingLimits } from './encoding-limits.js';
@@ -174,7 +174,7 @@ export class Database {
     dict.locate(e);
     const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
     if ((meta & KIND_MASK) === Kind.StringLarge) {
-      const large = this.objects.get(readWord(dict.buf, dict.valOff + skip)) as LargeString;
+      const large = this.objects.get(readUint32(dict.buf, dict.valOff + skip)) as LargeString;
       this.buf = large.buf;
       this.off = 0;
       this.len = large.length;
@@ -258,7 +258,7 @@ export class Database {
     if ((meta & KIND_MASK) === Kind.StringLarge) {
       dict.locate(e);
       this.growLarge(
-        this.objects.get(readWord(dict.buf, dict.valOff + skip)) as LargeString,
+        this.objects.get(readUint32(dict.buf, dict.valOff + skip)) as LargeString,
         length,
       );
       this.open(e);
@@ -268,11 +268,11 @@ export class Database {
     const before = this.len;
     if (length > INLINE_MAX) {
       // Room to grow only for a string that has grown before.
-      const room = before > 0 ? withRoom(length) : length;
-      const large = new LargeString(Buffer.alloc(room), length);
+      const capacity = before > 0 ? grownCapacity(length) : length;
+      const large = new LargeString(Buffer.alloc(capacity), length);
       large.buf.set(this.buf.subarray(this.off, this.off + before));
       dict.resizeValue(e, skip + REFERENCE_BYTES);
-      writeWord(dict.buf, dict.valOff + skip, this.addObject(large));
+      writeUint32(dict.buf, dict.valOff + skip, this.addObject(large));
       dict.setMeta(e, (meta & ~KIND_MASK) | Kind.StringLarge);
     } else {
       dict.resizeValue(e, skip + length);
@@ -329,7 +329,7 @@ export class Database {
     const meta = this.freshMeta(kind) | VOLATILE;
     const e = dict.insert(key, keyOff, keyLen, hash, SLOT_BYTES + len, meta);
     copyBytes(value, off, len, dict.buf, dict.valOff + SLOT_BYTES);
-    writeWord(dict.buf, dict.valOff, this.expires.add(e, atMs));
+    writeUint32(dict.buf, dict.valOff, this.expires.add(e, atMs));
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
   }
@@ -372,14 +372,14 @@ export class Database {
     const skip = (meta & VOLATILE) !== 0 ? SLOT_BYTES : 0;
     const id = this.addObject(object);
     dict.resizeValue(e, skip + REFERENCE_BYTES);
-    writeWord(dict.buf, dict.valOff + skip, id);
+    writeUint32(dict.buf, dict.valOff + skip, id);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
     if (kind === Kind.Module) this.tellStored(e);
     if (this.waiters !== undefined) this.tellReplaced(e);
   }
 
   /** Takes note of an object's size. To be called after every change of an object. */
-  settle(object: OwnedObject): void {
+  updateMemory(object: OwnedObject): void {
     const bytes = object.memoryBytes;
     const grown = bytes - object.accountedBytes;
     if (grown === 0) return;
@@ -400,7 +400,7 @@ export class Database {
     const h = hash !== 0 ? hash : this.hasher.hash(key, keyOff, keyLen);
     const id = this.addObject(object);
     const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind));
-    writeWord(dict.buf, dict.valOff, id);
+    writeUint32(dict.buf, dict.valOff, id);
     if (kind === Kind.Module) this.tellStored(e);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
@@ -432,7 +432,7 @@ export class Database {
     const len = dict.valLen;
     dict.resizeValue(e, len + SLOT_BYTES);
     dict.buf.copyWithin(dict.valOff + SLOT_BYTES, dict.valOff, dict.valOff + len);
-    writeWord(dict.buf, dict.valOff, this.expires.add(e, atMs));
+    writeUint32(dict.buf, dict.valOff, this.expires.add(e, atMs));
     dict.setMeta(e, dict.meta(e) | VOLATILE);
   }
 
@@ -492,7 +492,8 @@ export class Database {
         target,
         key.subarray(keyOff, keyOff + keyLen),
       );
-    const fieldsDue = kind >= Kind.HashListpackEx ? this.fieldExpiry(e) : Number.POSITIVE_INFINITY;
+    const fieldExpiryMs =
+      kind >= Kind.HashListpackEx ? this.fieldExpiry(e) : Number.POSITIVE_INFINITY;
     if (kind >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     let added: number;
     if (isObject(kind)) {
@@ -503,7 +504,7 @@ export class Database {
       this.open(e);
       added = target.addRaw(key, keyOff, keyLen, 0, kind, this.buf, this.off, this.len);
     }
-    if (fieldsDue !== Number.POSITIVE_INFINITY) target.setFieldExpiry(added, fieldsDue);
+    if (fieldExpiryMs !== Number.POSITIVE_INFINITY) target.setFieldExpiry(added, fieldExpiryMs);
     if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
     this.remove(e);
     return added;
@@ -525,9 +526,9 @@ export class Database {
       added = target.addRaw(key, keyOff, keyLen, 0, kind, this.buf, this.off, this.len);
     }
     if (kind >= Kind.HashListpackEx) {
-      const fieldsDue = this.fieldExpiry(e);
+      const fieldExpiryMs = this.fieldExpiry(e);
       target.setFieldSlot(added, NO_SLOT);
-      target.setFieldExpiry(added, fieldsDue);
+      target.setFieldExpiry(added, fieldExpiryMs);
     }
     if (this.isVolatile(e)) target.setExpiry(added, this.expiryExact(e));
     return added;
@@ -586,21 +587,21 @@ export class Database {
    * Throws all keys away, and is no database of the keyspace any more: it stays empty, and counts nowhere.
    * @param heir gives their memory back
    */
-  retire(heir: Database): void {
+  retire(successor: Database): void {
     this.clear();
     this.countContent(undefined);
-    heir.discarded.push(...this.discarded.splice(0));
-    heir.flushed.push(...this.flushed.splice(0));
+    successor.discarded.push(...this.discarded.splice(0));
+    successor.flushed.push(...this.flushed.splice(0));
   }
 
-  /** Throws all keys away, for `heir` to give their memory back. The database can't be used then. */
-  discardContent(heir: Database): void {
+  /** Throws all keys away, for `successor` to give their memory back. The database can't be used then. */
+  discardContent(successor: Database): void {
     this.countContent(undefined);
-    heir.discard(this.arena.takeMemory());
-    heir.discard(this.dict.takeMemory());
-    heir.discard(this.expires.clear());
-    heir.discard(this.fieldExpires.clear());
-    if (this.objects.top > 0) heir.flushed.push(this.objects);
+    successor.discard(this.arena.takeMemory());
+    successor.discard(this.dict.takeMemory());
+    successor.discard(this.expires.clear());
+    successor.discard(this.fieldExpires.clear());
+    if (this.objects.top > 0) successor.flushed.push(this.objects);
   }
 
   /** Leaves all keys to the snapshot, in a database of their own, and is empty. */
@@ -644,21 +645,21 @@ export class Database {
   /** Has the snapshot under way take what it needs of an entry that is about to lose its value. */
   private beforeLoss(cut: Cut<Database>, e: number): void {
     const kind = this.kind(e);
-    const heir = isObject(kind) ? cut.beforeLoss(e) : undefined;
-    if (heir === undefined) {
+    const successor = isObject(kind) ? cut.beforeLoss(e) : undefined;
+    if (successor === undefined) {
       cut.beforeChange(e);
       return;
     }
     const key = this.keyName(e);
     const hasFields = kind >= Kind.HashListpackEx;
-    const fieldsDue = hasFields ? this.fieldExpiry(e) : Number.POSITIVE_INFINITY;
+    const fieldExpiryMs = hasFields ? this.fieldExpiry(e) : Number.POSITIVE_INFINITY;
     if (hasFields) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     const object = this.takeObject(e);
-    object.moveTo(heir.arena);
-    const left = heir.addObjectKey(key, 0, key.length, 0, kind, object);
-    heir.setClock(left, this.clockOf(e));
-    if (hasFields) heir.setFieldExpiry(left, fieldsDue);
-    if (this.isVolatile(e)) heir.setExpiry(left, this.expiryExact(e));
+    object.moveTo(successor.arena);
+    const left = successor.addObjectKey(key, 0, key.length, 0, kind, object);
+    successor.setClock(left, this.clockOf(e));
+    if (hasFields) successor.setFieldExpiry(left, fieldExpiryMs);
+    if (this.isVolatile(e)) successor.setExpiry(left, this.expiryExact(e));
   }
 
   // ---- defragmentation: see defragmenter.ts
@@ -751,7 +752,7 @@ export class Database {
 
   private slot(e: number): number {
     this.dict.locate(e);
-    return readWord(this.dict.buf, this.dict.valOff);
+    return readUint32(this.dict.buf, this.dict.valOff);
   }
 
   /** Frees the slot and takes its number out of the value. */
@@ -770,13 +771,13 @@ export class Database {
     const moved = this.expires.remove(slot);
     if (moved === 0) return;
     this.dict.locate(moved);
-    writeWord(this.dict.buf, this.dict.valOff, slot);
+    writeUint32(this.dict.buf, this.dict.valOff, slot);
   }
 
   private fieldSlot(e: number): number {
     if (this.kind(e) === Kind.HashDictEx) return (this.objectOf(e) as FieldOwner).expirySlot;
     this.open(e);
-    return readWord(this.buf, this.off);
+    return readUint32(this.buf, this.off);
   }
 
   private setFieldSlot(e: number, slot: number): void {
@@ -785,13 +786,13 @@ export class Database {
       return;
     }
     this.open(e);
-    writeWord(this.buf, this.off, slot);
+    writeUint32(this.buf, this.off, slot);
   }
 
   private objectId(e: number): number {
     const { dict } = this;
     dict.locate(e);
-    return readWord(dict.buf, dict.valOff + (this.isVolatile(e) ? SLOT_BYTES : 0));
+    return readUint32(dict.buf, dict.valOff + (this.isVolatile(e) ? SLOT_BYTES : 0));
   }
 
   private addObject(object: OwnedObject): number {
@@ -799,7 +800,7 @@ export class Database {
     if (object.needsRedis8) this.hasNeededRedis8 = true;
     if (object.isStream) this.hasHadStreams = true;
     if (object.ledger !== undefined) object.ledger = this;
-    this.settle(object);
+    this.updateMemory(object);
     return this.objects.add(object);
   }
 
@@ -861,10 +862,13 @@ export class Database {
 
   private growLarge(large: LargeString, length: number): void {
     if (length > large.buf.length) {
-      const bigger = this.spareStrings.extended(large, Math.max(length, withRoom(large.length)));
+      const bigger = this.spareStrings.extended(
+        large,
+        Math.max(length, grownCapacity(large.length)),
+      );
       if (this.cut === undefined) this.spareStrings.add(large.buf);
       large.buf = bigger;
-      this.settle(large);
+      this.updateMemory(large);
     }
     if (length < large.length) large.buf.fill(0, length, large.length);
     large.length = length;
@@ -880,6 +884,6 @@ export function stringKind(value: Uint8Array, off: number, len: number): number 
 }
 
 /** What to allocate for a string that grows, so that appending to it costs a constant per byte. */
-function withRoom(length: number): number {
+function grownCapacity(length: number): number {
   return length + Math.min(length, Math.max(MAX_DOUBLING, length >>> 3));
 }

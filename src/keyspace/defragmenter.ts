@@ -92,7 +92,7 @@ export class Defragmenter {
   private chosen: number[] = [];
   /** What the walk began with: flushing gives a database another. */
   private dict: Database['dict'] | undefined = undefined;
-  private readonly goOn = () => this.slice();
+  private readonly resume = () => this.slice();
 
   constructor(private readonly parts: DefragmenterParts) {
     this.hits = 0;
@@ -134,7 +134,7 @@ export class Defragmenter {
     this.queue = this.parts.keyspace.databases.filter((db) => db.size > 0);
     this.effort = effort;
     this.startedAt = this.parts.micros();
-    this.parts.later(this.goOn, 0);
+    this.parts.later(this.resume, 0);
   }
 
   /** Ends at once: the server stops, or a snapshot is to be taken. */
@@ -179,7 +179,7 @@ export class Defragmenter {
     const took = micros() - start;
     onSlice?.(took);
     if (this.effort === 0) return;
-    later(this.goOn, Math.ceil((took * (100 / this.effort - 1)) / 1000));
+    later(this.resume, Math.ceil((took * (100 / this.effort - 1)) / 1000));
   }
 
   /** A little more. @returns whether there is more to do */
@@ -194,7 +194,7 @@ export class Defragmenter {
     else if (this.phase === Phase.Emptying) this.emptyOne(this.db);
     else if (this.phase === Phase.Moving) this.moveSome(this.db);
     else if (this.phase === Phase.Staying) this.stayOne(this.db);
-    else if (this.phase === Phase.Collections) this.tendCollections(this.db);
+    else if (this.phase === Phase.Collections) this.defragCollections(this.db);
     else if (!this.db.closeGaps(NUMBERS_AT_ONCE)) this.leave();
     return true;
   }
@@ -253,12 +253,12 @@ export class Defragmenter {
     this.collections.begin(db);
   }
 
-  private tendCollections(db: Database): void {
+  private defragCollections(db: Database): void {
     const { collections } = this;
     const before = collections.walked;
-    const goesOn = collections.step();
+    const hasMore = collections.step();
     this.hits += collections.walked - before;
-    if (goesOn) return;
+    if (hasMore) return;
     collections.end();
     this.beginClosing(db);
   }

@@ -71,7 +71,7 @@ export class ExpireCycle {
   /** When the last go ended, in microseconds. */
   private lastGo = Number.NEGATIVE_INFINITY;
   /** Entries to be removed next. */
-  private readonly due = new Int32Array(REMOVALS_PER_LOOK);
+  private readonly expired = new Int32Array(REMOVALS_PER_LOOK);
   private readonly resume = (): void => {
     this.deferred = false;
     this.slowGo();
@@ -148,16 +148,16 @@ export class ExpireCycle {
   private expireIn(db: Database, now: number, end: number): boolean {
     const { expires } = db;
     const { micros } = this.options;
-    let block = expires.dueBlockBelow(expires.blocks, now);
+    let block = expires.expiredBlockBelow(expires.blocks, now);
     let removals = 0;
     while (block >= 0) {
       // Also a block with nothing to remove takes about a microsecond: its bound was out of date.
       removals += 1 + this.expireBlock(db, block, now);
       if (removals > REMOVALS_PER_LOOK) {
         removals = 0;
-        if (micros() >= end) return expires.dueBlockBelow(block + 1, now) < 0;
+        if (micros() >= end) return expires.expiredBlockBelow(block + 1, now) < 0;
       }
-      block = expires.dueBlockBelow(block + 1, now);
+      block = expires.expiredBlockBelow(block + 1, now);
     }
     return true;
   }
@@ -170,7 +170,7 @@ export class ExpireCycle {
    */
   private expireBlock(db: Database, block: number, now: number): number {
     const { expires } = db;
-    const { keyspace, due } = this;
+    const { keyspace, expired } = this;
     const first = block * BLOCK_SLOTS;
     let count = 0;
     let earliest = Number.POSITIVE_INFINITY;
@@ -181,12 +181,12 @@ export class ExpireCycle {
           earliest = at;
           break;
         }
-        due[count++] = expires.entryOf(slot);
+        expired[count++] = expires.entryOf(slot);
       } else if (at < earliest) earliest = at;
     }
     expires.setBound(block, earliest);
-    db.dict.warmEntries(due, count);
-    for (let i = 0; i < count; i++) keyspace.expire(db, due[i]!);
+    db.dict.prefetchEntries(expired, count);
+    for (let i = 0; i < count; i++) keyspace.expire(db, expired[i]!);
     keyspace.expiredByCycle += count;
     return count;
   }
@@ -195,7 +195,7 @@ export class ExpireCycle {
   private sample(): void {
     const now = this.options.now();
     let sampled = 0;
-    let due = 0;
+    let expired = 0;
     for (const db of this.keyspace.databases) {
       const { expires } = db;
       const count = Math.min(SAMPLES, expires.size);
@@ -208,7 +208,7 @@ export class ExpireCycle {
       for (let i = 0; i < count; i++) {
         if (db.expireCursor >= expires.size) db.expireCursor = 0;
         const ttl = expires.get(db.expireCursor++) - now;
-        if (ttl < 0) due++;
+        if (ttl < 0) expired++;
         else {
           ttlSum += ttl;
           ttls++;
@@ -217,7 +217,7 @@ export class ExpireCycle {
       sampled += count;
       if (ttls > 0) db.avgTtlMs = smoothed(db.avgTtlMs, ttlSum / ttls);
     }
-    const share = sampled > 0 ? due / sampled : 0;
+    const share = sampled > 0 ? expired / sampled : 0;
     this.staleShare = share * STALE_WEIGHT + this.staleShare * (1 - STALE_WEIGHT);
   }
 }

@@ -144,7 +144,7 @@ export class ExpiryTable {
   }
 
   /** The last block below `below` that may hold a time before `atMs`; -1 for none. */
-  dueBlockBelow(below: number, atMs: number): number {
+  expiredBlockBelow(below: number, atMs: number): number {
     const { bounds } = this;
     let block = Math.min(below, this.blocks) - 1;
     while (block >= 0 && bounds[block]! >= atMs) block--;

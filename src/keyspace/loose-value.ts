@@ -9,7 +9,7 @@ import type { Database } from './database.js';
 import { isString, Kind } from './kinds.js';
 import type { OwnedObject } from './object-table.js';
 
-export class LooseValue {
+export class DetachedValue {
   /** Kind.None: there is nothing in it (a collection without members). */
   kind: number = Kind.None;
   buf: Uint8Array = EMPTY;
@@ -17,7 +17,7 @@ export class LooseValue {
   len = 0;
   object: OwnedObject | undefined = undefined;
   /** When the first field of a hash is due, Unix ms; infinite: never. */
-  fieldsDue = Number.POSITIVE_INFINITY;
+  fieldExpiryMs = Number.POSITIVE_INFINITY;
 
   setBytes(kind: number, buf: Uint8Array, off: number, len: number): void {
     this.kind = kind;
@@ -25,7 +25,7 @@ export class LooseValue {
     this.off = off;
     this.len = len;
     this.object = undefined;
-    this.fieldsDue = Number.POSITIVE_INFINITY;
+    this.fieldExpiryMs = Number.POSITIVE_INFINITY;
   }
 
   setObject(kind: number, object: OwnedObject): void {
@@ -42,12 +42,12 @@ export class LooseValue {
     const { kind, buf, off, len, object } = this;
     if (object !== undefined) {
       const e = db.addObjectKey(key, keyOff, keyLen, hash, kind, object);
-      if (this.fieldsDue !== Number.POSITIVE_INFINITY) db.setFieldExpiry(e, this.fieldsDue);
+      if (this.fieldExpiryMs !== Number.POSITIVE_INFINITY) db.setFieldExpiry(e, this.fieldExpiryMs);
       return e;
     }
     if (isString(kind)) return db.addString(key, keyOff, keyLen, hash, buf, off, len);
     const e = db.addRaw(key, keyOff, keyLen, hash, kind, buf, off, len);
-    if (this.fieldsDue !== Number.POSITIVE_INFINITY) db.setFieldExpiry(e, this.fieldsDue);
+    if (this.fieldExpiryMs !== Number.POSITIVE_INFINITY) db.setFieldExpiry(e, this.fieldExpiryMs);
     return e;
   }
 

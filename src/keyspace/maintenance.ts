@@ -52,7 +52,7 @@ export class Maintenance {
   run(): void {
     const { databases } = this.keyspace;
     const count = Math.min(DATABASES_PER_CALL, databases.length);
-    this.tendThread();
+    this.releaseThreadCron();
     const start = this.options.micros();
     const end = start + TRIM_MICROS;
     let isLate = false;
@@ -69,7 +69,7 @@ export class Maintenance {
   }
 
   /** To be called ten times a second, whatever `hz` is. */
-  tendCollector(): void {
+  collectorCron(): void {
     this.collector.tick(this.release);
   }
 
@@ -78,7 +78,7 @@ export class Maintenance {
     this.thread.stop();
   }
 
-  private tendThread(): void {
+  private releaseThreadCron(): void {
     if (this.keyspace.capacityBytes >= THREAD_UNTIL_BYTES) this.idleCalls = 0;
     else if (++this.idleCalls > THREAD_IDLE_CALLS) this.thread.stop();
   }

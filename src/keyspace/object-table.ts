@@ -93,11 +93,11 @@ export interface OwnedObject {
 /** Who counts objects' memory: their database. */
 export interface Ledger {
   /** Takes note of an object's size. */
-  settle(object: OwnedObject): void;
+  updateMemory(object: OwnedObject): void;
 }
 
 /** The ledger of an object that is in no database yet. */
-export const NO_LEDGER: Ledger = { settle() {} };
+export const NO_LEDGER: Ledger = { updateMemory() {} };
 
 /** An object of which the database keeps when the first of its fields is due. */
 export interface FieldOwner extends OwnedObject {

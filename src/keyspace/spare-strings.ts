@@ -10,9 +10,9 @@ export class SpareStrings extends SpareBuffers {
     return new LargeString(buf, len);
   }
 
-  /** A buffer of at least `room` bytes: those of the string, then zeros. */
-  extended({ buf, length }: LargeString, room: number): Buffer {
-    const longer = this.take(room)?.fill(0, length) ?? Buffer.alloc(room);
+  /** A buffer of at least `capacity` bytes: those of the string, then zeros. */
+  extended({ buf, length }: LargeString, capacity: number): Buffer {
+    const longer = this.take(capacity)?.fill(0, length) ?? Buffer.alloc(capacity);
     longer.set(buf.subarray(0, length));
     return longer;
   }

@@ -11,14 +11,14 @@ import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { guarded } from '../platform/guarded.js';
 import type { ServerLog } from '../server/log.js';
 import type { Dial } from '../server/network/dial.js';
-import { RareLine } from '../server/rare-line.js';
+import { LogThrottle } from '../server/rare-line.js';
 
 const WARNING_CODE = 'RESPD_BACKGROUND_ERROR';
 
 export class HostGuard {
   /** The host's log, whose own errors must not reach the server either. */
   readonly log: ServerLog;
-  private readonly rare = new RareLine();
+  private readonly throttle = new LogThrottle();
 
   constructor(log: ServerLog) {
     const logFailed = (error: unknown) => void this.warn('The log of respd has failed', error);
@@ -79,7 +79,7 @@ export class HostGuard {
 
   /** @returns the warning; undefined: the same one was given less than a minute ago */
   private warn(what: string, error: unknown): string | undefined {
-    if (!this.rare.isDue(String(error))) return undefined;
+    if (!this.throttle.allows(String(error))) return undefined;
     const text = `${what}, and the server serves on: ${(error as Error | undefined)?.stack ?? error}`;
     process.emitWarning(text, { code: WARNING_CODE });
     return text;

@@ -9,14 +9,14 @@ import type { DirectiveName, DirectiveOptions } from '../server/config/directive
 import { nodeFiles } from '../server/config/node-files.js';
 import { DateClock } from '../server/date-clock.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
-import { WebFace } from '../web/web-face.js';
+import { HttpPort } from '../web/web-face.js';
 import { logOfCaller } from './caller-log.js';
 import { HostGuard } from './host-guard.js';
 import { idleDirectives, type OwnOptions, readOptions, type StartOptions } from './own-options.js';
 
 export interface OpenServer {
   readonly server: Server;
-  readonly web: WebFace;
+  readonly web: HttpPort;
   readonly manual: ManualClock | undefined;
   readonly hasFiles: boolean;
 }
@@ -67,7 +67,7 @@ export async function openServer(options: StartOptions, among?: Surroundings): P
       directive: own.users.length > 0 ? 'user' : 'aclfile',
     });
   }
-  const web = new WebFace(server, {
+  const web = new HttpPort(server, {
     zeroIsAny: own.freePorts.has('http-port'),
     keepsProcess: own.keepsProcess,
   });

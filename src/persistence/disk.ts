@@ -87,8 +87,8 @@ export interface Disk {
   removeLater(path: string, done: Done): void;
 }
 
-const LOG_MODE = 0o644;
-const DUMP_MODE = 0o666;
+const AOF_MODE = 0o644;
+const RDB_MODE = 0o666;
 const FOLDER_MODE = 0o755;
 /** The next start has to go on with the file, whatever the mode of the one before it. */
 const OWNER_MODE = 0o600;
@@ -123,8 +123,8 @@ export function diskWith(appending: Appending): Disk {
       utimesSync(path, now, now);
     },
     open(path, mode, like) {
-      if (mode === 'whole') return openNewFile(path, flags.whole, { mode: DUMP_MODE, like });
-      return openNewFile(path, flags[mode], { mode: LOG_MODE, like, needs: OWNER_MODE });
+      if (mode === 'whole') return openNewFile(path, flags.whole, { mode: RDB_MODE, like });
+      return openNewFile(path, flags[mode], { mode: AOF_MODE, like, needs: OWNER_MODE });
     },
     size: (fd) => fstatSync(fd).size,
     read: (fd, buf, off, len, position) => readSync(fd, buf, off, len, position),

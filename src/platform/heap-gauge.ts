@@ -29,7 +29,7 @@ export class HeapGauge {
   /** What the last full collection left, or less if the heap has been smaller since. */
   liveBytes = 0;
   /** By how much the heap may grow after the last `look` before one collects. */
-  roomBytes = 0;
+  headroomBytes = 0;
   /** Full collections so far. */
   measurements = 0;
   /** Whether the last of them ran inside a command, whose temporary objects it has counted. */
@@ -65,7 +65,7 @@ export class HeapGauge {
         return;
       }
     }
-    this.roomBytes = collectAt - used;
+    this.headroomBytes = collectAt - used;
     if (heap.limitBytes >= INCREMENTAL_FROM_BYTES) this.collectAhead(stepBytes);
   }
 
@@ -80,7 +80,7 @@ export class HeapGauge {
   measure(): void {
     this.heap.collect('major');
     this.liveBytes = this.heap.usedBytes();
-    this.roomBytes = this.collectAt - this.liveBytes;
+    this.headroomBytes = this.collectAt - this.liveBytes;
     this.measurements++;
     this.isTransient = false;
   }
@@ -99,8 +99,8 @@ export class HeapGauge {
 
   /** Where it is garbage that fills the step, an incremental collection spares the long pause. */
   private collectAhead(stepBytes: number): void {
-    if (this.roomBytes > 0.75 * stepBytes) this.hasBegunCollection = false;
-    if (this.roomBytes > 0.5 * stepBytes || this.hasBegunCollection) return;
+    if (this.headroomBytes > 0.75 * stepBytes) this.hasBegunCollection = false;
+    if (this.headroomBytes > 0.5 * stepBytes || this.hasBegunCollection) return;
     this.hasBegunCollection = true;
     beginIncrementalCollection();
   }

@@ -17,12 +17,12 @@ import type {
 } from '../server/api/replication.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Pauses } from '../server/blocking/pauses.js';
-import type { ClientImpl } from '../server/clients/client.js';
+import type { Client } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import type { TimeSlices } from '../server/clients/time-slices.js';
 import { NOBODY, type Turn } from '../server/clients/turn.js';
 import type { ServerClock } from '../server/clock.js';
-import type { CommandTableImpl } from '../server/command-table/command-table.js';
+import type { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
 import type { Cron } from '../server/cron.js';
 import type { Execution } from '../server/execution/execution.js';
@@ -30,7 +30,7 @@ import type { Gate, MemoryGate } from '../server/execution/gate.js';
 import type { ServerLog } from '../server/log.js';
 import type { Dial } from '../server/network/dial.js';
 import type { ServerPart } from '../server/part.js';
-import type { Storage } from '../server/persistence/storage.js';
+import type { Persistence } from '../server/persistence/storage.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
 import type { Scripting } from '../server/scripting/scripting.js';
@@ -42,7 +42,7 @@ import { AckWaits } from './master/ack-waits.js';
 import { FullSyncs } from './master/full-sync.js';
 import { LastAcks } from './master/last-acks.js';
 import { Replicas } from './master/replicas.js';
-import { MasterUpkeep } from './master/upkeep.js';
+import { ReplicationCron } from './master/upkeep.js';
 import { WriterPace } from './master/writer-pace.js';
 import type { StreamApplier } from './replica/apply.js';
 import type { MasterLink } from './replica/link.js';
@@ -59,7 +59,7 @@ export interface ReplicationParts {
   readonly clients: Clients;
   readonly clock: ServerClock;
   readonly dial: Dial;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly execution: Execution;
   readonly gate: Gate;
@@ -67,9 +67,9 @@ export interface ReplicationParts {
   readonly log: ServerLog;
   readonly pauses: Pauses;
   readonly propagation: Propagation;
-  readonly slices: TimeSlices<ClientImpl>;
+  readonly slices: TimeSlices<Client>;
   readonly stats: Stats;
-  readonly storage: Storage;
+  readonly persistence: Persistence;
   readonly turn: Turn;
   /** So many random bytes, as hexadecimal digits. */
   randomHex(bytes: number): string;
@@ -98,7 +98,7 @@ export class Replication implements ReplicationApi, ServerPart {
   readonly replicas: Replicas;
   readonly waits: AckWaits;
   readonly lastAcks: LastAcks;
-  readonly upkeep: MasterUpkeep;
+  readonly replicationCron: ReplicationCron;
   readonly fullSyncs: FullSyncs;
   readonly pace: WriterPace;
   readonly applier: StreamApplier;
@@ -116,10 +116,10 @@ export class Replication implements ReplicationApi, ServerPart {
     this.stream = new ReplicationStream({ backlog, history, propagation });
     this.replicas = this.makeReplicas();
     this.lastAcks = new LastAcks({ history, log: parts.log, replicas: this.replicas });
-    this.upkeep = this.makeUpkeep();
+    this.replicationCron = this.makeCron();
     propagation.stream = this.history;
     this.waits = new AckWaits({
-      log: parts.storage.appendOnly,
+      aof: parts.persistence.appendOnly,
       replicas: () => this.replicas.all(),
       requestAcks: () => this.replicas.requestAcks(),
       scheduleTurn: () => parts.turn.schedule(),
@@ -160,7 +160,7 @@ export class Replication implements ReplicationApi, ServerPart {
   }
 
   private makePace(): WriterPace {
-    const { clock, config, log, pauses, storage } = this.parts;
+    const { clock, config, log, pauses, persistence } = this.parts;
     const { values } = config;
     return new WriterPace({
       clock,
@@ -170,7 +170,7 @@ export class Replication implements ReplicationApi, ServerPart {
       replicas: () => this.replicas.all(),
       limit: () => values['client-output-buffer-limit'].replica,
       backlogBytes: () => values['repl-backlog-size'],
-      syncMs: () => storage.snapshots.remainingMs,
+      syncMs: () => persistence.snapshots.remainingMs,
     });
   }
 
@@ -200,15 +200,15 @@ export class Replication implements ReplicationApi, ServerPart {
       refusal: () => this.whyNoReplicas(),
       delaysPackets: () => config.values['repl-disable-tcp-nodelay'],
       isStreamPaused: () => pauses.isPaused('replicas'),
-      onChanged: () => this.upkeep.checkEnough(),
+      onChanged: () => this.replicationCron.checkEnough(),
       outputGrew: (client) => clients.outputGrew(client),
       scheduleTurn: () => turn.schedule(),
     });
   }
 
-  private makeUpkeep(): MasterUpkeep {
+  private makeCron(): ReplicationCron {
     const { config, gate, log, pauses, turn } = this.parts;
-    return new MasterUpkeep({
+    return new ReplicationCron({
       config,
       gate,
       log,
@@ -221,9 +221,9 @@ export class Replication implements ReplicationApi, ServerPart {
   }
 
   private makeFullSyncs(): FullSyncs {
-    const { propagation, randomHex, storage } = this.parts;
-    const { rdbSaves, snapshots } = storage;
-    const rdb = storage.rdbParts();
+    const { propagation, randomHex, persistence } = this.parts;
+    const { rdbSaves, snapshots } = persistence;
+    const rdb = persistence.rdbParts();
     const { clock, config, disk, log } = rdb;
     return new FullSyncs({
       clock,
@@ -236,8 +236,8 @@ export class Replication implements ReplicationApi, ServerPart {
       snapshots,
       stream: this.stream,
       randomHex,
-      settle: () => propagation.settle(),
-      isWhole: () => storage.isWhole,
+      propagatePending: () => propagation.propagatePending(),
+      isWhole: () => persistence.isWhole,
     });
   }
 
@@ -254,7 +254,7 @@ export class Replication implements ReplicationApi, ServerPart {
   }
 
   /** A client's connection has ended. */
-  forget(client: ClientImpl): void {
+  forget(client: Client): void {
     if ((client.flags & ClientFlag.Replica) !== 0) this.replicas.forget(client);
   }
 
@@ -275,11 +275,11 @@ export class Replication implements ReplicationApi, ServerPart {
   schedule(cron: Cron): void {
     const { clock } = this.parts;
     cron.every(SAMPLE_PERIOD_MS, () => this.counters.sample(clock.micros()));
-    cron.every(1000, () => this.upkeep.run());
+    cron.every(1000, () => this.replicationCron.run());
     cron.every(1000, () => this.applier.acknowledge());
-    cron.every(0, () => this.fullSyncs.tend());
+    cron.every(0, () => this.fullSyncs.startIfReady());
     cron.every(1000, () => this.fullSyncs.cron());
-    cron.every(0, () => this.link.tend());
+    cron.every(0, () => this.link.cron());
     cron.every(0, () => this.failover.check());
   }
 
@@ -313,13 +313,13 @@ export class Replication implements ReplicationApi, ServerPart {
   }
 
   lead(): void {
-    const { config, storage } = this.parts;
+    const { config, persistence } = this.parts;
     config.force('replicaof', null);
     this.link.leave();
     this.role.lead();
     this.parts.onRole();
     // It is off since a synchronization that has failed.
-    storage.appendOnly.file.resume();
+    persistence.appendOnly.file.resume();
   }
 
   takeOver(id: string): void {
@@ -334,7 +334,7 @@ export class Replication implements ReplicationApi, ServerPart {
       this.backlog.limitBytes = values['repl-backlog-size'];
     });
     config.follow(['min-replicas-to-write', 'min-replicas-max-lag'], () =>
-      this.upkeep.checkEnough(),
+      this.replicationCron.checkEnough(),
     );
   }
 

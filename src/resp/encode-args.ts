@@ -23,7 +23,7 @@ const DOLLAR = 36;
 const ZERO = 48;
 
 /** @returns how many bytes `writeArgs` needs at most */
-export function argsRoom({ lens, base, count }: Args): number {
+export function encodedBytesMax({ lens, base, count }: Args): number {
   let size = HEAD_BYTES + count * ARG_OVERHEAD;
   for (let i = base; i < base + count; i++) size += lens[i]!;
   return size;

@@ -9,7 +9,7 @@
  *
  * What is unfinished stays with the caller, who offers it again with the bytes that follow; a
  * request split at any byte therefore parses the same. To keep that linear, the reader says when it
- * is worth asking again (`needed`) and how much to make room for (`room`), and a request of very
+ * is worth asking again (`needed`) and how much to make room for (`neededBytes`), and a request of very
  * many arguments keeps its progress in a RequestProgress of the client's.
  *
  * An error is told only by a parse that found no request before it: the requests ahead may change
@@ -44,7 +44,7 @@ const UNAUTHENTICATED_BULK_MAX = 16384;
 const ARG_MIN_BYTES = 6;
 const ARG_LIKELY_BYTES = 32;
 /** Room is made for so many arguments at most that are only announced. */
-const ROOM_ARGS_MAX = 1024;
+const PREALLOCATE_ARGS_MAX = 1024;
 
 const CR = 13;
 const LF = 10;
@@ -83,7 +83,7 @@ export class RequestReader {
   /** With bytes left over: how many are needed, from `consumed` on, before it can go on. */
   needed = 0;
   /** … and how many the unfinished request will take at least; 0: unknown. */
-  room = 0;
+  neededBytes = 0;
   /** Set when the bytes at `consumed` break the protocol: the text of the error reply. */
   error: string | undefined = undefined;
   /** What the last parse read from: the caller's buffer, or a copy for quoted inline words. */
@@ -114,7 +114,7 @@ export class RequestReader {
   ): void {
     if (this.offs.length > BATCH_ARGS) this.grow(BATCH_ARGS);
     this.needed = 0;
-    this.room = 0;
+    this.neededBytes = 0;
     this.error = undefined;
     this.buf = buf;
     this.authenticated = authenticated;
@@ -276,7 +276,7 @@ export class RequestReader {
   private wait(begin: number, until: number, left: number): void {
     // The line of the argument behind it is worth a look as soon as it begins.
     this.needed = until - begin + (left > 0 ? 1 : 0);
-    this.room = until - begin + Math.min(left, ROOM_ARGS_MAX) * ARG_LIKELY_BYTES;
+    this.neededBytes = until - begin + Math.min(left, PREALLOCATE_ARGS_MAX) * ARG_LIKELY_BYTES;
   }
 
   /**
@@ -298,7 +298,7 @@ export class RequestReader {
     at = begin + progress.scanned;
     while (progress.left > 0) {
       const size = this.bulkLength(buf, at, end);
-      if (size === INCOMPLETE) this.room = at - begin + progress.left * ARG_MIN_BYTES;
+      if (size === INCOMPLETE) this.neededBytes = at - begin + progress.left * ARG_MIN_BYTES;
       if (size < 0) break;
       const until = this.next + size + 2;
       if (end < until) {

@@ -7,7 +7,7 @@
  *            ──writeResult(reply)───────> what the script has returned, as the client gets it
  *
  * One script runs at a time. It runs in slices: `resume` comes back when the script is done, or soon
- * after `host.isDue()` has said that others want to run. An engine asks that every some hundred
+ * after `host.shouldYield()` has said that others want to run. An engine asks that every some hundred
  * microseconds, wherever the script is: in a loop, a pattern, a sort.
  *
  * Texts are latin1: one character per byte.
@@ -107,7 +107,7 @@ export interface ScriptHost {
   /** @param level of LogLevel */
   log(level: number, text: string): void;
   /** Whether the script should pause. */
-  isDue(): boolean;
+  shouldYield(): boolean;
 }
 
 /** The server, as the code of a library sees it while it is loaded. */
@@ -115,7 +115,7 @@ export interface LibraryHost {
   /** @returns an error, if the function can't be registered */
   register(entry: LibraryFunction): string | undefined;
   log(level: number, text: string): void;
-  isDue(): boolean;
+  shouldYield(): boolean;
 }
 
 export interface LibraryFunction {

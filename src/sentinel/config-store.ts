@@ -11,7 +11,7 @@ import type { Config } from '../server/config/config.js';
 import { fileText } from '../server/config/config-lines.js';
 import { bytesFromText } from '../server/config/config-text.js';
 import { rewriteConfigText } from '../server/config/rewrite.js';
-import { RareLine } from '../server/rare-line.js';
+import { LogThrottle } from '../server/rare-line.js';
 import { quoteBytes } from '../text/quote.js';
 import { systemErrorText } from '../text/system-error.js';
 import { DIRECTIVE_NAMES, writeDirectives } from './directives.js';
@@ -35,7 +35,7 @@ export class ConfigStore {
   private writing: Promise<void> = Promise.resolve();
   /** When to try again what has failed, by the monotonic clock. */
   private retryMs = Number.POSITIVE_INFINITY;
-  private readonly rare = new RareLine();
+  private readonly throttle = new LogThrottle();
 
   constructor(
     private readonly parts: ConfigStoreParts,
@@ -84,7 +84,7 @@ export class ConfigStore {
   }
 
   private warn(text: string): void {
-    if (this.rare.isDue(text)) this.parts.log.warning(text);
+    if (this.throttle.allows(text)) this.parts.log.warning(text);
   }
 
   private rewritten(old: string): string {

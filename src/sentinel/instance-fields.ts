@@ -26,8 +26,8 @@ export function instanceFields(
     'last-ping-sent': age(contact.waitingSinceMs),
     'last-ok-ping-reply': age(contact.wellMs),
     'last-ping-reply': age(contact.answeredMs),
-    's-down-time': instance.isDown ? age(instance.downMs) : undefined,
-    'o-down-time': isMaster && group.agreedDownMs !== 0 ? age(group.agreedDownMs) : undefined,
+    's-down-time': instance.isSdown ? age(instance.downMs) : undefined,
+    'o-down-time': isMaster && group.odownSinceMs !== 0 ? age(group.odownSinceMs) : undefined,
     'down-after-milliseconds': group.options['down-after-milliseconds'],
     ...(instance instanceof DataServer
       ? serverFields(instance, age)
@@ -84,8 +84,8 @@ function flagsOf(instance: Instance): string {
   const server = instance instanceof DataServer ? instance : undefined;
   const isMaster = kind === 'master';
   const flags = [
-    instance.isDown && 's_down',
-    isMaster && group.agreedDownMs !== 0 && 'o_down',
+    instance.isSdown && 's_down',
+    isMaster && group.odownSinceMs !== 0 && 'o_down',
     kind,
     (!instance.isReachable || (server && !contact.hellos?.isOpen)) && 'disconnected',
     !server && (instance as Peer).saysDown && 'master_down',

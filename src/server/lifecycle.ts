@@ -21,7 +21,7 @@
  */
 
 import { setImmediate } from '../platform/timers.js';
-import type { Client } from './api/client.js';
+import type { ClientApi } from './api/client.js';
 import type { Clock } from './api/clock.js';
 import type { Log } from './api/log.js';
 import type { PausesApi } from './api/pauses.js';
@@ -95,7 +95,7 @@ export class ServerLifecycle implements Lifecycle {
   constructor(private readonly parts: LifecycleParts) {}
 
   /** Whether a signal has asked for the end, or it is coming. */
-  get isDue(): boolean {
+  get isShutdownPending(): boolean {
     return this.asked !== undefined || this.ending !== undefined;
   }
 
@@ -104,7 +104,7 @@ export class ServerLifecycle implements Lifecycle {
     return this.waiting?.untilMs;
   }
 
-  shutdown(options: ShutdownOptions, client: Client): void {
+  shutdown(options: ShutdownOptions, client: ClientApi): void {
     // It gets no reply unless the server goes on.
     client.block({ kind: 'async' });
     void this.end(options)
@@ -115,7 +115,7 @@ export class ServerLifecycle implements Lifecycle {
   }
 
   /** A signal that was sent before the client's request may be heard after it: both have come by then. */
-  abortShutdown(client: Client): void {
+  abortShutdown(client: ClientApi): void {
     client.block({ kind: 'async' });
     setImmediate(() => {
       const isAborted = this.abort();
@@ -133,7 +133,7 @@ export class ServerLifecycle implements Lifecycle {
 
   /** As `shutdown`, in the words of the configuration, a little later: until then it can be aborted. */
   shutdownBySignal(words: readonly ShutdownWord[]): void {
-    if (this.isDue) return;
+    if (this.isShutdownPending) return;
     this.asked = {
       save: words.includes('save') ? true : words.includes('nosave') ? false : undefined,
       now: words.includes('now'),
@@ -169,7 +169,7 @@ export class ServerLifecycle implements Lifecycle {
   end(options: ShutdownOptions): Promise<boolean> {
     if (options.now) this.waiting?.end('over');
     this.ending ??= this.tryToEnd(options).then((isOver) => {
-      if (!isOver) this.goOn();
+      if (!isOver) this.keepRunning();
       return isOver;
     });
     return this.ending;
@@ -191,7 +191,7 @@ export class ServerLifecycle implements Lifecycle {
   }
 
   /** The server doesn't end after all. */
-  private goOn(): void {
+  private keepRunning(): void {
     const { pauses, replicas } = this.parts;
     this.ending = undefined;
     replicas().forget();

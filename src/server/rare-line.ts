@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 
 const PERIOD_MS = 60_000;
 
-export class RareLine {
+export class LogThrottle {
   private last = '';
   private toldMs = Number.NEGATIVE_INFINITY;
 
@@ -11,7 +11,7 @@ export class RareLine {
   constructor(private readonly now = () => performance.now()) {}
 
   /** Whether this has to be told: it is new, or was told long ago. */
-  isDue(text: string): boolean {
+  allows(text: string): boolean {
     const now = this.now();
     if (text === this.last && now - this.toldMs <= PERIOD_MS) return false;
     this.last = text;

@@ -158,11 +158,11 @@ function takeDigits(one: number, exponent: number): DecimalDigits {
     restLow += TWO_32;
     restHigh--;
   }
-  let roomLow = restLow - SCALED[LOWER + 1]! - 1;
-  let roomHigh = restHigh - SCALED[LOWER]!;
-  if (roomLow < 0) {
-    roomLow += TWO_32;
-    roomHigh--;
+  let slackLow = restLow - SCALED[LOWER + 1]! - 1;
+  let slackHigh = restHigh - SCALED[LOWER]!;
+  if (slackLow < 0) {
+    slackLow += TWO_32;
+    slackHigh--;
   }
   let targetLow = restLow - SCALED[VALUE + 1]!;
   let targetHigh = restHigh - SCALED[VALUE]!;
@@ -187,9 +187,9 @@ function takeDigits(one: number, exponent: number): DecimalDigits {
     if (count < HEAD_DIGITS) head = head * 10 + digit;
     else tail = tail * 10 + digit;
     if (head !== 0) count++;
-    if (restHigh < roomHigh || (restHigh === roomHigh && restLow < roomLow)) break;
+    if (restHigh < slackHigh || (restHigh === slackHigh && restLow < slackLow)) break;
     // In front of the point the room's end belongs to it.
-    if (!isBehindPoint && restHigh === roomHigh && restLow === roomLow) break;
+    if (!isBehindPoint && restHigh === slackHigh && restLow === slackLow) break;
     place--;
     if (unit > one) {
       unit /= 10;
@@ -201,10 +201,10 @@ function takeDigits(one: number, exponent: number): DecimalDigits {
     let carried = Math.floor(restLow / TWO_32);
     restLow -= carried * TWO_32;
     restHigh = restHigh * 10 + carried;
-    roomLow *= 10;
-    carried = Math.floor(roomLow / TWO_32);
-    roomLow -= carried * TWO_32;
-    roomHigh = roomHigh * 10 + carried;
+    slackLow *= 10;
+    carried = Math.floor(slackLow / TWO_32);
+    slackLow -= carried * TWO_32;
+    slackHigh = slackHigh * 10 + carried;
     targetLow *= 10;
     carried = Math.floor(targetLow / TWO_32);
     targetLow -= carried * TWO_32;
@@ -213,7 +213,7 @@ function takeDigits(one: number, exponent: number): DecimalDigits {
 
   // The last digit steps down while that stays in range and gets closer to the value.
   let steps = 0;
-  while (roomHigh - restHigh - (roomLow < restLow ? 1 : 0) >= unit) {
+  while (slackHigh - restHigh - (slackLow < restLow ? 1 : 0) >= unit) {
     // Twice the distance to the target must be more than a step.
     const borrowed = targetLow < restLow ? 1 : 0;
     const low = targetLow - restLow + borrowed * TWO_32;

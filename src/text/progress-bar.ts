@@ -59,8 +59,8 @@ export class ProgressBar {
 
   private line(fraction: number, passedMs: number): string {
     const { label, terminal } = this;
-    const room = (terminal.columns || COLUMNS) - label.length - REST_COLUMNS;
-    const width = Math.min(Math.max(room, 0), WIDTH_MAX);
+    const columnsLeft = (terminal.columns || COLUMNS) - label.length - REST_COLUMNS;
+    const width = Math.min(Math.max(columnsLeft, 0), WIDTH_MAX);
     const full = Math.floor(fraction * width);
     const bar = width === 0 ? '' : `[${'#'.repeat(full)}${'-'.repeat(width - full)}]  `;
     const percent = String(Math.floor(fraction * 100)).padStart(3);

@@ -9,7 +9,7 @@ import type { IncomingMessage } from 'node:http';
 import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
 import { ClientGate } from '../server/api/client.js';
-import type { ClientImpl } from '../server/clients/client.js';
+import type { Client } from '../server/clients/client.js';
 import { networkPeer } from '../server/clients/peers.js';
 import { Link } from '../server/network/link.js';
 
@@ -29,7 +29,7 @@ export class Session {
   /** @param client the server's side of the link */
   constructor(
     readonly link: Link,
-    readonly client: ClientImpl | undefined,
+    readonly client: Client | undefined,
   ) {}
 
   /** Does one thing after the other: what they ask depends on the database they have chosen. */

@@ -6,19 +6,19 @@ import type { Server } from '../app/server.js';
 import { ListenError } from '../server/network/listeners.js';
 import type { WebServer } from './web-server.js';
 
-export interface WebFaceOptions {
+export interface HttpPortOptions {
   /** Whether port 0 means "any free port", and not "no HTTP". */
   readonly zeroIsAny: boolean;
   /** Whether the process goes on while it listens. */
   readonly keepsProcess: boolean;
 }
 
-export class WebFace {
+export class HttpPort {
   private web: WebServer | undefined = undefined;
 
   constructor(
     private readonly server: Server,
-    private readonly options: WebFaceOptions = { zeroIsAny: false, keepsProcess: true },
+    private readonly options: HttpPortOptions = { zeroIsAny: false, keepsProcess: true },
   ) {
     server.config.onChange(['http-port', 'http-bind'], () => this.restart(), true);
   }

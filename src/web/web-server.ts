@@ -23,7 +23,7 @@ import { setTimeout } from '../platform/timers.js';
 import { descriptorOf } from '../server/clients/transport.js';
 import { CommandError } from '../server/network/link.js';
 import { addressOf, tellAcceptErrors } from '../server/network/listeners.js';
-import { RareLine } from '../server/rare-line.js';
+import { LogThrottle } from '../server/rare-line.js';
 import { ENDPOINTS } from './api.js';
 import { History } from './history.js';
 import {
@@ -139,11 +139,11 @@ export class WebServer {
       this.answer(request, response).catch((error) => this.fail(response, error));
     });
     const { log, spareFiles } = this.server;
-    const rare = new RareLine();
+    const throttle = new LogThrottle();
     listener.maxConnections = MAX_CONNECTIONS;
     listener.on('drop', () => {
       const text = `HTTP connections are refused: there are ${MAX_CONNECTIONS}.`;
-      if (rare.isDue(text)) log.warning(text);
+      if (throttle.allows(text)) log.warning(text);
     });
     const { keepsProcess } = this.options;
     if (!keepsProcess) listener.unref();
@@ -302,10 +302,10 @@ export class WebServer {
   }
 }
 
-function healthOf({ lifecycle, loading, storage }: Server): string {
-  if (lifecycle.isDue) return 'shutting down';
+function healthOf({ lifecycle, loading, persistence }: Server): string {
+  if (lifecycle.isShutdownPending) return 'shutting down';
   if (loading.isActive) return 'loading';
-  return storage.diskErrors.refusal ?? 'ok';
+  return persistence.diskErrors.refusal ?? 'ok';
 }
 
 function isRead({ method }: IncomingMessage): boolean {

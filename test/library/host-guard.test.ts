@@ -28,7 +28,8 @@ const WORK: Record<string, (server: Server) => void> = {
   'a cron task': ({ cron }) => cron.every(0, fail),
   'a timer': ({ clock }) => clock.setTimer(fail, 0),
   'a deferred call': ({ clock }) => clock.defer(fail),
-  'a callback of the disk': ({ storage }) => storage.rdbParts().disk.syncFolderLater('.', fail),
+  'a callback of the disk': ({ persistence }) =>
+    persistence.rdbParts().disk.syncFolderLater('.', fail),
 };
 
 for (const clock of ['real', 'date'] as const) {

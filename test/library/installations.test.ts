@@ -136,14 +136,14 @@ test.each(['manual', 'real'] as const)(
     expect(await redis.incr('k')).toBe(2);
     if (clock === 'real') return;
     await all.restart(all.sentinels[0]);
-    for (const [harm, mend] of [
+    for (const [harm, repair] of [
       ['kill', 'restart'],
       ['pause', 'resume'],
     ] as const) {
       const { master } = all;
       await all[harm](master);
       await all.settled();
-      await all[mend](master);
+      await all[repair](master);
       await all.settled();
       expect(master.role).toBe('replica');
     }

@@ -69,7 +69,7 @@ function read(chunks: Iterable<Buffer>, rules: Rules = {}): Outcome {
     }
     if (kept.length > 0) {
       expect(needed === 0 || needed > kept.length).toBe(true);
-      expect(reader.room === 0 || reader.room >= needed - 1).toBe(true);
+      expect(reader.neededBytes === 0 || reader.neededBytes >= needed - 1).toBe(true);
     }
   }
   outcome.pending = kept.length;
@@ -193,12 +193,12 @@ describe('RESP requests', () => {
     const stream = bytes('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1000\r\nvvv');
     reader.parse(stream, 0, stream.length, true);
     expect(reader.needed).toBe(stream.length - 3 + 1002);
-    expect(reader.room).toBe(reader.needed);
+    expect(reader.neededBytes).toBe(reader.needed);
     // Behind an argument that is under way, the next line is worth a look at its first byte.
     const middle = bytes('*3\r\n$3\r\nSET\r\n$1000\r\n');
     reader.parse(middle, 0, middle.length, true);
     expect(reader.needed).toBe(middle.length + 1002 + 1);
-    expect(reader.room).toBeGreaterThan(middle.length + 1002);
+    expect(reader.neededBytes).toBeGreaterThan(middle.length + 1002);
   });
 });
 

@@ -162,9 +162,9 @@ export class Faults {
     const { world } = this.network;
     const names = hosts.map(({ name }) => name);
     world.milestone(undefined, `--- ${describeFault(fault, names)}`);
-    const mend = this.harm(fault, targets[fault.a]!, hosts[fault.b]!);
+    const repair = this.harm(fault, targets[fault.a]!, hosts[fault.b]!);
     const end = () => {
-      if (this.ends.delete(end)) mend();
+      if (this.ends.delete(end)) repair();
     };
     this.ends.add(end);
     world.after(fault.forMs * 1000, undefined, 'mend', end);

@@ -28,7 +28,7 @@ export class SimulatedSocket extends Duplex implements Sender {
   /** Bytes that it has sent and the peer has not read. */
   private unread = 0;
   /** A write that waits: until it is connected, or until there is room. */
-  private goOn: (() => void) | undefined = undefined;
+  private pendingWrite: (() => void) | undefined = undefined;
 
   private constructor(
     private readonly network: Network,
@@ -137,14 +137,15 @@ export class SimulatedSocket extends Duplex implements Sender {
 
   private acknowledged(count: number): void {
     this.unread -= count;
-    if (this.goOn === undefined || this.state !== 'open' || this.unread >= WINDOW_BYTES) return;
+    if (this.pendingWrite === undefined || this.state !== 'open' || this.unread >= WINDOW_BYTES)
+      return;
     this.network.world.after(ACK_US, this.host, 'room', () => this.resumeWriting());
   }
 
   private resumeWriting(): void {
-    const { goOn } = this;
-    this.goOn = undefined;
-    goOn?.();
+    const { pendingWrite } = this;
+    this.pendingWrite = undefined;
+    pendingWrite?.();
   }
 
   // ---- Duplex
@@ -156,12 +157,12 @@ export class SimulatedSocket extends Duplex implements Sender {
 
   override _write(chunk: Buffer, encoding: BufferEncoding, done: () => void): void {
     if (this.state === 'connecting') {
-      this.goOn = () => this._write(chunk, encoding, done);
+      this.pendingWrite = () => this._write(chunk, encoding, done);
       return;
     }
     if (this.state === 'open' && !this.isOrphan) this.transmit(chunk);
     if (this.unread < WINDOW_BYTES) done();
-    else this.goOn = done;
+    else this.pendingWrite = done;
   }
 
   private transmit(chunk: Buffer): void {

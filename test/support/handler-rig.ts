@@ -21,10 +21,10 @@ import { ReplyError } from '../../src/resp/reply-error.js';
 import { ReplyWriter } from '../../src/resp/reply-writer.js';
 import type { KeyWait } from '../../src/server/api/blocking.js';
 import { Call } from '../../src/server/api/call.js';
-import type { Client } from '../../src/server/api/client.js';
+import type { ClientApi } from '../../src/server/api/client.js';
 import type { CommandSpec } from '../../src/server/api/command.js';
 import type { ServerApi } from '../../src/server/api/server.js';
-import { CommandTableImpl } from '../../src/server/command-table/command-table.js';
+import { CommandTable } from '../../src/server/command-table/command-table.js';
 import { Config } from '../../src/server/config/config.js';
 import type { DirectiveOptions } from '../../src/server/config/directives.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
@@ -60,11 +60,11 @@ export class HandlerRig {
   readonly waits: KeyWait[] = [];
   readonly keyspace: Keyspace;
   readonly call: Call;
-  private readonly commands: CommandTableImpl;
+  private readonly commands: CommandTable;
   private readonly reply = new ReplyWriter();
 
   constructor(specs: readonly CommandSpec[], options: DirectiveOptions = {}) {
-    this.commands = new CommandTableImpl(specs);
+    this.commands = new CommandTable(specs);
     this.keyspace = new Keyspace({ databases: 16, random: () => 0.5, debugArena: true });
     this.keyspace.addObserver(this.observer());
     this.keyspace.removals = {
@@ -86,7 +86,7 @@ export class HandlerRig {
       flags: 0,
       db: this.keyspace.databases[0],
       dropsInputAfter: () => false,
-    } as Client;
+    } as ClientApi;
     this.call.propagating = true;
   }
 

@@ -137,7 +137,7 @@ export class MutationGuard {
 
   /** @param predicted the keys that a writer would have waited for; undefined: it cannot know them */
   private check(cause: string, predicted?: readonly string[]): void {
-    this.server.propagation.settle();
+    this.server.propagation.propagatePending();
     const now = new Map([...this.databases.keys()].map((db) => [db, this.statesOf(db)]));
     for (const [db, tracked] of this.databases) {
       if (tracked.isFlushed) {

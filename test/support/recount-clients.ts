@@ -6,7 +6,7 @@
 
 import type { Server } from '../../src/app/server.js';
 import type { Rax } from '../../src/datastructs/rax.js';
-import type { ClientImpl } from '../../src/server/clients/client.js';
+import type { Client } from '../../src/server/clients/client.js';
 import type { OutputBudget } from '../../src/server/clients/output-budget.js';
 import type { OutputQueue } from '../../src/server/clients/output-queue.js';
 import type { LibraryEntry } from '../../src/server/scripting/libraries.js';
@@ -67,7 +67,7 @@ export function recountClients(server: Server): Recounted {
     trackingBytes(server, check) +
     scriptBytes(server, check) +
     tableBytes(server) +
-    logBytes(server);
+    aofBufferBytes(server);
   const { usedBytes } = server.keyspace;
   check.expectEqual('all of used_memory', server.memory.used(), usedBytes + clients + others);
   return { bytes: clients + others, faults: check.faults };
@@ -81,7 +81,7 @@ function waitingBytes(output: OutputQueue): number {
 }
 
 /** All of a client but what waits in its queue. */
-function clientBytes(client: ClientImpl, server: Server): number {
+function clientBytes(client: Client, server: Server): number {
   const { segStart, segEnd } = client as unknown as ClientInside;
   let bytes = CLIENT_BYTES + client.inBuf.byteLength + segEnd - segStart;
   bytes += client.transport.buffered + (client.blockedBy?.requestBytes ?? 0);
@@ -154,7 +154,7 @@ function scriptBytes(server: Server, check: Recount): number {
 }
 
 /** What waits to be written to the append-only file, and what is kept for replicas. */
-function logBytes(server: Server): number {
+function aofBufferBytes(server: Server): number {
   const { appendOnly, replication } = server;
   const waiting = appendOnly.isOn ? appendOnly.file.writer.bufferBytes : 0;
   return waiting + replication.backlog.memoryBytes;

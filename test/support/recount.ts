@@ -21,7 +21,7 @@ import { Quicklist } from '../../src/datastructs/quicklist.js';
 import type { Rax } from '../../src/datastructs/rax.js';
 import { KEY, NodeView, nodeBytes, slotCount } from '../../src/datastructs/rax-node.js';
 import type { Pages } from '../../src/datastructs/skiplist-pages.js';
-import { readWord } from '../../src/datastructs/words.js';
+import { readUint32 } from '../../src/datastructs/words.js';
 import type { Database } from '../../src/keyspace/database.js';
 import type { ExpiryTable } from '../../src/keyspace/expiry-table.js';
 import { HashTable } from '../../src/keyspace/hash/hash-table.js';
@@ -225,7 +225,7 @@ export class Recount {
     const { arena } = home;
     let nodesBytes = 0;
     this.tree(nodes, (address) => {
-      const length = readWord(arena.bytes[address >>> SEGMENT_SHIFT]!, offset(address));
+      const length = readUint32(arena.bytes[address >>> SEGMENT_SHIFT]!, offset(address));
       const size = address === tail ? tailCapacity : length;
       nodesBytes += blockBytes(size);
       this.block(arena, address, size);

@@ -24,13 +24,13 @@ export class Wire {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Ends what is connected, and lets nobody through until `mend`. */
+  /** Ends what is connected, and lets nobody through until `repair`. */
   cut(): void {
     this.isCut = true;
     for (const socket of this.sockets) socket.destroy();
   }
 
-  mend(): void {
+  repair(): void {
     this.isCut = false;
   }
 

@@ -1,5 +1,5 @@
 /** INFO commandstats, errorstats, latencystats: what each command and each error adds up to. */
-import type { Command, CommandTable } from '../../server/api/command-table.js';
+import type { Command, CommandTableApi } from '../../server/api/command-table.js';
 import type { InfoLine, InfoSection } from './context.js';
 
 export const commandStatsSection: InfoSection = {
@@ -45,7 +45,7 @@ export const latencyStatsSection: InfoSection = {
   },
 };
 
-function* everyCommand(commands: CommandTable): Generator<Command> {
+function* everyCommand(commands: CommandTableApi): Generator<Command> {
   for (const command of commands.all) {
     yield command;
     if (command.subcommands !== undefined) yield* command.subcommands.values();

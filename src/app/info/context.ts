@@ -13,7 +13,7 @@ import type { Sentinel } from '../../sentinel/sentinel.js';
 import type { ClientRegistry } from '../../server/api/client.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { ClusterReports } from '../../server/api/cluster.js';
-import type { CommandTable } from '../../server/api/command-table.js';
+import type { CommandTableApi } from '../../server/api/command-table.js';
 import type { Config } from '../../server/api/config.js';
 import type { MigrationApi } from '../../server/api/migration.js';
 import type { PubsubApi } from '../../server/api/pubsub.js';
@@ -33,7 +33,7 @@ export interface InfoContext {
   readonly clientPeaks: ClientPeaks;
   readonly clock: Clock;
   readonly cluster: ClusterReports | undefined;
-  readonly commands: CommandTable;
+  readonly commands: CommandTableApi;
   readonly config: Config;
   readonly keyspace: Keyspace;
   readonly loading: LoadProgress;

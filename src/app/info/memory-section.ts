@@ -49,13 +49,13 @@ export const memorySection: InfoSection = {
     yield* overhead('rss_overhead', residentBytes, activeBytes);
     // What Node.js itself takes is no fragment of the data: that is rss_overhead.
     yield* overhead('mem_fragmentation', activeBytes, usedBytes);
-    yield ['mem_not_counted_for_evict', report.logBytes + report.replicaBytes];
+    yield ['mem_not_counted_for_evict', report.aofBufferBytes + report.replicaBytes];
     yield ['mem_replication_backlog', report.backlogBytes];
     yield ['mem_total_replication_buffers', report.backlogBytes + report.replicaBytes];
     yield ['mem_clients_slaves', report.replicaBytes];
     yield ['mem_clients_normal', report.clientBytes];
     yield ['mem_cluster_links', cluster?.linkBytes ?? 0];
-    yield ['mem_aof_buffer', report.logBytes];
+    yield ['mem_aof_buffer', report.aofBufferBytes];
     yield ['js_heap_used', v8Heap.usedBytes()];
     yield ['js_heap_limit', Number.isFinite(v8Heap.limitBytes) ? v8Heap.limitBytes : 0];
     yield ['mem_allocator', ALLOCATOR];

@@ -13,7 +13,7 @@ export const replicationSection: InfoSection = {
     if (replication.isReplica) yield* replicaLines(context);
     const replicas = replication.replicas.facts();
     yield ['connected_slaves', replicas.length];
-    const { inTime } = replication.upkeep;
+    const { inTime } = replication.replicationCron;
     if (inTime !== undefined) {
       yield ['min_slaves_good_slaves', inTime];
     }

@@ -22,10 +22,10 @@ export const sentinelSection: InfoSection = {
       'sentinel_simulate_failure_flags',
       [...crashPoints].reduce((bits, point) => bits | (1 << CRASH_POINTS.indexOf(point)), 0),
     ];
-    for (const [i, { agreedDownMs, master, name, peers, replicas }] of [
+    for (const [i, { odownSinceMs, master, name, peers, replicas }] of [
       ...groups.values(),
     ].entries()) {
-      const status = agreedDownMs !== 0 ? 'odown' : master.isDown ? 'sdown' : 'ok';
+      const status = odownSinceMs !== 0 ? 'odown' : master.isSdown ? 'sdown' : 'ok';
       const address = view.words(master.address).join(':');
       yield [
         `master${i}`,

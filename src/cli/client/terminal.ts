@@ -68,8 +68,11 @@ function showHints(editor: Interface): void {
   const isAtEnd = () => editor.cursor === editor.line.length;
   stdin.prependListener('keypress', () => isAtEnd() && stdout.write(CLEAR_RIGHT));
   stdin.on('keypress', () => {
-    const room = Math.max(0, stdout.columns - editor.getCursorPos().cols - 1);
-    const text = `${editor.line.endsWith(' ') ? '' : ' '}${hint(editor.line)}`.slice(0, room);
+    const columnsLeft = Math.max(0, stdout.columns - editor.getCursorPos().cols - 1);
+    const text = `${editor.line.endsWith(' ') ? '' : ' '}${hint(editor.line)}`.slice(
+      0,
+      columnsLeft,
+    );
     if (isAtEnd() && text.trim() !== '') stdout.write(`\x1b[2m${text}\x1b[0m\x1b[${text.length}D`);
   });
 }

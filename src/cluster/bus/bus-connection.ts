@@ -11,7 +11,7 @@ export interface ConnectionEvents {
   /** @param packet valid during the call */
   onPacket(connection: BusConnection, packet: Buffer): void;
   /** The other side has sent what is no packet. */
-  onRubbish(connection: BusConnection): void;
+  onBadPacket(connection: BusConnection): void;
   /** It has ended. */
   onClose(connection: BusConnection): void;
 }
@@ -65,7 +65,7 @@ export class BusConnection implements BusLink {
       if (this.isOpen) this.events.onPacket(this, packet);
     });
     if (arePackets) return;
-    this.events.onRubbish(this);
+    this.events.onBadPacket(this);
     this.fail();
   }
 

@@ -13,15 +13,15 @@ import { StreamTransport, type Transport } from '../../server/clients/transport.
 import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
 import type { Dial } from '../../server/network/dial.js';
-import { RareLine } from '../../server/rare-line.js';
+import { LogThrottle } from '../../server/rare-line.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import { BusConnection, type ConnectionEvents } from './bus-connection.js';
 import { decodePacket, encodePacket, packetType } from './codec.js';
 import { PACKET_TYPES, type Packet, type PacketType } from './packet.js';
 
 /** Who is no node of this cluster may be silent for a node timeout or so long, and begin a packet of so many bytes. */
-const STRANGER_MS = 5000;
-const STRANGER_BYTES = 1024 * 1024;
+const UNKNOWN_PEER_MS = 5000;
+const UNKNOWN_PEER_BYTES = 1024 * 1024;
 
 export interface BusParts {
   readonly clock: ServerClock;
@@ -42,7 +42,7 @@ export class Bus implements ConnectionEvents {
   overLimit = 0;
   /** DEBUG DROP-CLUSTER-PACKET-FILTER: packets of this type are lost. */
   dropped: PacketType | undefined = undefined;
-  private readonly rare = new RareLine();
+  private readonly throttle = new LogThrottle();
   /** A packet that goes to all is encoded once. */
   private readonly encoded = new WeakMap<Packet, Buffer>();
   private readonly connections = new Set<BusConnection>();
@@ -126,10 +126,10 @@ export class Bus implements ConnectionEvents {
     const { clock, config } = this.parts;
     const limit = config.values['cluster-link-sendbuf-limit'];
     const longAgoMs =
-      clock.monotonicNow() - Math.max(config.values['cluster-node-timeout'], STRANGER_MS);
+      clock.monotonicNow() - Math.max(config.values['cluster-node-timeout'], UNKNOWN_PEER_MS);
     for (const connection of this.connections) {
       const { isInbound, node, sendBytes } = connection;
-      const isIdleOrBig = connection.heardMs < longAgoMs || connection.bytes > STRANGER_BYTES;
+      const isIdleOrBig = connection.heardMs < longAgoMs || connection.bytes > UNKNOWN_PEER_BYTES;
       if (node === undefined && isIdleOrBig) connection.fail();
       if (limit === 0 || sendBytes <= limit) continue;
       this.overLimit++;
@@ -153,12 +153,12 @@ export class Bus implements ConnectionEvents {
     else this.complain(connection, 'Ignoring a packet of another version, or with wrong content,');
   }
 
-  onRubbish(connection: BusConnection): void {
+  onBadPacket(connection: BusConnection): void {
     this.complain(connection, 'Bad message length or signature received');
   }
 
   private complain({ remoteIp }: BusConnection, what: string): void {
-    if (this.rare.isDue(remoteIp))
+    if (this.throttle.allows(remoteIp))
       this.parts.log.warning(`${what} on the Cluster bus from ${remoteIp}`);
   }
 

@@ -327,15 +327,15 @@ function readExtensions(buf: Buffer, begin: number, count: number): Extensions |
 
 function readGroups(buf: Buffer, begin: number, end: number): OpenSlots[] | undefined {
   const groups: OpenSlots[] = [];
-  let room = 2 * SLOT_COUNT;
+  let capacity = 2 * SLOT_COUNT;
   for (let at = begin; at + GROUP_HEAD <= end; ) {
     const partner = text(buf, at, ID_LENGTH);
     const isMigrating = buf.readUInt16BE(at + ID_LENGTH) === 1;
     const length = buf.readUInt16BE(at + ID_LENGTH + 2);
     const first = at + GROUP_HEAD;
     at = first + 2 * length;
-    room -= length;
-    if (at > end || length === 0 || room < 0) return undefined;
+    capacity -= length;
+    if (at > end || length === 0 || capacity < 0) return undefined;
     const slots = Array.from({ length }, (_, i) => buf.readUInt16BE(first + 2 * i));
     if (slots.some((slot) => slot >= SLOT_COUNT)) return undefined;
     groups.push({ partner, isMigrating, slots });

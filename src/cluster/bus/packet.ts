@@ -19,9 +19,9 @@ export const NodeFlag = {
   Master: 1,
   Replica: 2,
   /** It does not answer: this is what one node thinks. */
-  MaybeFailed: 4,
+  Pfail: 4,
   /** … and this what most masters think. */
-  Failed: 8,
+  Fail: 8,
   Myself: 16,
   /** It has not said yet who it is. */
   Handshake: 32,

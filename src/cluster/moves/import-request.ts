@@ -23,7 +23,7 @@ export class ImportRequest extends Move {
   }
 
   tick(): void {
-    this.canGoOn();
+    this.canContinue();
   }
 
   release(): void {

@@ -54,7 +54,7 @@ export abstract class Move {
 
   /** Something has changed in the cluster. To be called within the state's input: it must give none. */
   changed(): void {
-    this.canGoOn();
+    this.canContinue();
   }
 
   facts(): MoveFacts {
@@ -108,7 +108,7 @@ export abstract class Move {
   }
 
   /** Ends it if something stands in its way. */
-  protected canGoOn(): boolean {
+  protected canContinue(): boolean {
     const obstacle = this.obstacle();
     if (obstacle !== undefined) this.end('failed', obstacle);
     return !this.isOver;

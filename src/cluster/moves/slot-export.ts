@@ -73,7 +73,7 @@ export class SlotExport extends Move {
 
   tick(): void {
     if (this.isGranted) this.findOutcome();
-    else if (this.canGoOn()) {
+    else if (this.canContinue()) {
       const isIdle = this.parts.clock.monotonicNow() - this.sentMs > KEEPALIVE_MS;
       if (isIdle) this.send('PING');
       this.runSoon();
@@ -110,7 +110,7 @@ export class SlotExport extends Move {
     this.isScheduled = true;
     this.parts.clock.defer(() => {
       this.isScheduled = false;
-      if (this.isGranted || this.canGoOn()) this.run();
+      if (this.isGranted || this.canContinue()) this.run();
     });
   }
 
@@ -143,7 +143,7 @@ export class SlotExport extends Move {
     this.enter('failover-paused');
     this.deadlineMs = clock.monotonicNow() + HANDOVER_MS;
     routes.hold(this, this.slots, 'all');
-    propagation.settle();
+    propagation.propagatePending();
     this.awaitTarget(() => {
       this.ask(['CLUSTER', 'SYNCSLOTS', 'PREPARE', String(HANDOVER_MS)], () => this.grant());
     });
@@ -156,7 +156,7 @@ export class SlotExport extends Move {
 
   private grant(): void {
     const { clock, cluster } = this.parts;
-    if (!this.canGoOn()) return;
+    if (!this.canContinue()) return;
     this.enter('failover-granted');
     this.deadlineMs = clock.monotonicNow() + HANDOVER_MS;
     this.send('CLUSTER', 'SYNCSLOTS', 'TAKE', String(cluster.view.currentEpoch));
@@ -169,7 +169,7 @@ export class SlotExport extends Move {
     const nowMs = clock.monotonicNow();
     if (nowMs <= this.deadlineMs) return;
     const hasSpoken = Math.min(target.pongReceivedMs, target.dataReceivedMs) > this.deadlineMs;
-    const isGone = target.is(NodeFlag.Failed) || !cluster.view.nodes.has(target.id);
+    const isGone = target.is(NodeFlag.Fail) || !cluster.view.nodes.has(target.id);
     if (!isGone && !hasSpoken) return;
     try {
       // If it has taken them unheard, its claim must not win when it comes back.

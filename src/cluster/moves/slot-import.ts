@@ -9,7 +9,7 @@ import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import { type Client, ClientGate } from '../../server/api/client.js';
+import { type ClientApi, ClientGate } from '../../server/api/client.js';
 import { Move, type MoveParts, type MovePlan } from './move.js';
 import type { StrayKeys } from './stray-keys.js';
 
@@ -23,7 +23,7 @@ export class SlotImport extends Move implements KeyspaceObserver {
   constructor(
     parts: MoveParts,
     plan: MovePlan,
-    readonly client: Client,
+    readonly client: ClientApi,
     private readonly strays: StrayKeys,
   ) {
     super(parts, plan, 'receiving-snapshot');
@@ -34,7 +34,7 @@ export class SlotImport extends Move implements KeyspaceObserver {
 
   tick(): void {
     this.heardMs = this.client.lastInteractionMs;
-    this.canGoOn();
+    this.canContinue();
   }
 
   prepare(withinMs: number): void {
@@ -50,7 +50,7 @@ export class SlotImport extends Move implements KeyspaceObserver {
     // A new epoch would take its own slots back from a replica that has taken over.
     const mayBeReplaced = pauses.has('failover') || !cluster.view.isUp;
     if (mayBeReplaced) this.end('failed', 'The target is failing over, or sees the cluster down');
-    if (!this.canGoOn()) throw new ReplyError(`ERR ${this.facts().message}`);
+    if (!this.canContinue()) throw new ReplyError(`ERR ${this.facts().message}`);
     cluster.command(nowMs, (admin) => {
       admin.takeSlots(this.slots, sourceEpoch);
       this.end('success');

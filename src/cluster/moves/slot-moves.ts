@@ -9,7 +9,7 @@
  */
 
 import { ReplyError } from '../../resp/reply-error.js';
-import type { Client } from '../../server/api/client.js';
+import type { ClientApi } from '../../server/api/client.js';
 import type { MoveFacts, SlotMovesApi, SlotOrder } from '../../server/api/slot-moves.js';
 import { ID_LENGTH } from '../bus/packet.js';
 import type { ClusterParts } from '../parts.js';
@@ -171,7 +171,7 @@ export class SlotMoves implements SlotMovesApi {
     return plan.name;
   }
 
-  beginImport(client: Client, name: string, sourceId: string, ranges: string): number {
+  beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): number {
     const { pauses } = this.parts;
     const { myself, nodes } = this.view;
     this.requireReadyFor('IMPORT');
@@ -222,11 +222,11 @@ export class SlotMoves implements SlotMovesApi {
     this.running = this.running.filter((move) => move !== request);
   }
 
-  prepareImport(client: Client, withinMs: number): void {
+  prepareImport(client: ClientApi, withinMs: number): void {
     this.importOf(client).prepare(withinMs);
   }
 
-  finishImport(client: Client, sourceEpoch: number): void {
+  finishImport(client: ClientApi, sourceEpoch: number): void {
     this.importOf(client).finish(sourceEpoch);
   }
 
@@ -238,7 +238,7 @@ export class SlotMoves implements SlotMovesApi {
     return true;
   }
 
-  private importOf(client: Client): SlotImport {
+  private importOf(client: ClientApi): SlotImport {
     const imports = this.running.filter((move) => move instanceof SlotImport);
     return imports.find((move) => move.client === client) ?? refuse('No such slot migration job');
   }

@@ -18,7 +18,7 @@ import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { EntryCommands } from '../../persistence/aof/entry-commands.js';
 import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { Args } from '../../resp/args.js';
-import { argsRoom, writeArgs } from '../../resp/encode-args.js';
+import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { PropagateTo } from '../../server/api/propagation.js';
 import { firstSlot } from '../../server/execution/slot-router.js';
 import type { PropagationSink } from '../../server/propagation/propagation.js';
@@ -54,7 +54,7 @@ export class SlotStream implements PropagationSink {
 
   /** Copies for a slice of time. @returns whether the copy is over: complete, or with a `failure` */
   copySome(): boolean {
-    this.parts.propagation.settle();
+    this.parts.propagation.propagatePending();
     this.sliceEndUs = this.parts.clock.micros() + SLICE_US;
     return this.steps.next().done === true;
   }
@@ -62,7 +62,7 @@ export class SlotStream implements PropagationSink {
   /** Has a command sent behind those that clients have run so far. */
   add(args: Args): void {
     const { others } = this;
-    others.reserve(argsRoom(args));
+    others.reserve(encodedBytesMax(args));
     others.length = writeArgs(others.buf, others.length, args);
   }
 

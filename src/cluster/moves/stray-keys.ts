@@ -106,9 +106,9 @@ export class StrayKeys {
   }
 
   tick(): void {
-    const { facts, head, outputs, slots } = this.view;
+    const { facts, shardMaster, outputs, slots } = this.view;
     for (const slot of this.mastersLost) {
-      if (facts.keysIn(slot) > 0 && slots.owners[slot] !== head) continue;
+      if (facts.keysIn(slot) > 0 && slots.owners[slot] !== shardMaster) continue;
       this.mastersLost.delete(slot);
       outputs.save(false);
     }
@@ -135,7 +135,7 @@ export class StrayKeys {
 
   private remove(untilUs: number): void {
     for (const slot of this.dropped) if (!this.empty(slot, untilUs)) break;
-    this.parts.propagation.settle();
+    this.parts.propagation.propagatePending();
     if (this.dropped.size === 0) this.noteChange();
   }
 

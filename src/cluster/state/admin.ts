@@ -74,7 +74,7 @@ export class Admin {
     if (master === undefined) {
       throw new ReplyError("ERR I'm a replica but my master is unknown to me");
     }
-    if (how === 'plain' && (master.is(NodeFlag.Failed) || !master.link?.isOpen)) {
+    if (how === 'plain' && (master.is(NodeFlag.Fail) || !master.link?.isOpen)) {
       throw new ReplyError('ERR Master is down or failed, please use CLUSTER FAILOVER FORCE');
     }
     election.reset();

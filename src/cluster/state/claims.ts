@@ -58,9 +58,9 @@ export class Claims {
     view.give(won, claimant);
     // A resharding tells every node of every slot: who only looks on need not wait for its disk each time.
     view.changed(won.some(({ owner }) => owner === view.myself));
-    if (this.isNewHead(claimant, won)) this.roles.followSuccessor(claimant);
+    if (this.isNewShardMaster(claimant, won)) this.roles.followSuccessor(claimant);
     else {
-      const lost = won.filter(({ owner }) => owner === view.head && owner !== claimant);
+      const lost = won.filter(({ owner }) => owner === view.shardMaster && owner !== claimant);
       if (lost.length > 0) view.outputs.dropSlots(toSlots(lost));
     }
     reviewOpenSlots(view, claimant);
@@ -78,12 +78,12 @@ export class Claims {
   }
 
   /** Whether the master of this node's shard has nothing left, and the claimant is to be followed. */
-  private isNewHead(claimant: ClusterNode, won: readonly Holding[]): boolean {
-    const { head, myself, settings, slots } = this.view;
-    if (claimant === head || slots.claimedRangesOf(head).length > 0) return false;
+  private isNewShardMaster(claimant: ClusterNode, won: readonly Holding[]): boolean {
+    const { shardMaster, myself, settings, slots } = this.view;
+    if (claimant === shardMaster || slots.claimedRangesOf(shardMaster).length > 0) return false;
     let taken = 0;
-    for (const { from, owner, to } of won) if (owner === head) taken += to - from + 1;
-    if (claimant.isInShardOf(myself)) return taken > 0 || head !== myself;
+    for (const { from, owner, to } of won) if (owner === shardMaster) taken += to - from + 1;
+    if (claimant.isInShardOf(myself)) return taken > 0 || shardMaster !== myself;
     if (taken === 0) return false;
     // Its shard may be unknown. If it has these slots and no others, it looks like a failover.
     return settings.allowsMigration || (!claimant.isRespd && taken === claimant.slotCount);
@@ -101,7 +101,7 @@ export class Claims {
   }
 
   /** A replica may have missed its master's last slots. If that can't tell it any more, the voters do. */
-  remindHeir({ master }: ClusterNode, header: Header, link: BusLink): void {
+  updateReplica({ master }: ClusterNode, header: Header, link: BusLink): void {
     const { myself, slots } = this.view;
     if (master === undefined || master.isWorking || !master.isVoter || !myself.isVoter) return;
     if (!isSameMap(slots.claimedBy(master), header.slots)) this.messages.update(link, master);

@@ -89,7 +89,7 @@ export class ClusterNode {
 
   /** Whether it is thought to answer. */
   get isWorking(): boolean {
-    return !this.is(NodeFlag.MaybeFailed | NodeFlag.Failed);
+    return !this.is(NodeFlag.Pfail | NodeFlag.Fail);
   }
 
   /** The epoch under which its slots are served: a replica's is its master's. */

@@ -26,7 +26,7 @@ import { Pings } from './pings.js';
 import { Receiver } from './receive.js';
 import { ReplicaMigration } from './replica-migration.js';
 import { Roles } from './roles.js';
-import { Standing } from './standing.js';
+import { SenderRole } from './standing.js';
 import { Ties } from './ties.js';
 import { ClusterView } from './view.js';
 import { Votes } from './votes.js';
@@ -93,7 +93,7 @@ export class ClusterState {
       messages,
       probe: this.probe,
       roles,
-      standing: new Standing(view, roles, claims, this.ties),
+      senderRole: new SenderRole(view, roles, claims, this.ties),
       ties: this.ties,
       votes,
     });
@@ -186,12 +186,12 @@ export class ClusterState {
       this.manual.check();
       this.election.check();
     } finally {
-      this.settle();
+      this.commitChanges();
     }
   }
 
   /** The end of an input: what it has changed is kept and told. */
-  private settle(): void {
+  private commitChanges(): void {
     const { view } = this;
     this.ties.review();
     if (view.isChanged || view.isNewborn) this.health.update();

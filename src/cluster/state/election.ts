@@ -98,16 +98,16 @@ export class Election {
     const { myself, settings } = this.view;
     const { master } = myself;
     if (myself.isMaster || master === undefined || master.slotCount === 0) return false;
-    return isManual || (master.is(NodeFlag.Failed) && !settings.neverFailsOver);
+    return isManual || (master.is(NodeFlag.Fail) && !settings.neverFailsOver);
   }
 
   /** Whether it is of no use to wait: the request was outdated, or its epoch is another's. */
   private isLost({ epoch, masterEpoch, slotCount, voters }: Attempt): boolean {
-    const { all, head } = this.view;
+    const { all, shardMaster } = this.view;
     if (epoch === 0) return false;
     // A master that was replaced and its successor would be two votes of one shard.
     for (const voter of voters) if (!voter.isVoter) return true;
-    if (head.configEpoch > masterEpoch || head.slotCount > slotCount) return true;
+    if (shardMaster.configEpoch > masterEpoch || shardMaster.slotCount > slotCount) return true;
     return all.some((node) => node.configEpoch === epoch);
   }
 
@@ -167,7 +167,7 @@ export class Election {
     const { myself, nodes } = this.view;
     let count = 0;
     for (const node of nodes.values()) {
-      if (node === myself.master || !node.isVoter || !node.is(NodeFlag.Failed)) continue;
+      if (node === myself.master || !node.isVoter || !node.is(NodeFlag.Fail)) continue;
       if (node.workingReplicas > 0 && node.id < myself.master!.id) count++;
     }
     return count;
@@ -175,10 +175,10 @@ export class Election {
 
   /** Whether all others have said how far they are since the master fell silent. */
   private isSurelyBest(): boolean {
-    const { head, myself, settings } = this.view;
-    const silentSinceMs = head.failedMs - settings.nodeTimeoutMs / 2;
+    const { shardMaster, myself, settings } = this.view;
+    const silentSinceMs = shardMaster.failedMs - settings.nodeTimeoutMs / 2;
     for (const other of myself.master!.replicas) {
-      if (other === myself || other.is(NodeFlag.NoFailover | NodeFlag.Failed)) continue;
+      if (other === myself || other.is(NodeFlag.NoFailover | NodeFlag.Fail)) continue;
       if (other.offsetMs <= silentSinceMs) return false;
     }
     return true;
@@ -205,14 +205,15 @@ export class Election {
       this.postpone(attempt);
       return;
     }
-    const { head } = view;
+    const { shardMaster } = view;
     attempt.epoch = view.currentEpoch;
-    attempt.masterEpoch = head.configEpoch;
-    attempt.slotCount = head.slotCount;
+    attempt.masterEpoch = shardMaster.configEpoch;
+    attempt.slotCount = shardMaster.slotCount;
     view.log('warning', `Starting a failover election for epoch ${attempt.epoch}.`);
     // Who has not heard yet that the master has failed would refuse its vote.
-    const isNews = view.nowMs - head.failedMs < view.settings.nodeTimeoutMs;
-    if (head.is(NodeFlag.Failed) && head.failedWithSlots && isNews) this.messages.fail(head);
+    const isNews = view.nowMs - shardMaster.failedMs < view.settings.nodeTimeoutMs;
+    if (shardMaster.is(NodeFlag.Fail) && shardMaster.failedWithSlots && isNews)
+      this.messages.fail(shardMaster);
     this.messages.requestVotes(this.manual.isPending);
   }
 

@@ -27,12 +27,12 @@ export class Failures {
       return;
     }
     const { view } = this;
-    node.flags |= NodeFlag.MaybeFailed;
+    node.flags |= NodeFlag.Pfail;
     view.log('verbose', `Node ${node} does not answer.`);
     this.judge(node);
     // Masters need each other's word, and replicas each other's offsets: neither waits for the next ping.
     if (view.myself.master === node) this.messages.pongAll((other) => other.master === node);
-    else if (view.myself.isVoter && !node.is(NodeFlag.Failed)) this.hasNews = true;
+    else if (view.myself.isVoter && !node.is(NodeFlag.Fail)) this.hasNews = true;
   }
 
   /** Tells the other masters of new suspicions, in one packet each. */
@@ -70,7 +70,7 @@ export class Failures {
   /** Whether most masters agree that the node fails. */
   private judge(node: ClusterNode): void {
     const { view } = this;
-    if (!node.is(NodeFlag.MaybeFailed) || node.is(NodeFlag.Failed)) return;
+    if (!node.is(NodeFlag.Pfail) || node.is(NodeFlag.Fail)) return;
     const votes = this.countReports(node) + (view.myself.isVoter ? 1 : 0);
     if (votes < view.quorum) return;
     view.log('notice', `Marking node ${node} as failing (quorum reached).`);
@@ -80,7 +80,7 @@ export class Failures {
 
   /** The node has failed, as this node or another has found. */
   fail(node: ClusterNode): void {
-    node.flags = (node.flags & ~NodeFlag.MaybeFailed) | NodeFlag.Failed;
+    node.flags = (node.flags & ~NodeFlag.Pfail) | NodeFlag.Fail;
     node.failedMs = this.view.nowMs;
     node.failedWithSlots = node.isVoter;
     this.view.changed();
@@ -89,8 +89,8 @@ export class Failures {
   /** The node has answered. */
   answered(node: ClusterNode): void {
     const { view } = this;
-    node.flags &= ~NodeFlag.MaybeFailed;
-    if (!node.is(NodeFlag.Failed)) return;
+    node.flags &= ~NodeFlag.Pfail;
+    if (!node.is(NodeFlag.Fail)) return;
     // Its replicas may be about to take over: only if nobody does for long is it the slots' master again.
     const ageMs = view.nowMs - node.failedMs;
     const mayBeReplaced = node.isVoter && node.failedWithSlots;
@@ -100,7 +100,7 @@ export class Failures {
       what = 'is reachable again and nobody is serving its slots after some time.';
     } else if (node.isVoter) what = 'new master is reachable.';
     else if (node.isMaster) what = 'master without slots is reachable again.';
-    node.flags &= ~NodeFlag.Failed;
+    node.flags &= ~NodeFlag.Fail;
     view.log('notice', `Clear FAIL state for node ${node}: ${what}`);
     view.changed();
   }

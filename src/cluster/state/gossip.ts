@@ -7,7 +7,7 @@ import type { ClusterView } from './view.js';
 
 /** Clocks may differ by so much. */
 const CLOCK_TOLERANCE_MS = 500;
-const FAILING = NodeFlag.MaybeFailed | NodeFlag.Failed;
+const FAILING = NodeFlag.Pfail | NodeFlag.Fail;
 /** Of a stranger's flags, what may be believed. */
 const BELIEVED = NodeFlag.NoFailover | FAILING;
 
@@ -24,7 +24,7 @@ export class Gossip {
       const node = view.nodes.get(entry.id);
       if (node === sender || node?.is(NodeFlag.Myself | NodeFlag.Handshake)) continue;
       if (node !== undefined) this.about(node, entry, sender);
-      else this.aboutStranger(entry);
+      else this.aboutUnknownNode(entry);
     }
   }
 
@@ -61,13 +61,13 @@ export class Gossip {
    * Somebody who is trusted knows a node: it is added under its id, without a handshake. Its address may be
    * another cluster's by now.
    */
-  private aboutStranger(entry: GossipEntry): void {
+  private aboutUnknownNode(entry: GossipEntry): void {
     const { view } = this;
     if ((entry.flags & NodeFlag.NoAddress) !== 0 || view.isBanned(entry.id)) return;
     if (!canBeDialed(entry) || !view.hasRoom()) return;
     const role = entry.flags & NodeFlag.Replica || NodeFlag.Master;
     const node = new ClusterNode(entry.id, role | (entry.flags & BELIEVED), view.nowMs);
-    node.failedMs = node.is(NodeFlag.Failed) ? view.nowMs : 0;
+    node.failedMs = node.is(NodeFlag.Fail) ? view.nowMs : 0;
     this.addresses.set(node, entry);
     view.add(node);
     view.changed();

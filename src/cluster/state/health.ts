@@ -77,7 +77,7 @@ export class Health {
     if (!settings.needsFullCoverage) return true;
     return (
       slots.assigned === SLOT_COUNT &&
-      !all.some((node) => node.slotCount > 0 && node.is(NodeFlag.Failed))
+      !all.some((node) => node.slotCount > 0 && node.is(NodeFlag.Fail))
     );
   }
 

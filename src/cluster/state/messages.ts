@@ -98,13 +98,13 @@ export class Messages {
   }
 
   private header(messageFlags = 0): Header {
-    const { currentEpoch, facts, head, isUp, myself, settings, slots } = this.view;
+    const { currentEpoch, facts, shardMaster, isUp, myself, settings, slots } = this.view;
     const { announced, usesTls } = settings;
     return {
       sender: myself.id,
       currentEpoch,
-      configEpoch: head.configEpoch,
-      slots: slots.claimedBy(head),
+      configEpoch: shardMaster.configEpoch,
+      slots: slots.claimedBy(shardMaster),
       offset: facts.offset,
       master: myself.master?.id ?? '',
       ip: announced.ip,
@@ -179,5 +179,5 @@ export class Messages {
 
 /** Whether a node is suspected, or has failed and is not replaced yet. */
 function isUrgentNews(node: ClusterNode): boolean {
-  return node.is(NodeFlag.MaybeFailed) || (node.is(NodeFlag.Failed) && node.slotCount > 0);
+  return node.is(NodeFlag.Pfail) || (node.is(NodeFlag.Fail) && node.slotCount > 0);
 }

@@ -42,16 +42,16 @@ export function mirrorOpenSlots(view: ClusterView, list: readonly OpenSlots[]): 
 }
 
 /** A master has got slots: open ones end where they have arrived, and the others get their present partner. */
-export function reviewOpenSlots({ head, slots }: ClusterView, master: ClusterNode): void {
+export function reviewOpenSlots({ shardMaster, slots }: ClusterView, master: ClusterNode): void {
   const { importing, migrating } = slots;
   for (const [slot, target] of migrating) {
-    if (slots.ownerOf(slot) !== head) migrating.delete(slot);
-    else if (master !== head && target.slotCount === 0 && target.isInShardOf(master)) {
+    if (slots.ownerOf(slot) !== shardMaster) migrating.delete(slot);
+    else if (master !== shardMaster && target.slotCount === 0 && target.isInShardOf(master)) {
       migrating.set(slot, master);
     }
   }
   for (const slot of importing.keys()) {
-    if (slots.ownerOf(slot) === head) importing.delete(slot);
+    if (slots.ownerOf(slot) === shardMaster) importing.delete(slot);
     // Keys may have come already, so it stays open even if a third shard has it now.
     else if (slots.ownerOf(slot) === master) importing.set(slot, master);
   }

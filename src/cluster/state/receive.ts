@@ -19,7 +19,7 @@ import type { MasterProbe } from './master-probe.js';
 import type { Messages } from './messages.js';
 import { mirrorOpenSlots } from './open-slots.js';
 import type { Roles } from './roles.js';
-import type { Standing } from './standing.js';
+import type { SenderRole } from './standing.js';
 import type { Ties } from './ties.js';
 import type { ClusterView } from './view.js';
 import type { Votes } from './votes.js';
@@ -39,7 +39,7 @@ export interface ReceiverParts {
   readonly messages: Messages;
   readonly probe: MasterProbe;
   readonly roles: Roles;
-  readonly standing: Standing;
+  readonly senderRole: SenderRole;
   readonly ties: Ties;
   readonly votes: Votes;
 }
@@ -110,14 +110,14 @@ export class Receiver {
 
   /** What each packet tells. */
   private heard(sender: ClusterNode, { header, type }: Packet, link: BusLink): void {
-    const { claims, manual, standing, view } = this.parts;
+    const { claims, manual, senderRole, view } = this.parts;
     sender.dataReceivedMs = view.nowMs;
     sender.offset = header.offset;
     sender.offsetMs = view.nowMs;
     sender.isRespd = header.isRespd;
     sender.flags = (sender.flags & ~NodeFlag.NoFailover) | (header.flags & NodeFlag.NoFailover);
     if ((header.messageFlags & MessageFlag.Extensions) !== 0) sender.flags |= NodeFlag.Extensions;
-    standing.take(sender, header);
+    senderRole.take(sender, header);
     // Two nodes that disagree would otherwise exchange UPDATEs without pause.
     if (type !== 'update') claims.correct(sender, header, link);
     manual.heard(sender, header);
@@ -133,13 +133,13 @@ export class Receiver {
         return;
       case 'fail': {
         const failed = this.member(packet.node);
-        if (failed === undefined || failed.is(NodeFlag.Failed)) return;
+        if (failed === undefined || failed.is(NodeFlag.Fail)) return;
         view.log('notice', `FAIL message received from ${sender} about ${failed}`);
         failures.fail(failed);
         return;
       }
       case 'auth-req':
-        claims.remindHeir(sender, packet.header, link);
+        claims.updateReplica(sender, packet.header, link);
         votes.requested(sender, packet.header, link);
         return;
       case 'auth-ack':
@@ -176,7 +176,7 @@ export class Receiver {
     this.takeNames(sender, extensions);
     this.takeBans(sender, extensions);
     gossip.hear(packet, sender);
-    claims.remindHeir(sender, header, link);
+    claims.updateReplica(sender, header, link);
     if (header.master !== '' || header.configEpoch !== sender.configEpoch) return;
     const { openSlots, shardId } = extensions;
     if (shardId !== undefined) this.takeShard(sender, shardId);

@@ -35,7 +35,7 @@ export class ReplicaMigration {
       const isOrphan =
         node.isVoter &&
         node.is(NodeFlag.MigrateTo) &&
-        !node.is(NodeFlag.Failed) &&
+        !node.is(NodeFlag.Fail) &&
         node.workingReplicas === 0;
       if (!isOrphan) node.orphanedMs = 0;
       else {

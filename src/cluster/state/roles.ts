@@ -59,11 +59,11 @@ export class Roles {
    */
   replaceMaster(epoch: number): boolean {
     const { view } = this;
-    const { head, myself, slots } = view;
-    reviewOpenSlots(view, head);
+    const { shardMaster, myself, slots } = view;
+    reviewOpenSlots(view, shardMaster);
     this.setMaster(myself);
-    if (!view.takeSlots(slots.claimedRangesOf(head), epoch)) {
-      this.setReplica(myself, head);
+    if (!view.takeSlots(slots.claimedRangesOf(shardMaster), epoch)) {
+      this.setReplica(myself, shardMaster);
       return false;
     }
     reviewOpenSlots(view, myself);

@@ -12,7 +12,7 @@ import { slotRanges } from './slot-map.js';
 import type { Ties } from './ties.js';
 import type { ClusterView } from './view.js';
 
-export class Standing {
+export class SenderRole {
   constructor(
     private readonly view: ClusterView,
     private readonly roles: Roles,

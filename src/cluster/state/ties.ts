@@ -47,7 +47,7 @@ export class Ties {
     const { all, myself } = this.view;
     if (!myself.isVoter) return;
     for (const node of all) {
-      if (node.is(NodeFlag.Failed) || this.contests.get(node)?.isStuck) this.breakTie(node);
+      if (node.is(NodeFlag.Fail) || this.contests.get(node)?.isStuck) this.breakTie(node);
     }
   }
 

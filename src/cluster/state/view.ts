@@ -59,7 +59,7 @@ export class ClusterView {
   // ---- nodes
 
   /** The master of this node's shard: itself, or the one that it follows. */
-  get head(): ClusterNode {
+  get shardMaster(): ClusterNode {
     return this.myself.master ?? this.myself;
   }
 

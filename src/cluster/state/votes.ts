@@ -44,7 +44,7 @@ export class Votes {
     if (candidate.isMaster) return 'it is a master node';
     if (candidate.master === undefined) return "I don't know its master";
     const isForced = (request.messageFlags & MessageFlag.ForceVote) !== 0;
-    if (!candidate.master.is(NodeFlag.Failed) && !isForced) return 'its master is up';
+    if (!candidate.master.is(NodeFlag.Fail) && !isForced) return 'its master is up';
     if (!isForced && this.hasVotedForSibling(candidate))
       return 'another replica of its master has just got a vote';
     const [taken] = this.claims.newerThan(request.configEpoch, request.slots);

@@ -105,7 +105,7 @@ function remove(call: Call, ends: readonly bigint[]): void {
 }
 
 function changed(call: Call, array: SparseArray, elements: number): void {
-  call.db.settle(array);
+  call.db.updateMemory(array);
   call.changed(1, EventClass.Array, call.command.spec.name);
   call.dirty += elements - 1;
 }

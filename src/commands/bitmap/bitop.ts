@@ -107,7 +107,7 @@ function combine(
     db.open(e);
     return db.buf.subarray(db.off, db.off + db.len);
   });
-  const result = roomFor(length);
+  const result = bufferFor(length);
   for (let at = 0; at < length; at += PIECE_BYTES) {
     const size = Math.min(PIECE_BYTES, length - at);
     combinePiece(operation, sources, at, size);
@@ -141,12 +141,12 @@ function load(piece: Uint8Array, source: Uint8Array, at: number, size: number): 
 }
 
 /** Fresh memory costs more than the work on it: the last result's is used again, unless it was collected. */
-function roomFor(length: number): Uint8Array {
-  const last = lastRoom?.deref();
+function bufferFor(length: number): Uint8Array {
+  const last = lastBuffer?.deref();
   if (last !== undefined && last.length >= length) return last.subarray(0, length);
-  const room = new Uint8Array(length);
-  if (length <= KEPT_ROOM_BYTES) lastRoom = new WeakRef(room);
-  return room;
+  const buffer = new Uint8Array(length);
+  if (length <= KEPT_BUFFER_BYTES) lastBuffer = new WeakRef(buffer);
+  return buffer;
 }
 
 function store(call: Call, bytes: Uint8Array): void {
@@ -158,11 +158,11 @@ function store(call: Call, bytes: Uint8Array): void {
 }
 
 const EMPTY = new Uint8Array(0);
-const KEPT_ROOM_BYTES = 4 * 1024 * 1024;
+const KEPT_BUFFER_BYTES = 4 * 1024 * 1024;
 const PIECE_BYTES = 8192;
 
 // Scratch: what they hold means nothing between calls.
-let lastRoom: WeakRef<Uint8Array> | undefined;
+let lastBuffer: WeakRef<Uint8Array> | undefined;
 const LEFT = new BigInt64Array(PIECE_BYTES / 8);
 const RIGHT = new BigInt64Array(PIECE_BYTES / 8);
 /** ONE: the bits that any source has had so far. */

@@ -2,13 +2,13 @@
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { Client } from '../../server/api/client.js';
+import type { ClientApi } from '../../server/api/client.js';
 import { clientCapabilities, clientFlags } from '../../server/api/client-info.js';
 import type { ArgSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { clientTypeArg, isOfType } from './client-type.js';
 
-type Test = (client: Client) => boolean;
+type Test = (client: ClientApi) => boolean;
 /** Makes a test of the value in argument `i`. */
 type Filter = (call: Call, i: number) => Test;
 
@@ -69,7 +69,10 @@ export function isFilterWord(word: string): boolean {
 }
 
 /** The clients that pass the filters from argument 2 on. @throws ReplyError */
-export function filteredClients(call: Call, { skipsCaller }: { skipsCaller: boolean }): Client[] {
+export function filteredClients(
+  call: Call,
+  { skipsCaller }: { skipsCaller: boolean },
+): ClientApi[] {
   const { args } = call;
   // Of a filter that is given twice the last counts.
   const tests = new Map<string, Test>();
@@ -100,7 +103,7 @@ function idArg({ args }: Call, i: number): number {
   return args.intWithin(i, 1, Number.MAX_VALUE, INVALID_ID, INVALID_ID);
 }
 
-function sameText(textOf: (client: Client) => string): Filter {
+function sameText(textOf: (client: ClientApi) => string): Filter {
   return ({ args }, i) => {
     const text = args.text(i);
     return (client) => textOf(client) === text;
@@ -118,7 +121,7 @@ function allLetters(name: string, known: RegExp, lettersOf: (flags: number) => s
   };
 }
 
-function longAgo(name: string, msOf: (client: Client) => number): Filter {
+function longAgo(name: string, msOf: (client: ClientApi) => number): Filter {
   return ({ args, server }, i) => {
     const seconds = args.int(i, noInteger(name));
     if (seconds <= 0) throw new ReplyError(`ERR ${name} should be greater than 0`);

@@ -1,7 +1,7 @@
 /** Who is connected: CLIENT ID, INFO, LIST, GETNAME, SETNAME, SETINFO, CAPA. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { type Client, ClientFlag, ClientGate } from '../../server/api/client.js';
+import { type ClientApi, ClientFlag, ClientGate } from '../../server/api/client.js';
 import { clientInfo } from '../../server/api/client-info.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
@@ -89,11 +89,11 @@ export const clientList: CommandSpec = {
 };
 
 /** The clients that CLIENT LIST's arguments ask for. @throws ReplyError */
-function listed(call: Call): Iterable<Client> {
+function listed(call: Call): Iterable<ClientApi> {
   const { args, server } = call;
   if (args.count < 4 || !args.is(2, 'ID')) return filteredClients(call, { skipsCaller: false });
   // Numbers alone may be any, and are answered in their order.
-  const found: Client[] = [];
+  const found: ClientApi[] = [];
   for (let i = 3; i < args.count; i++) {
     if (i > 3 && isFilterWord(args.text(i))) return filteredClients(call, { skipsCaller: false });
     const client = server.clients.byId(args.int(i, INVALID_ID));
@@ -102,7 +102,7 @@ function listed(call: Call): Iterable<Client> {
   return found;
 }
 
-function line(call: Call, client: Client): string {
+function line(call: Call, client: ClientApi): string {
   const nowMs = call.server.clock.monotonicMs;
   if (client !== call.client) return clientInfo(client, nowMs);
   const { args, command, reply } = call;

@@ -1,7 +1,7 @@
 /** CLIENT KILL: ends connections, one by its address or all that pass the filters. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { Client } from '../../server/api/client.js';
+import type { ClientApi } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { filterArgs, filteredClients } from './client-filter.js';
 
@@ -88,7 +88,7 @@ export const clientKill: CommandSpec = {
 };
 
 /** @returns how many they are; the caller's own connection ends after the reply */
-function kill(call: Call, clients: readonly Client[]): number {
+function kill(call: Call, clients: readonly ClientApi[]): number {
   for (const client of clients) client.close(client === call.client);
   return clients.length;
 }

@@ -1,7 +1,7 @@
 /** Waiting clients: CLIENT PAUSE and UNPAUSE make all wait, UNBLOCK ends one's waiting. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { Client } from '../../server/api/client.js';
+import type { ClientApi } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
 
@@ -107,16 +107,16 @@ export const clientUnblock: CommandSpec = {
 };
 
 /** Pauses, and commands that work elsewhere, are no blocking commands: they can't be cut short. */
-function waitsForKeysOrReplicas(client: Client): boolean {
+function waitsForKeysOrReplicas(client: ClientApi): boolean {
   const kind = client.blockedBy?.kind;
   return kind === 'keys' || kind === 'wait';
 }
 
-function unblockAsTimedOut(client: Client): void {
+function unblockAsTimedOut(client: ClientApi): void {
   const reason = client.blockedBy!;
   client.unblock((reply) => reason.onTimeout?.(reply));
 }
 
-function unblockWithError(client: Client): void {
+function unblockWithError(client: ClientApi): void {
   client.unblock((reply) => reply.error(UNBLOCKED));
 }

@@ -2,7 +2,7 @@
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { type Client, ClientFlag } from '../../server/api/client.js';
+import { type ClientApi, ClientFlag } from '../../server/api/client.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import type { TrackingOptions } from '../../server/api/tracking.js';
 
@@ -154,7 +154,7 @@ export const clientTrackinginfo: CommandSpec = {
 };
 
 /** The modes that are on, as CLIENT TRACKINGINFO names them. */
-function modeWords({ flags, tracking }: Client): string[] {
+function modeWords({ flags, tracking }: ClientApi): string[] {
   if (tracking === undefined) return ['off'];
   const { hasChosen, isBcast, mode, noLoop } = tracking;
   const words = ['on'];

@@ -1,7 +1,7 @@
 /** Kinds of clients, as CLIENT LIST and CLIENT KILL filter by them. */
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import type { Client } from '../../server/api/client.js';
+import type { ClientApi } from '../../server/api/client.js';
 import { ClientFlag } from '../../server/api/client.js';
 import { untilNul } from '../../text/c-string.js';
 
@@ -26,7 +26,7 @@ export function clientTypeArg(args: Args, i: number): ClientType {
 }
 
 /** A client that watches (MONITOR) is a normal one, although Redis flags it as a replica too. */
-export function isOfType(client: Client, type: ClientType): boolean {
+export function isOfType(client: ClientApi, type: ClientType): boolean {
   return clientType(client.flags) === type;
 }
 

@@ -6,7 +6,7 @@
  * removed when one of the others meets it, with the hash if it was the last.
  */
 import { scratch } from '../../datastructs/scratch.js';
-import { dropDueField, tellExpired } from '../../keyspace/hash/expire-fields.js';
+import { dropExpiredField, tellExpired } from '../../keyspace/hash/expire-fields.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
@@ -18,7 +18,7 @@ export const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 export const FIELD: ArgSpec = { name: 'field', type: 'string' };
 export const FIELD_LIST: ArgSpec = { name: 'field', type: 'string', multiple: true };
 export const VALUE: ArgSpec = { name: 'value', type: 'string' };
-/** Which arguments are fields, for warming: see MemberWarmer. */
+/** Which arguments are fields, for warming: see MemberPrefetcher. */
 export const ONE_FIELD = { first: 2, step: 1 << 20 };
 export const FIELDS_FROM_SECOND = { first: 2, step: 1 };
 export const PAIRS_FROM_SECOND = { first: 2, step: 2 };
@@ -48,7 +48,7 @@ export function openOrBegin(call: Call): void {
 /** Has the changed hash accounted for, and gives one that was begun its key. */
 export function keep(call: Call): void {
   if (FIELDS.entry !== 0) {
-    FIELDS.settle();
+    FIELDS.commitChanges();
   } else if (FIELDS.table !== undefined) {
     FIELDS.entry = call.addObject(1, FIELDS.kind, FIELDS.table);
   } else {
@@ -73,9 +73,9 @@ export function findLive(call: Call, i: number): boolean {
  */
 export function meet(call: Call, i: number): number {
   if (!find(call, i)) return Met.None;
-  if (!FIELDS.isDue(call.now) || call.keepsDue) return Met.Live;
+  if (!FIELDS.isExpired(call.now) || call.isReplayed) return Met.Live;
   if (!removesExpiredFields(call)) return Met.None;
-  dropDueField(call.keyspace, FIELDS);
+  dropExpiredField(call.keyspace, FIELDS);
   return Met.Dropped;
 }
 

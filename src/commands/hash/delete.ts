@@ -50,5 +50,5 @@ export function tellRemoved(call: Call, removed: number): void {
   call.changed(1, EventClass.Hash, 'hdel');
   call.dirty += removed - 1;
   if (FIELDS.count === 0) call.emptied(1, FIELDS.entry);
-  else FIELDS.settle();
+  else FIELDS.commitChanges();
 }

@@ -100,14 +100,14 @@ export const hpersist: CommandSpec = {
       reply.int(result);
     }
     if (changes > 0) {
-      FIELDS.settle();
+      FIELDS.commitChanges();
       call.changed(1, EventClass.Hash, 'hpersist');
     }
   },
 };
 
 function persistField(call: Call, i: number): number {
-  if (!find(call, i) || (FIELDS.isDue(call.now) && !call.keepsDue)) return NO_FIELD;
+  if (!find(call, i) || (FIELDS.isExpired(call.now) && !call.isReplayed)) return NO_FIELD;
   if (FIELDS.deadline === 0) return NO_DEADLINE;
   FIELDS.setDeadline(0);
   noteField(call, i);
@@ -141,7 +141,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
   if (call.isPast(atMs)) {
     removedFields(call, changed);
   } else {
-    FIELDS.settle();
+    FIELDS.commitChanges();
     changedFields(call, changed, 'hexpire');
     propagateDeadlines(call, atMs, changed);
   }
@@ -185,7 +185,7 @@ export function removedFields(call: Call, fields: readonly number[]): void {
   changedFields(call, fields, 'hdel');
   for (const i of fields) call.propagateAs('HDEL', args.view(1), args.view(i));
   if (FIELDS.count === 0) call.emptied(1, FIELDS.entry);
-  else FIELDS.settle();
+  else FIELDS.commitChanges();
 }
 
 export function changedFields(call: Call, fields: readonly number[], event: string): void {

@@ -33,14 +33,14 @@ export const hgetall: CommandSpec = {
       reply.map(0);
       return;
     }
-    reply.map(FIELDS.count - FIELDS.countDue(now));
+    reply.map(FIELDS.count - FIELDS.countExpired(now));
     const { pairs } = FIELDS;
     if (pairs !== undefined) {
       replyElements(reply, pairs, pairs.first(), pairs.count, 1);
       return;
     }
     for (FIELDS.rewind(); FIELDS.next(); ) {
-      if (FIELDS.isDue(now)) continue;
+      if (FIELDS.isExpired(now)) continue;
       replyField(call);
       replyValue(call);
     }
@@ -57,7 +57,7 @@ export const hkeys: CommandSpec = {
     if (!beginArray(call)) return;
     const { pairs } = FIELDS;
     if (pairs !== undefined) replyElements(call.reply, pairs, pairs.first(), FIELDS.count, 2);
-    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isDue(now)) replyField(call);
+    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isExpired(now)) replyField(call);
   },
 };
 
@@ -71,13 +71,13 @@ export const hvals: CommandSpec = {
     if (!beginArray(call)) return;
     const { pairs } = FIELDS;
     if (pairs !== undefined) replyElements(call.reply, pairs, pairs.seek(1), FIELDS.count, 2);
-    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isDue(now)) replyValue(call);
+    else for (FIELDS.rewind(); FIELDS.next(); ) if (!FIELDS.isExpired(now)) replyValue(call);
   },
 };
 
 /** Opens the hash and begins an array of as many elements. @returns whether there is a hash */
 function beginArray(call: Call): boolean {
   const found = openForRead(call);
-  call.reply.array(found ? FIELDS.count - FIELDS.countDue(call.now) : 0);
+  call.reply.array(found ? FIELDS.count - FIELDS.countExpired(call.now) : 0);
   return found;
 }

@@ -133,7 +133,7 @@ function persistAll(call: Call, first: number): void {
   const changed = replyAll(call, first, persistField);
   if (changed.length === 0) return;
   const { args } = call;
-  FIELDS.settle();
+  FIELDS.commitChanges();
   changedFields(call, changed, 'hpersist');
   const names = changed.map((i) => args.view(i));
   call.propagateRequest(['HPERSIST', args.view(1), 'FIELDS', String(names.length), ...names]);
@@ -151,7 +151,7 @@ function expireAll(call: Call, first: number, atMs: number): void {
     return true;
   });
   if (changed.length === 0) return;
-  FIELDS.settle();
+  FIELDS.commitChanges();
   changedFields(call, changed, 'hexpire');
   propagateDeadlines(call, atMs, changed);
 }

@@ -5,7 +5,7 @@
  * drawn by number where the hash is much bigger than the count; else one walk over the hash decides
  * at each field by the chance that is left (Knuth's Algorithm S), so nothing is copied.
  */
-import { expireAllDue } from '../../keyspace/hash/expire-fields.js';
+import { removeExpiredFields } from '../../keyspace/hash/expire-fields.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -87,7 +87,7 @@ function parseCount(call: Call): number {
 /** Opens the hash without its fields that are due. @returns whether there is one, still */
 function openFresh(call: Call): boolean {
   if (!openForRead(call)) return false;
-  if (removesExpiredFields(call)) expireAllDue(call.keyspace, FIELDS, call.now);
+  if (removesExpiredFields(call)) removeExpiredFields(call.keyspace, FIELDS, call.now);
   return FIELDS.count > 0;
 }
 

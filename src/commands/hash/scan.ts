@@ -61,7 +61,7 @@ export const hscan: CommandSpec = {
 };
 
 function isWanted(call: Call, options: ScanOptions): boolean {
-  if (FIELDS.isDue(call.now)) return false;
+  if (FIELDS.isExpired(call.now)) return false;
   return matches(options, FIELDS.field, FIELDS.fieldOff, FIELDS.fieldLen);
 }
 

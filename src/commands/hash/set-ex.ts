@@ -166,21 +166,21 @@ function setAll(call: Call, { first, keepsTtl, atMs }: Options): void {
 function expireAll(call: Call, options: Options): void {
   const { args } = call;
   const { first, atMs } = options;
-  const due = call.isPast(atMs);
+  const expired = call.isPast(atMs);
   FIELDS.open(call.db, FIELDS.entry);
-  if (!due) FIELDS.allowDeadlines();
+  if (!expired) FIELDS.allowDeadlines();
   const removed: number[] = [];
   for (let i = first; i < args.count; i += 2) {
-    if (due) removed.push(i);
+    if (expired) removed.push(i);
     if (!find(call, i)) continue; // the same field twice, removed already
-    if (due) FIELDS.remove();
+    if (expired) FIELDS.remove();
     else FIELDS.setDeadline(atMs);
   }
-  if (due) {
+  if (expired) {
     removedFields(call, removed);
     return;
   }
-  FIELDS.settle();
+  FIELDS.commitChanges();
   notePairs(call, first);
   call.notify(1, EventClass.Hash, 'hexpire');
   propagate(call, options);

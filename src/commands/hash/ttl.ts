@@ -66,7 +66,7 @@ function replyTimes(call: Call, unitMs: number, fromMs: number): void {
   const first = parseFieldList(call, 2);
   reply.array(args.count - first);
   for (let i = first; i < args.count; i++) {
-    if (!found || !find(call, i) || FIELDS.isDue(call.now)) reply.int(NO_FIELD);
+    if (!found || !find(call, i) || FIELDS.isExpired(call.now)) reply.int(NO_FIELD);
     else if (FIELDS.deadline === 0) reply.int(NO_DEADLINE);
     else reply.int(Math.ceil((FIELDS.deadline - fromMs) / unitMs));
   }

@@ -67,7 +67,7 @@ function* answerAll(
       else yield* answer;
     } else if (path.isLegacy) throw only[1];
     else out.nil();
-    if (out.budget.isDue(2, match.end - match.start)) yield;
+    if (out.budget.shouldYield(2, match.end - match.start)) yield;
   }
 }
 

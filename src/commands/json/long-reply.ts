@@ -55,7 +55,7 @@ export class LongReply extends Output {
     this.line(`$${text.length}`);
     for (let at = 0; at < text.length; at += PIECE_BYTES) {
       this.append(text.subarray(at, at + PIECE_BYTES));
-      if (this.budget.isDue(3)) yield;
+      if (this.budget.shouldYield(3)) yield;
     }
     this.line('');
   }
@@ -63,7 +63,7 @@ export class LongReply extends Output {
   /** A value in the types of RESP. @param format of JSON.GET, or that of JSON.RESP */
   *value(value: Json, format: Format | 'RESP'): Work {
     const { isContainer, type } = value;
-    if (this.budget.isDue(3)) yield;
+    if (this.budget.shouldYield(3)) yield;
     if (format === 'STRINGS' || (isContainer && format === 'EXPAND1')) yield* this.text(value);
     else if (isContainer) yield* this.container(value, format);
     else if (type === STRING) yield* this.string(value);
@@ -88,7 +88,7 @@ export class LongReply extends Output {
     this.line(`$${value.count()}`);
     for (const part of value.big?.parts ?? [value]) {
       this.append(unescaped(part));
-      if (this.budget.isDue(3)) yield;
+      if (this.budget.shouldYield(3)) yield;
     }
     this.line('');
   }

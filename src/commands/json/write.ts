@@ -19,15 +19,15 @@ import { NO_ARRAY, NO_KEY, NO_STRING, TOO_BIG } from './errors.js';
  * already, and must not be refused.
  */
 export function writeBudget(
-  { keepsDue, server }: Call,
+  { isReplayed, server }: Call,
   { isSingle }: Pick<JsonPath, 'isSingle'>,
 ): Budget {
-  const limit = isSingle || keepsDue ? 0 : server.config.values['json-max-write-steps'];
+  const limit = isSingle || isReplayed ? 0 : server.config.values['json-max-write-steps'];
   return limit === 0 ? new Budget() : new Budget(limit, 'json-max-write-steps');
 }
 
 export function checkSize(call: Call, root: Json, document: JsonDocument | undefined): void {
-  if (root.size <= MAX_DOCUMENT_BYTES || call.keepsDue) return;
+  if (root.size <= MAX_DOCUMENT_BYTES || call.isReplayed) return;
   if (document === undefined || root.size > document.root.size) throw TOO_BIG;
 }
 

@@ -23,7 +23,7 @@ export const dump: CommandSpec = {
       call.reply.nil();
       return;
     }
-    const payload = call.server.persistence.serialize(call.db, e);
+    const payload = call.server.payloads.serialize(call.db, e);
     call.reply.bulk(payload, 0, payload.length);
   },
 };

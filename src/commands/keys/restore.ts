@@ -7,7 +7,7 @@ import { scratch } from '../../datastructs/scratch.js';
 import { isLfuPolicy, restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { LooseValue } from '../../keyspace/loose-value.js';
+import { DetachedValue } from '../../keyspace/loose-value.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -84,12 +84,12 @@ export const restoreAsking: CommandSpec = {
 };
 
 // What it holds means nothing between calls.
-const VALUE = scratch(new LooseValue());
+const VALUE = scratch(new DetachedValue());
 
 function readAhead({ args, client, server }: Call): boolean {
   if (args.len(3) < SLICED_FROM_BYTES) return true;
   const { db, user } = client;
-  client.prepared ??= server.persistence.beginReading(db, user.skipsSanitizing, server.clock);
+  client.prepared ??= server.payloads.beginReading(db, user.skipsSanitizing, server.clock);
   return client.prepared.readSome(args.view(3));
 }
 
@@ -127,7 +127,7 @@ function readPayload({ args, client, db, server }: Call): void {
   const isTrusted = client.user.skipsSanitizing;
   const outcome =
     client.prepared?.finish(db, VALUE) ??
-    server.persistence.deserialize(db, args.buf, args.off(3), args.len(3), VALUE, isTrusted);
+    server.payloads.deserialize(db, args.buf, args.off(3), args.len(3), VALUE, isTrusted);
   if (outcome === 'wrong footer') throw WRONG_FOOTER;
   if (outcome === 'wrong data' || VALUE.kind === Kind.None) throw BAD_DATA;
 }

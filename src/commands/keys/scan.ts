@@ -80,7 +80,7 @@ export const keys: CommandSpec = {
       if (!dict.isUsed(e)) continue;
       dict.locate(e);
       if (!matchesAll && !globMatch(pattern, dict.buf, dict.keyOff, dict.keyLen)) continue;
-      if (isDue(call, db, e)) continue;
+      if (isExpired(call, db, e)) continue;
       replyKey(call, e);
       count++;
     }
@@ -110,7 +110,7 @@ export const randomkey: CommandSpec = {
         return;
       }
       // During CLIENT PAUSE keys that are due stay: there may be no other.
-      if (!isDue(call, db, e) || (keyspace.expiryHeld && tries === HELD_TRIES)) {
+      if (!isExpired(call, db, e) || (keyspace.expiryHeld && tries === HELD_TRIES)) {
         replyKey(call, e);
         return;
       }
@@ -125,22 +125,22 @@ export function isWanted(call: Call, e: number, options: ScanOptions): boolean {
   const { dict } = db;
   dict.locate(e);
   if (!matches(options, dict.buf, dict.keyOff, dict.keyLen)) return false;
-  const due = isDue(call, db, e);
-  if (due && call.removesExpired) keyspace.expire(db, e);
-  if (options.type === undefined) return !due;
+  const expired = isExpired(call, db, e);
+  if (expired && call.removesExpired) keyspace.expire(db, e);
+  if (options.type === undefined) return !expired;
   // Redis looks the key up to learn its type, and counts that.
-  if (due) keyspace.misses++;
+  if (expired) keyspace.misses++;
   else keyspace.hits++;
-  return !due && typeOf(db, e).toLowerCase() === options.type;
+  return !expired && typeOf(db, e).toLowerCase() === options.type;
 }
 
-function isDue(call: Call, db: Database, e: number): boolean {
+function isExpired(call: Call, db: Database, e: number): boolean {
   return db.isVolatile(e) && db.expiry(e) < call.now;
 }
 
 /** Replies an array of this key, or an empty one. */
 function replyOnly(call: Call, e: number): void {
-  if (e === 0 || isDue(call, call.db, e)) {
+  if (e === 0 || isExpired(call, call.db, e)) {
     call.reply.array(0);
     return;
   }

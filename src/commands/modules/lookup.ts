@@ -24,7 +24,7 @@ export function valueAt<Value extends ModuleValue>(
 
 /** The value at argument `i` has changed. @param event the name of its notification, if it has one */
 export function valueChanged(call: Call, i: number, value: ModuleValue, event?: string): void {
-  call.db.settle(value);
+  call.db.updateMemory(value);
   if (event === undefined) call.changedWithoutEvent(i);
   else call.changed(i, EventClass.Module, event);
 }

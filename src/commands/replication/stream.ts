@@ -4,7 +4,7 @@ import type { Args } from '../../resp/args.js';
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { type Client, ClientFlag } from '../../server/api/client.js';
+import { type ClientApi, ClientFlag } from '../../server/api/client.js';
 import { clientInfo } from '../../server/api/client-info.js';
 import type { CommandFlag, CommandSpec } from '../../server/api/command.js';
 import { PENDING_OUTPUT } from '../../server/api/replicas.js';
@@ -109,6 +109,6 @@ function integerAt(args: Args, i: number): number {
 }
 
 /** Whether the client gets the stream already, or monitors: it must not get a reply. */
-function isReplica(client: Client): boolean {
+function isReplica(client: ClientApi): boolean {
   return (client.flags & ClientFlag.Replica) !== 0;
 }

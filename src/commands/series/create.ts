@@ -206,11 +206,11 @@ export function parsePolicy(args: Args, word: string, first: number): DuplicateP
   return wordAt(args, at, DUPLICATE_POLICIES, 'Unknown DUPLICATE_POLICY');
 }
 
-function parseLabels({ args, keepsDue }: Call, first: number): Label[] | undefined {
+function parseLabels({ args, isReplayed }: Call, first: number): Label[] | undefined {
   const at = behind(args, 'LABELS', first);
   if (at === 0) return undefined;
   // What is replayed has happened already. A default rule's series has two labels more than its source.
-  if (args.count - at > 2 * MAX_LABELS && !keepsDue)
+  if (args.count - at > 2 * MAX_LABELS && !isReplayed)
     throw failure(`a series can have ${MAX_LABELS} labels at most`);
   const labels: Label[] = [];
   for (let i = at; i + 1 < args.count; i += 2) {

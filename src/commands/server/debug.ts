@@ -40,7 +40,7 @@ const RELOAD_OPTIONS = new ReplyError(
 );
 const RELOAD_SAVE_FAILED = new ReplyError('ERR');
 const RELOAD_FAILED = new ReplyError('ERR Error trying to load the RDB dump, check server logs.');
-const LOAD_LOG_FAILED = new ReplyError(
+const LOAD_AOF_FAILED = new ReplyError(
   'ERR Error trying to load the AOF files, check server logs.',
 );
 const CANNOT_RESTART = new ReplyError('ERR failed to restart the server. Check server logs.');
@@ -66,7 +66,7 @@ const SUBCOMMANDS: ReadonlyMap<string, Subcommand> = new Map([
   ['set-active-expire', exactly(3, setActiveExpire)],
   ['pause-cron', exactly(3, pauseCron)],
   ['reload', atLeast(2, reload)],
-  ['loadaof', atLeast(2, loadLog)],
+  ['loadaof', atLeast(2, loadAof)],
   ['aof-flush-sleep', exactly(3, flushSleep)],
   ['set-skip-checksum-validation', exactly(3, skipChecksums)],
   ['set-disable-deny-scripts', exactly(3, allowInScripts)],
@@ -177,12 +177,12 @@ function reload(call: Call): void {
 }
 
 /** Forgets all keys, and loads the append-only file. */
-function loadLog(call: Call): void {
+function loadAof(call: Call): void {
   const { loading } = call.server;
-  loading.flushLog();
+  loading.flushAof();
   empty(call);
-  const loaded = loading.reloadLog(call.canBlock);
-  answerLoad(call, loaded, 'Append Only File loaded by DEBUG LOADAOF', LOAD_LOG_FAILED);
+  const loaded = loading.reloadAof(call.canBlock);
+  answerLoad(call, loaded, 'Append Only File loaded by DEBUG LOADAOF', LOAD_AOF_FAILED);
 }
 
 /** Answers now, or when it is done. @param message for the log if it went well */
@@ -214,7 +214,7 @@ function empty({ keyspace, server }: Call): void {
 }
 
 function skipChecksums({ args, server, reply }: Call): void {
-  server.persistence.skipsChecksums = flag(args.text(2));
+  server.payloads.skipsChecksums = flag(args.text(2));
   reply.ok();
 }
 
@@ -290,7 +290,7 @@ function object(call: Call): void {
 
 /** Bytes of the value in an RDB file, its type left out. */
 function serializedLength(call: Call, e: number): number {
-  return call.server.persistence.serialize(call.db, e).length - PAYLOAD_FRAME_BYTES;
+  return call.server.payloads.serialize(call.db, e).length - PAYLOAD_FRAME_BYTES;
 }
 
 function digest({ keyspace, reply }: Call): void {

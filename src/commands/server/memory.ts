@@ -164,7 +164,7 @@ function fieldsBeforeDatabases(report: MemoryReport, linkBytes: number): Field[]
     ['clients.slaves', report.replicaBytes],
     ['clients.normal', report.clientBytes],
     ['cluster.links', linkBytes],
-    ['aof.buffer', report.logBytes],
+    ['aof.buffer', report.aofBufferBytes],
     ['lua.caches', report.scriptBytes],
     ['functions.caches', report.functionBytes],
   ];

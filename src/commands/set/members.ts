@@ -36,7 +36,7 @@ export const sadd: CommandSpec = {
     for (let i = 2; i < args.count; i++) {
       if (set.add(args.buf, args.off(i), args.len(i), args.hash(i))) added++;
     }
-    set.settle();
+    set.commitChanges();
     if (added > 0) {
       call.changed(1, EventClass.Set, 'sadd');
       call.dirty += added - 1;
@@ -62,7 +62,7 @@ export const srem: CommandSpec = {
     const set = writeSet(call, 1);
     const removed = set === undefined ? 0 : removeMembers(call, set);
     if (removed > 0) {
-      set!.settle();
+      set!.commitChanges();
       call.changed(1, EventClass.Set, 'srem');
       call.dirty += removed - 1;
       if (set!.size === 0) call.emptied(1, set!.entry);
@@ -173,12 +173,12 @@ function move(call: Call, source: KeySet, to: number): boolean {
   const off = args.off(3);
   const len = args.len(3);
   if (!source.remove(args.buf, off, len)) return false;
-  source.settle();
+  source.commitChanges();
   call.changed(1, EventClass.Set, 'srem');
   if (source.size === 0) call.emptied(1, source.entry);
   const target = to !== 0 ? view(0).attach(db, to) : createSet(call, 2, 3, 1);
   if (target.add(args.buf, off, len)) {
-    target.settle();
+    target.commitChanges();
     call.changed(2, EventClass.Set, 'sadd');
   }
   return true;

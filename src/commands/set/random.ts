@@ -66,7 +66,7 @@ function popOne(call: Call, set: KeySet): void {
   reply.bulk(set.buf, set.off, set.len);
   if (call.propagating) call.propagateAs('SREM', args.view(1), currentMember(set));
   set.removeCurrent();
-  set.settle();
+  set.commitChanges();
   call.changed(1, EventClass.Set, 'spop');
   if (set.size === 0) call.emptied(1, set.entry);
 }
@@ -120,7 +120,7 @@ function takeOut(call: Call, set: KeySet, count: number, gone: Uint8Array[]): vo
       set.removeCurrent();
     }
   }
-  set.settle();
+  set.commitChanges();
 }
 
 /** Most of them: takes out what remains, hands over the rest, and begins anew with what remains. */

@@ -19,7 +19,7 @@ const TOO_MANY_STEPS = new ReplyError(
 
 /** Whether the command comes from the log or the master. It has been accepted there, and no limit holds. */
 export function isReplayed(call: Call): boolean {
-  return call.keepsDue;
+  return call.isReplayed;
 }
 
 /** Answers one item with an error that follows from the data alone. The master had it too, so a replay has not failed. */

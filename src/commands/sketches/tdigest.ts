@@ -123,7 +123,7 @@ function merge(call: Call): void {
 /** Compresses a digest for good. That changes nothing of the saved form. */
 function compressed(call: Call, digest: TDigest): Centroids {
   digest.become(digest.read());
-  call.db.settle(digest);
+  call.db.updateMemory(digest);
   return digest.nodes;
 }
 

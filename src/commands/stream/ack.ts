@@ -37,7 +37,7 @@ export const xack: CommandSpec = {
     }
     reply.int(acknowledged);
     call.dirty += acknowledged;
-    db.settle(stream);
+    db.updateMemory(stream);
   },
 };
 

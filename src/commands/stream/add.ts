@@ -160,7 +160,7 @@ export const xadd: CommandSpec = {
     if (isTrimmed && isFirst && !trim?.heedsGroups)
       call.propagateAs('XTRIM', args.bytes(1), 'MAXLEN', String(stream.length));
     // Else its blocks are the database's, which counts them itself.
-    if (stream.home.owned) db.settle(stream);
+    if (stream.home.owned) db.updateMemory(stream);
     if (!trimsApart && (source !== GIVEN || idAt > 2))
       propagate(call, idAt, isTrimmed ? stream.length : NOT_TRIMMED, message);
   },

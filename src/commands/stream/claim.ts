@@ -93,8 +93,8 @@ export const xclaim: CommandSpec = {
     // Who waits with CLAIM may have less long to wait.
     if (group.queue !== undefined) call.signalReady(1);
     reply.endDeferred(begun, 'array', claimed);
-    stream.settleHome();
-    call.db.settle(stream);
+    stream.moveIfOutgrown();
+    call.db.updateMemory(stream);
   },
 };
 
@@ -130,7 +130,7 @@ export const xautoclaim: CommandSpec = {
     for (const id of claimed) claim.reply(id);
     reply.array(deleted.length);
     for (const id of deleted) replyId(reply, id);
-    call.db.settle(stream);
+    call.db.updateMemory(stream);
   },
 };
 

@@ -97,7 +97,7 @@ function remove(
   });
   reply.array(count);
   for (const outcome of outcomes) reply.int(outcome);
-  call.db.settle(stream);
+  call.db.updateMemory(stream);
   if (stream.length === length) return;
   updateFirstId(stream);
   call.changed(1, EventClass.Stream, 'xdel');

@@ -75,7 +75,7 @@ const create: CommandSpec = {
       call.changed(2, EventClass.Stream, 'xgroup-create');
     } else {
       told(call, 'xgroup-create');
-      db.settle(stream);
+      db.updateMemory(stream);
     }
     // Redis 6.2 knows one option, once.
     if (args.count <= FIRST_OPTION + 1) return;
@@ -143,7 +143,7 @@ const destroy: CommandSpec = {
       return;
     }
     stream.removeGroup(group);
-    call.db.settle(stream);
+    call.db.updateMemory(stream);
     call.reply.int(1);
     told(call, 'xgroup-destroy');
     // Who waits for it in XREADGROUP shall learn that it is gone.
@@ -169,7 +169,7 @@ const createconsumer: CommandSpec = {
       return;
     }
     propagateConsumer(call, 2, 3, createConsumer(call, 2, group, 4));
-    call.db.settle(stream);
+    call.db.updateMemory(stream);
     call.reply.int(1);
   },
 };
@@ -194,7 +194,7 @@ const delconsumer: CommandSpec = {
     }
     call.reply.int(consumer.pel.size);
     group.removeConsumer(consumer);
-    call.db.settle(stream);
+    call.db.updateMemory(stream);
     told(call, 'xgroup-delconsumer');
   },
 };

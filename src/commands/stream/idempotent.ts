@@ -134,7 +134,7 @@ export function remember(
 function keep({ db }: Call, stream: Stream, idempotency: Idempotency): void {
   stream.idempotency = idempotency.isDefault(db.limits) ? undefined : idempotency;
   db.hasNeededRedis8 = true;
-  db.settle(stream);
+  db.updateMemory(stream);
 }
 
 const FORM = {

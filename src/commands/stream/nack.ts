@@ -74,8 +74,8 @@ export const xnack: CommandSpec = {
     if (released === 0) return;
     call.dirty += released;
     call.db.hasNeededRedis8 = true;
-    stream.settleHome();
-    call.db.settle(stream);
+    stream.moveIfOutgrown();
+    call.db.updateMemory(stream);
     call.signalReady(1);
   },
 };

@@ -49,7 +49,7 @@ import {
   streamKeys,
   waitOrNull,
 } from './read-options.js';
-import { ReadRoom } from './read-room.js';
+import { ReadLimit } from './read-room.js';
 import { replyCounter, replyEntry, replyId } from './reply.js';
 
 const DOLLAR = new ReplyError(
@@ -99,12 +99,12 @@ export const xreadgroup: CommandSpec = {
     const { reply } = call;
     let begun = NOT_BEGUN;
     let served = 0;
-    const room = new ReadRoom(reply, options);
-    for (let k = 0; k < options.keys && !room.isFull; k++) {
+    const limit = new ReadLimit(reply, options);
+    for (let k = 0; k < options.keys && !limit.isFull; k++) {
       const read = prepare(call, options, k, ids[k]!);
       if (read === undefined) continue;
       if (served++ === 0) begun = reply.beginDeferred();
-      serve(call, read, room);
+      serve(call, read, limit);
     }
     if (served > 0) reply.endDeferred(begun, reply.resp3 ? 'map' : 'array', served);
     else waitOrNull(call, options, true, undefined, nextClaimInMs(call, options));
@@ -161,7 +161,7 @@ function prepare(
   let consumer = consumerOf(call, group, options.groupAt + 1);
   if (consumer === undefined) {
     consumer = createConsumer(call, key, group, options.groupAt + 1);
-    call.db.settle(stream);
+    call.db.updateMemory(stream);
     // What is delivered to it will say so otherwise.
     const isToldByClaims = hasNews && !options.noAck;
     if (!isToldByClaims) propagateConsumer(call, key, options.groupAt, consumer);
@@ -182,7 +182,7 @@ function prepare(
 /** The pending entries that are still in the stream, the longest idle first. */
 function* idleEntries(call: Call, stream: Stream, group: ConsumerGroup) {
   const queue = group.byIdleTime();
-  call.db.settle(stream);
+  call.db.updateMemory(stream);
   for (const key of queue) {
     const id = new StreamId().readKey(key, 0);
     if (!hasEntry(stream, id)) continue;
@@ -212,37 +212,37 @@ function nextClaimInMs(call: Call, options: ReadOptions): number | undefined {
   return idleMs < 0 ? undefined : options.minIdleMs - idleMs;
 }
 
-function serve(call: Call, read: GroupRead, room: ReadRoom): void {
+function serve(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { consumer, key, options } = read;
-  room.begin(call.args, key);
-  if (read.isHistory) serveHistory(call, read, room);
+  limit.begin(call.args, key);
+  if (read.isHistory) serveHistory(call, read, limit);
   else {
-    if (options.minIdleMs !== undefined) serveIdle(call, read, room);
-    serveNew(call, read, room);
+    if (options.minIdleMs !== undefined) serveIdle(call, read, limit);
+    serveNew(call, read, limit);
   }
-  if (room.taken === 0) propagatePoll(call, key, options.groupAt, consumer);
+  if (limit.taken === 0) propagatePoll(call, key, options.groupAt, consumer);
   else if (read.isHistory || options.noAck) propagateTimes(call, key, options.groupAt, consumer);
   // The claims carry the times.
   else consumer.propagatedSeenTime = call.now;
-  room.end();
-  read.stream.settleHome();
-  call.db.settle(read.stream);
+  limit.end();
+  read.stream.moveIfOutgrown();
+  call.db.updateMemory(read.stream);
   call.dirty++;
 }
 
 /** Takes over entries that have been pending for long enough. */
-function serveIdle(call: Call, read: GroupRead, room: ReadRoom): void {
+function serveIdle(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { stream, group, consumer, options } = read;
   const { arena } = stream.home;
   const { reply } = call;
   const claimed = [];
   for (const entry of idleEntries(call, stream, group)) {
-    if (!room.isOpen || entry.idleMs < options.minIdleMs!) break;
+    if (!limit.isOpen || entry.idleMs < options.minIdleMs!) break;
     cursor.attach(stream).begin(entry.id, entry.id).next();
     replyEntry(reply, cursor, 2);
     reply.int(entry.idleMs);
     replyCounter(reply, deliveries(arena, entry.address));
-    room.take();
+    limit.take();
     claimed.push(entry);
   }
   // Only now: each goes to the end of the queue, and would be met again.
@@ -256,16 +256,16 @@ function serveIdle(call: Call, read: GroupRead, room: ReadRoom): void {
 }
 
 /** Delivers entries that no consumer of the group has got. */
-function serveNew(call: Call, read: GroupRead, room: ReadRoom): void {
+function serveNew(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { stream, group, consumer, key, options } = read;
   const { noAck, groupAt } = options;
   const { reply } = call;
   if (group.lastId.isMax) return;
   // With CLAIM: the idle time and the deliveries so far.
   const zeros = options.minIdleMs === undefined ? 0 : 2;
-  const claimed = room.taken;
+  const claimed = limit.taken;
   cursor.attach(stream).begin(read.start, LAST);
-  for (; room.isOpen && cursor.next(); room.take()) {
+  for (; limit.isOpen && cursor.next(); limit.take()) {
     if (cursor.id.compare(group.lastId) > 0) passEntry(stream, group, cursor.id);
     replyEntry(reply, cursor, zeros);
     for (let i = 0; i < zeros; i++) reply.int(0);
@@ -275,7 +275,7 @@ function serveNew(call: Call, read: GroupRead, room: ReadRoom): void {
     consumer.activeTime = call.now;
     propagateClaim(call, key, groupAt, stream, group, cursor.id, address);
   }
-  if (room.taken > claimed) {
+  if (limit.taken > claimed) {
     if (noAck) propagateGroupId(call, key, groupAt, group);
     else propagateEntriesRead(call, key, groupAt, group);
   }
@@ -284,7 +284,7 @@ function serveNew(call: Call, read: GroupRead, room: ReadRoom): void {
 }
 
 /** Delivers entries again that are pending for the consumer. */
-function serveHistory(call: Call, read: GroupRead, room: ReadRoom): void {
+function serveHistory(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { stream, group, consumer } = read;
   const { arena } = stream.home;
   const { reply } = call;
@@ -292,7 +292,7 @@ function serveHistory(call: Call, read: GroupRead, room: ReadRoom): void {
   const it = new RaxIterator().attach(consumer.pel);
   read.start.writeKey(idKey, 0);
   let ok = it.seekGe(idKey, 0, ID_KEY_BYTES);
-  for (; ok && room.isOpen; ok = it.next(), room.take()) {
+  for (; ok && limit.isOpen; ok = it.next(), limit.take()) {
     const id = new StreamId().readKey(it.key, 0);
     if (cursor.begin(id, id).next()) {
       replyEntry(reply, cursor);

@@ -4,7 +4,7 @@ import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { ReadOptions } from './read-options.js';
 
-export class ReadRoom {
+export class ReadLimit {
   /** Entries of the stream that is being read. */
   taken = 0;
   private total = 0;

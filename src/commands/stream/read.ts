@@ -23,7 +23,7 @@ import {
   waitOrNull,
   withoutDollars,
 } from './read-options.js';
-import { ReadRoom } from './read-room.js';
+import { ReadLimit } from './read-room.js';
 import { replyEntry, replyRange } from './reply.js';
 
 const NEW_ONLY_IN_GROUP = new ReplyError(
@@ -108,18 +108,18 @@ function serve(call: Call, options: ReadOptions, k: number, id: StreamId): void 
 /** As `serve`, of all streams that have news, as long as there is room. */
 function serveCapped(call: Call, options: ReadOptions, served: number[], ids: StreamId[]): void {
   const { args, reply } = call;
-  const room = new ReadRoom(reply, options);
+  const limit = new ReadLimit(reply, options);
   const cursor = new EntryCursor();
   const begun = reply.beginDeferred();
   let n = 0;
-  for (; n < served.length && !room.isFull; n++) {
+  for (; n < served.length && !limit.isFull; n++) {
     const key = options.keysAt + served[n]!;
     const start = ids[served[n]!]!;
     start.increment();
     cursor.attach(streamAt(call, key)).begin(start, LAST);
-    for (room.begin(args, key); room.isOpen && cursor.next(); room.take())
+    for (limit.begin(args, key); limit.isOpen && cursor.next(); limit.take())
       replyEntry(reply, cursor);
-    room.end();
+    limit.end();
   }
   reply.endDeferred(begun, reply.resp3 ? 'map' : 'array', n);
 }

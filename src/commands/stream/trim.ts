@@ -65,7 +65,7 @@ export const xtrim: CommandSpec = {
     if (stream === undefined || removed === 0) return;
     call.changed(1, EventClass.Stream, 'xtrim');
     call.dirty += removed - 1;
-    call.db.settle(stream);
+    call.db.updateMemory(stream);
     if (trim.heedsGroups) return;
     // What was done, not how: Redis 5 knows this form, too.
     call.propagateAs('XTRIM', args.bytes(1), 'MAXLEN', String(stream.length));
@@ -107,7 +107,7 @@ export const xdel: CommandSpec = {
     if (wasFirst || stream.length === 0) updateFirstId(stream);
     call.changed(1, EventClass.Stream, 'xdel');
     call.dirty += deleted - 1;
-    call.db.settle(stream);
+    call.db.updateMemory(stream);
   },
 };
 

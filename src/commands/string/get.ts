@@ -65,7 +65,8 @@ export const getex: CommandSpec = {
     replyString(call, e);
     if (e === 0) return;
     if (atMs !== 0) {
-      if ((bits & (SetOption.ExAt | SetOption.PxAt)) !== 0 && call.isPast(atMs)) removeDue(call, e);
+      if ((bits & (SetOption.ExAt | SetOption.PxAt)) !== 0 && call.isPast(atMs))
+        removeExpired(call, e);
       else expireAt(call, e, atMs);
     } else if ((bits & SetOption.Persist) !== 0) {
       persist(call, e);
@@ -105,7 +106,7 @@ function persist(call: Call, e: number): void {
 }
 
 /** Removes a key whose new time has passed already. */
-function removeDue(call: Call, e: number): void {
+function removeExpired(call: Call, e: number): void {
   const lazy = call.server.config.values['lazyfree-lazy-expire'];
   call.keyspace.noteExpired(call.db, e);
   remove(call, e, lazy ? 'UNLINK' : 'DEL');

@@ -59,8 +59,8 @@ const watch: CommandSpec = {
   run({ args, client, db, now, reply, server }: Call) {
     for (let i = 1; i < args.count; i++) {
       const e = db.find(args.buf, args.off(i), args.len(i), 0);
-      const isDue = e !== 0 && db.isVolatile(e) && db.expiry(e) < now;
-      server.transactions.watch(client, db, args.view(i), isDue);
+      const isExpired = e !== 0 && db.isVolatile(e) && db.expiry(e) < now;
+      server.transactions.watch(client, db, args.view(i), isExpired);
     }
     reply.ok();
   },

@@ -234,7 +234,7 @@ function isRefused(score: number, current: number, options: number): boolean {
 
 function finish(call: Call, e: number): void {
   if (e === 0) addZset(call, 1, writer);
-  else writer.settle();
+  else writer.commitChanges();
 }
 
 function tell(call: Call, event: string, changes: number): void {

@@ -276,7 +276,7 @@ function take(
   // Of a set that goes as a whole, nothing needs to be taken out.
   if (remaining > 0) {
     zset.removeRange(max ? remaining : 0, n);
-    writer.settle();
+    writer.commitChanges();
   }
   call.changed(i, EventClass.Zset, max ? 'zpopmax' : 'zpopmin');
   call.dirty += n - 1;

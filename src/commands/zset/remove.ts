@@ -42,7 +42,7 @@ export const zrem: CommandSpec = {
       removed++;
     }
     const { size } = zset;
-    writer.settle();
+    writer.commitChanges();
     reply.int(removed);
     if (removed > 0) tell(call, e, 'zrem', removed, size);
   },
@@ -153,7 +153,7 @@ function removeRange(
   // Of a set that goes as a whole, nothing needs to be taken out.
   if (left > 0) {
     zset.removeRange(rank, count);
-    writer.settle();
+    writer.commitChanges();
   }
   tell(call, e, event, count, left);
 }

@@ -32,7 +32,7 @@ const MIN_LINK_VISITS = 64;
 const DESCENT_EF = 8;
 const GOLDEN_RATIO = 0x9e3779b9;
 
-export interface Walk {
+export interface GraphSearch {
   readonly distanceTo: DistanceTo;
   /** How many candidates are kept. */
   readonly ef: number;
@@ -49,7 +49,7 @@ export interface Walk {
 export class Hnsw {
   readonly layers: Layer[] = [];
   /** For the links of a node on one level. */
-  readonly room: number;
+  readonly maxLinks: number;
   private readonly m: number;
   /** Level + 1 of each id; 0 for none. */
   private readonly heights = new Rows(Int8Array, 1);
@@ -65,7 +65,7 @@ export class Hnsw {
     m: number,
   ) {
     this.m = Math.min(Math.max(m, MIN_M), MAX_M);
-    this.room = 2 * this.m;
+    this.maxLinks = 2 * this.m;
     this.linkVisits = Math.max(
       MIN_LINK_VISITS,
       Math.floor(MAX_LINK_WORK / (space.work + VISIT_WORK)),
@@ -87,13 +87,13 @@ export class Hnsw {
     const share = (Math.imul(++this.draws, GOLDEN_RATIO) >>> 0) / 2 ** 32;
     const level = Math.min(MAX_LEVEL, Math.floor(-Math.log(share) / Math.log(this.m)));
     const distanceTo = (other: number) => this.space.distance(id, other);
-    const walk = { distanceTo, ef: Math.max(ef, this.m), maxVisits: this.linkVisits };
-    const upperWalk = { ...walk, ef: Math.min(walk.ef, 2 * this.room) };
+    const search = { distanceTo, ef: Math.max(ef, this.m), maxVisits: this.linkVisits };
+    const upperSearch = { ...search, ef: Math.min(search.ef, 2 * this.maxLinks) };
     const top = Math.min(level, this.layers.length - 1);
     let found = atOnce(this.descend(distanceTo, level));
     this.place(id, level);
     for (let at = top; at >= 0; at--) {
-      found = atOnce(this.walk(at, found, at > 0 ? upperWalk : walk));
+      found = atOnce(this.searchLayer(at, found, at > 0 ? upperSearch : search));
       this.linker.connect(this.layers[at], id, found);
     }
   }
@@ -104,7 +104,7 @@ export class Hnsw {
     this.heights.set(id, level + 1);
     this.idEnd = Math.max(this.idEnd, id + 1);
     for (let at = 0; at <= level; at++) {
-      this.layers[at] ??= new Layer(this.space, at, this.room);
+      this.layers[at] ??= new Layer(this.space, at, this.maxLinks);
       this.layers[at].add(id);
     }
   }
@@ -115,7 +115,7 @@ export class Hnsw {
     const orphans = layers.slice(0, this.levelOf(id) + 1).map((layer) => layer.remove(id));
     if (orphans.length === 0) return;
     this.heights.set(id, 0);
-    for (const [level, ids] of orphans.entries()) this.linker.mend(layers[level], ids);
+    for (const [level, ids] of orphans.entries()) this.linker.repair(layers[level], ids);
     while (layers.at(-1)?.size === 0) layers.pop();
     if (id === this.entry) this.entry = orphans[layers.length - 1]?.[0] ?? this.findTopNode();
     for (const orphan of orphans[0]) this.rescue(orphan);
@@ -125,12 +125,12 @@ export class Hnsw {
   rescue(id: number): void {
     if (this.layers[0].degree(id) > 0 || this.layers[0].size === 1) return;
     this.remove(id);
-    this.insert(id, this.room);
+    this.insert(id, this.maxLinks);
   }
 
   /** The graph may change between yields; what was found may then be gone. @returns nearest first */
-  *search(walk: Walk): Generator<void, Neighbour[]> {
-    return yield* this.walk(0, yield* this.descend(walk.distanceTo, 0), walk);
+  *search(search: GraphSearch): Generator<void, Neighbour[]> {
+    return yield* this.searchLayer(0, yield* this.descend(search.distanceTo, 0), search);
   }
 
   private findTopNode(): number {
@@ -143,22 +143,22 @@ export class Hnsw {
   /** @returns where to begin on that level */
   private *descend(distanceTo: DistanceTo, level: number): Generator<void, Neighbour[]> {
     if (this.entry < 0) return [];
-    const walk = { distanceTo, ef: DESCENT_EF, maxVisits: this.linkVisits >> 2 };
+    const search = { distanceTo, ef: DESCENT_EF, maxVisits: this.linkVisits >> 2 };
     let found: Neighbour[] = [{ id: this.entry, distance: distanceTo(this.entry) }];
     for (let at = this.layers.length - 1; at > level; at--)
-      found = yield* this.walk(at, found, walk);
+      found = yield* this.searchLayer(at, found, search);
     return found;
   }
 
   /** Follows the links of the nearest node that is still open, until none is nearer than what was found. */
-  private *walk(
+  private *searchLayer(
     level: number,
     starts: readonly Neighbour[],
-    walk: Walk,
+    search: GraphSearch,
   ): Generator<void, Neighbour[]> {
-    const { distanceTo, accepts, acceptWork, maxVisits = Infinity, maxSteps = Infinity } = walk;
+    const { distanceTo, accepts, acceptWork, maxVisits = Infinity, maxSteps = Infinity } = search;
     const visitWork = this.space.work + VISIT_WORK;
-    const found = new Nearest(walk.ef);
+    const found = new Nearest(search.ef);
     // Its distances are negated: the nearest is on top.
     const open = new Nearest();
     const seen = new Int32Array((this.idEnd >> 5) + 1);

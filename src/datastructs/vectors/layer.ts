@@ -24,10 +24,10 @@ export class Layer {
   constructor(
     private readonly space: Space,
     level: number,
-    private readonly room: number,
+    private readonly maxLinks: number,
   ) {
-    this.targets = new Rows(Int32Array, room);
-    this.lengths = new Rows(Float32Array, room);
+    this.targets = new Rows(Int32Array, maxLinks);
+    this.lengths = new Rows(Float32Array, maxLinks);
     this.rows = level > 0 ? new Map() : undefined;
   }
 
@@ -58,7 +58,7 @@ export class Layer {
   }
 
   hasRoom(id: number): boolean {
-    return this.degree(id) < this.room;
+    return this.degree(id) < this.maxLinks;
   }
 
   /** Void after a change. */

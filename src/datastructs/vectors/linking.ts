@@ -37,7 +37,7 @@ export class Linker {
   }
 
   /** Links the neighbours of a node that has gone with each other: each to the nearest that it lacks. */
-  mend(layer: Layer, orphans: Int32Array): void {
+  repair(layer: Layer, orphans: Int32Array): void {
     const served = new Set<number>();
     const tries = Math.min(orphans.length - 1, Math.ceil(this.maxDistances / orphans.length));
     for (const [i, id] of orphans.entries()) {

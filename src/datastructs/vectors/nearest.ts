@@ -21,7 +21,7 @@ export class Nearest {
   private readonly distances: number[] = [];
 
   /** @param room how many it keeps, at least 1 */
-  constructor(private readonly room = Infinity) {}
+  constructor(private readonly capacity = Infinity) {}
 
   get size(): number {
     return this.ids.length;
@@ -32,7 +32,7 @@ export class Nearest {
   }
 
   get isFull(): boolean {
-    return this.ids.length >= this.room;
+    return this.ids.length >= this.capacity;
   }
 
   wants(distance: number): boolean {

@@ -110,7 +110,7 @@ export class VectorIndex {
     const ef = Math.max(k, options.ef ?? DEFAULT_EF);
     const linked = this.graph?.layers[0]?.size ?? 0;
     if (!options.exact && linked > Math.max(SCAN_SIZE, ef * SCAN_SIZE_PER_CANDIDATE)) {
-      const found = yield* this.walk(distanceTo, ef, options.accepts);
+      const found = yield* this.searchGraph(distanceTo, ef, options.accepts);
       if (found.length >= k) return found.slice(0, k);
     }
     return yield* this.scanAll(distanceTo, k, Infinity, options.accepts);
@@ -122,7 +122,7 @@ export class VectorIndex {
   }
 
   /** @returns nothing where the filter refuses so many that a scan is better */
-  private *walk(
+  private *searchGraph(
     distanceTo: DistanceTo,
     ef: number,
     accepts?: Accepts,
@@ -135,7 +135,7 @@ export class VectorIndex {
       if (id !== undefined && this.has(id) && accepts?.(id) !== false) best.add(id, distanceTo(id));
     });
     // On top of what a walk takes when nothing is refused.
-    const maxVisits = accepts && ef * this.graph!.room + Math.max(SCAN_SIZE, this.size >> 3);
+    const maxVisits = accepts && ef * this.graph!.maxLinks + Math.max(SCAN_SIZE, this.size >> 3);
     let visits = 0;
     const counted: DistanceTo = (id) => {
       visits++;

@@ -66,7 +66,7 @@ export class Slice {
     lp.attach(this.values);
     if (rank < count && this.indexes[rank] === index) {
       lp.replace(lp.seek(rank), value, 0, value.length);
-      this.dropRoom();
+      this.shrinkToFit();
       return;
     }
     if (rank === count) lp.append(value, 0, value.length);
@@ -86,7 +86,7 @@ export class Slice {
     lp.attach(this.values).removeRange(from, to - from);
     this.indexes.copyWithin(from, to, this.count);
     this.count -= to - from;
-    this.dropRoom();
+    this.shrinkToFit();
   }
 
   /** @returns its upper half, which it no longer has */
@@ -102,7 +102,7 @@ export class Slice {
     return new Slice(this.indexes.slice(), new HeapBytes(this.values.view()), this.count);
   }
 
-  private dropRoom(): void {
+  private shrinkToFit(): void {
     const { buf, len } = this.values.range;
     if (buf.length > 2 * len + OBJECT_BYTES) this.values = new HeapBytes(this.values.view());
     if (this.indexes.length > 3 * this.count) this.indexes = this.indexes.slice(0, this.count + 1);

@@ -18,7 +18,7 @@ const FIELDS_PER_LOOK = 64;
 const HASHES_PER_LOOK = 64;
 
 /** Removes the field that was found, which is due. `tellExpired` has to follow. */
-export function dropDueField(keyspace: Keyspace, fields: HashFields): void {
+export function dropExpiredField(keyspace: Keyspace, fields: HashFields): void {
   keyspace.expiredFields++;
   if (fields.db.cut !== undefined) {
     fields.db.beforeChange(fields.entry);
@@ -53,20 +53,20 @@ export function tellExpired(keyspace: Keyspace, fields: HashFields): void {
     fields.begin(db);
     if (key !== undefined) keyspace.observers.keyEvent(db, EventClass.Generic, 'del', key);
   } else {
-    fields.settle();
+    fields.commitChanges();
   }
   if (key !== undefined) keyspace.observers.keyChanged(db, key, 'server');
 }
 
 /** Removes all fields that are due, of a hash that a command has opened. */
-export function expireAllDue(keyspace: Keyspace, fields: HashFields, now: number): void {
+export function removeExpiredFields(keyspace: Keyspace, fields: HashFields, now: number): void {
   if (!fields.hasDeadlines) return;
   let removed = 0;
   let more: boolean;
   do {
     const count = dropSome(keyspace, fields, now);
     removed += count;
-    more = count === DUE.length;
+    more = count === EXPIRED.length;
   } while (more);
   if (removed > 0) tellExpired(keyspace, fields);
 }
@@ -85,7 +85,7 @@ export function expireFieldsIn(
 ): boolean {
   const { fieldExpires } = db;
   let removals = 0;
-  let block = fieldExpires.dueBlockBelow(fieldExpires.blocks, now);
+  let block = fieldExpires.expiredBlockBelow(fieldExpires.blocks, now);
   while (block >= 0) {
     const count = collectHashes(db, block, now);
     for (let i = 0; i < count; i++) {
@@ -93,10 +93,10 @@ export function expireFieldsIn(
       removals += 1 + expireSome(keyspace, db, HASHES[i]!, now);
       if (removals < FIELDS_PER_LOOK) continue;
       removals = 0;
-      if (micros() >= end) return fieldExpires.dueBlockBelow(block + 1, now) < 0;
+      if (micros() >= end) return fieldExpires.expiredBlockBelow(block + 1, now) < 0;
     }
     // Hashes may have moved into this block's slots, or still have fields that are due.
-    block = fieldExpires.dueBlockBelow(block + 1, now);
+    block = fieldExpires.expiredBlockBelow(block + 1, now);
   }
   return true;
 }
@@ -124,21 +124,21 @@ function expireSome(keyspace: Keyspace, db: Database, e: number, now: number): n
   const removed = dropSome(keyspace, fields, now);
   if (removed > 0) tellExpired(keyspace, fields);
   // Nothing more is due: the hash comes up again when its next field is.
-  if (removed < DUE.length && fields.entry !== 0) fields.reschedule();
+  if (removed < EXPIRED.length && fields.entry !== 0) fields.reschedule();
   return removed;
 }
 
 function dropSome(keyspace: Keyspace, fields: HashFields, now: number): number {
-  const count = fields.collectDue(now, DUE);
+  const count = fields.collectExpired(now, EXPIRED);
   // From the last: removing a field moves those behind it.
   for (let i = count - 1; i >= 0; i--) {
-    fields.go(DUE[i]!);
-    dropDueField(keyspace, fields);
+    fields.go(EXPIRED[i]!);
+    dropExpiredField(keyspace, fields);
   }
   return count;
 }
 
 // What these hold means nothing between calls.
 const FIELDS = scratch(new HashFields());
-const DUE = new Int32Array(FIELDS_PER_LOOK);
+const EXPIRED = new Int32Array(FIELDS_PER_LOOK);
 const HASHES = new Int32Array(HASHES_PER_LOOK);

@@ -21,14 +21,14 @@
  *
  * A HashFields is a window: it may be opened on one hash after the other, and is to be opened anew
  * after any other change of the database. What it found is valid until the next call. Whether a
- * field that is due is shown is the caller's business (`isDue`).
+ * field that is due is shown is the caller's business (`isExpired`).
  *
  * Walking and finding allocate nothing; guarded by `npm run bench`.
  */
 import { HeapBytes } from '../../datastructs/byte-store.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
-import { writeWord } from '../../datastructs/words.js';
+import { writeUint32 } from '../../datastructs/words.js';
 import { writeInteger } from '../../text/int64.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
@@ -73,7 +73,7 @@ export class HashFields {
   /** What was found: a position in the listpack, or a dict entry. */
   private at = 0;
   /** Whether the table's size may have changed. */
-  private unsettled = false;
+  private hasChanged = false;
   /** Where `next` goes on. */
   private upcoming = 0;
 
@@ -137,16 +137,16 @@ export class HashFields {
   }
 
   /** How many fields are due. */
-  countDue(now: number): number {
+  countExpired(now: number): number {
     if (this.kind < Kind.HashListpackEx) return 0;
-    if (this.table !== undefined) return this.table.countDue(now);
+    if (this.table !== undefined) return this.table.countExpired(now);
     let count = 0;
-    for (this.rewind(); this.next() && this.isDue(now); ) count++;
+    for (this.rewind(); this.next() && this.isExpired(now); ) count++;
     return count;
   }
 
   /** Whether the field that was found is due. */
-  isDue(now: number): boolean {
+  isExpired(now: number): boolean {
     return this.deadline !== 0 && this.deadline < now;
   }
 
@@ -226,7 +226,7 @@ export class HashFields {
     return pack.seek(Math.floor(random() * this.count) * this.stride);
   }
 
-  // ---- changing: `settle` is due afterwards
+  // ---- changing: `updateMemory` is due afterwards
 
   /** Says that so many fields, repeated ones included, are about to be set. */
   expect(fields: number): void {
@@ -267,13 +267,13 @@ export class HashFields {
     if (table !== undefined) {
       this.at = table.find(field, fieldOff, fieldLen, hash);
       if (this.at !== 0) {
-        if (table.setValue(this.at, value, off, len)) this.unsettled = true;
+        if (table.setValue(this.at, value, off, len)) this.hasChanged = true;
         this.deadline = this.kind === Kind.HashDictEx ? table.deadline(this.at) : 0;
         return false;
       }
       this.at = table.add(field, fieldOff, fieldLen, value, off, len);
       this.deadline = 0;
-      this.unsettled = true;
+      this.hasChanged = true;
       return true;
     }
     const isNew = this.updateListpack(field, fieldOff, fieldLen, value, off, len);
@@ -291,19 +291,19 @@ export class HashFields {
       this.pack.remove(this.at, this.stride);
     } else {
       table.remove(this.at);
-      this.unsettled = true;
+      this.hasChanged = true;
     }
     if (this.deadline !== 0) this.deadlineGone();
   }
 
   /** Takes note of the hash's size; places are not valid any more. To be called after changes. */
-  settle(): void {
-    if (!this.unsettled) return;
-    this.unsettled = false;
+  commitChanges(): void {
+    if (!this.hasChanged) return;
+    this.hasChanged = false;
     const { db, table } = this;
     if (table === undefined || this.entry === 0) return;
     if (table.isSparse) db.discard(table.moveBack(db.arena));
-    db.settle(table);
+    db.updateMemory(table);
   }
 
   // ---- deadlines: of a hash that has a key
@@ -333,7 +333,7 @@ export class HashFields {
     if (table === undefined) this.moveTriplet(atMs);
     else if (atMs === 0) table.clearDeadline(this.at);
     else table.setDeadline(this.at, atMs);
-    this.unsettled = true;
+    this.hasChanged = true;
     if (atMs === 0 || table === undefined) this.deadlineGone();
     else if (atMs < db.fieldExpiry(entry)) db.setFieldExpiry(entry, atMs);
   }
@@ -346,13 +346,13 @@ export class HashFields {
 
   /**
    * Places of fields that are due, the earliest first if it is a listpack.
-   * @returns how many, at most `due.length`
+   * @returns how many, at most `expired.length`
    */
-  collectDue(now: number, due: Int32Array): number {
-    if (this.table !== undefined) return this.table.collectDue(now, due);
+  collectExpired(now: number, expired: Int32Array): number {
+    if (this.table !== undefined) return this.table.collectExpired(now, expired);
     let count = 0;
-    for (this.rewind(); count < due.length && this.next() && this.isDue(now); ) {
-      due[count++] = this.at;
+    for (this.rewind(); count < expired.length && this.next() && this.isExpired(now); ) {
+      expired[count++] = this.at;
     }
     return count;
   }
@@ -479,7 +479,7 @@ export class HashFields {
       timed.appendInteger(0);
     }
     const bytes = new Uint8Array(FIELD_SLOT_BYTES + heap.range.len);
-    writeWord(bytes, 0, NO_SLOT);
+    writeUint32(bytes, 0, NO_SLOT);
     bytes.set(heap.view(), FIELD_SLOT_BYTES);
     return bytes;
   }

@@ -60,7 +60,7 @@ export class HashTable implements FieldOwner, TableOwner {
   }
 
   tablesChanged(): void {
-    this.ledger.settle(this);
+    this.ledger.updateMemory(this);
   }
 
   get sharedBytes(): number {
@@ -144,12 +144,12 @@ export class HashTable implements FieldOwner, TableOwner {
   }
 
   /** How many fields are due. */
-  countDue(now: number): number {
+  countExpired(now: number): number {
     const { deadlines } = this;
     if (deadlines === undefined) return 0;
     let count = 0;
-    let block = deadlines.dueBlockBelow(deadlines.blocks, now);
-    for (; block >= 0; block = deadlines.dueBlockBelow(block, now)) {
+    let block = deadlines.expiredBlockBelow(deadlines.blocks, now);
+    for (; block >= 0; block = deadlines.expiredBlockBelow(block, now)) {
       const end = Math.min((block + 1) * BLOCK_SLOTS, deadlines.size);
       for (let slot = block * BLOCK_SLOTS; slot < end; slot++) {
         if (deadlines.get(slot) < now) count++;
@@ -161,21 +161,21 @@ export class HashTable implements FieldOwner, TableOwner {
   /**
    * Dict entries of fields that are due, and makes the bounds of what it walks exact: when it finds
    * fewer than asked for, there are no more.
-   * @returns how many, at most `due.length`
+   * @returns how many, at most `expired.length`
    */
-  collectDue(now: number, due: Int32Array): number {
+  collectExpired(now: number, expired: Int32Array): number {
     const { deadlines } = this;
     if (deadlines === undefined) return 0;
     let count = 0;
-    let block = deadlines.dueBlockBelow(deadlines.blocks, now);
-    for (; block >= 0; block = deadlines.dueBlockBelow(block, now)) {
+    let block = deadlines.expiredBlockBelow(deadlines.blocks, now);
+    for (; block >= 0; block = deadlines.expiredBlockBelow(block, now)) {
       let earliest = Number.POSITIVE_INFINITY;
       const end = Math.min((block + 1) * BLOCK_SLOTS, deadlines.size);
       for (let slot = block * BLOCK_SLOTS; slot < end; slot++) {
         const at = deadlines.get(slot);
         if (at < now) {
-          if (count === due.length) return count;
-          due[count++] = deadlines.entryOf(slot);
+          if (count === expired.length) return count;
+          expired[count++] = deadlines.entryOf(slot);
         }
         if (at < earliest) earliest = at;
       }

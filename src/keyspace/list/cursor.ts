@@ -197,7 +197,7 @@ export class ListCursor {
     const { quicklist, listpack, position } = this;
     if (quicklist !== undefined) {
       quicklist.insert(this.node, position, side, bytes, off, len);
-      this.db.settle(quicklist);
+      this.db.updateMemory(quicklist);
     } else if (side === ListEnd.Head) {
       listpack.insertBefore(position, bytes, off, len);
     } else {
@@ -208,7 +208,7 @@ export class ListCursor {
   /** To be called at the end, if elements were removed. */
   finish(): void {
     this.leave();
-    if (this.quicklist !== undefined) this.db.settle(this.quicklist);
+    if (this.quicklist !== undefined) this.db.updateMemory(this.quicklist);
   }
 
   private prevNode(): boolean {

@@ -81,7 +81,7 @@ export class List {
     const { quicklist } = this;
     if (quicklist !== undefined) {
       quicklist.push(end, bytes, off, len);
-      this.settle(quicklist);
+      this.convertIfSmall(quicklist);
     } else if (end === ListEnd.Head) {
       this.listpack.prepend(bytes, off, len);
     } else {
@@ -119,7 +119,7 @@ export class List {
     const { quicklist, listpack } = this;
     if (quicklist !== undefined) {
       quicklist.drop(end);
-      this.settle(quicklist);
+      this.convertIfSmall(quicklist);
     } else {
       listpack.remove(end === ListEnd.Head ? listpack.first() : listpack.last());
     }
@@ -130,7 +130,7 @@ export class List {
     const { quicklist, listpack } = this;
     if (quicklist !== undefined) {
       quicklist.replace(index, bytes, off, len);
-      this.settle(quicklist);
+      this.convertIfSmall(quicklist);
     } else {
       listpack.replace(listpack.seek(index), bytes, off, len);
     }
@@ -141,16 +141,16 @@ export class List {
     const { quicklist } = this;
     if (quicklist !== undefined) {
       quicklist.removeRange(index, n);
-      this.settle(quicklist);
+      this.convertIfSmall(quicklist);
     } else {
       this.listpack.removeRange(index, n);
     }
   }
 
-  private settle(quicklist: Quicklist): void {
+  private convertIfSmall(quicklist: Quicklist): void {
     if (!quicklist.nodes.hasResized) return;
     quicklist.nodes.hasResized = false;
-    this.db.settle(quicklist);
+    this.db.updateMemory(quicklist);
   }
 
   private found(buf: Uint8Array, off: number, len: number): void {

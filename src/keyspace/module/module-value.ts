@@ -51,7 +51,7 @@ export type ModuleLoad = (
   db: Database,
 ) => ModuleValue | undefined;
 
-/** As it is, for a value that has no blocks in an arena. After a change: `db.settle(value)`. */
+/** As it is, for a value that has no blocks in an arena. After a change: `db.updateMemory(value)`. */
 export abstract class ModuleValue implements PlacedValue<Database> {
   accountedBytes = 0;
 

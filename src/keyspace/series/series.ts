@@ -95,7 +95,7 @@ export class Series extends ModuleValue {
       // A rule for a former key of that name must not come back to life.
       source.rules = source.rules.filter(({ destination }) => destination !== name);
       feeding.destination = name;
-      db.settle(source);
+      db.updateMemory(source);
     }
     this.rules = this.rules.filter((rule) => this.ruleFor(partner(rule.destination)) === rule);
     for (const { destination } of this.rules) partner(destination)!.source = name;

@@ -9,8 +9,8 @@ import {
   Dict,
   EntryWords,
   POPS_AHEAD,
+  PREFETCH_SIZE,
   type TableOwner,
-  WARM_SIZE,
 } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/siphash.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
@@ -56,7 +56,7 @@ export class DictSet implements OwnedObject, TableOwner {
   }
 
   tablesChanged(): void {
-    this.ledger.settle(this);
+    this.ledger.updateMemory(this);
   }
 
   get ownArena(): Arena | undefined {
@@ -94,7 +94,7 @@ export class DictSet implements OwnedObject, TableOwner {
 
   /** A random entry, which the caller removes. @param random numbers in [0, 1) */
   draw(random: () => number): number {
-    if (this.size < WARM_SIZE) return anyUpTo(this.size, random);
+    if (this.size < PREFETCH_SIZE) return anyUpTo(this.size, random);
     this.draws ??= new Draws();
     return this.draws.next(this.dict, random);
   }
@@ -153,7 +153,7 @@ class Draws {
         entries[i] = anyUpTo(size, random);
         entries[i + 1] = size;
       }
-      dict.warmEntries(entries, this.end);
+      dict.prefetchEntries(entries, this.end);
       this.at = 0;
     }
     this.expectedSize = dict.size - 1;

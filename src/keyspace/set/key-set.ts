@@ -43,8 +43,8 @@ export class KeySet extends SetValue {
   }
 
   /** Has the database take note of the set's size; to be called at the end of every change. */
-  settle(): void {
-    if (this.kind === Kind.SetDict) this.db.settle(this.table!);
+  commitChanges(): void {
+    if (this.kind === Kind.SetDict) this.db.updateMemory(this.table!);
   }
 
   /** Puts a set that belongs to no key in this one's place; the time to live stays. */

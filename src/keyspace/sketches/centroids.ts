@@ -57,12 +57,12 @@ export class Centroids {
     if (!this.quicksort()) this.stableSort();
     const { means, weights, weight: total } = this;
     const scale = this.compression / (2 * Math.PI * total * Math.log(total));
-    const roomAt = (rank: number) => (rank / total) * (1 - rank / total);
+    const capacityAt = (rank: number) => (rank / total) * (1 - rank / total);
     let last = 0;
     let before = 0;
     for (let i = 1; i < means.length; i++) {
       const joined = weights[last]! + weights[i]!;
-      if (joined * scale <= Math.min(roomAt(before), roomAt(before + joined))) {
+      if (joined * scale <= Math.min(capacityAt(before), capacityAt(before + joined))) {
         const mean = means[last]! + ((means[i]! - means[last]!) * weights[i]!) / joined;
         const share = weights[i]! / joined;
         means[last] = Number.isFinite(mean)

@@ -8,7 +8,7 @@
  * and a replayed log draw the same numbers.
  */
 import { murmur32 } from '../../datastructs/murmur32.js';
-import { readWord, writeWord } from '../../datastructs/words.js';
+import { readUint32, writeUint32 } from '../../datastructs/words.js';
 import {
   type ModuleLoad,
   type ModuleReader,
@@ -135,9 +135,9 @@ export class TopK extends ModuleValue {
     yield* out.longString(this.bytes);
     const heap = new Uint8Array(k * Place.Bytes);
     for (let place = 0, at = 0; place < k; place++, at += Place.Bytes) {
-      writeWord(heap, at, this.prints[place]!);
-      writeWord(heap, at + Place.Length, this.items[place]?.length ?? 0);
-      writeWord(heap, at + Place.Count, this.counts[place]!);
+      writeUint32(heap, at, this.prints[place]!);
+      writeUint32(heap, at + Place.Length, this.items[place]?.length ?? 0);
+      writeUint32(heap, at + Place.Count, this.counts[place]!);
     }
     heap.set(this.draws, Place.Unused);
     yield* out.longString(heap);
@@ -152,9 +152,9 @@ export class TopK extends ModuleValue {
     heap.copy(this.draws, 0, Place.Unused);
     for (let place = 0, at = 0; at < heap.length; place++, at += Place.Bytes) {
       const item = input.string().toString('latin1').slice(0, -1);
-      const print = readWord(heap, at);
+      const print = readUint32(heap, at);
       const isFree = item === '' && print === 0;
-      this.put(place, print, readWord(heap, at + Place.Count), isFree ? undefined : item);
+      this.put(place, print, readUint32(heap, at + Place.Count), isFree ? undefined : item);
       this.itemBytes += item.length;
     }
   }
@@ -188,7 +188,7 @@ export class TopK extends ModuleValue {
   /** Above 0 and below 1. */
   private draw(): number {
     const { draws } = this;
-    writeWord(draws, 0, readWord(draws, 0) + 1);
+    writeUint32(draws, 0, readUint32(draws, 0) + 1);
     return ((murmur32(draws, 0, 4, 0) >>> 0) + 0.5) / 2 ** 32;
   }
 

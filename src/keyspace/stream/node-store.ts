@@ -12,7 +12,7 @@ import { ByteRange, type ByteStore } from '../../datastructs/byte-store.js';
 import { copyBytes } from '../../datastructs/move-bytes.js';
 import type { Rax } from '../../datastructs/rax.js';
 import type { HoldsValue } from '../../datastructs/scratch.js';
-import { readWord } from '../../datastructs/words.js';
+import { readUint32 } from '../../datastructs/words.js';
 import type { StreamHome } from './home.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
 
@@ -26,7 +26,7 @@ export interface NodeOwner {
   tailCapacity: number;
   readonly tailId: StreamId;
   /** The capacity to give a node that has to grow to so many bytes. */
-  roomFor(length: number): number;
+  capacityFor(length: number): number;
 }
 
 export class NodeStore implements ByteStore, HoldsValue {
@@ -47,7 +47,7 @@ export class NodeStore implements ByteStore, HoldsValue {
     this.address = address;
     this.id = this.ownId.readKey(key, at);
     this.locate();
-    this.range.len = readWord(this.range.buf, this.range.off);
+    this.range.len = readUint32(this.range.buf, this.range.off);
     return this;
   }
 
@@ -57,7 +57,7 @@ export class NodeStore implements ByteStore, HoldsValue {
     this.address = stream.tail;
     this.id = stream.tailId;
     this.locate();
-    this.range.len = readWord(this.range.buf, this.range.off);
+    this.range.len = readUint32(this.range.buf, this.range.off);
     return this;
   }
 
@@ -69,13 +69,13 @@ export class NodeStore implements ByteStore, HoldsValue {
     const { range, stream } = this;
     const isTail = this.address === stream.tail;
     const capacity = isTail ? stream.tailCapacity : blockBytes(range.len);
-    if (len > capacity) this.relocate(capacity, isTail ? stream.roomFor(len) : blockBytes(len));
+    if (len > capacity) this.relocate(capacity, isTail ? stream.capacityFor(len) : blockBytes(len));
     else if (!isTail && blockBytes(len) !== capacity) this.relocate(capacity, blockBytes(len));
     range.len = len;
   }
 
   /** Makes the last node's block no bigger than it need be. */
-  trimRoom(): void {
+  shrinkToFit(): void {
     const { tailCapacity } = this.stream;
     const needed = blockBytes(this.range.len);
     if (needed < tailCapacity) this.relocate(tailCapacity, needed);

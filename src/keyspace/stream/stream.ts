@@ -22,7 +22,7 @@ import { copyBytes } from '../../datastructs/move-bytes.js';
 import { NOT_FOUND, Rax } from '../../datastructs/rax.js';
 import { RaxIterator } from '../../datastructs/rax-iterator.js';
 import { scratch } from '../../datastructs/scratch.js';
-import { readWord } from '../../datastructs/words.js';
+import { readUint32 } from '../../datastructs/words.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { BigArray, OwnedObject } from '../object-table.js';
 import { CONSUMER_BYTES, ConsumerGroup, GROUP_BYTES } from './consumer-group.js';
@@ -103,12 +103,12 @@ export class Stream implements OwnedObject, NodeOwner {
       lp.beginAppend(size + entryOverhead(entry));
       putEntry(lp, id, node.id, entry, flags);
     } else {
-      if (this.tail !== 0) node.openTail(this).trimRoom();
-      const room = fieldBytes(entry) + size + 2 * entryOverhead(entry);
-      this.addNode(id, room);
+      if (this.tail !== 0) node.openTail(this).shrinkToFit();
+      const needed = fieldBytes(entry) + size + 2 * entryOverhead(entry);
+      this.addNode(id, needed);
       lp.attach(node);
       Listpack.init(node);
-      lp.beginAppend(room);
+      lp.beginAppend(needed);
       putMaster(lp, entry);
       putEntry(lp, id, id, entry, SAME_FIELDS);
     }
@@ -148,10 +148,10 @@ export class Stream implements OwnedObject, NodeOwner {
   }
 
   /** The capacity to give a node that has to grow to so many bytes. */
-  roomFor(length: number): number {
-    const room =
+  capacityFor(length: number): number {
+    const needed =
       2 * length <= DOUBLING_MAX ? 2 * length : Math.max(DOUBLING_MAX, length + (length >>> 3));
-    return blockBytes(room);
+    return blockBytes(needed);
   }
 
   // ---- a stream that is read from a file: its nodes in any order, then `nodesLoaded`
@@ -171,7 +171,7 @@ export class Stream implements OwnedObject, NodeOwner {
     home.nodeBytes += capacity;
     this.nodes.set(key, 0, ID_KEY_BYTES, address);
     this.length += live;
-    this.settleHome();
+    this.moveIfOutgrown();
     return true;
   }
 
@@ -221,7 +221,7 @@ export class Stream implements OwnedObject, NodeOwner {
   }
 
   /** Has the stream move to an arena of its own if it has become too big; after adding to groups. */
-  settleHome(): void {
+  moveIfOutgrown(): void {
     if (this.home.isCramped) this.moveOut();
   }
 
@@ -344,7 +344,7 @@ export class Stream implements OwnedObject, NodeOwner {
 
   private nodeLength(address: number): number {
     const bytes = this.home.arena.bytes[address >>> SEGMENT_SHIFT]!;
-    return readWord(bytes, (address & SEGMENT_MASK) << 3);
+    return readUint32(bytes, (address & SEGMENT_MASK) << 3);
   }
 
   /** Moves a node, if its segment is being emptied. */

@@ -37,13 +37,13 @@ export function trimStream(stream: Stream, target: TrimTarget): number {
     node.open(stream, it.value, it.key, 0);
     const live = liveCount(lp);
     if (target.limit !== 0 && deleted + live > target.limit) break;
-    if (isWholeDue(stream, target, live)) {
+    if (trimsWholeNode(stream, target, live)) {
       stream.removeNode(it.value, it.key);
       stream.length -= live;
       deleted += live;
       continue;
     }
-    if (!target.isApproximate) deleted += trimNode(stream, dueEntries(stream, target));
+    if (!target.isApproximate) deleted += trimNode(stream, entriesToTrim(stream, target));
     break;
   }
   if (deleted > 0) updateFirstId(stream);
@@ -67,7 +67,7 @@ export function trimEach(
     const live = liveCount(lp);
     if (target.limit !== 0 && removed.length + live > target.limit) break;
     const isLast =
-      !isWholeDue(stream, target, live) ||
+      !trimsWholeNode(stream, target, live) ||
       (spared === 'needed' && !stream.isReadByAll(lastIdOfNode()));
     const flags: number[] = [];
     cursor.attach(stream).begin(node.id, lastIdOfNode());
@@ -95,7 +95,7 @@ function isReached(stream: Stream, { minId, maxLength }: TrimTarget): boolean {
 }
 
 /** Whether all of the open node is to go. */
-function isWholeDue(stream: Stream, { minId, maxLength }: TrimTarget, live: number): boolean {
+function trimsWholeNode(stream: Stream, { minId, maxLength }: TrimTarget, live: number): boolean {
   if (minId === undefined) return stream.length - live >= maxLength;
   return lastIdOfNode().compare(minId) < 0;
 }
@@ -121,7 +121,7 @@ function trimNode(stream: Stream, flags: readonly number[]): number {
 }
 
 /** Positions of the flags of the entries to be marked, which are all in the stream's first node. */
-function dueEntries(stream: Stream, target: TrimTarget): number[] {
+function entriesToTrim(stream: Stream, target: TrimTarget): number[] {
   const flags: number[] = [];
   cursor.attach(stream).begin(MIN, MAX);
   while (cursor.next() && !isKept(stream, target, flags.length)) flags.push(cursor.flagsAt);

@@ -6,7 +6,7 @@ import { Projection } from './projection.js';
 import { Q8, QUANTIZATIONS } from './quantization.js';
 import { HAS_ATTRIBUTES, HAS_LONGEST, HAS_PROJECTION, VectorSet } from './vector-set.js';
 
-const MAX_ROOM = 4 * M.most;
+const MAX_LINKS = 4 * M.most;
 /** New elements can go on counting from there. */
 const MAX_UID = 2 ** 52;
 
@@ -38,7 +38,7 @@ class ElementReader {
     private readonly elements: Elements,
     private readonly flags: number,
   ) {
-    this.keepsGraph = elements.graph.room >= 2 * elements.shape.m;
+    this.keepsGraph = elements.graph.maxLinks >= 2 * elements.shape.m;
   }
 
   readAll(size: number): void {
@@ -84,7 +84,7 @@ class ElementReader {
     let numbers = 1;
     for (let level = 0; level <= top; level++) {
       const links = input.unsigned();
-      readWithin(input, links, MAX_ROOM, 'number of links');
+      readWithin(input, links, MAX_LINKS, 'number of links');
       for (let i = 0; i < links; i++) this.readLink(id, level, unanswered);
       if (hasLongest) input.unsigned();
       numbers += links + (hasLongest ? 3 : 2);

@@ -46,7 +46,7 @@ export class ZsetWriter {
     this.zset = this.listpack;
   }
 
-  /** Begins to change the set of an entry. `settle` ends it. */
+  /** Begins to change the set of an entry. `updateMemory` ends it. */
   open(db: Database, e: number): Zset {
     this.db = db;
     this.entry = e;
@@ -107,8 +107,9 @@ export class ZsetWriter {
   }
 
   /** Ends the changes: the database takes note of the set's size. */
-  settle(): void {
-    if (this.entry !== 0 && this.zset !== this.listpack) this.db.settle(this.zset as ZsetSkiplist);
+  commitChanges(): void {
+    if (this.entry !== 0 && this.zset !== this.listpack)
+      this.db.updateMemory(this.zset as ZsetSkiplist);
   }
 
   /** The object of a set that was built, undefined while it is a listpack: `bytes` then. */

@@ -10,7 +10,7 @@
  * then takes no time.
  */
 import type { Arena } from '../../datastructs/arena.js';
-import { Dict, POPS_AHEAD, type TableOwner, WARM_SIZE } from '../../datastructs/dict.js';
+import { Dict, POPS_AHEAD, PREFETCH_SIZE, type TableOwner } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/siphash.js';
 import { SkipList } from '../../datastructs/skiplist.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
@@ -29,7 +29,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   from = 0;
   count = 0;
   /** Members at an end that were warmed, and are still there. */
-  private warmAtEnd = 0;
+  private prefetchAtEnd = 0;
 
   private constructor(
     readonly dict: Dict,
@@ -160,26 +160,26 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     const { list } = this;
     list.removeRange(rank, count);
     this.dict.shrinkIfSparse();
-    if (list.size < WARM_SIZE || (rank !== 0 && rank !== list.size)) return;
-    this.warmAtEnd -= count;
-    if (this.warmAtEnd <= 0) this.warmEnd(rank === 0);
+    if (list.size < PREFETCH_SIZE || (rank !== 0 && rank !== list.size)) return;
+    this.prefetchAtEnd -= count;
+    if (this.prefetchAtEnd <= 0) this.prefetchEnd(rank === 0);
   }
 
   /** Touches what the next pops from an end will touch in the dict. */
-  private warmEnd(isLow: boolean): void {
+  private prefetchEnd(isLow: boolean): void {
     const { list } = this;
     let p = isLow ? list.first : list.last;
     for (let i = 0; i < POPS_AHEAD; i++) {
       ENTRIES[i] = list.entry(p);
       p = isLow ? list.next(p) : list.prev(p);
     }
-    this.dict.warmEntries(ENTRIES, POPS_AHEAD);
-    this.warmAtEnd = POPS_AHEAD;
+    this.dict.prefetchEntries(ENTRIES, POPS_AHEAD);
+    this.prefetchAtEnd = POPS_AHEAD;
   }
 
   /** As SkipList.warm. The dict is warm for these members already. */
-  warm(entries: Int32Array, scores: Float64Array, count: number): void {
-    this.list.warm(entries, scores, count);
+  prefetch(entries: Int32Array, scores: Float64Array, count: number): void {
+    this.list.prefetch(entries, scores, count);
   }
 
   // ---- as an object of the database
@@ -190,7 +190,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   }
 
   tablesChanged(): void {
-    this.ledger.settle(this);
+    this.ledger.updateMemory(this);
   }
 
   get ownArena(): Arena | undefined {

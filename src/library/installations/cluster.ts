@@ -6,7 +6,7 @@ import { keySlot } from '../../keyspace/key-slot.js';
 import { keepAwake } from '../keep-awake.js';
 import type { StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
-import { addressesOf, expectCount, Installation } from './installation.js';
+import { addressesOf, Deployment, expectCount } from './installation.js';
 import type { Member } from './member.js';
 import type { CreateClusterOptions, RespdCluster, RespdNode, SlotMove } from './types.js';
 
@@ -26,7 +26,7 @@ export function createCluster(options: CreateClusterOptions = {}): Promise<Respd
   });
 }
 
-class LocalCluster extends Installation implements RespdCluster {
+class LocalCluster extends Deployment implements RespdCluster {
   constructor(
     options: StartOptions,
     private readonly masterCount: number,
@@ -97,13 +97,15 @@ class LocalCluster extends Installation implements RespdCluster {
 
   async failover(master: RespdNode): Promise<RespdNode> {
     const { mainSide } = this;
-    const heir = this.replicasOf(master).find((node) => mainSide.includes(node));
-    if (heir === undefined) throw new Error(`${master.name} has no replica that runs.`);
+    const successor = this.replicasOf(master).find((node) => mainSide.includes(node));
+    if (successor === undefined) throw new Error(`${master.name} has no replica that runs.`);
     const force = mainSide.includes(this.member(master)) ? [] : ['FORCE'];
-    heir.server.direct.run(['CLUSTER', 'FAILOVER', ...force]);
-    await this.until(() => (heir.role === 'master' ? undefined : `${heir.name} was not elected`));
+    successor.server.direct.run(['CLUSTER', 'FAILOVER', ...force]);
+    await this.until(() =>
+      successor.role === 'master' ? undefined : `${successor.name} was not elected`,
+    );
     await this.settled();
-    return heir;
+    return successor;
   }
 
   async openSlot(key: string, wanted?: RespdNode): Promise<SlotMove> {

@@ -7,7 +7,7 @@ import { expect, isOn, OF_FILES, PORTS, type StartOptions } from '../own-options
 import { type FirstCommand, runFirstCommands } from '../testing/first-data.js';
 import { nextTurn, until } from '../until.js';
 import { Member } from './member.js';
-import type { RespdInstallation, RespdNode } from './types.js';
+import type { RespdDeployment, RespdNode } from './types.js';
 import { Wire } from './wire.js';
 
 const MAX_NODES = 100;
@@ -19,7 +19,7 @@ const TURNS_PER_STEP = 4;
 const STEPPED_MS = 10_000;
 const STEPPED_TIMEOUTS = 3;
 
-export abstract class Installation implements RespdInstallation {
+export abstract class Deployment implements RespdDeployment {
   readonly nodes: Member[] = [];
   abstract readonly addresses: { host: string; port: number }[];
   /** After how long a silent node counts as failed. */
@@ -135,7 +135,7 @@ export abstract class Installation implements RespdInstallation {
   }
 
   private unblock(): void {
-    for (const wire of [...this.wires]) wire.goOn();
+    for (const wire of [...this.wires]) wire.releaseHeld();
   }
 
   /** The nodes that run, on the larger side of any cut. */

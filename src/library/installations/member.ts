@@ -74,7 +74,7 @@ export class Member implements RespdNode {
   begin(): void {
     this.inside.begin();
     // Not with the first run of the cron, which a manual clock holds back.
-    this.inside.replication.link.tend();
+    this.inside.replication.link.cron();
   }
 
   async kill(): Promise<void> {

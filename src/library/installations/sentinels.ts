@@ -3,7 +3,7 @@ import type { Group } from '../../sentinel/state/group.js';
 import { keepAwake } from '../keep-awake.js';
 import { expect, type StartOptions } from '../own-options.js';
 import { prepare } from '../preparation.js';
-import { addressesOf, expectCount, Installation } from './installation.js';
+import { addressesOf, Deployment, expectCount } from './installation.js';
 import type { Member } from './member.js';
 import type { CreateSentinelsOptions, RespdNode, RespdSentinels } from './types.js';
 
@@ -52,7 +52,7 @@ export function createSentinels(options: CreateSentinelsOptions = {}): Promise<R
   });
 }
 
-class LocalSentinels extends Installation implements RespdSentinels {
+class LocalSentinels extends Deployment implements RespdSentinels {
   readonly name: string;
   readonly sentinels: Member[] = [];
   protected readonly timeoutMs: number;
@@ -127,7 +127,7 @@ class LocalSentinels extends Installation implements RespdSentinels {
   /** Does now what would wait for the next tick. */
   protected override lackAtStart(): string | undefined {
     const { master, replicas, sentinels } = this;
-    master.inside.replication.fullSyncs.tend();
+    master.inside.replication.fullSyncs.startIfReady();
     if (replicas.every((node) => node.follows(master))) {
       for (const { inside } of sentinels) inside.sentinel!.state.tick();
     }

@@ -37,7 +37,7 @@ export interface RespdNode {
 }
 
 /** With a manual clock, whatever has to wait for the nodes moves the clock as far as they need. */
-export interface RespdInstallation extends AsyncDisposable {
+export interface RespdDeployment extends AsyncDisposable {
   readonly nodes: readonly RespdNode[];
   /** What a client begins with: the nodes of a cluster, or the Sentinels. */
   readonly addresses: { host: string; port: number }[];
@@ -65,7 +65,7 @@ export interface RespdInstallation extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-export interface RespdCluster extends RespdInstallation {
+export interface RespdCluster extends RespdDeployment {
   /** Who has slots now, in their order. */
   readonly masters: readonly RespdNode[];
   masterOf(key: string): RespdNode;
@@ -83,7 +83,7 @@ export interface SlotMove {
   finish(): Promise<void>;
 }
 
-export interface RespdSentinels extends RespdInstallation {
+export interface RespdSentinels extends RespdDeployment {
   readonly name: string;
   readonly sentinels: readonly RespdNode[];
   /** Whom the Sentinels name now. */

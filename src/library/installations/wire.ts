@@ -31,13 +31,13 @@ export class Wire extends Duplex {
   }
 
   /** To be called when it may be free again. */
-  goOn(): void {
+  releaseHeld(): void {
     while (this.held.length > 0 && !this.destroyed && !this.isBlocked()) this.held.shift()!();
   }
 
   private pass(event: () => void): void {
     this.held.push(event);
-    this.goOn();
+    this.releaseHeld();
   }
 
   override _read(): void {

@@ -8,7 +8,7 @@ import { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyWriter } from '../../resp/reply-writer.js';
 import { CommandBit } from '../../server/api/command-table.js';
-import type { ClientImpl } from '../../server/clients/client.js';
+import type { Client } from '../../server/clients/client.js';
 import type { RegisteredCommand } from '../../server/command-table/command-table.js';
 import { READ_ONLY, ServerGate, unknownCommand } from '../../server/execution/gate.js';
 import {
@@ -19,7 +19,7 @@ import {
 } from '../../server/network/link.js';
 
 export class DirectCommands {
-  private readonly client: ClientImpl;
+  private readonly client: Client;
   private readonly writer = new ReplyWriter();
   private reply: Reply = null;
   private readonly parser = new Parser({
@@ -97,10 +97,14 @@ export class DirectCommands {
   }
 
   private checkHeap(command: RegisteredCommand, args: Args): void {
-    const { gate, upkeep } = this.server;
-    upkeep.heap.noteInput(args.buf.length);
+    const { gate, databasesCron } = this.server;
+    databasesCron.heap.noteInput(args.buf.length);
     if (!gate.has(ServerGate.HeapLimited)) return;
-    const error = upkeep.heap.refusal(command, args, (command.bits & CommandBit.DenyOom) !== 0);
+    const error = databasesCron.heap.refusal(
+      command,
+      args,
+      (command.bits & CommandBit.DenyOom) !== 0,
+    );
     if (error !== undefined) throw new CommandError(error);
   }
 

@@ -1,7 +1,7 @@
 /** Requests that a test records, or has fail or hang. While it wants none of that, it costs nothing. */
 import type { Server } from '../../app/server.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import { type Client, ClientFlag } from '../../server/api/client.js';
+import { type ClientApi, ClientFlag } from '../../server/api/client.js';
 import type { Command } from '../../server/api/command-table.js';
 import { toLatin1 } from '../../server/config/config-text.js';
 import type { Interceptor } from '../../server/execution/command-processor.js';
@@ -14,7 +14,7 @@ interface Rule {
   left: number;
   /** Undefined: they hang. */
   readonly error: ReplyError | undefined;
-  readonly hanging: WeakSet<Client>;
+  readonly hanging: WeakSet<ClientApi>;
 }
 
 /** What clients and other servers send by themselves. "The next command" of a test is none of these. */
@@ -79,7 +79,7 @@ export class Interception {
     return outcome;
   };
 
-  private faultFor(client: Client, command: Command): ReplyError | 'postponed' | undefined {
+  private faultFor(client: ClientApi, command: Command): ReplyError | 'postponed' | undefined {
     const rules = [...this.rules];
     if (rules.some(({ hanging }) => hanging.has(client))) return 'postponed';
     const rule = rules.find(({ left, meets }) => left > 0 && meets(command));

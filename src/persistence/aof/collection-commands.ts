@@ -19,7 +19,7 @@ import { type CommandWriter, commandHead, wordsOf } from './command-writer.js';
 
 /** Members in one command at most. */
 const PIECE_ITEMS = 64;
-const KEY_ROOM_BYTES = 256;
+const KEY_CAPACITY_BYTES = 256;
 
 const RPUSH = wordsOf('RPUSH');
 const SADD = wordsOf('SADD');
@@ -32,7 +32,7 @@ const ONE_FIELD = wordsOf('FIELDS', '1');
 export class CommandTarget {
   /** Length of the writer's chunk at which a step is to end. */
   readonly limit = { at: Number.POSITIVE_INFINITY };
-  keyBytes = new Uint8Array(KEY_ROOM_BYTES);
+  keyBytes = new Uint8Array(KEY_CAPACITY_BYTES);
   keyLen = 0;
 
   private name: Uint8Array = EMPTY;

@@ -11,7 +11,7 @@
  * `append` allocates nothing while the buffer is big enough: it is given back beyond KEPT_BYTES only.
  */
 import type { Args } from '../../resp/args.js';
-import { argsRoom, writeArgs } from '../../resp/encode-args.js';
+import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 
 /** A buffer of more than this is given back once it is empty, in bytes. */
@@ -40,7 +40,7 @@ export class CommandBuffer {
    * @param now Unix time in seconds
    */
   append(db: number, args: Args, now: number): void {
-    const size = COMMAND_OVERHEAD + argsRoom(args);
+    const size = COMMAND_OVERHEAD + encodedBytesMax(args);
     if (this.length + size > this.bytes.length) this.grow(size);
     if (this.stampsTime || db !== this.selected) this.begin(db, now);
     this.length = writeArgs(this.bytes, this.length, args);

@@ -13,7 +13,7 @@ import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
 /** So many commands are looked at in a step: about a tenth of a millisecond's work. */
 const STEP_COMMANDS = 1024;
 
-export class ExecScout {
+export class AofExecLookahead {
   private reader: AofReader | undefined = undefined;
 
   constructor(

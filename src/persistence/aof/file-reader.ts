@@ -12,7 +12,7 @@
 
 import type { Disk } from '../disk.js';
 import { parseRdbHeader, RDB_HEADER_BYTES } from '../rdb/format.js';
-import { ExecScout } from './exec-scout.js';
+import { AofExecLookahead } from './exec-scout.js';
 import { hidesCommands } from './hidden-commands.js';
 import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
 
@@ -60,7 +60,7 @@ export class AofFileReader {
   private chunk = Buffer.alloc(0);
   private position = 0;
   private reader: AofReader | undefined = undefined;
-  private scout: ExecScout | undefined = undefined;
+  private lookahead: AofExecLookahead | undefined = undefined;
   /** Whether the command that the reader came to is a MULTI whose EXEC is being looked for. */
   private isLookingAhead = false;
 
@@ -125,10 +125,10 @@ export class AofFileReader {
 
   /** Gives the MULTI at this offset only if its EXEC is there. */
   private lookAhead(multi: number): FileStep {
-    this.scout ??= new ExecScout(this.readAt, this.size);
-    const exec = this.scout.look(multi);
+    this.lookahead ??= new AofExecLookahead(this.readAt, this.size);
+    const exec = this.lookahead.look(multi);
     this.isLookingAhead = exec === 'unknown';
-    if (exec === 'missing') return this.finish(this.scout.verdict);
+    if (exec === 'missing') return this.finish(this.lookahead.verdict);
     return exec === 'there' ? 'command' : 'ahead';
   }
 

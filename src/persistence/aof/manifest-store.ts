@@ -9,7 +9,7 @@ import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
 import { hasFile } from '../small-file.js';
 import { AofError } from './aof-error.js';
-import { Manifest, manifestName, needsUpgrade, partOfLog, tempManifestName } from './manifest.js';
+import { aofPartOf, Manifest, manifestName, needsUpgrade, tempManifestName } from './manifest.js';
 import { MANIFEST_MAX_BYTES, ManifestFault, parseManifest } from './parse-manifest.js';
 import { Storing, type StoringEnd } from './storing.js';
 
@@ -63,7 +63,7 @@ export class ManifestStore {
     const isMissing = !files.isFile(this.path(path));
     const named = new Set(manifest.parts.map((file) => file.name));
     for (const name of files.list(folder)) {
-      const part = partOfLog(name, filename);
+      const part = aofPartOf(name, filename);
       if (part === undefined || named.has(name)) continue;
       const isOrphan =
         part.type === 'b'
@@ -144,7 +144,7 @@ export class ManifestStore {
   /** The same, while the event loop goes on: see Storing. */
   storeLater(manifest: Manifest, onEnd: StoringEnd): Storing {
     const storing = this.storing(manifest, onEnd);
-    storing.goOn();
+    storing.resume();
     return storing;
   }
 

@@ -169,7 +169,7 @@ export function tempIncrName(appendFilename: string): string {
 }
 
 /** What file of a log a name stands for, if it is one that `withNextBase` or `withNextIncr` gives. */
-export function partOfLog(
+export function aofPartOf(
   name: string,
   appendFilename: string,
 ): { readonly seq: number; readonly type: 'b' | 'i' } | undefined {

@@ -11,7 +11,7 @@
  */
 
 /** A place in a history. */
-export interface LogPlace {
+export interface AofPosition {
   readonly id: string;
   /** Bytes of the stream that the data have behind them. */
   readonly offset: number;
@@ -36,7 +36,7 @@ export class PlaceWriter {
    * @param sequence how many commands there were so far
    * @returns the lines that say so; '': the file ends with them already
    */
-  note({ db, id, offset }: LogPlace, sequence: number): string {
+  note({ db, id, offset }: AofPosition, sequence: number): string {
     const isSame = id === this.id;
     if (isSame && offset === this.offset && sequence === this.sequence) return '';
     this.sequence = sequence;
@@ -58,7 +58,7 @@ export class PlaceReader {
   private readAt = NOWHERE;
 
   /** The place of all that was read so far, if it is said. */
-  get place(): LogPlace | undefined {
+  get place(): AofPosition | undefined {
     const { db, id, offset } = this;
     return offset === NOWHERE || id === '' ? undefined : { db, id, offset };
   }

@@ -184,12 +184,12 @@ export class AofReader {
   /** Reads on behind what is unfinished. */
   private readMore(): boolean {
     const left = this.end - this.at;
-    let room = Math.max(BLOCK_BYTES, this.needed, left * 2);
+    let capacity = Math.max(BLOCK_BYTES, this.needed, left * 2);
     const rest = Math.max(BLOCK_BYTES, this.size - this.base - this.at);
-    room = Math.min(room, rest, COMMAND_MAX_BYTES);
+    capacity = Math.min(capacity, rest, COMMAND_MAX_BYTES);
     let to = this.buf;
-    if (room > to.length || (to.length > BLOCK_BYTES && room === BLOCK_BYTES)) {
-      to = Buffer.allocUnsafeSlow(room);
+    if (capacity > to.length || (to.length > BLOCK_BYTES && capacity === BLOCK_BYTES)) {
+      to = Buffer.allocUnsafeSlow(capacity);
     }
     this.buf.copy(to, 0, this.at, this.end);
     this.base += this.at;

@@ -91,7 +91,7 @@ export class Storing {
   }
 
   /** Does what is left to do, and what takes long in a thread. */
-  goOn(): void {
+  resume(): void {
     while (!this.isOver) {
       const { at } = this;
       const step = this.steps[at]!;
@@ -103,7 +103,7 @@ export class Storing {
         // `finish` may have been there first.
         if (this.at !== at) return;
         this.stepped(error);
-        this.goOn();
+        this.resume();
       });
       return;
     }

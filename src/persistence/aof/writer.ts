@@ -26,7 +26,7 @@ import { encodeRequest } from '../../resp/encode-request.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
 import { CommandBuffer, NO_DATABASE } from './command-buffer.js';
-import { type LogPlace, PlaceWriter } from './place-notes.js';
+import { type AofPosition, PlaceWriter } from './place-notes.js';
 
 export type FsyncPolicy = 'always' | 'everysec' | 'no';
 
@@ -186,7 +186,7 @@ export class AofWriter {
   }
 
   /** Says where the data are, with all that was appended. To be called between units only. */
-  notePlace(place: LogPlace): void {
+  notePlace(place: AofPosition): void {
     if (this.fd === NONE) return;
     const lines = this.places.note(place, this.parts.sequence());
     if (lines !== '') this.buffer.annotate(lines);

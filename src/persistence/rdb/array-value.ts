@@ -6,7 +6,7 @@
 
 import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { formatDouble } from '../../text/double.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import type { RdbInput } from './input.js';
@@ -56,7 +56,7 @@ export class ArrayLoader implements ValueLoader {
     }
   }
 
-  finish(value: LooseValue): void {
+  finish(value: DetachedValue): void {
     if (this.array.count === 0) value.setNothing();
     else value.setObject(Kind.Module, this.array);
   }

@@ -3,7 +3,7 @@
  * element before anything else walks them, for all else trusts them.
  */
 import { elementBytes, LISTPACK_HEADER_BYTES } from '../../datastructs/listpack.js';
-import { readWord } from '../../datastructs/words.js';
+import { readUint32 } from '../../datastructs/words.js';
 
 const LISTPACK_END = 0xff;
 const UNCOUNTED = 0xffff;
@@ -18,7 +18,7 @@ const INTSET_HEADER_BYTES = 8;
  * @returns -1 if it is none
  */
 export function checkListpack(buf: Uint8Array, off: number, len: number): number {
-  if (len < LISTPACK_HEADER_BYTES + 1 || readWord(buf, off) >>> 0 !== len) return -1;
+  if (len < LISTPACK_HEADER_BYTES + 1 || readUint32(buf, off) >>> 0 !== len) return -1;
   const end = off + len - 1;
   if (buf[end] !== LISTPACK_END) return -1;
   let at = off + LISTPACK_HEADER_BYTES;
@@ -40,7 +40,7 @@ function checkElement(buf: Uint8Array, at: number, end: number): number {
   if (b === STRING32) {
     if (at + STRING32_BODY >= end) return 0;
     // Before the length is used for anything else: it may be any.
-    if (readWord(buf, at + 1) >>> 0 > end - at) return 0;
+    if (readUint32(buf, at + 1) >>> 0 > end - at) return 0;
   } else if (b >= 0xe0 && b < STRING32 && at + 1 >= end) return 0;
   const size = elementBytes(buf, at);
   if (at + size > end) return 0;
@@ -65,9 +65,9 @@ function hasBackLength(buf: Uint8Array, at: number, size: number): boolean {
 /** The number of an intset's members, which must rise. @returns -1 if it is none */
 export function checkIntset(buf: Uint8Array, off: number, len: number): number {
   if (len < INTSET_HEADER_BYTES) return -1;
-  const width = readWord(buf, off);
+  const width = readUint32(buf, off);
   if (width !== 2 && width !== 4 && width !== 8) return -1;
-  const count = readWord(buf, off + 4) >>> 0;
+  const count = readUint32(buf, off + 4) >>> 0;
   if (count * width + INTSET_HEADER_BYTES !== len) return -1;
   const end = off + len;
   for (let at = off + INTSET_HEADER_BYTES + width; at < end; at += width) {
@@ -78,9 +78,9 @@ export function checkIntset(buf: Uint8Array, off: number, len: number): number {
 
 function compareIntegers(buf: Uint8Array, a: number, b: number, width: number): number {
   if (width === 2) return int16(buf, a) - int16(buf, b);
-  if (width === 4) return readWord(buf, a) - readWord(buf, b);
-  const high = readWord(buf, a + 4) - readWord(buf, b + 4);
-  return high !== 0 ? high : (readWord(buf, a) >>> 0) - (readWord(buf, b) >>> 0);
+  if (width === 4) return readUint32(buf, a) - readUint32(buf, b);
+  const high = readUint32(buf, a + 4) - readUint32(buf, b + 4);
+  return high !== 0 ? high : (readUint32(buf, a) >>> 0) - (readUint32(buf, b) >>> 0);
 }
 
 function int16(buf: Uint8Array, at: number): number {

@@ -211,15 +211,15 @@ export class ChunkWriter {
   /** @returns false if it can't be made shorter */
   private compressed(from: Uint8Array, off: number, len: number): boolean {
     // Behind the longest header that there may be; then moved to where it belongs.
-    const room = 1 + 2 * LENGTH_MAX_BYTES;
-    this.reserve(room + len);
+    const capacity = 1 + 2 * LENGTH_MAX_BYTES;
+    this.reserve(capacity + len);
     const start = this.length;
-    const size = lzfCompress(from, off, len, this.buf, start + room, len - COMPRESS_SAVES);
+    const size = lzfCompress(from, off, len, this.buf, start + capacity, len - COMPRESS_SAVES);
     if (size === 0) return false;
     this.buf[this.length++] = ENCODED | RdbString.Lzf;
     this.count(size);
     this.count(len);
-    this.buf.copyWithin(this.length, start + room, start + room + size);
+    this.buf.copyWithin(this.length, start + capacity, start + capacity + size);
     this.length += size;
     return true;
   }

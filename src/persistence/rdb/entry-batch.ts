@@ -77,7 +77,7 @@ export class EntryBatch {
     const { dict } = db;
     this.count = 0;
     this.used = 0;
-    dict.warm(hashes, count);
+    dict.prefetch(hashes, count);
     for (let i = 0; i < count; i++) {
       const existing = dict.find(bytes, offs[i]!, keyLens[i]!, hashes[i]!);
       if (existing !== 0) {

@@ -13,7 +13,7 @@
  * No length is believed that goes beyond the source's end, where that is known; else memory grows with
  * what has really come.
  */
-import { readWord } from '../../datastructs/words.js';
+import { readUint32 } from '../../datastructs/words.js';
 import { writeInteger } from '../../text/int64.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { LZF_MAX_RATIO, lzfDecompress } from '../lzf.js';
@@ -44,7 +44,7 @@ export class StringSlot {
   }
 
   /** Makes it a buffer of its own with room for so many bytes. */
-  room(len: number): Uint8Array {
+  allocate(len: number): Uint8Array {
     if (this.own.length < len || this.own.length > KEPT_BYTES) {
       this.own = Buffer.allocUnsafeSlow(Math.max(len, DIGITS));
     }
@@ -228,7 +228,7 @@ export class RdbInput {
   /** 4 bytes, the lowest first, signed. */
   int32(): number {
     this.need(4);
-    const value = readWord(this.buf, this.at);
+    const value = readUint32(this.buf, this.at);
     this.at += 4;
     return value;
   }
@@ -236,8 +236,8 @@ export class RdbInput {
   /** 8 bytes, the lowest first, signed; beyond 2^53 the nearest double. */
   int64(): number {
     this.need(8);
-    const low = readWord(this.buf, this.at) >>> 0;
-    const high = readWord(this.buf, this.at + 4);
+    const low = readUint32(this.buf, this.at) >>> 0;
+    const high = readUint32(this.buf, this.at + 4);
     this.at += 8;
     return high * WORD + low;
   }
@@ -245,8 +245,8 @@ export class RdbInput {
   /** As `int64`, exact. */
   int64Exact(): bigint {
     this.need(8);
-    const low = readWord(this.buf, this.at) >>> 0;
-    const high = readWord(this.buf, this.at + 4);
+    const low = readUint32(this.buf, this.at) >>> 0;
+    const high = readUint32(this.buf, this.at + 4);
     this.at += 8;
     return (BigInt(high) << 32n) | BigInt(low);
   }
@@ -370,7 +370,7 @@ export class RdbInput {
       this.lzfString(slot);
       return;
     } else throw this.fault(`Unknown RDB string encoding type ${encoding}`);
-    const digits = slot.room(DIGITS);
+    const digits = slot.allocate(DIGITS);
     slot.len = writeInteger(digits, 0, n);
   }
 
@@ -380,7 +380,7 @@ export class RdbInput {
     if (compressed > STRING_MAX) throw this.tooLong(compressed);
     const at = this.take(compressed);
     const mayBe = len <= STRING_MAX && len <= compressed * LZF_MAX_RATIO;
-    if (!mayBe || !lzfDecompress(this.buf, at, compressed, slot.room(len), 0, len)) {
+    if (!mayBe || !lzfDecompress(this.buf, at, compressed, slot.allocate(len), 0, len)) {
       throw this.fault('Invalid LZF compressed string');
     }
   }

@@ -62,7 +62,7 @@ export abstract class ItemReader {
   protected abstract readItem(): void;
 
   /** Called when all that has come was read: nothing may look at it any more. @throws RdbFault */
-  protected settle(): void {}
+  protected releaseInput(): void {}
 
   /** Called when something is wrong, to say of which key. */
   protected blame(_fault: RdbFault): void {}
@@ -70,7 +70,7 @@ export abstract class ItemReader {
   private pause(): RdbProgress {
     this.input.keep();
     try {
-      this.settle();
+      this.releaseInput();
     } catch (error) {
       return this.fail(error);
     }

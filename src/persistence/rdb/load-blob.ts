@@ -6,11 +6,11 @@
 import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Intset } from '../../datastructs/intset.js';
 import { Listpack } from '../../datastructs/listpack.js';
-import { writeWord } from '../../datastructs/words.js';
+import { writeUint32 } from '../../datastructs/words.js';
 import { FIELD_SLOT_BYTES } from '../../keyspace/hash/hash-fields.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { DictSet } from '../../keyspace/set/dict-set.js';
 import { maxIntset } from '../../keyspace/set/set-value.js';
 import { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
@@ -55,7 +55,7 @@ export function loadBlob(
   input: RdbInput,
   { buf, off, len }: StringSlot,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   switch (type) {
     case RdbType.String:
@@ -91,7 +91,7 @@ function loadIntset(
   off: number,
   len: number,
   { db }: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   const count = checkIntset(buf, off, len);
   if (count <= 0) throw input.fault('Intset integrity check failed.');
@@ -118,7 +118,7 @@ function loadSet(
   off: number,
   len: number,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   const { db } = context;
   const count = checked(input, buf, off, len, 1, context, BAD_SET);
@@ -141,7 +141,7 @@ function loadZset(
   off: number,
   len: number,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   const { db } = context;
   const count = checked(input, buf, off, len, PAIR, context, BAD_ZSET) / PAIR;
@@ -175,7 +175,7 @@ function loadHash(
   off: number,
   len: number,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   const { db } = context;
   const count = checked(input, buf, off, len, PAIR, context, BAD_HASH) / PAIR;
@@ -187,13 +187,13 @@ function loadHash(
 }
 
 /** Makes a hash of pairs that are beyond the limits of a listpack. */
-function tableOf(input: RdbInput, lp: Listpack, context: LoadContext, value: LooseValue): void {
+function tableOf(input: RdbInput, lp: Listpack, context: LoadContext, value: DetachedValue): void {
   const { db, hash, first } = context;
   hash.begin(db).expect(lp.count / PAIR);
   for (let p = lp.first(); p !== 0; p = lp.next(p)) {
     lp.read(p);
     // The value is read next, and may want the same room for its digits.
-    const field = first.room(lp.len);
+    const field = first.allocate(lp.len);
     field.set(lp.buf.subarray(lp.off, lp.off + lp.len));
     const fieldLen = lp.len;
     p = lp.next(p);
@@ -213,7 +213,7 @@ function loadTimedHash(
   off: number,
   len: number,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   const { db } = context;
   const count = checked(input, buf, off, len, TRIPLET, context, BAD_HASH) / TRIPLET;
@@ -222,14 +222,14 @@ function loadTimedHash(
     return;
   }
   const lp = context.listpack(buf, off, len);
-  const due = checkTimes(input, lp);
+  const expired = checkTimes(input, lp);
   if (count <= db.limits.hashMaxListpackEntries) {
     const bytes = new Uint8Array(FIELD_SLOT_BYTES + len);
-    writeWord(bytes, 0, NO_SLOT);
+    writeUint32(bytes, 0, NO_SLOT);
     bytes.set(buf.subarray(off, off + len), FIELD_SLOT_BYTES);
     value.setBytes(Kind.HashListpackEx, bytes, 0, bytes.length);
   } else value.setObject(Kind.HashDictEx, timedTable(input, lp, context, count));
-  value.fieldsDue = due;
+  value.fieldExpiryMs = expired;
 }
 
 /** @returns the first time, infinite if there is none */
@@ -261,7 +261,7 @@ function timedTable(
   for (let p = lp.first(); p !== 0; p = lp.next(p)) {
     lp.read(p);
     const fieldLen = lp.len;
-    const field = first.room(fieldLen);
+    const field = first.allocate(fieldLen);
     field.set(lp.buf.subarray(lp.off, lp.off + fieldLen));
     p = lp.next(p);
     lp.read(p);
@@ -285,7 +285,7 @@ function loadOldPairs(
   off: number,
   len: number,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   const isZipmap = type === RdbType.HashZipmap;
   const reason = `${type === RdbType.ZsetZiplist ? 'Zset' : 'Hash'} ziplist integrity check failed.`;
@@ -328,7 +328,7 @@ function loadListZiplist(
   off: number,
   len: number,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   const reader = new ZiplistReader(buf, off, len);
   const list = new ListLoader(RdbType.List, context);

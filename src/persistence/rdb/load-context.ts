@@ -12,7 +12,7 @@ import type { ChunkWriter } from './chunk-writer.js';
 import { StringSlot } from './input.js';
 
 /** Room for so many members is made at once at most, however many are announced. */
-export const ROOM_MAX = 1 << 20;
+export const PREALLOCATE_MAX = 1 << 20;
 /** Room of more bytes than this is not kept. */
 const KEPT_BYTES = 256 * 1024;
 

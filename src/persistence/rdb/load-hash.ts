@@ -1,10 +1,10 @@
 /** Reads hashes that are kept field by field, with the fields' deadlines or without. */
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { NO_EXPIRY, RdbType } from './format.js';
 import type { RdbInput } from './input.js';
-import { type LoadContext, ROOM_MAX } from './load-context.js';
+import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
 
 /** Deadlines go up to here, Unix ms (Redis's limit). */
@@ -22,7 +22,7 @@ export class HashLoader implements ValueLoader {
     const { db, first, hash, second } = this.context;
     if (this.left < 0) {
       const count = this.readCount(input);
-      hash.begin(db).expect(Math.min(count, ROOM_MAX));
+      hash.begin(db).expect(Math.min(count, PREALLOCATE_MAX));
       this.left = count;
     }
     for (; this.left > 0; this.left--) {
@@ -34,7 +34,7 @@ export class HashLoader implements ValueLoader {
     }
   }
 
-  finish(value: LooseValue): void {
+  finish(value: DetachedValue): void {
     finishHash(this.context, value);
   }
 
@@ -56,7 +56,7 @@ export class HashLoader implements ValueLoader {
 }
 
 /** Makes a value of the hash that was begun in the context. */
-export function finishHash({ db, hash }: LoadContext, value: LooseValue): void {
+export function finishHash({ db, hash }: LoadContext, value: DetachedValue): void {
   const { table } = hash;
   const { buf, off, len } = hash.begun.range;
   if (hash.count === 0) {
@@ -93,7 +93,7 @@ export class TimedHashLoader implements ValueLoader {
     }
   }
 
-  finish(value: LooseValue): void {
+  finish(value: DetachedValue): void {
     const table = this.table!;
     if (table.size === 0) {
       this.drop();
@@ -101,7 +101,7 @@ export class TimedHashLoader implements ValueLoader {
       return;
     }
     value.setObject(Kind.HashDictEx, table);
-    if (table.hasDeadlines) value.fieldsDue = table.earliestDeadline();
+    if (table.hasDeadlines) value.fieldExpiryMs = table.earliestDeadline();
   }
 
   drop(): void {
@@ -133,7 +133,7 @@ export class TimedHashLoader implements ValueLoader {
     const { db } = this.context;
     if (this.type === RdbType.HashMetadata) this.base = input.int64() - 1;
     const count = input.elements(PAIR_BYTES + 1);
-    this.table = HashTable.empty(db.hasher, db.arena, Math.min(count, ROOM_MAX));
+    this.table = HashTable.empty(db.hasher, db.arena, Math.min(count, PREALLOCATE_MAX));
     this.left = count;
   }
 }

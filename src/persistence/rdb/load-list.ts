@@ -9,7 +9,7 @@ import { ListEnd } from '../../datastructs/quicklist.js';
 import { exceedsNode, maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist-limits.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { newQuicklist } from '../../keyspace/list/list.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { checkListpack } from './check-listpack.js';
 import { NodeContainer, RdbType } from './format.js';
 import type { RdbInput } from './input.js';
@@ -40,7 +40,7 @@ export class ListLoader implements ValueLoader {
     }
   }
 
-  finish(value: LooseValue): void {
+  finish(value: DetachedValue): void {
     const { bytes, context } = this;
     const fill = context.db.limits.listMaxListpackSize;
     const { buf, off, len } = bytes.range;

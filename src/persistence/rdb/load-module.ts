@@ -1,6 +1,6 @@
 /** Reads a value of a module's type: gathers its parts as they come, and gives them to who knows the type. */
 import { Kind } from '../../keyspace/kinds.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { MODULE_TYPES } from '../../keyspace/module/module-types.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { UnreadValue } from '../../keyspace/module/unread-value.js';
@@ -41,7 +41,7 @@ export class ModuleLoader implements ValueLoader {
     parts.clear();
   }
 
-  finish(value: LooseValue): void {
+  finish(value: DetachedValue): void {
     value.setObject(Kind.Module, this.value!);
   }
 

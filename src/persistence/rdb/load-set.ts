@@ -1,11 +1,11 @@
 /** Reads sets that are kept member by member. */
 import { Kind } from '../../keyspace/kinds.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { DictSet } from '../../keyspace/set/dict-set.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
 import { maxIntset } from '../../keyspace/set/set-value.js';
 import type { RdbInput } from './input.js';
-import { type LoadContext, ROOM_MAX } from './load-context.js';
+import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
 
 export class SetLoader implements ValueLoader {
@@ -31,7 +31,7 @@ export class SetLoader implements ValueLoader {
     }
   }
 
-  finish(value: LooseValue): void {
+  finish(value: DetachedValue): void {
     const { small } = this;
     const table = this.big ?? small!.table;
     if (table !== undefined) {
@@ -54,7 +54,7 @@ export class SetLoader implements ValueLoader {
     const { db } = this.context;
     const count = input.elements(1);
     if (count > maxIntset(db)) {
-      this.big = DictSet.create(db.arena, db.hasher, Math.min(count, ROOM_MAX));
+      this.big = DictSet.create(db.arena, db.hasher, Math.min(count, PREALLOCATE_MAX));
     } else this.small = new FreeSet(db, Kind.SetIntset);
     this.left = count;
   }

@@ -4,7 +4,7 @@
  */
 import { NOT_FOUND } from '../../datastructs/rax.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { counter } from '../../keyspace/stream/counter.js';
 import { updateFirstId } from '../../keyspace/stream/edges.js';
@@ -21,7 +21,7 @@ import { checkListpack } from './check-listpack.js';
 import { RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import type { LoadContext } from './load-context.js';
-import { adoptOrphans, groupListGoesOn, isIdNext, listGoesOn } from './torn-stream.js';
+import { adoptOrphans, groupListContinues, isIdNext, listContinues } from './torn-stream.js';
 import type { ValueLoader } from './value-loader.js';
 
 const Stage = {
@@ -77,8 +77,8 @@ export class StreamLoader implements ValueLoader {
     for (; this.stage !== Stage.End; input.mark()) this.readItem(input);
   }
 
-  finish(value: LooseValue): void {
-    this.stream.settleHome();
+  finish(value: DetachedValue): void {
+    this.stream.moveIfOutgrown();
     value.setObject(Kind.Stream, this.stream);
   }
 
@@ -238,12 +238,12 @@ export class StreamLoader implements ValueLoader {
 
   private hasSurplusPending(input: RdbInput): boolean {
     const { context, group, key, stream } = this;
-    return context.looksForTears && group.pel.size > 0 && groupListGoesOn(input, stream, key);
+    return context.looksForTears && group.pel.size > 0 && groupListContinues(input, stream, key);
   }
 
   private hasMoreOwned(input: RdbInput): boolean {
     if (this.pending > 0) return !this.endsEarly(input);
-    if (!this.context.looksForTears || !listGoesOn(input, this.stream, this.group, this.key))
+    if (!this.context.looksForTears || !listContinues(input, this.stream, this.group, this.key))
       return false;
     this.torn(input, NOT_IN_GROUP);
     return true;

@@ -1,5 +1,5 @@
 /** Reads values of any type: chooses who does. */
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { ArrayLoader } from './array-value.js';
 import { RdbType } from './format.js';
@@ -26,7 +26,7 @@ export function readBlob(
   type: number,
   input: RdbInput,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): void {
   // The time of the first deadline, which the listpack has too.
   if (type === RdbType.HashListpackEx) input.take(8);
@@ -84,7 +84,7 @@ export function loaderOf(type: number, input: RdbInput, context: LoadContext): V
  * Reads all of a value of which all bytes are there, its type included.
  * @throws RdbFault; nothing is left of the value then
  */
-export function readValue(input: RdbInput, context: LoadContext, value: LooseValue): void {
+export function readValue(input: RdbInput, context: LoadContext, value: DetachedValue): void {
   const type = input.byte();
   value.setNothing();
   if (!isValueType(type, context)) throw input.fault(`Unknown RDB encoding type ${type}`);

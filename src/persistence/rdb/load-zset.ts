@@ -1,11 +1,11 @@
 /** Reads sorted sets that are kept member by member, with scores as text (version 1) or doubles. */
 import { Kind } from '../../keyspace/kinds.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { ZsetWriter } from '../../keyspace/zset/open.js';
 import { parseDouble } from '../../text/double.js';
 import { RdbType } from './format.js';
 import type { RdbInput } from './input.js';
-import { type LoadContext, ROOM_MAX } from './load-context.js';
+import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
 
 /** Instead of the length of a score's text. */
@@ -30,7 +30,7 @@ export class ZsetLoader implements ValueLoader {
     const { db, first } = context;
     if (this.left < 0) {
       const count = input.elements(MEMBER_BYTES);
-      writer.begin(db, Math.min(count, ROOM_MAX), 0);
+      writer.begin(db, Math.min(count, PREALLOCATE_MAX), 0);
       this.left = count;
     }
     for (; this.left > 0; this.left--) {
@@ -47,7 +47,7 @@ export class ZsetLoader implements ValueLoader {
     }
   }
 
-  finish(value: LooseValue): void {
+  finish(value: DetachedValue): void {
     const { writer } = this;
     const { object } = writer;
     const { buf, off, len } = writer.bytes.range;

@@ -17,7 +17,7 @@
  * the reader's own: the blob itself may be in a buffer that others read into (see StringSlot).
  * Sources: Redis's ziplist.c and zipmap.c (the layouts).
  */
-import { readWord } from '../../datastructs/words.js';
+import { readUint32 } from '../../datastructs/words.js';
 import { INT64_MAX_LENGTH, writeInteger } from '../../text/int64.js';
 
 const ZIPLIST_HEADER_BYTES = 10;
@@ -62,7 +62,7 @@ export class ZiplistReader implements ElementReader {
     this.at = from + ZIPLIST_HEADER_BYTES;
     this.end = from + len - 1;
     const isOne =
-      len > ZIPLIST_HEADER_BYTES && readWord(blob, from) >>> 0 === len && blob[this.end] === END;
+      len > ZIPLIST_HEADER_BYTES && readUint32(blob, from) >>> 0 === len && blob[this.end] === END;
     if (!isOne) this.at = -1;
     const told = isOne ? blob[from + 8]! | (blob[from + 9]! << 8) : 0;
     this.told = told === UNCOUNTED ? undefined : told;
@@ -73,14 +73,14 @@ export class ZiplistReader implements ElementReader {
     if (at < 0) return false;
     if (at === end) {
       const last = this.count === 0 ? end : at - this.before;
-      const tail = this.from + (readWord(buf, this.from + 4) >>> 0);
+      const tail = this.from + (readUint32(buf, this.from + 4) >>> 0);
       // Of an empty one the offset is that of the end mark.
       this.isWhole = tail === last && (this.told === undefined || this.told === this.count);
       return false;
     }
     const isLong = buf[at] === BIG_LENGTH;
     if (buf[at] === END || (isLong && at + 5 > end)) return this.fail();
-    const before = isLong ? readWord(buf, at + 1) >>> 0 : buf[at]!;
+    const before = isLong ? readUint32(buf, at + 1) >>> 0 : buf[at]!;
     if (before !== this.before) return this.fail();
     const from = at + (isLong ? 5 : 1);
     const to = from < end ? this.element(from) : 0;
@@ -127,8 +127,8 @@ export class ZiplistReader implements ElementReader {
     }
     if (at + 1 + bytes > this.end) return 0;
     if (bytes === 8) {
-      const high = BigInt(readWord(buf, at + 5));
-      this.setNumber((high << 32n) | BigInt(readWord(buf, at + 1) >>> 0));
+      const high = BigInt(readUint32(buf, at + 5));
+      this.setNumber((high << 32n) | BigInt(readUint32(buf, at + 1) >>> 0));
       return at + 9;
     }
     let n = 0;
@@ -195,7 +195,7 @@ export class ZipmapReader implements ElementReader {
     if (len === END) return this.fail();
     if (len === BIG_LENGTH) {
       if (at + 4 > end) return this.fail();
-      len = readWord(buf, at) >>> 0;
+      len = readUint32(buf, at) >>> 0;
       at += 4;
     }
     const isValue = this.count % 2 === 1;

@@ -9,7 +9,7 @@
  */
 import { type Database, INLINE_MAX } from '../../keyspace/database.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { LooseValue } from '../../keyspace/loose-value.js';
+import { DetachedValue } from '../../keyspace/loose-value.js';
 import { LargeString } from '../../keyspace/object-table.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { RdbFault, SHORT } from './fault.js';
@@ -32,7 +32,7 @@ export class PayloadSteps {
   flaw: PayloadFlaw = undefined;
   private payload: Uint8Array = new Uint8Array(0);
   private readonly context = new LoadContext();
-  private readonly value = new LooseValue();
+  private readonly value = new DetachedValue();
   private readonly steps: Iterator<void>;
 
   constructor(db: Database, checks: { readonly isDeep: boolean; readonly checksSum: boolean }) {
@@ -48,7 +48,7 @@ export class PayloadSteps {
   }
 
   /** The value, for this database. Right after the last step: it may lie in the payload. */
-  take(db: Database): LooseValue {
+  take(db: Database): DetachedValue {
     this.value.object?.moveTo(db.arena);
     return this.value;
   }

@@ -6,7 +6,7 @@
 
 import type { Database } from '../../keyspace/database.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { type EncoderSettings, EntryEncoder } from './entry-encoder.js';
@@ -106,7 +106,7 @@ export function readPayload(
   off: number,
   len: number,
   context: LoadContext,
-  value: LooseValue,
+  value: DetachedValue,
 ): RdbFault | undefined {
   const input = RdbInput.of(bytes, off, len - FOOTER_BYTES);
   context.isValkey = payloadVersion(bytes, off + len) === RdbVersion.Valkey;

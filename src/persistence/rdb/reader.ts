@@ -18,7 +18,7 @@ import { restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.
 import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { LooseValue } from '../../keyspace/loose-value.js';
+import { DetachedValue } from '../../keyspace/loose-value.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { BATCHED_MAX_BYTES, EntryBatch, FRESH_CLOCK } from './entry-batch.js';
@@ -97,7 +97,7 @@ export class RdbReader extends ItemReader {
 
   private stage: number = Stage.Header;
   private readonly context = new LoadContext();
-  private readonly value = new LooseValue();
+  private readonly value = new DetachedValue();
   /** What a module has written besides keys, and its bytes so far. */
   private moduleData: Omit<ModuleData, 'bytes'> | undefined = undefined;
   private moduleBytes: ChunkWriter | undefined = undefined;
@@ -133,7 +133,7 @@ export class RdbReader extends ItemReader {
   }
 
   /** Leaves nothing undone of what was read. */
-  protected override settle(): void {
+  protected override releaseInput(): void {
     this.flush();
   }
 

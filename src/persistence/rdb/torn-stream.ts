@@ -32,7 +32,7 @@ export function isIdNext(input: RdbInput, stream: Stream, group: ConsumerGroup):
 }
 
 /** Whether a sorted pending list goes on although its length is used up. @param last its last ID as a key */
-export function listGoesOn(
+export function listContinues(
   input: RdbInput,
   stream: Stream,
   group: ConsumerGroup,
@@ -46,7 +46,7 @@ export function listGoesOn(
  * The same for the group's own list. Its surplus may also be IDs whose entries were deleted, so they are told by
  * their range and by the delivery time behind them.
  */
-export function groupListGoesOn(input: RdbInput, stream: Stream, last: Uint8Array): boolean {
+export function groupListContinues(input: RdbInput, stream: Stream, last: Uint8Array): boolean {
   const item = peek(input, ID_KEY_BYTES + 8);
   if (item === undefined || Buffer.compare(item.subarray(0, ID_KEY_BYTES), last) <= 0) return false;
   const isTime = item.subarray(-2).every((byte) => byte === 0);

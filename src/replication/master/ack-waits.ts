@@ -11,14 +11,14 @@
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { AckWaitsApi, AwaitedSync } from '../../server/api/ack-waits.js';
-import type { BlockReason, Client } from '../../server/api/client.js';
+import type { BlockReason, ClientApi } from '../../server/api/client.js';
 import type { Replica } from './replica.js';
 
 const SWITCHED_OFF = 'ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.';
 
 export interface AckWaitsParts {
   /** The append-only file of this server. */
-  readonly log: { readonly isOn: boolean; syncedLocally(client: Client): number };
+  readonly aof: { readonly isOn: boolean; syncedLocally(client: ClientApi): number };
   replicas(): Iterable<Replica>;
   /** Has replicas asked how far they are. */
   requestAcks(): void;
@@ -26,7 +26,7 @@ export interface AckWaitsParts {
 }
 
 export class AckWaits implements AckWaitsApi {
-  private readonly waiting = new Map<Client, Waiting>();
+  private readonly waiting = new Map<ClientApi, Waiting>();
 
   constructor(private readonly parts: AckWaitsParts) {}
 
@@ -35,11 +35,11 @@ export class AckWaits implements AckWaitsApi {
     return this.waiting.size;
   }
 
-  acked(client: Client): number {
+  acked(client: ClientApi): number {
     return this.countOnline((replica) => replica.ackedOffset >= client.lastWriteOffset);
   }
 
-  synced(client: Client): number {
+  synced(client: ClientApi): number {
     return this.countOnline((replica) => replica.syncedOffset >= client.lastWriteOffset);
   }
 
@@ -51,22 +51,22 @@ export class AckWaits implements AckWaitsApi {
     return count;
   }
 
-  syncedHere(client: Client): number {
-    return this.parts.log.syncedLocally(client);
+  syncedHere(client: ClientApi): number {
+    return this.parts.aof.syncedLocally(client);
   }
 
-  awaitAcks(client: Client, replicas: number, deadlineMs: number): void {
+  awaitAcks(client: ClientApi, replicas: number, deadlineMs: number): void {
     this.wait(client, deadlineMs, {
       isDone: () => this.acked(client) >= replicas,
       report: (reply) => reply.int(this.acked(client)),
     });
   }
 
-  awaitSync(client: Client, { local, replicas, deadlineMs }: AwaitedSync): void {
+  awaitSync(client: ClientApi, { local, replicas, deadlineMs }: AwaitedSync): void {
     this.wait(client, deadlineMs, {
       isDone: () => this.syncedHere(client) >= local && this.synced(client) >= replicas,
       // What it waits for can't come any more.
-      error: () => (local > 0 && !this.parts.log.isOn ? SWITCHED_OFF : undefined),
+      error: () => (local > 0 && !this.parts.aof.isOn ? SWITCHED_OFF : undefined),
       report: (reply) => {
         reply.array(2);
         reply.int(this.syncedHere(client));
@@ -75,7 +75,7 @@ export class AckWaits implements AckWaitsApi {
     });
   }
 
-  private wait(client: Client, deadlineMs: number, wanted: Wanted): void {
+  private wait(client: ClientApi, deadlineMs: number, wanted: Wanted): void {
     const waiting = new Waiting(wanted, deadlineMs, () => this.waiting.delete(client));
     this.waiting.set(client, waiting);
     client.block(waiting);

@@ -37,7 +37,7 @@ interface Saving {
   readonly replicas: Set<Replica>;
   readonly position: StreamPosition;
   readonly format: SyncFormat;
-  readonly isDump: boolean;
+  readonly isRdbFile: boolean;
 }
 
 export class FullSyncFile {
@@ -57,16 +57,16 @@ export class FullSyncFile {
   begin(replicas: readonly Replica[], format: SyncFormat, position: StreamPosition): boolean {
     const { config, disk, onBroken, rdbSaves } = this.parts;
     const named = config.values['rdb-version'];
-    const isDump = named === 'auto' ? !format.isLossy : Number(named) === format.version;
-    const saving: Saving = { replicas: new Set(replicas), position, format, isDump };
-    const hasBegun = rdbSaves.saveForReplicas(format.version, isDump, (path) => {
+    const isRdbFile = named === 'auto' ? !format.isLossy : Number(named) === format.version;
+    const saving: Saving = { replicas: new Set(replicas), position, format, isRdbFile };
+    const hasBegun = rdbSaves.saveForReplicas(format.version, isRdbFile, (path) => {
       this.saving = undefined;
       if (path === undefined) {
         onBroken(saving.replicas);
         return;
       }
       for (const replica of saving.replicas) this.send(replica, path);
-      if (!isDump) disk.removeLater(path, () => {});
+      if (!isRdbFile) disk.removeLater(path, () => {});
       else if (saving.replicas.size > 0) this.isForReplicas = true;
     });
     if (hasBegun) this.saving = saving;
@@ -95,7 +95,7 @@ export class FullSyncFile {
     const { config, rdbSaves } = this.parts;
     const { saving } = this;
     if (saving === undefined || !saving.replicas.delete(replica)) return;
-    const isOfUse = saving.isDump && config.values.save.length > 0;
+    const isOfUse = saving.isRdbFile && config.values.save.length > 0;
     if (saving.replicas.size === 0 && !isOfUse) rdbSaves.kill();
   }
 

@@ -27,7 +27,7 @@ export interface FullSyncsParts
   extends Omit<FullSyncFileParts & FullSyncSocketsParts, 'onSent' | 'onBroken'> {
   readonly stream: ReplicationStream;
   /** Has all that has changed so far passed on, so that the cut is behind it. */
-  settle(): void;
+  propagatePending(): void;
   /** Whether the data may be saved as they are: nothing was left in the middle. */
   isWhole(): boolean;
 }
@@ -69,7 +69,7 @@ export class FullSyncs {
         );
         return;
       case undefined:
-        if (this.isDue) this.begin();
+        if (this.isDelayOver) this.begin();
         else log.notice('Delay next BGSAVE for diskless SYNC');
         return;
       default:
@@ -88,9 +88,9 @@ export class FullSyncs {
   }
 
   /** Begins with a snapshot if one is due and can be taken. To be called often. */
-  tend(): void {
+  startIfReady(): void {
     const { isWhole, snapshots } = this.parts;
-    if (this.isDue && snapshots.active === undefined && isWhole()) this.begin();
+    if (this.isDelayOver && snapshots.active === undefined && isWhole()) this.begin();
   }
 
   /** Once a second: those who wait hear that this server is there, and who takes nothing is let go. */
@@ -102,7 +102,7 @@ export class FullSyncs {
   }
 
   /** Whether there is somebody who has waited long enough for others. */
-  private get isDue(): boolean {
+  private get isDelayOver(): boolean {
     if (this.waiting.size === 0) return false;
     const { clock, config } = this.parts;
     const { values } = config;
@@ -127,13 +127,13 @@ export class FullSyncs {
   }
 
   private begin(): void {
-    const { log, settle, stream } = this.parts;
+    const { log, propagatePending, stream } = this.parts;
     const { format, group } = this.versions.choose(this.nextGroup());
     const usesSockets = this.canUseSockets(group);
     log.notice(
       `Starting BGSAVE for SYNC with target: ${usesSockets ? 'replicas sockets' : 'disk'}`,
     );
-    settle();
+    propagatePending();
     const { position } = stream;
     if (usesSockets) {
       for (const replica of group) this.welcome(replica, position);

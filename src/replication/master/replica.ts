@@ -7,7 +7,7 @@
  * Its part of the stream is no copy: it reads from the backlog, which keeps what it still needs.
  */
 import type { ReplicaFacts, ReplicaOptions, ReplicaState } from '../../server/api/replicas.js';
-import type { ClientImpl } from '../../server/clients/client.js';
+import type { Client } from '../../server/clients/client.js';
 import type { Backlog, BacklogReader } from '../stream/backlog.js';
 
 /** Nobody has told it anything before the stream's first byte, either. */
@@ -53,7 +53,7 @@ export class Replica {
   private hasSpoken = false;
 
   constructor(
-    readonly client: ClientImpl,
+    readonly client: Client,
     readonly options: ReplicaOptions,
     private readonly parts: ReplicaParts,
   ) {

@@ -12,7 +12,7 @@
  */
 import { encodeRequest } from '../../resp/encode-request.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import type { Client } from '../../server/api/client.js';
+import type { ClientApi } from '../../server/api/client.js';
 import { ClientFlag } from '../../server/api/client.js';
 import { clientInfo } from '../../server/api/client-info.js';
 import type { Log } from '../../server/api/log.js';
@@ -22,7 +22,7 @@ import {
   type ReplicaOptions,
   type ReplicasApi,
 } from '../../server/api/replicas.js';
-import type { ClientImpl } from '../../server/clients/client.js';
+import type { Client } from '../../server/clients/client.js';
 import type { ServerClock } from '../../server/clock.js';
 import type { ReplicationCounters } from '../counters.js';
 import type { ReplicationStream } from '../stream/stream.js';
@@ -50,13 +50,13 @@ export interface ReplicasParts {
   /** One has come to follow the stream, or no longer does. */
   onChanged(): void;
   /** More waits for the client than before: is it too much? */
-  outputGrew(client: ClientImpl): void;
+  outputGrew(client: Client): void;
   scheduleTurn(): void;
 }
 
 export class Replicas implements ReplicasApi {
-  private readonly replicas = new Map<Client, Replica>();
-  private readonly options = new WeakMap<Client, ReplicaOptions>();
+  private readonly replicas = new Map<ClientApi, Replica>();
+  private readonly options = new WeakMap<ClientApi, ReplicaOptions>();
   /** Whether replicas are to be asked how far they are. */
   private asksForAcks = false;
   /** Since when there has been none, by the monotonic clock. */
@@ -80,7 +80,7 @@ export class Replicas implements ReplicasApi {
 
   // ---- how they come
 
-  optionsOf(client: Client): ReplicaOptions {
+  optionsOf(client: ClientApi): ReplicaOptions {
     const known = this.options.get(client);
     if (known !== undefined) return known;
     const options = newReplicaOptions();
@@ -88,20 +88,20 @@ export class Replicas implements ReplicasApi {
     return options;
   }
 
-  sync(client: Client): void {
-    const replica = this.prepare(client as ClientImpl);
+  sync(client: ClientApi): void {
+    const replica = this.prepare(client as Client);
     replica.acknowledges = false;
     this.beginFullSync(replica);
   }
 
-  resync(client: Client, id: string, offset: number): void {
+  resync(client: ClientApi, id: string, offset: number): void {
     const { counters, log, stream } = this.parts;
-    const replica = this.prepare(client as ClientImpl);
+    const replica = this.prepare(client as Client);
     const { name } = replica;
     const reason = whyFullSync(stream, id, offset);
     if (reason === undefined) {
       counters.partialSyncs++;
-      this.goOn(replica, offset);
+      this.continueFrom(replica, offset);
       return;
     }
     log.notice(describeFullSync(reason, stream.history, name, id, offset));
@@ -115,7 +115,7 @@ export class Replicas implements ReplicasApi {
     this.beginFullSync(replica);
   }
 
-  private prepare(client: ClientImpl): Replica {
+  private prepare(client: Client): Replica {
     const refusal = this.parts.refusal();
     if (refusal !== undefined) throw refusal;
     if (client.ownOutputBytes > 0) throw PENDING_OUTPUT;
@@ -135,7 +135,7 @@ export class Replicas implements ReplicasApi {
     return replica;
   }
 
-  private goOn(replica: Replica, offset: number): void {
+  private continueFrom(replica: Replica, offset: number): void {
     const { log, stream } = this.parts;
     this.add(replica);
     replica.write(
@@ -176,7 +176,7 @@ export class Replicas implements ReplicasApi {
 
   // ---- what they say and are sent
 
-  acknowledge(client: Client, offset: number, syncedOffset: number | undefined): void {
+  acknowledge(client: ClientApi, offset: number, syncedOffset: number | undefined): void {
     this.replicas.get(client)?.acknowledge(offset, syncedOffset);
   }
 
@@ -212,7 +212,7 @@ export class Replicas implements ReplicasApi {
     }
   }
 
-  private expel(client: ClientImpl): void {
+  private expel(client: Client): void {
     const { clock, log } = this.parts;
     const error = client.freshError;
     if (error !== undefined) {
@@ -262,7 +262,7 @@ export class Replicas implements ReplicasApi {
   }
 
   /** The client's connection has ended. */
-  forget(client: Client): void {
+  forget(client: ClientApi): void {
     const replica = this.replicas.get(client);
     if (replica === undefined) return;
     this.replicas.delete(client);

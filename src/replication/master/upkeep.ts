@@ -18,7 +18,7 @@ import type { Replicas } from './replicas.js';
 /** In small letters, as Redis sends it. */
 const PING = encodeRequest('ping');
 
-export interface MasterUpkeepParts {
+export interface ReplicationCronParts {
   readonly config: Config;
   readonly gate: Gate;
   readonly log: Log;
@@ -31,10 +31,10 @@ export interface MasterUpkeepParts {
   scheduleTurn(): void;
 }
 
-export class MasterUpkeep {
+export class ReplicationCron {
   private seconds = 0;
 
-  constructor(private readonly parts: MasterUpkeepParts) {}
+  constructor(private readonly parts: ReplicationCronParts) {}
 
   /** To be called once a second. */
   run(): void {

@@ -20,7 +20,7 @@ import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
 import type { PausesApi } from '../../server/api/pauses.js';
 import type { OutputLimit } from '../../server/clients/output-limits.js';
-import { RareLine } from '../../server/rare-line.js';
+import { LogThrottle } from '../../server/rare-line.js';
 import type { History } from '../history.js';
 import type { Replica } from './replica.js';
 
@@ -65,10 +65,10 @@ export class WriterPace {
   /** Since when the soft limit has been exceeded, by the monotonic clock; undefined: it isn't. */
   private softSinceMs: number | undefined = undefined;
 
-  private readonly told: RareLine;
+  private readonly told: LogThrottle;
 
   constructor(private readonly parts: WriterPaceParts) {
-    this.told = new RareLine(() => parts.clock.monotonicNow());
+    this.told = new LogThrottle(() => parts.clock.monotonicNow());
   }
 
   /** To be called at each turn's end that sends to replicas. */
@@ -136,7 +136,7 @@ export class WriterPace {
     this.debtMs = 0;
     this.checkedMs = now;
     this.checkedOffset = this.parts.history.offset;
-    if (!this.told.isDue(name)) return;
+    if (!this.told.allows(name)) return;
     this.parts.log.notice(
       `Slowing writers down: ${pending} bytes wait for replica ${name}, which may have ${limitBytes}.`,
     );

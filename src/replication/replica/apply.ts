@@ -21,7 +21,7 @@ import type { RequestReader } from '../../resp/request-reader.js';
 import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication.js';
 import type { Pauses } from '../../server/blocking/pauses.js';
-import type { ClientImpl, RequestRunner } from '../../server/clients/client.js';
+import type { Client, RequestRunner } from '../../server/clients/client.js';
 import type { Clients } from '../../server/clients/clients.js';
 import { IN_PROCESS, type Peer } from '../../server/clients/peers.js';
 import type { TimeSlices } from '../../server/clients/time-slices.js';
@@ -31,7 +31,7 @@ import type { Config } from '../../server/config/config.js';
 import { type DiskGate, type Gate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import type { Divergence } from './divergence.js';
-import { ExecScout } from './exec-scout.js';
+import { StreamExecLookahead } from './exec-scout.js';
 import type { StreamCommands } from './stream-commands.js';
 import type { SyncedOffset } from './synced-offset.js';
 
@@ -47,17 +47,17 @@ export interface StreamApplierParts {
   readonly pauses: Pauses;
   /** The one that `commands` runs requests from. */
   readonly reader: RequestReader;
-  readonly slices: Pick<TimeSlices<ClientImpl>, 'isOver'>;
+  readonly slices: Pick<TimeSlices<Client>, 'isOver'>;
   /** What this server's own replicas get: the same bytes. */
   readonly stream: ReplicationStream;
-  readonly databases: readonly ClientImpl['db'][];
+  readonly databases: readonly Client['db'][];
   /** Has all replicas of this server come anew: what they know of its history is no longer so. */
   dropReplicas(): void;
   /** So many bytes have come from the master. */
   countRead(bytes: number): void;
   readonly synced: SyncedOffset;
   /** Whether there is an append-only file that has all data. */
-  isLogged(): boolean;
+  isAofOn(): boolean;
 }
 
 const STAR = 42;
@@ -68,12 +68,12 @@ export class StreamApplier implements RequestRunner {
   /** There is a connection to the master, or no longer; or the data are of no place any more. */
   onSwitched: () => void = () => {};
 
-  private client: ClientImpl | undefined = undefined;
+  private client: Client | undefined = undefined;
   /** Whether the data are those of a place in a history, from where a master may go on. */
   private isPlaced = false;
   /** The database that the stream is at, while there is no connection. */
   private selected = 0;
-  private scout: ExecScout | undefined = undefined;
+  private lookahead: StreamExecLookahead | undefined = undefined;
   /** What was acknowledged last while the disk was well, and whether it isn't. */
   private safe = DOUBLE_FIELD;
   private isUnsafe = false;
@@ -131,7 +131,7 @@ export class StreamApplier implements RequestRunner {
   }
 
   /** The connection to the master, once there is one. */
-  get master(): ClientImpl | undefined {
+  get master(): Client | undefined {
     return this.client;
   }
 
@@ -200,7 +200,7 @@ export class StreamApplier implements RequestRunner {
   private forget(): void {
     this.selected = this.streamDb;
     this.client = undefined;
-    this.scout?.reset();
+    this.lookahead?.reset();
     this.onSwitched();
   }
 
@@ -208,7 +208,7 @@ export class StreamApplier implements RequestRunner {
     this.parts.countRead(bytes);
   }
 
-  onGone(client: ClientImpl): void {
+  onGone(client: Client): void {
     if (client !== this.client) return;
     this.forget();
     this.onLost('Connection with master lost.');
@@ -218,9 +218,9 @@ export class StreamApplier implements RequestRunner {
   acknowledge(): void {
     const { client } = this;
     if (client === undefined) return;
-    const { isLogged, synced } = this.parts;
+    const { isAofOn, synced } = this.parts;
     const words = ['REPLCONF', 'ACK', String(this.safeOffset())];
-    if (isLogged() && !this.divergence.isActive) words.push('FACK', String(synced.offset));
+    if (isAofOn() && !this.divergence.isActive) words.push('FACK', String(synced.offset));
     client.queueReply([encodeRequest(...words)]);
   }
 
@@ -250,14 +250,14 @@ export class StreamApplier implements RequestRunner {
 
   // ---- the stream
 
-  run(client: ClientImpl, buf: Buffer, at: number, end: number): number {
+  run(client: Client, buf: Buffer, at: number, end: number): number {
     const { gate, pauses, reader } = this.parts;
-    client.inRoom = 0;
+    client.inNeededBytes = 0;
     if (gate.has(ServerGate.Paused | ServerGate.Scripting)) {
       pauses.hold(client);
       return at;
     }
-    if (this.scout?.isWaiting && !this.isWhole(client, buf, at, end)) return at;
+    if (this.lookahead?.isWaiting && !this.isWhole(client, buf, at, end)) return at;
     // The reader is the clients', too: their limit must be back whatever happens.
     const { maxBulkLength } = reader;
     reader.maxBulkLength = Number.POSITIVE_INFINITY;
@@ -268,7 +268,7 @@ export class StreamApplier implements RequestRunner {
     }
   }
 
-  private runBatches(client: ClientImpl, buf: Buffer, at: number, end: number): number {
+  private runBatches(client: Client, buf: Buffer, at: number, end: number): number {
     const { clock, commands, reader, slices } = this.parts;
     const beganUs = clock.micros();
     this.appliedTo = at;
@@ -277,7 +277,7 @@ export class StreamApplier implements RequestRunner {
       if (reader.count === 0) {
         at = reader.consumed;
         this.applied(buf, at);
-        client.inRoom = reader.room;
+        client.inNeededBytes = reader.neededBytes;
         if (reader.error !== undefined) this.refuse(client, reader.error);
         break;
       }
@@ -287,7 +287,7 @@ export class StreamApplier implements RequestRunner {
         break;
       }
       at = this.runBatch(client, buf, end);
-      if (client.closed || this.scout?.isWaiting) break;
+      if (client.closed || this.lookahead?.isWaiting) break;
       if (at < end && !commands.isInUnit && slices.isOver(beganUs, clock.us)) {
         client.endSlice();
         break;
@@ -297,7 +297,7 @@ export class StreamApplier implements RequestRunner {
   }
 
   /** Runs what the reader has found. @returns the offset behind it, or of a MULTI that is not whole */
-  private runBatch(client: ClientImpl, buf: Buffer, end: number): number {
+  private runBatch(client: Client, buf: Buffer, end: number): number {
     const { commands, reader } = this.parts;
     const { begin, count } = reader;
     for (let i = 0; i < count; i++) {
@@ -330,16 +330,16 @@ export class StreamApplier implements RequestRunner {
   }
 
   /** Whether the transaction that begins at `at` has come whole. */
-  private isWhole(client: ClientImpl, buf: Buffer, at: number, end: number): boolean {
-    this.scout ??= new ExecScout();
-    if (this.scout.finds(buf, at, end)) return true;
-    const { error } = this.scout;
+  private isWhole(client: Client, buf: Buffer, at: number, end: number): boolean {
+    this.lookahead ??= new StreamExecLookahead();
+    if (this.lookahead.finds(buf, at, end)) return true;
+    const { error } = this.lookahead;
     if (error !== undefined) this.refuse(client, error);
     return false;
   }
 
   /** What has come is no stream of commands: nothing that follows can be trusted, nor the place. */
-  private refuse(client: ClientImpl, error: string): void {
+  private refuse(client: Client, error: string): void {
     this.parts.log.warning(
       `Protocol error (${error}) from master ${client.addr}: closing the connection, and asking for ` +
         'all data anew',

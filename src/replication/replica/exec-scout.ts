@@ -9,7 +9,7 @@
  */
 import { RequestProgress, RequestReader } from '../../resp/request-reader.js';
 
-export class ExecScout {
+export class StreamExecLookahead {
   /** What is wrong with the bytes behind the MULTI, if anything is. */
   error: string | undefined = undefined;
 

@@ -128,7 +128,7 @@ export class MasterLink {
   }
 
   /** Each run of the cron. */
-  tend(): void {
+  cron(): void {
     if (this.master === undefined) return;
     const now = this.parts.clock.monotonicNow();
     if (this.state === 'connect') {

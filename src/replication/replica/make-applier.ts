@@ -4,15 +4,15 @@ import type { Call } from '../../server/api/call.js';
 import type { Log } from '../../server/api/log.js';
 import type { Blocking } from '../../server/blocking/blocking.js';
 import type { Pauses } from '../../server/blocking/pauses.js';
-import type { ClientImpl } from '../../server/clients/client.js';
+import type { Client } from '../../server/clients/client.js';
 import type { Clients } from '../../server/clients/clients.js';
 import type { TimeSlices } from '../../server/clients/time-slices.js';
 import type { ServerClock } from '../../server/clock.js';
-import type { CommandTableImpl } from '../../server/command-table/command-table.js';
+import type { CommandTable } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
 import type { Execution } from '../../server/execution/execution.js';
 import type { Gate, MemoryGate } from '../../server/execution/gate.js';
-import type { Storage } from '../../server/persistence/storage.js';
+import type { Persistence } from '../../server/persistence/storage.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
 import type { Stats } from '../../server/stats.js';
 import type { ReplicationStream } from '../stream/stream.js';
@@ -27,7 +27,7 @@ export interface ApplierHost {
   readonly call: Call;
   readonly clients: Clients;
   readonly clock: ServerClock;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly execution: Execution;
   readonly gate: Gate;
@@ -35,9 +35,9 @@ export interface ApplierHost {
   readonly log: Log;
   readonly pauses: Pauses;
   readonly propagation: Propagation;
-  readonly slices: TimeSlices<ClientImpl>;
+  readonly slices: TimeSlices<Client>;
   readonly stats: Stats;
-  readonly storage: Storage;
+  readonly persistence: Persistence;
   /** In [0, 1). */
   random(): number;
   memory(): MemoryGate;
@@ -55,11 +55,11 @@ export function makeApplier(
   dropReplicas: () => void,
   countRead: (bytes: number) => void,
 ): StreamApplier {
-  const { execution, keyspace, propagation, storage } = host;
+  const { execution, keyspace, propagation, persistence } = host;
   const synced = new SyncedOffset({
     offset: () => stream.history.offset,
     sequence: () => propagation.sequence,
-    syncedSequence: () => storage.appendOnly.file.syncedSequence,
+    syncedSequence: () => persistence.appendOnly.file.syncedSequence,
   });
   const applier: StreamApplier = new StreamApplier({
     clients: host.clients,
@@ -73,7 +73,7 @@ export function makeApplier(
       },
       onSkipped: (command) => applier.diverge(command),
     }),
-    disk: storage.diskErrors,
+    disk: persistence.diskErrors,
     divergence: new Divergence(host),
     gate: host.gate,
     log: host.log,
@@ -83,7 +83,7 @@ export function makeApplier(
     stream,
     synced,
     config: host.config,
-    isLogged: () => storage.appendOnly.file.state === 'on',
+    isAofOn: () => persistence.appendOnly.file.state === 'on',
     databases: keyspace.databases,
     dropReplicas,
     countRead,

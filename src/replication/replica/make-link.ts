@@ -8,7 +8,7 @@ import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Dial } from '../../server/network/dial.js';
-import type { Storage } from '../../server/persistence/storage.js';
+import type { Persistence } from '../../server/persistence/storage.js';
 import type { StreamApplier } from './apply.js';
 import type { ReplicaFacts } from './handshake.js';
 import { MasterLink } from './link.js';
@@ -22,7 +22,7 @@ export interface LinkHost {
   readonly config: Config;
   readonly keyspace: Keyspace;
   readonly log: Log;
-  readonly storage: Storage;
+  readonly persistence: Persistence;
   readonly dial: Dial;
   random(): number;
   randomHex(bytes: number): string;
@@ -42,7 +42,7 @@ export function makeLink(
   onRead: (bytes: number) => void,
   failover: { readonly state: FailoverState; answered(isAccepted: boolean): void },
 ): MasterLink {
-  const { clock, config, dial, log, storage } = host;
+  const { clock, config, dial, log, persistence } = host;
   const takeover = new Takeover({
     ...host,
     onReplacing() {
@@ -57,7 +57,7 @@ export function makeLink(
     dial,
     log,
     commands: applier,
-    fullSync: { config, disk: storage.rdbLoading.disk, log, takeover, now: () => clock.now() },
+    fullSync: { config, disk: persistence.rdbLoading.disk, log, takeover, now: () => clock.now() },
     facts: () => ({
       ...factsOf(host, applier),
       isFailover: failover.state === 'failover-in-progress',

@@ -24,7 +24,7 @@ import type { Log } from '../../server/api/log.js';
 import type { Clients } from '../../server/clients/clients.js';
 import type { LoadOutcome, LoadSource } from '../../server/persistence/loading.js';
 import { openRdbFile } from '../../server/persistence/loading-rdb.js';
-import type { Storage } from '../../server/persistence/storage.js';
+import type { Persistence } from '../../server/persistence/storage.js';
 import type { ReceivedFile } from './receive-file.js';
 import { StreamedSnapshot, type StreamedSnapshotOptions } from './receive-stream.js';
 
@@ -35,7 +35,7 @@ export interface TakeoverParts {
   readonly config: Config;
   readonly keyspace: Keyspace;
   readonly log: Log;
-  readonly storage: Storage;
+  readonly persistence: Persistence;
   /** The data are about to go, and with them the place in a history that they stood at. */
   onReplacing(): void;
 }
@@ -108,8 +108,8 @@ export class Takeover {
 
   /** Reads a file up to its first key. What is wrong with it shows when it is loaded. */
   private holdsKeys(path: string): boolean {
-    const { clock, keyspace, storage } = this.parts;
-    const { disk } = storage.rdbLoading;
+    const { clock, keyspace, persistence } = this.parts;
+    const { disk } = persistence.rdbLoading;
     const databases = keyspace.makeSpares();
     const reader = new RdbReader({ keyspace: { databases }, now: clock.now(), keepsExpired: true });
     const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
@@ -130,7 +130,7 @@ export class Takeover {
 
   /** Has the master's file become `dbfilename`, and loads it. */
   async file(received: ReceivedFile): Promise<TakeoverEnd> {
-    const { log, storage } = this.parts;
+    const { log, persistence } = this.parts;
     const { path } = received;
     await this.idle();
     // From here until the file is open is one step: a save of the old data would take its name.
@@ -143,15 +143,15 @@ export class Takeover {
     this.replacing();
     this.flush();
     this.tellLoading();
-    const aof = storage.appendOnly.file;
+    const aof = persistence.appendOnly.file;
     const base = aof.makeFirstBase(path);
-    const source = openRdbFile(storage.rdbLoading, path, { base, keepsExpired: true });
+    const source = openRdbFile(persistence.rdbLoading, path, { base, keepsExpired: true });
     const outcome = 'kind' in source ? source : await this.run(source);
     this.removeIfUnwanted(path);
     if (outcome?.kind !== 'loaded' || 'kind' in source) {
       return this.failed(outcome, 'disk', () => this.flush());
     }
-    storage.rdbSaves.forgetChanges();
+    persistence.rdbSaves.forgetChanges();
     if (base?.hasFailed === false) aof.begin(base.manifest, { total: base.size, base: base.size });
     aof.resume();
     return { kind: 'loaded', db: source.savedPosition.db };
@@ -169,7 +169,7 @@ export class Takeover {
   }
 
   private inPlace(options: StreamedSnapshotOptions): [StreamedSnapshot, Promise<TakeoverEnd>] {
-    const source = new StreamedSnapshot(this.parts.storage.rdbLoading, options);
+    const source = new StreamedSnapshot(this.parts.persistence.rdbLoading, options);
     const begin = () => {
       this.endSaving();
       this.replacing();
@@ -180,13 +180,13 @@ export class Takeover {
   }
 
   private beside(options: StreamedSnapshotOptions): [StreamedSnapshot, Promise<TakeoverEnd>] {
-    const { keyspace, log, storage } = this.parts;
+    const { keyspace, log, persistence } = this.parts;
     const databases = keyspace.makeSpares();
-    const functions = storage.functions.makeSpare();
+    const functions = persistence.functions.makeSpare();
     const moduleData: ModuleData[] = [];
     const source = new StreamedSnapshot(
       {
-        ...storage.rdbLoading,
+        ...persistence.rdbLoading,
         keyspace: { databases },
         loadFunctions: (code) => functions.loadFrom(code),
         moduleKeep: { add: (data) => void moduleData.push(...data) },
@@ -202,8 +202,8 @@ export class Takeover {
         log.notice('MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
         this.exchange(databases);
         functions.adopt();
-        storage.moduleKeep.flushed();
-        storage.moduleKeep.add(moduleData);
+        persistence.moduleKeep.flushed();
+        persistence.moduleKeep.add(moduleData);
         log.notice('MASTER <-> REPLICA sync: Discarding old DB in background');
       },
       drop: () => {
@@ -215,7 +215,7 @@ export class Takeover {
   }
 
   private async load(source: StreamedSnapshot, data: StreamedData): Promise<TakeoverEnd> {
-    const { call, storage } = this.parts;
+    const { call, persistence } = this.parts;
     await this.idle();
     data.begin();
     this.tellLoading();
@@ -229,14 +229,14 @@ export class Takeover {
     data.adopt();
     // No file has these data yet.
     call.dirty++;
-    storage.appendOnly.file.resume();
+    persistence.appendOnly.file.resume();
     return { kind: 'loaded', db: source.intake.position.db };
   }
 
   /** What should never be wrong is the end of this load, not of the server. */
   private async run(source: LoadSource): Promise<LoadOutcome | undefined> {
     try {
-      return await this.parts.storage.dataLoading.run(source);
+      return await this.parts.persistence.dataLoading.run(source);
     } catch (error) {
       const reason = `Internal error with the master's data: ${(error as Error).stack}`;
       this.parts.log.warning(reason);
@@ -261,24 +261,24 @@ export class Takeover {
 
   /** What is under way with the old data has no future: they are about to go. */
   private replacing(): void {
-    this.parts.storage.appendOnly.file.suspend();
-    this.parts.storage.endBackup('the data of a master replace those of this server');
+    this.parts.persistence.appendOnly.file.suspend();
+    this.parts.persistence.endBackup('the data of a master replace those of this server');
     this.parts.onReplacing();
   }
 
   private endSaving(): void {
-    const { log, storage } = this.parts;
-    if (storage.rdbSaves.isActive) {
+    const { log, persistence } = this.parts;
+    if (persistence.rdbSaves.isActive) {
       log.notice(
         'Replica is about to load the data received from the master, but there is a pending save ' +
-          `running. Killing process ${storage.snapshots.pid} and removing its temp file to avoid any race`,
+          `running. Killing process ${persistence.snapshots.pid} and removing its temp file to avoid any race`,
       );
-      storage.rdbSaves.kill();
+      persistence.rdbSaves.kill();
     }
   }
 
   private flush(): void {
-    const { config, keyspace, log, storage } = this.parts;
+    const { config, keyspace, log, persistence } = this.parts;
     log.notice('MASTER <-> REPLICA sync: Flushing old data');
     if (keyspace.observed) keyspace.observers.flushed(undefined);
     const isLazy = config.values['replica-lazy-flush'];
@@ -286,8 +286,8 @@ export class Takeover {
       if (isLazy) keyspace.lazyFreed += db.size;
       db.clear();
     }
-    storage.functions.flush();
-    storage.moduleKeep.flushed();
+    persistence.functions.flush();
+    persistence.moduleKeep.flushed();
   }
 
   /** Clients stay with the number of their database, and so get the new one. */
@@ -309,20 +309,20 @@ export class Takeover {
    * those that it has begun with, and one load is enough at a time.
    */
   private async idle(): Promise<void> {
-    const { clock, storage } = this.parts;
-    while (storage.isScripting || storage.dataLoading.isActive) {
+    const { clock, persistence } = this.parts;
+    while (persistence.isScripting || persistence.dataLoading.isActive) {
       await new Promise<void>((resolve) => void clock.setTimer(resolve, IDLE_POLL_MS));
     }
   }
 
   /** Who keeps nothing on the disk may want the master's file to go as well (`rdb-del-sync-files`). */
   private removeIfUnwanted(path: string): void {
-    const { config, log, storage } = this.parts;
+    const { config, log, persistence } = this.parts;
     const { appendonly, save, 'rdb-del-sync-files': isUnwanted } = config.values;
     if (!isUnwanted || appendonly || save.length > 0) return;
     log.notice(
       'Removing the RDB file obtained from the master. This replica has persistence disabled',
     );
-    storage.rdbLoading.disk.removeLater(path, () => {});
+    persistence.rdbLoading.disk.removeLater(path, () => {});
   }
 }

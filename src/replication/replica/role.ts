@@ -19,8 +19,8 @@ import { type BlockReason, ClientFlag, ClientGate } from '../../server/api/clien
 import { CommandBit } from '../../server/api/command-table.js';
 import type { Log } from '../../server/api/log.js';
 import type { PausesApi } from '../../server/api/pauses.js';
-import type { ClientImpl } from '../../server/clients/client.js';
-import type { CommandTableImpl } from '../../server/command-table/command-table.js';
+import type { Client } from '../../server/clients/client.js';
+import type { CommandTable } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
 import { type Gate, mayWrite, type ReplicaGate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
@@ -28,14 +28,14 @@ import type { StreamApplier } from './apply.js';
 
 export interface RoleParts {
   readonly applier: StreamApplier;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly gate: Gate;
   readonly keyspace: Keyspace;
   readonly log: Log;
   readonly pauses: PausesApi;
   readonly stream: ReplicationStream;
-  clients(): Iterable<ClientImpl>;
+  clients(): Iterable<Client>;
   dropReplicas(): void;
   /** Whether there is no key. */
   isEmpty(): boolean;

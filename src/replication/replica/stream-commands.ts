@@ -16,12 +16,9 @@ import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import { CommandBit } from '../../server/api/command-table.js';
-import type { ClientImpl } from '../../server/clients/client.js';
+import type { Client } from '../../server/clients/client.js';
 import type { ServerClock } from '../../server/clock.js';
-import type {
-  CommandTableImpl,
-  RegisteredCommand,
-} from '../../server/command-table/command-table.js';
+import type { CommandTable, RegisteredCommand } from '../../server/command-table/command-table.js';
 import type { Execution } from '../../server/execution/execution.js';
 import {
   checkArity,
@@ -39,13 +36,13 @@ import type { Stats } from '../../server/stats.js';
 /** Scripts that take their time are left in the middle. */
 export interface UnhurriedScripts {
   readonly isReplayLeft: boolean;
-  goOnReplaying(call: Call): void;
+  resumeReplay(call: Call): void;
 }
 
 export interface StreamCommandsParts {
   readonly call: Call;
   readonly clock: ServerClock;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly execution: Execution;
   readonly gate: Gate;
   readonly propagation: Propagation;
@@ -86,14 +83,14 @@ export class StreamCommands {
   }
 
   /** Looks up what the batch's reader has parsed. */
-  open(client: ClientImpl): void {
+  open(client: Client): void {
     const { batch } = this.parts.execution;
     batch.open();
-    if (batch.reader.count > 1) batch.warm(client.db);
+    if (batch.reader.count > 1) batch.prefetch(client.db);
   }
 
   /** Whether the batch would change a large value that a running snapshot has yet to encode. */
-  waitsForSnapshot(client: ClientImpl): boolean {
+  waitsForSnapshot(client: Client): boolean {
     const { call, gate } = this.parts;
     if (!gate.has(ServerGate.Saving) || this.isInUnit) return false;
     return anyWaitsForSnapshot(call.keyspace, client.db, this.requests());
@@ -132,7 +129,7 @@ export class StreamCommands {
    * unit.
    * @returns the number of the first that was not run
    */
-  run(client: ClientImpl, from: number): number {
+  run(client: Client, from: number): number {
     const { clock, execution, stats } = this.parts;
     const { batch, commandStats } = execution;
     const { commands, reader } = batch;
@@ -186,22 +183,22 @@ export class StreamCommands {
   }
 
   /** `call` is the master's. */
-  private enter(client: ClientImpl): void {
+  private enter(client: Client): void {
     const { call, clock } = this.parts;
     call.client = client;
     call.now = clock.ms;
     call.canBlock = false;
-    call.keepsDue = true;
+    call.isReplayed = true;
     this.reply.open(false);
   }
 
   private leave(): void {
     const { call } = this.parts;
     call.canBlock = true;
-    call.keepsDue = false;
+    call.isReplayed = false;
   }
 
-  private execute(client: ClientImpl, command: RegisteredCommand | undefined): void {
+  private execute(client: Client, command: RegisteredCommand | undefined): void {
     const { args, reply } = this;
     const { call, execution, gate } = this.parts;
     const { errors } = reply;
@@ -227,11 +224,11 @@ export class StreamCommands {
   }
 
   /** Runs a command that somebody may want to know of. */
-  private executeNoted(client: ClientImpl, command: RegisteredCommand): void {
+  private executeNoted(client: Client, command: RegisteredCommand): void {
     const { execution, gate } = this.parts;
     if (gate.has(ServerGate.MemoryLimited)) {
       const memory = this.parts.memory();
-      memory.relieve();
+      memory.evictIfNeeded();
       if (memory.isOutOfMemory && (command.bits & CommandBit.DenyOom) !== 0) {
         this.reply.error(OUT_OF_MEMORY);
         execution.commandStats.rejected(command);
@@ -242,12 +239,12 @@ export class StreamCommands {
   }
 
   /** Only masters before Redis 7 send scripts: whatever follows needs what they do. */
-  private finishScript(client: ClientImpl, command: RegisteredCommand): void {
+  private finishScript(client: Client, command: RegisteredCommand): void {
     const { call, execution } = this.parts;
     const scripts = this.parts.scripts();
     const { errors } = this.reply;
     while (scripts.isReplayLeft) {
-      execution.runner.finish(client, command, call, () => scripts.goOnReplaying(call));
+      execution.runner.finish(client, command, call, () => scripts.resumeReplay(call));
     }
     if (this.reply.errors !== errors) this.tellError(command);
     this.reply.truncate(0);

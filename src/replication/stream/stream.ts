@@ -12,7 +12,7 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { NO_DATABASE } from '../../persistence/aof/command-buffer.js';
 import type { Args } from '../../resp/args.js';
-import { argsRoom, writeArgs } from '../../resp/encode-args.js';
+import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { PropagateTo } from '../../server/api/propagation.js';
 import type { StreamPosition } from '../../server/api/replication.js';
@@ -118,12 +118,12 @@ export class ReplicationStream implements PropagationSink {
   /** A command as it is, whatever database the stream is at. */
   request(args: Args): void {
     const { backlog } = this;
-    const room = argsRoom(args);
-    if (room > backlog.pieceBytes) {
+    const capacity = encodedBytesMax(args);
+    if (capacity > backlog.pieceBytes) {
       this.longCommand(args);
       return;
     }
-    const block = backlog.reserve(room);
+    const block = backlog.reserve(capacity);
     const size = writeArgs(block.bytes, block.used, args) - block.used;
     backlog.commit(size);
     this.history.offset += size;

@@ -18,7 +18,7 @@ export const PASSED = Symbol('passed') as unknown as undefined;
 
 /**
  * Counter of plain forms: steps in its low bits, depth from LEAVE on. The generated code adds
- * LEAVE + 1 when a plain form begins, takes LEAVE away when it ends, and asks `mayGoOn` when a bit of
+ * LEAVE + 1 when a plain form begins, takes LEAVE away when it ends, and asks `mayContinue` when a bit of
  * FULL is set: after STEPS_FULL steps, or 512 deep.
  */
 export const LEAVE = 1 << 20;

@@ -7,7 +7,7 @@
  *     old nodes  [. . . . d c b a]         to be placed: a b c d …, then those that came since
  *
  * Nobody sees that: keys are looked up by the index, and who wants to know an order (pairs) has all of
- * them moved first (`settle`). What a place depends on is which keys there are; so before one vanishes,
+ * them moved first (`finishRehash`). What a place depends on is which keys there are; so before one vanishes,
  * all have to have theirs, too.
  */
 import { KeyIndex } from './key-index.js';
@@ -71,7 +71,7 @@ export class Dict {
   }
 
   /** Has all keys in their nodes. */
-  settle(): void {
+  finishRehash(): void {
     if (this.growth !== undefined) this.move(Number.POSITIVE_INFINITY);
   }
 

@@ -49,7 +49,7 @@ class State implements HostHolder, ExecutionHome {
   readonly globals = this.lua.globals;
   private readonly execution = new LuaExecution(this.lua, this);
   host: ScriptHost | undefined = undefined;
-  readonly isDue = () => this.host!.isDue();
+  readonly shouldYield = () => this.host!.shouldYield();
   readonly isResp3 = () => this.host!.resp === 3;
   readonly toText: Lua['rawToString'] = (value) => this.lua.rawToString(value);
 
@@ -242,7 +242,7 @@ class FunctionState extends State {
     metatable.setString('__index', loading.globals);
     const home: ExecutionHome = {
       maker: this.maker,
-      isDue: () => host.isDue(),
+      shouldYield: () => host.shouldYield(),
       isResp3: () => false,
       writePassed: nothing,
       toText: this.toText,
@@ -306,8 +306,8 @@ const NO_ARGUMENTS = Args.from([]);
  */
 function texts(old: LuaValue, args: Args, first: number, count: number): LuaTable {
   const { buf } = args;
-  const room = roomFor(count);
-  if (old instanceof LuaTable && isAsMade(old, count, room)) {
+  const capacity = capacityFor(count);
+  if (old instanceof LuaTable && isAsMade(old, count, capacity)) {
     const { array } = old;
     for (let i = 0; i < count; i++) {
       array[i] = latin1Text(buf, args.off(first + i), args.len(first + i));
@@ -315,7 +315,7 @@ function texts(old: LuaValue, args: Args, first: number, count: number): LuaTabl
     return old;
   }
   const table = new LuaTable();
-  if (count > 0) table.presize(room, 0);
+  if (count > 0) table.presize(capacity, 0);
   for (let i = 0; i < count; i++) {
     table.setIndex(i + 1, latin1Text(buf, args.off(first + i), args.len(first + i)));
   }
@@ -323,12 +323,12 @@ function texts(old: LuaValue, args: Args, first: number, count: number): LuaTabl
 }
 
 /** Whether a table holds `count` values in a row, and nothing else. */
-function isAsMade(table: LuaTable, count: number, room: number): boolean {
-  if (table.array.length !== count || table.arraySize !== room) return false;
+function isAsMade(table: LuaTable, count: number, capacity: number): boolean {
+  if (table.array.length !== count || table.arraySize !== capacity) return false;
   return table.slots.length === 0 && table.metatable === undefined && !table.isReadonly;
 }
 
 /** As many places as the table would have made itself: a power of two. */
-function roomFor(count: number): number {
+function capacityFor(count: number): number {
   return count === 0 ? 0 : 1 << (32 - Math.clz32(count - 1));
 }

@@ -14,7 +14,7 @@ import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js'
 export interface ExecutionHome {
   readonly maker: ReplyMaker;
   /** Whether the script should pause. */
-  readonly isDue: () => boolean;
+  readonly shouldYield: () => boolean;
   /** Whether it has chosen RESP3. */
   readonly isResp3: () => boolean;
   toText(value: LuaValue): string;
@@ -57,7 +57,7 @@ export class LuaExecution implements Execution, Run {
       this.run = this.lua.startStepped(this.fn, this.args);
     }
     const run = this.run!;
-    if (!run.resume(this.home.isDue)) return false;
+    if (!run.resume(this.home.shouldYield)) return false;
     if (run.error !== undefined) this.failure = failureOf(run.error, this.home);
     else this.result = run.result[0];
     return true;
@@ -104,7 +104,7 @@ export class LuaExecution implements Execution, Run {
   pausedAt: Place | undefined = undefined;
 
   isTime(): boolean {
-    return this.home.isDue();
+    return this.home.shouldYield();
   }
 
   get coroutine(): LuaValue {

@@ -29,7 +29,7 @@ export interface Interpreter extends LuaRuntime, FrameHolder {
   /** The clock is about to be looked at: sets the budget up to the next time. */
   refill(): void;
   /** A script that was left goes on. */
-  goOn(): void;
+  resume(): void;
   /** Calls of generators that are nested now, and calls that libraries and metamethods have made. */
   depth: number;
   libraryDepth: number;

@@ -324,7 +324,7 @@ export class Lua implements Interpreter {
   }
 
   /** Whether a plain form whose counter is FULL may go on all the same. */
-  mayGoOn(): boolean {
+  mayContinue(): boolean {
     if (this.plainCount >= DEPTH_FULL) return false;
     this.refills++;
     if (this.refills > MAX_REFILLS || this.run?.isTime() !== false) return false;
@@ -337,8 +337,8 @@ export class Lua implements Interpreter {
     this.budget = this.pace.next();
   }
 
-  goOn(): void {
-    this.pace.goOn();
+  resume(): void {
+    this.pace.resume();
   }
 
   /** Whether a plain form that has run a command must make way for the generator, which can pause. */

@@ -31,7 +31,7 @@ export class Pace {
   }
 
   /** A script goes on that was left. */
-  goOn(): void {
+  resume(): void {
     this.since = this.micros();
   }
 

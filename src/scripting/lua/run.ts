@@ -71,7 +71,7 @@ export class LuaRun implements Run {
     const { lua } = this;
     const before = lua.enterRun(this);
     this.isTime = isTime;
-    if (this.threads.length > 0) lua.goOn();
+    if (this.threads.length > 0) lua.resume();
     try {
       if (this.threads.length > 0 || !this.beginPlain()) this.drive();
     } catch (error) {
@@ -144,18 +144,18 @@ export class LuaRun implements Run {
         this.failed(thread, this.lua.asLuaError(thrown));
         // An error that many segments let pass takes its time.
         this.lua.budget -= FAILED_STEPS;
-        if (this.lua.budget < 0 && !this.isDone && this.isDue()) return;
+        if (this.lua.budget < 0 && !this.isDone && this.shouldYield()) return;
         continue;
       }
       if (step.done) this.returned(thread, step.value as LuaValue);
       else if (step.value === PAUSE) {
-        if (this.isDue()) return;
+        if (this.shouldYield()) return;
       } else this.request(thread, step.value);
     }
   }
 
   /** Looks at the clock. @returns whether to pause */
-  private isDue(): boolean {
+  private shouldYield(): boolean {
     this.lua.refill();
     return this.isTime();
   }

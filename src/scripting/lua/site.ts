@@ -65,13 +65,13 @@ export function chunkTitle(name: string): string {
   if (name[0] === '=') return cString(name.slice(1)).slice(0, MAX - 1);
   if (name[0] === '@') {
     const file = cString(name.slice(1));
-    const room = MAX - 8;
-    return file.length > room ? `...${file.slice(file.length - room)}` : file;
+    const capacity = MAX - 8;
+    return file.length > capacity ? `...${file.slice(file.length - capacity)}` : file;
   }
   const source = cString(name);
   const firstLine = /^[^\n\r]*/.exec(source)?.[0] ?? '';
-  const room = MAX - 17;
-  const shown = firstLine.slice(0, room);
+  const capacity = MAX - 17;
+  const shown = firstLine.slice(0, capacity);
   return shown.length < source.length ? `[string "${shown}..."]` : `[string "${shown}"]`;
 }
 

@@ -86,7 +86,7 @@ export class Table<V> {
 
   /** Gives a key that has a slot another value. */
   setSlot(slot: number, value: V): void {
-    if (value === undefined) this.dict?.settle();
+    if (value === undefined) this.dict?.finishRehash();
     this.slots[slot] = value;
   }
 
@@ -219,7 +219,7 @@ export class Table<V> {
 
   private get nodes(): Nodes {
     if (this.dict === undefined) return this.shape.nodes;
-    this.dict.settle();
+    this.dict.finishRehash();
     return this.dict.nodes;
   }
 
@@ -317,7 +317,7 @@ export class Table<V> {
         dict.placeLater(slot);
         return;
       }
-      dict.settle();
+      dict.finishRehash();
     }
     const nodes = dict.nodes;
     const main = nodes.mainPosition(hash);

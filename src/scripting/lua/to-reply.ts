@@ -8,17 +8,17 @@
  *     {1, 2, nil, 4} array of 1 and 2      {set = {m = true}}      set
  *
  * Tables nest as deep as the script likes, so that what is open is kept in a list and not on the
- * stack; deeper than Redis's interpreter has room for (MAX_ROOM values), there is an error in place of
+ * stack; deeper than Redis's interpreter has room for (MAX_STACK_SLOTS values), there is an error in place of
  * the value. A reply that grows beyond all bounds (a table that contains itself twice) is an error.
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { LuaTable, type LuaValue } from './value.js';
 
 /** Values that PUC's stack has room for, and those that a conversion needs. */
-const MAX_ROOM = 8000;
-const NEEDED_ROOM = 4;
+const MAX_STACK_SLOTS = 8000;
+const NEEDED_SLOTS = 4;
 /** Values on it when the conversion begins. */
-const FIRST_ROOM = 2;
+const INITIAL_SLOTS = 2;
 /** A larger reply is an error, in bytes. */
 const MAX_BYTES = 512 * 1024 * 1024;
 const TOO_DEEP = 'ERR reached lua stack limit';
@@ -30,8 +30,8 @@ const NOT_AN_INT64 = -(2n ** 63n);
 
 type Kind = 'array' | 'map' | 'set';
 /** Values that stand on PUC's stack for an aggregate while it converts one within. */
-const ROOM_OF_KEY = { array: 1, map: 4, set: 3 } as const;
-const ROOM_OF_VALUE = 3;
+const KEY_SLOTS = { array: 1, map: 4, set: 3 } as const;
+const VALUE_SLOTS = 3;
 
 /** A table that is being written. */
 class Open {
@@ -43,7 +43,7 @@ class Open {
   constructor(
     readonly table: LuaTable,
     readonly kind: Kind,
-    readonly room: number,
+    readonly stackSlots: number,
     /** Elements that are still to come: of an array. */
     public left: number,
   ) {
@@ -61,7 +61,7 @@ export class ReplyMaker {
     this.reply = reply;
     this.resp3 = resp3;
     const { size } = reply;
-    this.value(value, FIRST_ROOM);
+    this.value(value, INITIAL_SLOTS);
     if (this.open.length > 0) this.writeOpen(size);
   }
 
@@ -86,14 +86,14 @@ export class ReplyMaker {
       this.open.pop();
       return;
     }
-    this.value(array.table.getIndex(array.position++), array.room + ROOM_OF_KEY.array);
+    this.value(array.table.getIndex(array.position++), array.stackSlots + KEY_SLOTS.array);
   }
 
   private nextPair(pairs: Open): void {
-    const { kind, room, table } = pairs;
+    const { kind, stackSlots, table } = pairs;
     if (pairs.isAtValue) {
       pairs.isAtValue = false;
-      this.value(table.valueAt(pairs.position++), room + ROOM_OF_VALUE);
+      this.value(table.valueAt(pairs.position++), stackSlots + VALUE_SLOTS);
       return;
     }
     pairs.position = table.seek(pairs.position);
@@ -104,17 +104,17 @@ export class ReplyMaker {
     const key = table.keyAt(pairs.position);
     if (kind === 'map') pairs.isAtValue = true;
     else pairs.position++;
-    this.value(key, room + ROOM_OF_KEY[kind]);
+    this.value(key, stackSlots + KEY_SLOTS[kind]);
   }
 
   /** Writes a value, or its header and leaves the rest to `writeOpen`. */
-  private value(value: LuaValue, room: number): void {
+  private value(value: LuaValue, stackSlots: number): void {
     const { reply } = this;
     if (typeof value === 'string') reply.bulkText(value);
     else if (typeof value === 'number') writeInteger(reply, value);
-    else if (room + NEEDED_ROOM > MAX_ROOM) reply.error(TOO_DEEP);
+    else if (stackSlots + NEEDED_SLOTS > MAX_STACK_SLOTS) reply.error(TOO_DEEP);
     else if (typeof value === 'boolean') this.boolean(value);
-    else if (value instanceof LuaTable) this.table(value, room);
+    else if (value instanceof LuaTable) this.table(value, stackSlots);
     else reply.nil();
   }
 
@@ -124,18 +124,18 @@ export class ReplyMaker {
     else this.reply.nil();
   }
 
-  private table(table: LuaTable, room: number): void {
+  private table(table: LuaTable, stackSlots: number): void {
     // Most tables are arrays and have no names.
     const hasNames = table.seek(table.arraySize) >= 0;
-    if (hasNames && this.named(table, room)) return;
+    if (hasNames && this.named(table, stackSlots)) return;
     let length = 0;
     while (table.getIndex(length + 1) !== undefined) length++;
     this.reply.array(length);
-    if (length > 0) this.open.push(new Open(table, 'array', room, length));
+    if (length > 0) this.open.push(new Open(table, 'array', stackSlots, length));
   }
 
   /** @returns whether the table stands for something else than an array */
-  private named(table: LuaTable, room: number): boolean {
+  private named(table: LuaTable, stackSlots: number): boolean {
     const { reply } = this;
     const err = table.getString('err');
     if (typeof err === 'string') {
@@ -159,7 +159,7 @@ export class ReplyMaker {
       return true;
     }
     if (this.verbatim(table.getString('verbatim_string'))) return true;
-    return this.aggregate(table, 'map', room) || this.aggregate(table, 'set', room);
+    return this.aggregate(table, 'map', stackSlots) || this.aggregate(table, 'set', stackSlots);
   }
 
   private verbatim(value: LuaValue): boolean {
@@ -178,14 +178,14 @@ export class ReplyMaker {
     return true;
   }
 
-  private aggregate(table: LuaTable, kind: 'map' | 'set', room: number): boolean {
+  private aggregate(table: LuaTable, kind: 'map' | 'set', stackSlots: number): boolean {
     const inner = table.getString(kind);
     if (!(inner instanceof LuaTable)) return false;
     let count = 0;
     for (let at = inner.seek(0); at >= 0; at = inner.seek(at + 1)) count++;
     if (kind === 'map') this.reply.map(count);
     else this.reply.set(count);
-    if (count > 0) this.open.push(new Open(inner, kind, room, 0));
+    if (count > 0) this.open.push(new Open(inner, kind, stackSlots, 0));
     return true;
   }
 }

@@ -26,7 +26,7 @@ const CLASSES = {
 /** About what these take in V8's heap. */
 const BYTES = { index: 5700, doc: 280, field: 56, value: 28 };
 
-const NO_ROOM = new ReplyError('The JavaScript heap is full: raise --max-old-space-size');
+const HEAP_FULL = new ReplyError('The JavaScript heap is full: raise --max-old-space-size');
 
 export class SearchIndex {
   readonly fields: Field[] = [];
@@ -149,7 +149,7 @@ export class SearchIndex {
     const parsed: (unknown[] | undefined)[] = [];
     let language: string;
     try {
-      if (!this.hasRoom()) throw NO_ROOM;
+      if (!this.hasRoom()) throw HEAP_FULL;
       for (const field of this.fields) parsed.push(this.parse(doc, field));
       language = this.readSpecialFields(doc);
     } catch (error) {

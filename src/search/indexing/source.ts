@@ -56,7 +56,7 @@ export class HashSource implements Source {
 
   text(path: string): string | undefined {
     const { fields } = this;
-    if (!fields.find(this.bytesOf(path), 0, path.length) || fields.isDue(this.now))
+    if (!fields.find(this.bytesOf(path), 0, path.length) || fields.isExpired(this.now))
       return undefined;
     return textAt(fields.value, fields.valueOff, fields.valueLen);
   }
@@ -65,7 +65,7 @@ export class HashSource implements Source {
     const { fields } = this;
     const all = new Map<string, string>();
     for (fields.rewind(); fields.next(); ) {
-      if (fields.isDue(this.now)) continue;
+      if (fields.isExpired(this.now)) continue;
       all.set(
         textAt(fields.field, fields.fieldOff, fields.fieldLen),
         textAt(fields.value, fields.valueOff, fields.valueLen),

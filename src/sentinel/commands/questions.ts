@@ -98,9 +98,9 @@ const isMasterDown: CommandSpec = {
     const isRequest = isSentinelId(wanted.leader) && parseCount(args.text(4)) !== undefined;
     if (wanted.leader !== NOBODY && !isRequest) throw BAD_REQUEST;
     const opinion = new Promise<Opinion>((done) => votes.answer(address, wanted, done));
-    answerWith(call, opinion, (reply, { epoch, isDown, leader }) => {
+    answerWith(call, opinion, (reply, { epoch, isSdown, leader }) => {
       reply.array(3);
-      reply.int(Number(isDown));
+      reply.int(Number(isSdown));
       reply.bulkText(leader);
       reply.int(epoch);
     });

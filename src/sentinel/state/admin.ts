@@ -65,7 +65,7 @@ export class Admin {
 
   reset(group: Group): void {
     const { view } = this;
-    if (group.master.isDown) {
+    if (group.master.isSdown) {
       view.outside.log(
         'warning',
         `${group.name} is reset while it is down: without its replicas, this Sentinel can't fail it over.`,
@@ -80,7 +80,7 @@ export class Admin {
     const { view } = this;
     if (!group.master.isWorking || group.failover !== undefined) throw NOT_NOW;
     const gone = [...group.replicas, ...group.peers].filter(
-      ({ downMs, isDown }) => isDown && view.nowMs - downMs >= downForMs,
+      ({ downMs, isSdown }) => isSdown && view.nowMs - downMs >= downForMs,
     );
     for (const instance of gone) {
       view.event('notice', `-${instance.kind}`, instance);

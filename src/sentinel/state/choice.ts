@@ -23,8 +23,8 @@ function isFit({ nowMs, periods }: SentinelView, replica: DataServer): boolean {
   const recentMs = PING_PERIODS * periods['ping-period'];
   if (!replica.isWorking || report.priority === 0 || nowMs - contact.wellMs > recentMs)
     return false;
-  if (nowMs - reportMs > (master.isDown ? recentMs : INFO_PERIODS * periods['info-period']))
+  if (nowMs - reportMs > (master.isSdown ? recentMs : INFO_PERIODS * periods['info-period']))
     return false;
-  const masterDownMs = master.isDown ? nowMs - master.downMs : 0;
+  const masterDownMs = master.isSdown ? nowMs - master.downMs : 0;
   return report.linkDownMs <= masterDownMs + LINK_DOWN_FACTOR * options['down-after-milliseconds'];
 }

@@ -43,11 +43,11 @@ export class Election {
       if (nowMs - peer.answeredMs > ANSWER_PERIODS * periods['ask-period']) peer.saysDown = false;
       if (peer.saysDown) agreeing++;
       const periodMs = periods['ask-period'] / (isEarly && !peer.saysDown ? HURRY : 1);
-      if ((master.isDown || isElecting) && nowMs - peer.askedMs > periodMs) this.ask(peer);
+      if ((master.isSdown || isElecting) && nowMs - peer.askedMs > periodMs) this.ask(peer);
     }
-    const isAgreed = master.isDown && agreeing >= options.quorum;
-    if (isAgreed === (group.agreedDownMs !== 0)) return;
-    group.agreedDownMs = isAgreed ? nowMs : 0;
+    const isAgreed = master.isSdown && agreeing >= options.quorum;
+    if (isAgreed === (group.odownSinceMs !== 0)) return;
+    group.odownSinceMs = isAgreed ? nowMs : 0;
     if (isAgreed) view.event('warning', '+odown', master, `#quorum ${agreeing}/${options.quorum}`);
     else view.event('warning', '-odown', master);
   }
@@ -93,7 +93,7 @@ export class Election {
     if (present.some(({ answeredEpoch }) => answeredEpoch < failover.epoch)) return 'open';
     failover.retryMs ||= nowMs + RETRY_MIN_MS + outside.random() * RETRY_SPREAD_MS;
     if (nowMs < failover.retryMs) return 'open';
-    if (failover.cause === 'odown' && group.agreedDownMs === 0) return 'lost';
+    if (failover.cause === 'odown' && group.odownSinceMs === 0) return 'lost';
     this.takeEpoch(group, failover);
     this.beginRound(group, failover);
     return 'open';
@@ -126,10 +126,10 @@ export class Election {
     });
   }
 
-  private answered(peer: Peer, [isDown, leader, votedEpoch]: Answer[]): void {
+  private answered(peer: Peer, [isSdown, leader, votedEpoch]: Answer[]): void {
     const { view } = this;
     peer.answeredMs = view.nowMs;
-    peer.saysDown = isDown === 1;
+    peer.saysDown = isSdown === 1;
     const epoch = parseCount(String(votedEpoch));
     if (typeof leader !== 'string' || !isSentinelId(leader) || epoch === undefined) return;
     if (peer.vote?.epoch !== epoch)

@@ -38,7 +38,7 @@ export class Failovers {
     const { attemptMs, failover } = group;
     if (failover?.state === 'wait_promotion') infos.ask(failover.promoted!);
     if (failover !== undefined) this.advance(group);
-    if (failover !== undefined || group.agreedDownMs === 0) return;
+    if (failover !== undefined || group.odownSinceMs === 0) return;
     const waitMs = attemptMs + 2 * group.options['failover-timeout'] - view.nowMs;
     if (attemptMs === 0 || waitMs <= 0) this.begin(group, 'odown');
     else if (group.toldAttemptMs !== attemptMs) {
@@ -195,8 +195,8 @@ export class Failovers {
     // If the new master is down already, this failover has to make way for the next.
     if (
       !isLate &&
-      !promoted.isDown &&
-      others.some(({ isDown, reconf }) => !isDown && reconf !== 'done')
+      !promoted.isSdown &&
+      others.some(({ isSdown, reconf }) => !isSdown && reconf !== 'done')
     ) {
       this.sendOn(others, promoted);
       return;
@@ -229,7 +229,7 @@ export class Failovers {
       replicas.filter(({ reconf }) => reconf === 'sent' || reconf === 'inprog').length;
     for (const replica of replicas) {
       if (underWay() >= promoted.group.options['parallel-syncs']) return;
-      if (replica.reconf === undefined && !replica.isDown)
+      if (replica.reconf === undefined && !replica.isSdown)
         this.repoint(replica, promoted, '+slave-reconf-sent');
       else if (
         replica.reconf === 'sent' &&

@@ -23,7 +23,7 @@ export interface Link {
 }
 
 /** The way to another process, and how it answers PINGs. */
-export class Contact {
+export class InstanceLink {
   commands: Link | undefined = undefined;
   hellos: Link | undefined = undefined;
   /** How many instances share it. */
@@ -54,7 +54,7 @@ export abstract class Instance {
   abstract readonly kind: Role | 'sentinel';
   runId = '';
   /** Whether it is down as far as this Sentinel can tell (sdown), and when that last began. */
-  isDown = false;
+  isSdown = false;
   downMs = 0;
   /** Down for so long that it is unlikely to come back. */
   isGone = false;
@@ -65,7 +65,7 @@ export abstract class Instance {
   constructor(
     readonly group: Group,
     readonly address: Address,
-    readonly contact: Contact,
+    readonly contact: InstanceLink,
   ) {
     contact.users++;
   }
@@ -76,7 +76,7 @@ export abstract class Instance {
   }
 
   get isWorking(): boolean {
-    return this.isReachable && !this.isDown;
+    return this.isReachable && !this.isSdown;
   }
 }
 
@@ -103,7 +103,7 @@ export class DataServer extends Instance {
     group: Group,
     address: Address,
     nowMs: number,
-    contact = new Contact(nowMs),
+    contact = new InstanceLink(nowMs),
   ) {
     super(group, address, contact);
     this.report = { ...NO_REPORT, role: kind };
@@ -157,7 +157,7 @@ export class Group {
   vote: Vote = { leader: NOBODY, epoch: 0 };
   savedVote: Vote = this.vote;
   /** Since when a quorum agrees that the master is down (odown); 0: it does not. */
-  agreedDownMs = 0;
+  odownSinceMs = 0;
   failover: Failover | undefined = undefined;
   /** When this Sentinel, or one that it has voted for, last began a failover. */
   attemptMs = 0;
@@ -190,6 +190,6 @@ export class Group {
 
   /** Sentinels that are not down, this one included. */
   get usableVoters(): number {
-    return 1 + this.peers.filter(({ isDown }) => !isDown).length;
+    return 1 + this.peers.filter(({ isSdown }) => !isSdown).length;
   }
 }

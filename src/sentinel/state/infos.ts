@@ -25,7 +25,7 @@ export class Infos {
     const { nowMs, periods } = this.view;
     const { askedMs, contact, group, kind, report } = server;
     const isHurried =
-      group.master.isDown || group.failover !== undefined || report.linkDownMs !== 0;
+      group.master.isSdown || group.failover !== undefined || report.linkDownMs !== 0;
     const periodMs =
       report.role !== kind || (kind === 'slave' && isHurried) ? HURRIED_MS : Infinity;
     // Behind a new link there may be a new process.
@@ -103,7 +103,7 @@ export class Infos {
       master.isWorking &&
       master.report.role === 'master' &&
       nowMs - master.reportMs < 2 * periods['info-period'];
-    if (!isSane || failover !== undefined || replica.isDown || this.follows(replica, master))
+    if (!isSane || failover !== undefined || replica.isSdown || this.follows(replica, master))
       return;
     const isMaster = replica.report.role === 'master';
     const patienceMs = isMaster

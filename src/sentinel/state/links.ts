@@ -1,6 +1,6 @@
 /** Connections to servers and other Sentinels: they are opened, authenticated, used, and given up when silent. */
 import type { Address } from './addresses.js';
-import type { Contact, DataServer, Instance, Link } from './group.js';
+import type { DataServer, Instance, InstanceLink, Link } from './group.js';
 import type { Answer } from './outside.js';
 import type { SentinelView } from './view.js';
 
@@ -69,13 +69,13 @@ export class Links {
     server.askedMs = 0;
   }
 
-  disconnect(contact: Contact): void {
+  disconnect(contact: InstanceLink): void {
     close(contact, 'commands');
     close(contact, 'hellos');
   }
 
   /** Reconnects at the next tick with new credentials. Time spent locked out under the old ones is no downtime. */
-  reauthenticate(contact: Contact): void {
+  reauthenticate(contact: InstanceLink): void {
     if (contact.isLockedOut) contact.waitingSinceMs = this.view.nowMs;
     contact.refusals.clear();
     contact.dialledMs = 0;
@@ -194,7 +194,7 @@ export class Links {
   }
 }
 
-function close(contact: Contact, purpose: Purpose): void {
+function close(contact: InstanceLink, purpose: Purpose): void {
   contact[purpose]?.connection.close();
   contact[purpose] = undefined;
 }

@@ -1,6 +1,6 @@
 /** Who is watched: masters, replicas and other Sentinels come, go and change places. */
 import type { Address } from './addresses.js';
-import { Contact, DataServer, Group, type Instance, NOBODY, Peer } from './group.js';
+import { DataServer, Group, type Instance, InstanceLink, NOBODY, Peer } from './group.js';
 import type { Links } from './links.js';
 import { DEFAULT_OPTIONS } from './settings.js';
 import type { SentinelView } from './view.js';
@@ -42,7 +42,7 @@ export class Members {
     return group.servers.find((server) => this.view.addresses.areSame(server.address, address));
   }
 
-  addReplica(group: Group, address: Address, contact?: Contact): DataServer {
+  addReplica(group: Group, address: Address, contact?: InstanceLink): DataServer {
     const replica = new DataServer('slave', group, address, this.view.nowMs, contact);
     group.replicas.push(replica);
     return replica;
@@ -53,7 +53,7 @@ export class Members {
     const twin = this.allPeers().find(
       (other) => other.runId === id && addresses.areSame(other.address, address),
     );
-    const peer = new Peer(group, address, twin?.contact ?? new Contact(nowMs));
+    const peer = new Peer(group, address, twin?.contact ?? new InstanceLink(nowMs));
     peer.runId = id;
     group.peers.push(peer);
     return peer;
@@ -75,14 +75,20 @@ export class Members {
   switchMaster(group: Group, address: Address): void {
     const { view } = this;
     const { master, name, servers } = group;
-    const heir = this.serverAt(group, address);
+    const successor = this.serverAt(group, address);
     const words = [name, ...view.words(master.address), ...view.words(address)];
     view.announce('warning', '+switch-master', words.join(' '), group);
     this.beginWith(
-      new DataServer('master', group, heir?.address ?? address, view.nowMs, heir?.contact),
+      new DataServer(
+        'master',
+        group,
+        successor?.address ?? address,
+        view.nowMs,
+        successor?.contact,
+      ),
     );
     for (const server of servers) {
-      if (server !== heir)
+      if (server !== successor)
         view.event('notice', '+slave', this.addReplica(group, server.address, server.contact));
       this.drop(server);
     }
@@ -108,7 +114,7 @@ export class Members {
     const { group } = master;
     group.master = master;
     group.failover = undefined;
-    group.agreedDownMs = 0;
+    group.odownSinceMs = 0;
     group.attemptMs = 0;
     for (const peer of group.peers) peer.saysDown = false;
   }

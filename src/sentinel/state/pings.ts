@@ -44,7 +44,7 @@ export class Pings {
     if (answer === 'PONG') {
       instance.rebootMs = 0;
       instance.isScriptKillSent = false;
-    } else if (error.startsWith('BUSY') && instance.isDown && !instance.isScriptKillSent) {
+    } else if (error.startsWith('BUSY') && instance.isSdown && !instance.isScriptKillSent) {
       instance.isScriptKillSent = true;
       this.links.send(instance, ['SCRIPT', 'KILL']);
     }
@@ -54,14 +54,14 @@ export class Pings {
     const { view } = this;
     const { group } = instance;
     const isMaster = instance === group.master;
-    const isDown = this.isSilent(instance) || (isMaster && this.isUnfit(group.master));
-    if (isDown !== instance.isDown) {
-      instance.isDown = isDown;
+    const isSdown = this.isSilent(instance) || (isMaster && this.isUnfit(group.master));
+    if (isSdown !== instance.isSdown) {
+      instance.isSdown = isSdown;
       instance.isGone = false;
-      if (isDown) instance.downMs = view.nowMs;
-      view.event('warning', isDown ? '+sdown' : '-sdown', instance);
+      if (isSdown) instance.downMs = view.nowMs;
+      view.event('warning', isSdown ? '+sdown' : '-sdown', instance);
     }
-    if (!isDown || isMaster || instance.isGone || view.nowMs - instance.downMs < GONE_MS) return;
+    if (!isSdown || isMaster || instance.isGone || view.nowMs - instance.downMs < GONE_MS) return;
     instance.isGone = true;
     view.event(
       'warning',

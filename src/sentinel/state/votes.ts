@@ -5,7 +5,7 @@ import type { SentinelView } from './view.js';
 
 /** The answer to SENTINEL IS-MASTER-DOWN-BY-ADDR. */
 export interface Opinion extends Vote {
-  readonly isDown: boolean;
+  readonly isSdown: boolean;
 }
 
 /** So that those who have voted for the same leader don't all try at once when it has failed. */
@@ -21,15 +21,15 @@ export class Votes {
     const group = [...view.groups.values()].find((each) =>
       view.addresses.areSame(each.master.address, master),
     );
-    const isDown = group?.master.isDown === true && !view.tilt.isOn;
+    const isSdown = group?.master.isSdown === true && !view.tilt.isOn;
     if (group === undefined || wanted.leader === NOBODY) {
-      reply({ isDown, ...NO_VOTE });
+      reply({ isSdown, ...NO_VOTE });
       return;
     }
     view.raiseEpoch(wanted.epoch);
     view.electionEpoch = Math.max(view.electionEpoch, wanted.epoch);
     if (this.isFree(group, wanted.epoch)) this.cast(group, wanted);
-    this.whenSaved(group, (vote) => reply({ isDown, ...vote }));
+    this.whenSaved(group, (vote) => reply({ isSdown, ...vote }));
   }
 
   /** Whether it may still vote in this epoch. A leader at work helps no second one to begin. */

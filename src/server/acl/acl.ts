@@ -23,12 +23,12 @@ import type {
   LoginAttempt,
   UserDescription,
 } from '../api/acl.js';
-import { type Client, ClientGate } from '../api/client.js';
+import { type ClientApi, ClientGate } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
 import type { Clock } from '../api/clock.js';
 import type { Command } from '../api/command-table.js';
 import type { Log } from '../api/log.js';
-import { ACL_CATEGORIES, type CommandTableImpl } from '../command-table/command-table.js';
+import { ACL_CATEGORIES, type CommandTable } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
 import { bytesFromText, fromLatin1, toLatin1 } from '../config/config-text.js';
 import { type ConfigFiles, FileFailure } from '../config/host.js';
@@ -42,14 +42,14 @@ import { applyRule, hasBlanks, joinSelectors, newSelector, type RuleContext } fr
 import { mayLogIn, passwordDigest, User } from './user.js';
 
 /** A client as access control needs it: with its user's rights. */
-export interface AclClient extends Client {
+export interface AclClient extends ClientApi {
   user: User;
   readonly transaction?: { selected: number | undefined };
 }
 
 export interface AclParts {
   readonly clock: Clock;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly files: ConfigFiles;
   readonly log: Log;
@@ -196,7 +196,7 @@ export class Acl implements AclApi {
     return this.defaultUser.needsNoPassword && this.defaultUser.isOn;
   }
 
-  authenticate(client: Client, attempt: LoginAttempt): boolean {
+  authenticate(client: ClientApi, attempt: LoginAttempt): boolean {
     const { name, password, context, command, object } = attempt;
     const user = this.users.get(name);
     if (!mayLogIn(user, password)) {
@@ -209,7 +209,7 @@ export class Acl implements AclApi {
     return true;
   }
 
-  resetClient(client: Client): void {
+  resetClient(client: ClientApi): void {
     this.become(client as AclClient, this.defaultUser, this.isOpen);
   }
 
@@ -288,7 +288,7 @@ export class Acl implements AclApi {
     return this.permissions.allows(client.user, command, args, client.db.index);
   }
 
-  mayReadAllKeys(client: Client, command: Command, args: Args): boolean {
+  mayReadAllKeys(client: ClientApi, command: Command, args: Args): boolean {
     const { user } = client as AclClient;
     return this.permissions.allowsWithAllKeys(
       user,
@@ -299,12 +299,12 @@ export class Acl implements AclApi {
     );
   }
 
-  mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean {
+  mayReadKey(client: ClientApi, command: Command, args: Args, key: Buffer): boolean {
     const { db, user } = client as AclClient;
     return this.permissions.allowsWithKey(user, command, args, db.index, Permission.Read, key);
   }
 
-  mayChangeKey(client: Client, command: Command, args: Args, name: string): boolean {
+  mayChangeKey(client: ClientApi, command: Command, args: Args, name: string): boolean {
     const { db, user } = client as AclClient;
     if (user.isUnlimited) return true;
     const key = Buffer.from(name, 'latin1');
@@ -312,7 +312,7 @@ export class Acl implements AclApi {
   }
 
   mayUsePrefixes(
-    client: Client,
+    client: ClientApi,
     command: Command,
     args: Args,
     prefixes: readonly string[],
@@ -398,7 +398,7 @@ export class Acl implements AclApi {
     return { flags: user.flags, passwords, root: root!, selectors };
   }
 
-  setUser(name: string, words: readonly string[], by: Client): void {
+  setUser(name: string, words: readonly string[], by: ClientApi): void {
     if (hasBlanks(name)) {
       throw new ReplyError("ERR Usernames can't contain spaces or null characters");
     }
@@ -418,7 +418,7 @@ export class Acl implements AclApi {
     this.replace(name, draft);
   }
 
-  deleteUsers(names: readonly string[], by: Client): number {
+  deleteUsers(names: readonly string[], by: ClientApi): number {
     if (names.some((name) => untilNul(name) === DEFAULT_USER)) {
       throw new ReplyError("ERR The 'default' user cannot be removed");
     }
@@ -447,12 +447,12 @@ export class Acl implements AclApi {
   private makeUser(name: string): User {
     const user = new User(name, newSelector(this.context));
     for (const rule of ['+@all', '~*', '&*', 'on', 'nopass']) applyRule(this.context, user, rule);
-    user.settle();
+    user.derivePermissions();
     return user;
   }
 
   /** @param by whose command it is: it is still answered */
-  private endClientsOf(user: User, by: Client | undefined): void {
+  private endClientsOf(user: User, by: ClientApi | undefined): void {
     for (const client of this.parts.clients()) {
       if (client.user !== user) continue;
       // Should it yet do anything, it is nobody.
@@ -462,7 +462,7 @@ export class Acl implements AclApi {
   }
 
   /** Ends connections that listen to channels which their user may not use any more. */
-  private endForbiddenSubscribers(user: User, next: User, by: Client): void {
+  private endForbiddenSubscribers(user: User, next: User, by: ClientApi): void {
     if (next.selectors.some(({ allChannels }) => allChannels)) return;
     const allowed = next.selectors.flatMap(({ channels }) => channels);
     const names = new Set(allowed.map(({ text }) => text));
@@ -477,7 +477,7 @@ export class Acl implements AclApi {
 
   // ---- the ACL file
 
-  load(by: Client): void {
+  load(by: ClientApi): void {
     if (this.parts.config.values.aclfile === '') throw NO_ACL_FILE;
     const errors = this.readFile(by);
     if (errors !== undefined) throw new ReplyError(`ERR ${errors}`);
@@ -501,7 +501,7 @@ export class Acl implements AclApi {
   }
 
   /** Has the file's users replace all. @returns what is wrong with it; nothing has changed then */
-  private readFile(by: Client | undefined): string | undefined {
+  private readFile(by: ClientApi | undefined): string | undefined {
     const name = this.parts.config.values.aclfile;
     const content = this.parts.files.read(this.filePath());
     if (content instanceof FileFailure) {
@@ -515,7 +515,7 @@ export class Acl implements AclApi {
     users.set(DEFAULT_USER, this.defaultUser);
     this.bytes = -this.defaultUser.bytes;
     for (const user of users.values()) {
-      user.settle();
+      user.derivePermissions();
       this.bytes += user.bytes;
     }
     for (const user of before.values()) if (user !== this.defaultUser) this.endClientsOf(user, by);
@@ -552,7 +552,7 @@ export function ruleContext(
   };
 }
 
-function contextOf({ queuedCommands }: Client): DenialContext {
+function contextOf({ queuedCommands }: ClientApi): DenialContext {
   return queuedCommands < 0 ? 'toplevel' : 'multi';
 }
 
@@ -561,7 +561,7 @@ function denialOfCommand(user: User, { fullName }: Command): string {
 }
 
 /** Whether a client listens to something that none of these patterns allows. */
-function listensBeyond({ subscriptions }: Client, allowed: readonly Pattern[]): boolean {
+function listensBeyond({ subscriptions }: ClientApi, allowed: readonly Pattern[]): boolean {
   if (subscriptions === undefined) return false;
   const { channels, patterns, shardChannels } = subscriptions;
   const isAllowed = (name: string) => allowed.some((pattern) => pattern.matchesText(name));

@@ -8,7 +8,7 @@
  */
 import {
   ACL_CATEGORIES,
-  type CommandTableImpl,
+  type CommandTable,
   type RegisteredCommand,
 } from '../command-table/command-table.js';
 
@@ -18,7 +18,7 @@ export class CommandIndex {
   /** Worked out when a rule first asks: a server without such rules starts sooner. */
   private readonly categories = new Map<string, Category>();
 
-  constructor(private readonly table: CommandTableImpl) {
+  constructor(private readonly table: CommandTable) {
     this.all = table.everything;
   }
 

@@ -4,7 +4,7 @@
  * Redis, where modules bring more of them in between.
  */
 import type { CommandSpec } from '../api/command.js';
-import { CommandTableImpl } from '../command-table/command-table.js';
+import { CommandTable } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
 import { fromLatin1, toLatin1 } from '../config/config-text.js';
 import type { FileRules } from '../config/file.js';
@@ -26,7 +26,7 @@ export function userLineRules(
 ): Required<Pick<FileRules, 'checkUser' | 'listUser'>> {
   let index: CommandIndex | undefined;
   const read = (words: readonly string[]): User | UserLineError => {
-    index ??= new CommandIndex(new CommandTableImpl(specs));
+    index ??= new CommandIndex(new CommandTable(specs));
     const context = ruleContext(index, config, () => {});
     const user = new User('', newSelector(context));
     const rules = joinSelectors(words.map(toLatin1));

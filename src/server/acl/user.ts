@@ -63,11 +63,11 @@ export class User implements AclUser {
     this.skipsSanitizing = other.skipsSanitizing;
     this.passwords = other.passwords;
     this.selectors = other.selectors;
-    this.settle();
+    this.derivePermissions();
   }
 
   /** Works out what follows from its rules, once they are complete. */
-  settle(): void {
+  derivePermissions(): void {
     this.isUnlimited = this.selectors.some(({ isUnlimited }) => isUnlimited);
   }
 

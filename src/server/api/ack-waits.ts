@@ -1,5 +1,5 @@
 /** Waiting until what a client has written is elsewhere, or on disks: WAIT and WAITAOF. */
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 
 /** What WAITAOF waits for. */
 export interface AwaitedSync {
@@ -13,12 +13,12 @@ export interface AwaitedSync {
 
 export interface AckWaitsApi {
   /** How many replicas have all that this client's commands have changed. */
-  acked(client: Client): number;
+  acked(client: ClientApi): number;
   /** On the disks of how many replicas that is; and whether it is on this server's, 1 or 0. */
-  synced(client: Client): number;
-  syncedHere(client: Client): number;
+  synced(client: ClientApi): number;
+  syncedHere(client: ClientApi): number;
   /** Has the client wait for so many replicas; it is answered with `acked`. @param deadlineMs as above */
-  awaitAcks(client: Client, replicas: number, deadlineMs: number): void;
+  awaitAcks(client: ClientApi, replicas: number, deadlineMs: number): void;
   /** Has the client wait; it is answered with `syncedHere` and `synced`. */
-  awaitSync(client: Client, wanted: AwaitedSync): void;
+  awaitSync(client: ClientApi, wanted: AwaitedSync): void;
 }

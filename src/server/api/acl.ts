@@ -6,7 +6,7 @@
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/
  */
 import type { Args } from '../../resp/args.js';
-import type { AclUser, Client } from './client.js';
+import type { AclUser, ClientApi } from './client.js';
 import type { Command } from './command-table.js';
 
 /** In the order in which they are shown. */
@@ -74,22 +74,22 @@ export interface LoginAttempt {
 export interface AclApi {
   // ---- who a client is
   /** Makes the client this user. If name or password is wrong, that is logged. */
-  authenticate(client: Client, attempt: LoginAttempt): boolean;
+  authenticate(client: ClientApi, attempt: LoginAttempt): boolean;
   /** Makes the client what a new one is. */
-  resetClient(client: Client): void;
+  resetClient(client: ClientApi): void;
   /** Whether the default user takes any password. */
   readonly defaultNeedsNoPassword: boolean;
 
   // ---- what a client may do
   /** Whether the client may read every key there may be with this command. */
-  mayReadAllKeys(client: Client, command: Command, args: Args): boolean;
+  mayReadAllKeys(client: ClientApi, command: Command, args: Args): boolean;
   /** Whether it may read a key that this command has found and does not name. */
-  mayReadKey(client: Client, command: Command, args: Args, key: Buffer): boolean;
+  mayReadKey(client: ClientApi, command: Command, args: Args, key: Buffer): boolean;
   /** Whether it may read and write such a key. @param name one character per byte */
-  mayChangeKey(client: Client, command: Command, args: Args, name: string): boolean;
+  mayChangeKey(client: ClientApi, command: Command, args: Args, name: string): boolean;
   /** Whether the client may, with this command, do so to every key that begins with one of these. */
   mayUsePrefixes(
-    client: Client,
+    client: ClientApi,
     command: Command,
     args: Args,
     prefixes: readonly string[],
@@ -110,11 +110,11 @@ export interface AclApi {
   userLines(): readonly string[];
   describe(name: string): UserDescription | undefined;
   /** Applies rules to a user, old or new. All or none. @throws ReplyError */
-  setUser(name: string, rules: readonly string[], by: Client): void;
+  setUser(name: string, rules: readonly string[], by: ClientApi): void;
   /** Deletes users and ends their connections. @returns how many there were */
-  deleteUsers(names: readonly string[], by: Client): number;
+  deleteUsers(names: readonly string[], by: ClientApi): number;
   /** Reads the ACL file anew. All or nothing. @throws ReplyError */
-  load(by: Client): void;
+  load(by: ClientApi): void;
   /** Writes the ACL file. @throws ReplyError */
   save(): void;
 

@@ -1,5 +1,5 @@
 /** The append-only file, as commands see it. */
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 
 /** What becomes of BGREWRITEAOF. */
 export type RewriteRequest = 'started' | 'scheduled' | 'in progress' | 'failed';
@@ -12,5 +12,5 @@ export interface AppendOnlyApi {
   /** Has the file rewritten, now or as soon as that can be. @returns soon, if the disk has to be waited for */
   rewrite(): RewriteRequest | Promise<RewriteRequest>;
   /** 1 if all that this client's commands have changed is on the disk, else 0. */
-  syncedLocally(client: Client): number;
+  syncedLocally(client: ClientApi): number;
 }

@@ -6,7 +6,7 @@
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 import type { Command } from './command-table.js';
 
 export interface KeyWait {
@@ -29,7 +29,7 @@ export interface KeyWait {
 /** Whose command waits: what a Call says of it. */
 export interface WaitingCall {
   readonly args: Args;
-  readonly client: Client;
+  readonly client: ClientApi;
   readonly command: Command;
   readonly db: Database;
 }

@@ -27,14 +27,14 @@ import type { Args } from '../../resp/args.js';
 import { WRONG_TYPE } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { KeyWait } from './blocking.js';
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
 import { type Command, CommandBit } from './command-table.js';
 import type { ServerApi } from './server.js';
 
 export class Call {
   args: Args = undefined!;
-  client: Client = undefined!;
+  client: ClientApi = undefined!;
   command: Command = undefined!;
   /** The client's selected database. */
   db: Database = undefined!;
@@ -54,7 +54,7 @@ export class Call {
   /** Whether a script runs it. */
   inScript = false;
   /** Whether what is due stays: a log is replayed, and its own deletions follow. */
-  keepsDue = false;
+  isReplayed = false;
   /** What to propagate instead of the request itself; undefined: the request. */
   rewritten: (string | Uint8Array)[][] | undefined = undefined;
 
@@ -73,7 +73,7 @@ export class Call {
    * has waited. Whatever they set is as before when they are done.
    */
   nested<T>(work: () => T): T {
-    const { args, canBlock, client, command, db, inScript, keepsDue, now, reply } = this;
+    const { args, canBlock, client, command, db, inScript, isReplayed, now, reply } = this;
     try {
       return work();
     } finally {
@@ -83,7 +83,7 @@ export class Call {
       this.command = command;
       this.db = db;
       this.inScript = inScript;
-      this.keepsDue = keepsDue;
+      this.isReplayed = isReplayed;
       this.now = now;
       this.reply = reply;
     }
@@ -127,7 +127,7 @@ export class Call {
   peek(i: number): number {
     const { db } = this;
     const e = this.find(db, i);
-    return e !== 0 && db.isVolatile(e) && this.isDue(db, e) ? 0 : e;
+    return e !== 0 && db.isVolatile(e) && this.isExpired(db, e) ? 0 : e;
   }
 
   /** Touches an entry's access clock, also for a client that asked not to (CLIENT NO-TOUCH). */
@@ -354,7 +354,7 @@ export class Call {
     const e = this.find(db, i);
     if (e === 0) return 0;
     const meta = db.dict.meta(e);
-    if ((meta & VOLATILE) !== 0 && this.isDue(db, e)) return 0;
+    if ((meta & VOLATILE) !== 0 && this.isExpired(db, e)) return 0;
     if ((this.client.flags & ClientFlag.NoTouch) === 0) {
       const rule = this.accessRule;
       const clock = rule === undefined ? db.clock : rule.used(meta >>> CLOCK_SHIFT, db.clock);
@@ -365,18 +365,18 @@ export class Call {
 
   /** Whether a time to live that ends at `atMs` is over as soon as it is given. */
   isPast(atMs: number | bigint): boolean {
-    return atMs <= this.now && !this.keepsDue;
+    return atMs <= this.now && !this.isReplayed;
   }
 
   /** To be called for a key that the command has given a time to live, its own or another key's. */
   noteExpiry(db: Database, e: number): void {
     const { ownExpiries } = this.keyspace;
-    if (ownExpiries !== undefined && !this.keepsDue) ownExpiries.note(db, e);
+    if (ownExpiries !== undefined && !this.isReplayed) ownExpiries.note(db, e);
   }
 
   /** Whether the key's time has come. It goes then, or is only not to be seen. */
-  private isDue(db: Database, e: number): boolean {
-    if (db.expiry(e) >= this.now || this.keepsDue) return false;
+  private isExpired(db: Database, e: number): boolean {
+    if (db.expiry(e) >= this.now || this.isReplayed) return false;
     if (this.removesExpired) this.keyspace.expire(db, e);
     return true;
   }

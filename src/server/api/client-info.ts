@@ -8,7 +8,7 @@
  * Source: https://redis.io/docs/latest/commands/client-list/ and catClientInfoString in networking.c.
  */
 import { untilNul } from '../../text/c-string.js';
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
 
 /** The letters of the `flags` field, in the order in which they stand there. */
@@ -44,7 +44,7 @@ export interface RunningCommand {
  * @param nowMs by the monotonic clock
  * @param running for the client whose command is under way
  */
-export function clientInfo(client: Client, nowMs: number, running?: RunningCommand): string {
+export function clientInfo(client: ClientApi, nowMs: number, running?: RunningCommand): string {
   const fresh = client.freshOutputBytes;
   const { subscriptions: subscribed } = client;
   return (
@@ -82,7 +82,7 @@ export function clientCapabilities(flags: number): string {
 }
 
 /** What is waited for: bytes to read, room to write. */
-function eventsOf(client: Client): string {
+function eventsOf(client: ClientApi): string {
   const reads = client.isReading ? 'r' : '';
   return client.outputChunks > 0 ? `${reads}w` : reads;
 }

@@ -88,7 +88,7 @@ export interface AclUser {
   readonly skipsSanitizing: boolean;
 }
 
-export interface Client {
+export interface ClientApi {
   readonly id: number;
   /** `ip:port`, or `path:0` for a Unix socket. */
   readonly addr: string;
@@ -192,7 +192,7 @@ export interface BlockReason {
 }
 
 /** Whether the client relays writes that were accepted elsewhere: a master, the AOF, a slot migration's source. */
-export function isObeyed({ flags, gate }: Client): boolean {
+export function isObeyed({ flags, gate }: ClientApi): boolean {
   return (flags & ClientFlag.Master) !== 0 || (gate & ClientGate.SlotSource) !== 0;
 }
 
@@ -204,7 +204,7 @@ export interface ClientRegistry {
   readonly deadlineCount: number;
   /** How many were ended for lack of memory (`maxmemory-clients`). */
   readonly evictedCount: number;
-  byId(id: number): Client | undefined;
+  byId(id: number): ClientApi | undefined;
   /** All, oldest first. */
-  all(): Iterable<Client>;
+  all(): Iterable<ClientApi>;
 }

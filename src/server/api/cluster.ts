@@ -1,5 +1,5 @@
 /** The cluster that this server is a node of, as commands see it. Changes are named like the commands that ask. */
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 import type { SlotMovesApi, SlotRange } from './slot-moves.js';
 
 /** The bus has a port of its own, by default so much above that of clients. */
@@ -51,8 +51,8 @@ export interface ClusterSummary {
   readonly slotsAssigned: number;
   /** Of these: whose owner answers, may have failed, has failed. */
   readonly slotsOk: number;
-  readonly slotsMaybeFailed: number;
-  readonly slotsFailed: number;
+  readonly slotsPfail: number;
+  readonly slotsFail: number;
   readonly knownNodes: number;
   /** Masters that have slots. */
   readonly size: number;
@@ -75,11 +75,11 @@ export interface ClusterReports {
 
   summary(): ClusterSummary;
   /** A line for each node, as CLUSTER NODES has them. */
-  nodes(client: Client): string;
+  nodes(client: ClientApi): string;
   /** Such lines for the replicas of a master. */
-  replicas(id: string, client: Client): readonly string[];
-  slots(client: Client): readonly ServedRange[];
-  shards(client: Client): readonly Shard[];
+  replicas(id: string, client: ClientApi): readonly string[];
+  slots(client: ClientApi): readonly ServedRange[];
+  shards(client: ClientApi): readonly Shard[];
   links(): readonly LinkFacts[];
   countFailureReports(id: string): number;
   hasOwner(slot: number): boolean;

@@ -31,10 +31,10 @@ export interface Command {
   rejected: number;
   failed: number;
   /** Calls by latency; undefined until the first. */
-  latency: LatencyHistogram | undefined;
+  latency: LatencyHistogramApi | undefined;
 }
 
-export interface LatencyHistogram {
+export interface LatencyHistogramApi {
   readonly count: number;
   /** @param percentile 0 to 100 @returns microseconds */
   percentile(percentile: number): number;
@@ -68,7 +68,7 @@ export const CommandBit = {
 /** Of commands that may change data, or tell others of something: CLIENT PAUSE WRITE holds them. */
 export const MAY_CHANGE = CommandBit.Write | CommandBit.MayReplicate;
 
-export interface CommandTable {
+export interface CommandTableApi {
   /** Top-level commands in order of registration. */
   readonly all: readonly Command[];
   /** Those that they belong to. */

@@ -10,11 +10,11 @@ export interface LoadingApi {
    */
   reloadRdb(replaces: boolean, mayWait: boolean): boolean | Promise<boolean>;
   /** Has all that is due to the append-only log in its file, before it is loaded anew. */
-  flushLog(): void;
+  flushAof(): void;
   /**
    * Loads the append-only log.
    * @param mayWait as above
    * @returns whether it was all right, which an empty one is; a promise if that takes its time
    */
-  reloadLog(mayWait: boolean): boolean | Promise<boolean>;
+  reloadAof(mayWait: boolean): boolean | Promise<boolean>;
 }

@@ -1,6 +1,6 @@
 /** How data leaves the server and comes back: what commands may ask of src/persistence. */
 import type { Database } from '../../keyspace/database.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import type { Clock } from './clock.js';
 
 /** What becomes of a DUMP payload. */
@@ -16,7 +16,7 @@ export interface PayloadReading {
   /** @param payload the same bytes each time @returns whether all is read */
   readSome(payload: Uint8Array): boolean;
   /** Right after that: as `deserialize`. */
-  finish(db: Database, value: LooseValue): PayloadOutcome;
+  finish(db: Database, value: DetachedValue): PayloadOutcome;
 }
 
 /** What becomes of BGSAVE. */
@@ -31,9 +31,6 @@ export type BackgroundSave =
   | 'failed';
 
 export interface PersistenceApi {
-  /** Whether checksums of payloads and files are taken as they come (for tests that damage them). */
-  skipsChecksums: boolean;
-
   /** When keys were last saved to disk, or the server started; Unix ms. */
   readonly lastSaveMs: number;
 
@@ -52,6 +49,11 @@ export interface PersistenceApi {
 
   /** All keys were removed: the file follows, if there are save points. */
   flushed(): void;
+}
+
+export interface DumpPayloadsApi {
+  /** Whether checksums of payloads and files are taken as they come (for tests that damage them). */
+  skipsChecksums: boolean;
 
   /** An entry's value as DUMP gives it. */
   serialize(db: Database, e: number): Buffer;
@@ -66,7 +68,7 @@ export interface PersistenceApi {
     payload: Uint8Array,
     off: number,
     len: number,
-    value: LooseValue,
+    value: DetachedValue,
     isTrusted: boolean,
   ): PayloadOutcome;
 

@@ -7,28 +7,28 @@
  * Source: https://redis.io/docs/latest/develop/interact/pubsub/
  */
 import type { Args } from '../../resp/args.js';
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 import type { Named } from './subscriptions.js';
 
 /** The three things that a client can listen to. */
 export type TopicKind = 'channel' | 'pattern' | 'shard';
 
 /** A channel, pattern or shard channel that somebody listens to. */
-export interface Topic extends Named {
+export interface TopicApi extends Named {
   readonly kind: TopicKind;
   /** In the order in which they came. */
-  readonly subscribers: ReadonlySet<Client>;
+  readonly subscribers: ReadonlySet<ClientApi>;
 }
 
 export interface PubsubApi {
   /** Has the client listen to this too. @returns how many of this sort it listens to now */
-  subscribe(client: Client, kind: TopicKind, name: Buffer): number;
+  subscribe(client: ClientApi, kind: TopicKind, name: Buffer): number;
   /** Has the client listen to this no more, if it did. @returns as `subscribe` */
-  unsubscribe(client: Client, kind: TopicKind, name: Buffer): number;
+  unsubscribe(client: ClientApi, kind: TopicKind, name: Buffer): number;
   /** How many the client listens to: shard channels, or channels and patterns together. */
-  countOf(client: Client, kind: TopicKind): number;
+  countOf(client: ClientApi, kind: TopicKind): number;
   /** Ends all that the client listens to, without a word to it. */
-  forget(client: Client): void;
+  forget(client: ClientApi): void;
   /**
    * Sends a message to all who listen.
    * @param channel number of the argument that names it @param message number of that which is sent
@@ -37,7 +37,7 @@ export interface PubsubApi {
   publish(args: Args, channel: number, message: number): number;
   publishShard(args: Args, channel: number, message: number): number;
   /** Sends the client bytes that are no reply: behind the reply to the command that is running. */
-  tell(client: Client, message: Buffer): void;
+  tell(client: ClientApi, message: Buffer): void;
   /** What anybody listens to, by name (latin1). */
-  topics(kind: TopicKind): ReadonlyMap<string, Topic>;
+  topics(kind: TopicKind): ReadonlyMap<string, TopicApi>;
 }

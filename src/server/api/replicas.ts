@@ -1,6 +1,6 @@
 /** The servers that follow this one, as commands see them. */
 import { ReplyError } from '../../resp/reply-error.js';
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 
 /** Who is still to be sent replies can't become a replica: they would be taken for a part of the stream. */
 export const PENDING_OUTPUT = new ReplyError('ERR SYNC and PSYNC are invalid with pending output');
@@ -47,15 +47,15 @@ export interface ReplicasApi {
   /** In the order in which they came. */
   facts(): readonly ReplicaFacts[];
   /** What the client has said of itself, for REPLCONF to change. */
-  optionsOf(client: Client): ReplicaOptions;
+  optionsOf(client: ClientApi): ReplicaOptions;
   /** Makes the client a replica that begins with all data. @throws ReplyError if that can't be */
-  sync(client: Client): void;
+  sync(client: ClientApi): void;
   /**
    * Makes the client a replica that has the history `id` up to and without the byte `offset`: it gets
    * the rest if that is there, else all data.
    * @throws ReplyError if that can't be
    */
-  resync(client: Client, id: string, offset: number): void;
+  resync(client: ClientApi, id: string, offset: number): void;
   /** A replica says up to where it has the stream, and has it on disk. Others' words count nothing. */
-  acknowledge(client: Client, offset: number, syncedOffset: number | undefined): void;
+  acknowledge(client: ClientApi, offset: number, syncedOffset: number | undefined): void;
 }

@@ -9,10 +9,10 @@ import type { AclApi } from './acl.js';
 import type { AppendOnlyApi } from './append-only.js';
 import type { BackupApi } from './backup.js';
 import type { BlockingApi } from './blocking.js';
-import type { Client, ClientRegistry } from './client.js';
+import type { ClientApi, ClientRegistry } from './client.js';
 import type { Clock } from './clock.js';
 import type { ClusterApi } from './cluster.js';
-import type { CommandTable } from './command-table.js';
+import type { CommandTableApi } from './command-table.js';
 import type { Config } from './config.js';
 import type { HotKeysApi } from './hot-keys.js';
 import type { LatencyApi } from './latency.js';
@@ -22,7 +22,7 @@ import type { LongReadsApi } from './long-reads.js';
 import type { MigrationApi } from './migration.js';
 import type { MonitorsApi } from './monitors.js';
 import type { PausesApi } from './pauses.js';
-import type { PersistenceApi } from './persistence.js';
+import type { DumpPayloadsApi, PersistenceApi } from './persistence.js';
 import type { PropagationApi } from './propagation.js';
 import type { PubsubApi } from './pubsub.js';
 import type { ReplicationApi } from './replication.js';
@@ -40,7 +40,7 @@ export interface ServerApi {
   readonly keyspace: Keyspace;
   readonly config: Config;
   readonly clients: ClientRegistry;
-  readonly commands: CommandTable;
+  readonly commands: CommandTableApi;
   readonly clock: Clock;
   readonly log: Log;
   readonly stats: ServerStats;
@@ -64,6 +64,7 @@ export interface ServerApi {
   readonly pubsub: PubsubApi;
   readonly migration: MigrationApi;
   readonly persistence: PersistenceApi;
+  readonly payloads: DumpPayloadsApi;
   readonly loading: LoadingApi;
   readonly propagation: PropagationApi;
   readonly replication: ReplicationApi;
@@ -102,9 +103,9 @@ export interface Lifecycle {
    * Ends the server as SHUTDOWN does: the process (or library instance) ends, and no reply is sent. If
    * it can't end, the client is answered with an error, later.
    */
-  shutdown(options: ShutdownOptions, client: Client): void;
+  shutdown(options: ShutdownOptions, client: ClientApi): void;
   /** Gives a shutdown up that was asked for and has not begun. The client is answered, a little later. */
-  abortShutdown(client: Client): void;
+  abortShutdown(client: ClientApi): void;
 }
 
 /** What made a process crash. */
@@ -154,7 +155,7 @@ export interface MemoryReport {
   readonly residentBytes: number;
   readonly clientBytes: number;
   /** Bytes that wait to be written to the append-only file. */
-  readonly logBytes: number;
+  readonly aofBufferBytes: number;
   /** Of the replication stream: up to `repl-backlog-size`, and what slow replicas need beyond that. */
   readonly backlogBytes: number;
   readonly replicaBytes: number;

@@ -1,5 +1,5 @@
 /** Whole slots that move from one node of a cluster to another, atomically, as commands see it. */
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 
 /** Slots that follow each other, both ends included. */
 export interface SlotRange {
@@ -61,10 +61,10 @@ export interface SlotMovesApi {
   requireNone(): void;
 
   /** The client is a node that is about to send slots. @returns how many replicas follow this node */
-  beginImport(client: Client, name: string, sourceId: string, ranges: string): number;
+  beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): number;
   /** All has come. The slots may be taken within so long. */
-  prepareImport(client: Client, withinMs: number): void;
-  finishImport(client: Client, sourceEpoch: number): void;
+  prepareImport(client: ClientApi, withinMs: number): void;
+  finishImport(client: ClientApi, sourceEpoch: number): void;
   /** The master's stream has brought a message. @returns whether it was about slots, and is for no client */
   hearMaster(channel: string, message: string): boolean;
 }

@@ -1,5 +1,5 @@
 /** Whose the slots of a cluster are: what has to be known to run a command or to send its client elsewhere. */
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 
 /** Who may use a slot's keys here without a further question. */
 export const Served = { Nobody: 0, All: 1, Readers: 2 } as const;
@@ -27,9 +27,9 @@ export interface SlotRoutes {
   /** Whether any slot is held. */
   readonly isHolding: boolean;
   /** `host:port` of the slot's owner, for a redirection; undefined: another node has taken its address. */
-  ownerAddress(slot: number, client: Client): string | undefined;
+  ownerAddress(slot: number, client: ClientApi): string | undefined;
   /** `host:port` of the node that the slot is on its way to. */
-  targetAddress(slot: number, client: Client): string;
+  targetAddress(slot: number, client: ClientApi): string;
 }
 
 /** Whether the slot is this node's, or its master's. */

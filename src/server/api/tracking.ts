@@ -3,7 +3,7 @@
  *
  * Source: https://redis.io/docs/latest/develop/reference/client-side-caching/
  */
-import type { Client } from './client.js';
+import type { ClientApi } from './client.js';
 
 /** What CLIENT TRACKING ON is given. */
 export interface TrackingOptions {
@@ -23,13 +23,13 @@ export interface TrackingOptions {
 
 export interface TrackingApi {
   /** @throws ReplyError when the options do not fit each other, or what the client has set before */
-  enable(client: Client, options: TrackingOptions): void;
+  enable(client: ClientApi, options: TrackingOptions): void;
   /** Off, if it was on. */
-  disable(client: Client): void;
+  disable(client: ClientApi): void;
   /** Whether messages can be sent to a client of this number. */
   canRedirect(id: number): boolean;
   /** CLIENT CACHING: the next command's keys are the exception. The client must be tracking. */
-  chooseNext(client: Client): void;
+  chooseNext(client: ClientApi): void;
 }
 
 /** What INFO tells. */

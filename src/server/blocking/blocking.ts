@@ -25,10 +25,10 @@ import { KindSet } from '../../keyspace/kinds.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { BlockingApi, KeyWait, WaitingCall } from '../api/blocking.js';
-import { type BlockReason, type Client, ClientFlag } from '../api/client.js';
+import { type BlockReason, type ClientApi, ClientFlag } from '../api/client.js';
 import type { TimerHandle } from '../api/clock.js';
 import type { CommandGroup } from '../api/declaration.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { Turn } from '../clients/turn.js';
 import type { ServerClock } from '../clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
@@ -49,7 +49,7 @@ export interface BlockingParts {
   readonly stats: Stats;
   readonly turn: Turn;
   /** Something went wrong with this client alone. */
-  failed(client: ClientImpl, error: unknown): void;
+  failed(client: Client, error: unknown): void;
 }
 
 /** What a command of a group waits for: a key of another type doesn't wake it. */
@@ -80,7 +80,7 @@ class KeyWaiting implements BlockReason, ResumedCommand, Waiting {
 
   constructor(
     private readonly blocking: Blocking,
-    readonly client: ClientImpl,
+    readonly client: Client,
     readonly command: RegisteredCommand,
     readonly request: Args,
     private readonly wait: KeyWait,
@@ -154,7 +154,7 @@ export class Blocking implements BlockingApi {
 
   block(call: WaitingCall, wait: KeyWait): void {
     const { running } = this;
-    const client = call.client as ClientImpl;
+    const client = call.client as Client;
     const command = call.command as RegisteredCommand;
     command.calls--; // once it is answered, it counts
     if (running !== undefined) {
@@ -207,7 +207,7 @@ export class Blocking implements BlockingApi {
 
   /** Of these clients, those that wait for keys get an error instead, if there is one for them. */
   refuse(
-    clients: Iterable<Client>,
+    clients: Iterable<ClientApi>,
     errorFor: (waiting: ResumedCommand) => string | undefined,
   ): void {
     if (this.waitingClients === 0) return;

@@ -6,7 +6,7 @@ import type { BlockReason } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { LongReadsApi } from '../api/long-reads.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
 
@@ -29,7 +29,7 @@ export interface LongReadsParts {
 
 class LongRead implements BlockReason, ResumedCommand {
   readonly kind = 'async';
-  readonly client: ClientImpl;
+  readonly client: Client;
   readonly command: RegisteredCommand;
   readonly request: Args;
   usec = 0;
@@ -38,7 +38,7 @@ class LongRead implements BlockReason, ResumedCommand {
     call: Call,
     readonly work: Work,
   ) {
-    this.client = call.client as ClientImpl;
+    this.client = call.client as Client;
     this.command = call.command as RegisteredCommand;
     this.request = call.args.copy();
   }
@@ -80,14 +80,14 @@ export class LongReads implements LongReadsApi {
   private schedule(): void {
     if (this.isScheduled || this.waiting.size === 0) return;
     this.isScheduled = true;
-    this.parts.clock.defer(() => this.goOn());
+    this.parts.clock.defer(() => this.resume());
   }
 
-  private goOn(): void {
+  private resume(): void {
     const { clock, mustWait } = this.parts;
     const read: LongRead = this.waiting.values().next().value!;
     if (!read.client.closed && mustWait()) {
-      clock.setTimer(() => this.goOn(), POLL_MS);
+      clock.setTimer(() => this.resume(), POLL_MS);
       return;
     }
     this.isScheduled = false;

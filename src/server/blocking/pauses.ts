@@ -20,7 +20,7 @@
  * Source of the behaviour: https://redis.io/docs/latest/commands/client-pause/
  */
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import type { BlockReason, Client } from '../api/client.js';
+import type { BlockReason, ClientApi } from '../api/client.js';
 import type { Clock, TimerHandle } from '../api/clock.js';
 import { MAY_CHANGE } from '../api/command-table.js';
 import type { Pause, PausePurpose, PausesApi } from '../api/pauses.js';
@@ -49,7 +49,7 @@ class PausedClient implements BlockReason {
   readonly kind = 'pause';
 
   constructor(
-    readonly client: Client,
+    readonly client: ClientApi,
     private readonly pauses: Pauses,
   ) {}
 
@@ -134,7 +134,7 @@ export class Pauses implements PausesApi, PauseGate, ServerPart {
   }
 
   /** A command of this client has to wait; it comes again when a pause has ended. */
-  hold(client: Client): void {
+  hold(client: ClientApi): void {
     const paused = new PausedClient(client, this);
     this.paused.add(paused);
     client.block(paused);

@@ -20,7 +20,7 @@
 import { ClientFlag } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
 import type { Log } from '../api/log.js';
-import type { ClientImpl } from './client.js';
+import type { Client } from './client.js';
 
 /** A smaller limit would leave no room to speak to the server at all, in bytes. */
 const LIMIT_MIN_BYTES = 128 * 1024;
@@ -34,7 +34,7 @@ export interface ClientEvictionParts {
   readonly log: Log;
   /** Milliseconds of the monotonic clock. */
   now(): number;
-  all(): Iterable<ClientImpl>;
+  all(): Iterable<Client>;
 }
 
 /** What is known of a counted client. */
@@ -60,10 +60,10 @@ export class ClientEviction {
   private limitBytes = 0;
   /** Of all counted clients. */
   private totalBytes = 0;
-  private readonly counts = new Map<ClientImpl, Count>();
-  private readonly buckets = Array.from({ length: BUCKETS }, () => new Set<ClientImpl>());
+  private readonly counts = new Map<Client, Count>();
+  private readonly buckets = Array.from({ length: BUCKETS }, () => new Set<Client>());
   /** Clients that are to be counted anew. */
-  private readonly touched = new Set<ClientImpl>();
+  private readonly touched = new Set<Client>();
 
   constructor(private readonly parts: ClientEvictionParts) {}
 
@@ -86,19 +86,19 @@ export class ClientEviction {
   }
 
   /** The client may take more or less memory than before. */
-  touch(client: ClientImpl): void {
+  touch(client: Client): void {
     if (this.isOn) this.touched.add(client);
   }
 
   /** Counts those that were touched, and ends the biggest clients until the limit is kept. */
-  settle(): void {
+  evictClients(): void {
     if (this.touched.size === 0) return;
     for (const client of this.touched) this.count(client);
     this.touched.clear();
     if (this.totalBytes >= this.limitBytes) this.evict();
   }
 
-  forget(client: ClientImpl): void {
+  forget(client: Client): void {
     this.touched.delete(client);
     const count = this.counts.get(client);
     if (count === undefined) return;
@@ -107,7 +107,7 @@ export class ClientEviction {
     this.counts.delete(client);
   }
 
-  private count(client: ClientImpl): void {
+  private count(client: Client): void {
     if (client.closed) return;
     if ((client.flags & NOT_COUNTED) !== 0 && (client.flags & ClientFlag.Monitor) === 0) {
       this.forget(client);
@@ -124,7 +124,7 @@ export class ClientEviction {
     this.moveTo(client, count, (client.flags & ClientFlag.NoEvict) !== 0 ? -1 : bucketOf(bytes));
   }
 
-  private moveTo(client: ClientImpl, count: Count, bucket: number): void {
+  private moveTo(client: Client, count: Count, bucket: number): void {
     if (count.bucket === bucket) return;
     this.buckets[count.bucket]?.delete(client);
     this.buckets[bucket]?.add(client);

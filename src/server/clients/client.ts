@@ -18,7 +18,7 @@ import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { RequestProgress } from '../../resp/request-reader.js';
 import type { User } from '../acl/user.js';
-import type { BlockReason, Client } from '../api/client.js';
+import type { BlockReason, ClientApi } from '../api/client.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import type { Fieldsets } from '../api/fieldsets.js';
 import { Deadline } from './deadlines.js';
@@ -36,31 +36,31 @@ import { type Unfinished, unfinishedRequest } from './unfinished-request.js';
 /** What a client needs of its server. */
 export interface ClientHost {
   /** Replies are due: flush at the end of the turn. */
-  flushLater(client: ClientImpl): void;
+  flushLater(client: Client): void;
   /** Messages are due: flush at the end of the turn, after all replies. */
-  flushMessagesLater(client: ClientImpl): void;
+  flushMessagesLater(client: Client): void;
   /** Has the client's waiting requests run again. */
-  resume(client: ClientImpl): void;
+  resume(client: Client): void;
   /** … in a later turn, when others have had theirs. */
-  resumeLater(client: ClientImpl): void;
+  resumeLater(client: Client): void;
   /** Writes a reply outside of a command. @returns whether it is an error */
-  reply(client: ClientImpl, write: (reply: ReplyWriter) => void): boolean;
+  reply(client: Client, write: (reply: ReplyWriter) => void): boolean;
   /** The connection has been ended at once. */
-  gone(client: ClientImpl): void;
+  gone(client: Client): void;
   addDeadline(deadline: Deadline): void;
   removeDeadline(deadline: Deadline): void;
-  blockedChanged(client: ClientImpl, by: BlockReason | undefined): void;
+  blockedChanged(client: Client, by: BlockReason | undefined): void;
   /** A request that has not come whole takes a buffer of so many bytes. */
   inputGrew(bytes: number): void;
   /** More waits for the client than goes without saying: is it too much? */
-  outputGrew(client: ClientImpl): void;
+  outputGrew(client: Client): void;
   /** The connection has accepted bytes that waited for it. */
-  outputTaken(client: ClientImpl): void;
+  outputTaken(client: Client): void;
   /** Less may wait for the client than before. */
-  outputShrank(client: ClientImpl): void;
+  outputShrank(client: Client): void;
   /** Memory that is kept for the client elsewhere (keys it watches, …), in bytes. */
-  stateBytes(client: ClientImpl): number;
-  watchedKeys(client: ClientImpl): number;
+  stateBytes(client: Client): number;
+  watchedKeys(client: Client): number;
 }
 
 /** Runs what a client sends: the executor, or for a server that this one follows what applies its stream. */
@@ -69,11 +69,11 @@ export interface RequestRunner {
    * Runs the whole requests in `buf[at..end)`, and says in the client what the next one needs.
    * @returns the offset behind the last one that was run
    */
-  run(client: ClientImpl, buf: Buffer, at: number, end: number): number;
+  run(client: Client, buf: Buffer, at: number, end: number): number;
   /** So many bytes have come: it counts them itself. */
   onRead?(bytes: number): void;
   /** The client is gone. */
-  onGone?(client: ClientImpl): void;
+  onGone?(client: Client): void;
 }
 
 /** What is due to a client at the turn's end, and in which of the turn's lists it is therefore. */
@@ -107,12 +107,12 @@ export interface ClientOptions {
   peer: Peer;
   createdMs: number;
   db: Database;
-  budget: OutputBudget<ClientImpl>;
+  budget: OutputBudget<Client>;
   user: User;
   runner: RequestRunner;
 }
 
-export class ClientImpl implements Client {
+export class Client implements ClientApi {
   readonly id: number;
   readonly addr: string;
   readonly laddr: string;
@@ -139,10 +139,10 @@ export class ClientImpl implements Client {
   totalBytesOut = DOUBLE_FIELD;
   totalRequests = DOUBLE_FIELD;
   blockedBy: BlockReason | undefined = undefined;
-  prepared: Client['prepared'] = undefined;
+  prepared: ClientApi['prepared'] = undefined;
   subscriptions: ClientSubscriptions | undefined = undefined;
   /** Set by CLIENT TRACKING. */
-  tracking: TrackedClient<ClientImpl> | undefined = undefined;
+  tracking: TrackedClient<Client> | undefined = undefined;
   /** Set between MULTI and EXEC. */
   transaction: Transaction | undefined = undefined;
   /** Whether the connection is gone. */
@@ -157,7 +157,7 @@ export class ClientImpl implements Client {
   /** No use parsing before so many bytes are there. */
   inNeeded = 0;
   /** Bytes that the unfinished request will take at least; 0: unknown. */
-  inRoom = 0;
+  inNeededBytes = 0;
   readonly progress = new RequestProgress();
   /** Bytes of the read that is being worked off. */
   reading = 0;
@@ -265,7 +265,8 @@ export class ClientImpl implements Client {
   keepInput(buf: Buffer, start: number, end: number): void {
     const length = end - start;
     const total = this.inEnd - this.inStart + length;
-    if (this.inStart + Math.max(total, this.inRoom) > this.inBuf.length) this.makeInputRoom(total);
+    if (this.inStart + Math.max(total, this.inNeededBytes) > this.inBuf.length)
+      this.makeInputRoom(total);
     this.inBuf.set(buf.subarray(start, end), this.inEnd);
     this.inEnd += length;
     if (total > this.inPeak) this.inPeak = total;
@@ -277,14 +278,14 @@ export class ClientImpl implements Client {
    * the buffer only if that frees half as many.
    */
   private makeInputRoom(total: number): void {
-    const { inBuf, inEnd, inRoom, inStart } = this;
+    const { inBuf, inEnd, inNeededBytes, inStart } = this;
     const have = inEnd - inStart;
     const isWorthMoving = have <= INPUT_SLACK || 2 * inStart >= have;
-    if (isWorthMoving && Math.max(total, inRoom) <= inBuf.length) {
+    if (isWorthMoving && Math.max(total, inNeededBytes) <= inBuf.length) {
       inBuf.copyWithin(0, inStart, inEnd);
     } else {
-      const announced = inRoom + (inRoom > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
-      const wanted = inRoom > total ? announced : Math.ceil(total * 1.5);
+      const announced = inNeededBytes + (inNeededBytes > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
+      const wanted = inNeededBytes > total ? announced : Math.ceil(total * 1.5);
       const size = Math.max(wanted, 2 * have);
       // Cut to size: clients that send the same are charged the same.
       this.inBuf = SPARE_INPUT.take(size)?.subarray(0, size) ?? Buffer.allocUnsafeSlow(size);
@@ -320,13 +321,13 @@ export class ClientImpl implements Client {
     const size = this.inBuf.length;
     const isIdle = nowMs - this.lastInteractionMs > INPUT_IDLE_MS;
     if (isIdle) this.hasRead = false;
-    const needed = Math.max(used, this.inPeak, this.inRoom);
+    const needed = Math.max(used, this.inPeak, this.inNeededBytes);
     if (size - used > INPUT_WASTE_MIN) {
       // A long request that has stalled keeps its buffer: each pause would cost two copies of it.
       if (isIdle && used <= INPUT_KEEP_MAX) this.resizeInput(used);
       else if (size > INPUT_RESIZE_FROM && size / 2 > needed) this.resizeInput(needed);
     }
-    this.inPeak = Math.max(used, this.inRoom);
+    this.inPeak = Math.max(used, this.inNeededBytes);
   }
 
   private resizeInput(size: number): void {

@@ -6,14 +6,14 @@ import { Duplex } from 'node:stream';
 import type { Database } from '../../keyspace/database.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Acl } from '../acl/acl.js';
-import type { BlockReason, Client, ClientRegistry } from '../api/client.js';
+import type { BlockReason, ClientApi, ClientRegistry } from '../api/client.js';
 import { ClientFlag, isObeyed } from '../api/client.js';
 import type { Log } from '../api/log.js';
 import type { ServerClock } from '../clock.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
 import type { Stats } from '../stats.js';
-import { type ClientHost, ClientImpl, HELD, type RequestRunner } from './client.js';
+import { Client, type ClientHost, HELD, type RequestRunner } from './client.js';
 import { ClientEviction, clientMemoryLimit } from './client-eviction.js';
 import { type Deadline, Deadlines } from './deadlines.js';
 import { GATHERED_READ_MAX, GatheredReads, type GatheredReadsHost } from './gathered-reads.js';
@@ -28,18 +28,18 @@ import type { Turn } from './turn.js';
 
 export interface ClientsParts {
   readonly acl: Acl;
-  readonly budget: OutputBudget<ClientImpl>;
+  readonly budget: OutputBudget<Client>;
   readonly clock: ServerClock;
   /** Runs what clients send. */
   readonly executor: RequestRunner & { lookAhead(db: Database, buf: Buffer, end: number): void };
   /** For replies outside of a client's own requests. */
   readonly outOfBandReply: ReplyWriter;
-  readonly slices: TimeSlices<ClientImpl>;
+  readonly slices: TimeSlices<Client>;
   readonly turn: Turn;
   readonly stats: Stats;
   readonly log: Log;
   /** A client's connection has ended: what is kept for it elsewhere is to be forgotten. */
-  onGone(client: ClientImpl): void;
+  onGone(client: Client): void;
   firstDatabase(): Database;
   /** The error for a connection that may not stay; undefined: it may. */
   refusal(peer: Peer, descriptor: number): Buffer | undefined;
@@ -54,8 +54,8 @@ export interface ClientsParts {
   /** A client's buffer for a request that has not come whole has so many bytes now. */
   onInputGrew(bytes: number): void;
   /** Memory that others keep for a client, in bytes. */
-  stateBytes(client: ClientImpl): number;
-  watchedKeys(client: ClientImpl): number;
+  stateBytes(client: Client): number;
+  watchedKeys(client: Client): number;
 }
 
 const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
@@ -71,20 +71,20 @@ const SMALL_READ = 1024;
 /** The cron looks after so many clients at least. */
 const TEND_MIN = 5;
 
-export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<ClientImpl> {
+export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Client> {
   /** Clients that wait, for whatever reason. */
   blockedCount = 0;
-  private readonly clients = new Map<number, ClientImpl>();
+  private readonly clients = new Map<number, Client>();
   private nextId = 1;
   /** Where the cron goes on looking after clients. */
-  private tending: Iterator<ClientImpl> = this.clients.values();
+  private cronCursor: Iterator<Client> = this.clients.values();
   /** Clients whose waiting requests run at the end of the turn. */
-  private ready: ClientImpl[] = [];
+  private ready: Client[] = [];
   /** Whether memory is counted, or small reads are left of when it was. */
   private isCounting = false;
   /** Small reads of this turn that are taken at its end. */
-  private smallReads = new Map<ClientImpl, Buffer>();
-  private readonly gathered = new GatheredReads<ClientImpl>(this);
+  private smallReads = new Map<Client, Buffer>();
+  private readonly gathered = new GatheredReads<Client>(this);
   private readonly deadlines: Deadlines;
   readonly eviction: ClientEviction;
   readonly output: OutputControl;
@@ -123,11 +123,11 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return this.eviction.evicted;
   }
 
-  byId(id: number): ClientImpl | undefined {
+  byId(id: number): Client | undefined {
     return this.clients.get(id);
   }
 
-  all(): IterableIterator<ClientImpl> {
+  all(): IterableIterator<Client> {
     return this.clients.values();
   }
 
@@ -139,7 +139,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Welcomes a connection, or turns it away. @returns undefined: it may not stay */
-  add(transport: Transport, peer: Peer): ClientImpl | undefined {
+  add(transport: Transport, peer: Peer): Client | undefined {
     const { clock, executor, stats, log } = this.parts;
     const refusal = this.parts.refusal(peer, transport.descriptor);
     if (refusal !== undefined) {
@@ -149,7 +149,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       return undefined;
     }
     stats.connectionsReceived++;
-    const client = new ClientImpl(transport, this, {
+    const client = new Client(transport, this, {
       peer,
       id: this.nextId++,
       createdMs: clock.monotonicNow(),
@@ -168,8 +168,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
    * Takes the connection to the server that this one follows: it is a client like others, whose
    * requests are obeyed.
    */
-  addMaster(transport: Transport, peer: Peer, runner: RequestRunner): ClientImpl {
-    const client = new ClientImpl(transport, this, {
+  addMaster(transport: Transport, peer: Peer, runner: RequestRunner): Client {
+    const client = new Client(transport, this, {
       peer,
       id: this.nextId++,
       createdMs: this.parts.clock.monotonicNow(),
@@ -184,12 +184,12 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Takes what a master has sent. It is heard of with every byte, also while its commands wait. */
-  receiveFromMaster(client: ClientImpl, buf: Buffer, length: number): void {
+  receiveFromMaster(client: Client, buf: Buffer, length: number): void {
     client.lastInteractionMs = this.parts.clock.monotonicNow();
     this.received(client, buf, length);
   }
 
-  private welcome(client: ClientImpl, onData: TransportEvents['onData']): void {
+  private welcome(client: Client, onData: TransportEvents['onData']): void {
     this.clients.set(client.id, client);
     client.transport.listen({
       onData,
@@ -203,10 +203,10 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** A client without a connection, which runs commands for the server itself. */
-  makeInternal(): ClientImpl {
+  makeInternal(): Client {
     const { clock, executor, firstDatabase } = this.parts;
     const nowhere = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-    return new ClientImpl(StreamTransport.over(nowhere), this, {
+    return new Client(StreamTransport.over(nowhere), this, {
       peer: NOBODY,
       id: 0,
       createdMs: clock.monotonicNow(),
@@ -235,7 +235,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   /** @param config says when clients are idle, and how often the cron runs */
   schedule(cron: Cron, { values }: Config): void {
     cron.every(1000, () => this.closeIdle(values.timeout));
-    cron.every(0, () => this.tend(values.hz));
+    cron.every(0, () => this.cron(values.hz));
     cron.every(0, () => this.output.checkAll());
   }
 
@@ -257,14 +257,14 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Looks after some clients' buffers: after all of them about once a second. */
-  tend(runsPerSecond: number): void {
+  cron(runsPerSecond: number): void {
     const { clock } = this.parts;
     const now = clock.monotonicNow();
     const share = Math.max(TEND_MIN, Math.ceil(this.clients.size / runsPerSecond));
     for (let i = 0; i < share; i++) {
-      const { value: client } = this.tending.next();
+      const { value: client } = this.cronCursor.next();
       if (client === undefined) {
-        this.tending = this.clients.values();
+        this.cronCursor = this.clients.values();
         return;
       }
       client.trimInput(now);
@@ -276,16 +276,16 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   // ---- ClientHost
 
-  flushLater(client: ClientImpl): void {
+  flushLater(client: Client): void {
     this.parts.turn.add(client);
   }
 
-  flushMessagesLater(client: ClientImpl): void {
+  flushMessagesLater(client: Client): void {
     this.parts.turn.addListener(client);
   }
 
   /** Not at once: another client's command may be what has ended this one's waiting. */
-  resume(client: ClientImpl): void {
+  resume(client: Client): void {
     if (client.inputBytes === 0 && !client.hasEnded) {
       this.output.followInput(client);
       return;
@@ -294,12 +294,12 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.parts.turn.schedule();
   }
 
-  resumeLater(client: ClientImpl): void {
+  resumeLater(client: Client): void {
     this.parts.slices.add(client);
   }
 
   /** Runs requests of a client that has let others go first. */
-  runSlice(client: ClientImpl): void {
+  runSlice(client: Client): void {
     client.flags &= ~ClientFlag.SliceOver;
     this.runOn(client);
   }
@@ -314,7 +314,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Runs requests that have waited, unless the client still has to wait, or again. */
-  private runOn(client: ClientImpl): void {
+  private runOn(client: Client): void {
     if (client.closed) return;
     try {
       if (client.blockedBy === undefined && (client.flags & NOT_RUN) === 0) {
@@ -328,7 +328,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Through a writer of its own: another client's command may be under way. */
-  reply(client: ClientImpl, write: (reply: ReplyWriter) => void): boolean {
+  reply(client: Client, write: (reply: ReplyWriter) => void): boolean {
     const { outOfBandReply } = this.parts;
     const { errors } = outOfBandReply;
     outOfBandReply.open(client.resp === 3);
@@ -347,7 +347,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.deadlines.remove(deadline);
   }
 
-  blockedChanged(client: ClientImpl, before: BlockReason | undefined): void {
+  blockedChanged(client: Client, before: BlockReason | undefined): void {
     const kind = (before ?? client.blockedBy)?.kind;
     const step = before === undefined ? 1 : -1;
     if (kind === 'script') return; // it runs, to everyone else
@@ -359,7 +359,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   // ---- input
 
   /** The first read of a turn is run at once: it may well be the only one. */
-  private receiveOrGather(client: ClientImpl, buf: Buffer, length: number): void {
+  private receiveOrGather(client: Client, buf: Buffer, length: number): void {
     const { turn } = this.parts;
     turn.reads++;
     if (length <= GATHERED_READ_MAX && turn.isScheduled && !this.isCounting) {
@@ -372,11 +372,11 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     if (isAlone) turn.endReads();
   }
 
-  lookAhead(first: ClientImpl, buf: Buffer, end: number): void {
+  lookAhead(first: Client, buf: Buffer, end: number): void {
     this.parts.executor.lookAhead(first.db, buf, end);
   }
 
-  takeGathered(client: ClientImpl, buf: Buffer, start: number, end: number): void {
+  takeGathered(client: Client, buf: Buffer, start: number, end: number): void {
     if (client.closed) return;
     try {
       this.take(client, buf, start, end);
@@ -385,7 +385,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     }
   }
 
-  private received(client: ClientImpl, buf: Buffer, length: number): void {
+  private received(client: Client, buf: Buffer, length: number): void {
     this.gathered.run();
     if (client.closed) return;
     try {
@@ -398,7 +398,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Another read follows at once, unless others go first. A master is not held up: it would run ahead. */
-  private takeFull(client: ClientImpl, buf: Buffer, length: number): void {
+  private takeFull(client: Client, buf: Buffer, length: number): void {
     const { clock, slices } = this.parts;
     const begin = clock.micros();
     this.take(client, buf, 0, length);
@@ -407,7 +407,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Whatever goes wrong with one client's bytes is the end of that client, not of the server. */
-  failed(client: ClientImpl, error: unknown): void {
+  failed(client: Client, error: unknown): void {
     const what = error instanceof Error ? (error.stack ?? error.message) : String(error);
     this.parts.log.warning(`Internal error with client ${client.addr}, closing it: ${what}`);
     client.close(false);
@@ -417,7 +417,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
    * While `maxmemory-clients` is set. In one turn the kernel may report a small request before the
    * big one of another client that was sent earlier: it waits until that one is counted.
    */
-  private receiveCounted(client: ClientImpl, buf: Buffer, length: number): void {
+  private receiveCounted(client: Client, buf: Buffer, length: number): void {
     this.takeSmallRead(client);
     if (length > SMALL_READ) {
       this.takeCounted(client, buf, length);
@@ -438,7 +438,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.isCounting = this.eviction.isOn;
   }
 
-  private takeSmallRead(client: ClientImpl): void {
+  private takeSmallRead(client: Client): void {
     const bytes = this.smallReads.get(client);
     if (bytes === undefined) return;
     this.smallReads.delete(client);
@@ -446,14 +446,14 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** What was done before must leave room for this client. */
-  private takeCounted(client: ClientImpl, buf: Buffer, length: number): void {
-    this.eviction.settle();
+  private takeCounted(client: Client, buf: Buffer, length: number): void {
+    this.eviction.evictClients();
     if (client.closed) return;
     this.take(client, buf, 0, length);
     this.touch(client);
   }
 
-  private take(client: ClientImpl, buf: Buffer, start: number, end: number): void {
+  private take(client: Client, buf: Buffer, start: number, end: number): void {
     const length = end - start;
     const { clock, slices, stats, turn } = this.parts;
     if (client.runner.onRead === undefined) stats.netInputBytes += length;
@@ -483,15 +483,15 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     if (client.totalRequests === totalRequests) client.lastInteractionMs = clock.monotonicNow();
     if (client.inEnd !== client.inStart) this.checkQueryBuffer(client);
     if ((client.flags & ClientFlag.Behind) !== 0) this.output.followInput(client);
-    turn.relieve();
+    turn.flushIfLarge();
   }
 
-  private runWaiting(client: ClientImpl): void {
+  private runWaiting(client: Client): void {
     const { inBuf, inEnd, inStart, runner } = client;
     client.consumeInput(runner.run(client, inBuf, inStart, inEnd));
   }
 
-  private checkQueryBuffer(client: ClientImpl): void {
+  private checkQueryBuffer(client: Client): void {
     const { clock, queryBufferLimit, stats, log } = this.parts;
     if (client.inputBytes <= queryBufferLimit()) return;
     // What a master sends is limited by the master; likewise the source of a slot migration.
@@ -505,7 +505,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   // ---- output
 
   /** Has its memory counted at the end of the turn. */
-  private touch(client: ClientImpl): void {
+  private touch(client: Client): void {
     this.eviction.touch(client);
     this.parts.turn.schedule();
   }
@@ -521,15 +521,15 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** To be called at the end of a turn, when all is sent. */
-  settle(): void {
-    this.eviction.settle();
+  endTurn(): void {
+    this.eviction.evictClients();
   }
 
-  stateBytes(client: ClientImpl): number {
+  stateBytes(client: Client): number {
     return this.parts.stateBytes(client);
   }
 
-  watchedKeys(client: ClientImpl): number {
+  watchedKeys(client: Client): number {
     return this.parts.watchedKeys(client);
   }
 
@@ -538,7 +538,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
    * @param bytes of the reply so far
    * @returns whether it is of any use to go on writing it
    */
-  replyGrows({ id }: Client, bytes: number): boolean {
+  replyGrows({ id }: ClientApi, bytes: number): boolean {
     const client = this.clients.get(id);
     if (client === undefined) return true;
     if ((client.flags & ClientFlag.CloseAsap) !== 0) return false;
@@ -548,17 +548,17 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return (client.flags & ClientFlag.CloseAsap) === 0;
   }
 
-  outputGrew(client: ClientImpl): void {
+  outputGrew(client: Client): void {
     this.output.grew(client, 0);
   }
 
   /** Reading a long reply is activity. Replication links time out by what they send, so not for them. */
-  outputTaken(client: ClientImpl): void {
+  outputTaken(client: Client): void {
     if ((client.flags & (ClientFlag.Master | ClientFlag.Replica)) !== 0) return;
     client.lastInteractionMs = this.parts.clock.monotonicNow();
   }
 
-  outputShrank(client: ClientImpl): void {
+  outputShrank(client: Client): void {
     this.output.shrank(client);
   }
 
@@ -566,7 +566,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.parts.onInputGrew(bytes);
   }
 
-  private ended(client: ClientImpl): void {
+  private ended(client: Client): void {
     this.gathered.run();
     this.takeSmallRead(client);
     client.hasEnded = true;
@@ -574,7 +574,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /** Closes the connection of a client that will send no more, unless it is to be answered first. */
-  private closeEnded(client: ClientImpl): void {
+  private closeEnded(client: Client): void {
     if ((client.flags & HELD) !== 0) return;
     if (client.blockedBy !== undefined && this.isAnsweredFirst(client.blockedBy)) return;
     client.close(client.outputBytes > 0);
@@ -589,7 +589,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return onInput === undefined && (kind === 'async' || kind === 'script');
   }
 
-  gone(client: ClientImpl): void {
+  gone(client: Client): void {
     if (!this.clients.delete(client.id)) return;
     this.parts.onGone(client);
     client.disconnected();
@@ -600,4 +600,4 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 }
 
-export type { Client };
+export type { ClientApi };

@@ -101,7 +101,7 @@ export class OutputBudget<C> {
   }
 
   /** Those who may go on because others have read. */
-  relieved(): readonly C[] {
+  resumable(): readonly C[] {
     if (this.behind.size === 0 || this.used > this.holdBytes * RELIEVED) return NOBODY;
     return [...this.behind.keys()];
   }

@@ -18,7 +18,7 @@ import { clientInfo } from '../api/client-info.js';
 import type { Log } from '../api/log.js';
 import type { ServerClock } from '../clock.js';
 import type { Stats } from '../stats.js';
-import type { ClientImpl } from './client.js';
+import type { Client } from './client.js';
 import { FAIR_BYTES, type OutputBudget } from './output-budget.js';
 import { type OutputLimitValues, outputLimitOf, UNLIMITED_BYTES } from './output-limits.js';
 
@@ -35,7 +35,7 @@ export interface OutputControlParts {
   readonly clock: ServerClock;
   readonly log: Log;
   readonly stats: Stats;
-  all(): Iterable<ClientImpl>;
+  all(): Iterable<Client>;
   /** `client-output-buffer-limit` */
   limits(): OutputLimitValues;
   /** `repl-backlog-size`, bytes. */
@@ -52,21 +52,21 @@ interface Progress {
 
 export class OutputControl {
   /** Of those that take too much, while all together do. */
-  private progress = new Map<ClientImpl, Progress>();
+  private progress = new Map<Client, Progress>();
 
   constructor(
-    private readonly budget: OutputBudget<ClientImpl>,
+    private readonly budget: OutputBudget<Client>,
     private readonly parts: OutputControlParts,
   ) {}
 
   /** @param maxMemory `maxmemory` in bytes, 0: none */
   setMaxMemory(maxMemory: number): void {
     this.budget.setMaxMemory(maxMemory);
-    this.relieve();
+    this.enforceBudget();
   }
 
   /** More waits for a client than goes without saying. @param writing bytes of a reply that is being written */
-  grew(client: ClientImpl, writing: number): void {
+  grew(client: Client, writing: number): void {
     if ((client.flags & ClientFlag.CloseAsap) !== 0) return;
     if (this.exceedsLimit(client, writing)) {
       this.logLimit(client, 'scheduled to be closed ASAP');
@@ -80,23 +80,23 @@ export class OutputControl {
   }
 
   /** The client has taken of what waited for it. */
-  shrank(client: ClientImpl): void {
+  shrank(client: Client): void {
     if (client.hasCaughtUp) this.letGo(client);
-    this.relieve();
+    this.enforceBudget();
   }
 
   /** The client is gone. */
-  forget(client: ClientImpl): void {
+  forget(client: Client): void {
     this.letGo(client);
     this.progress.delete(client);
-    this.relieve();
+    this.enforceBudget();
   }
 
-  private relieve(): void {
-    for (const client of this.budget.relieved()) this.letGo(client);
+  private enforceBudget(): void {
+    for (const client of this.budget.resumable()) this.letGo(client);
   }
 
-  private letGo(client: ClientImpl): void {
+  private letGo(client: Client): void {
     const { budget } = this;
     const wasFull = budget.isFull;
     budget.release(client);
@@ -105,7 +105,7 @@ export class OutputControl {
   }
 
   /** What a client has sent has been run, or waits: decides whether more of it is read. */
-  followInput(client: ClientImpl): void {
+  followInput(client: Client): void {
     if (client.closed) return;
     if ((client.flags & ClientFlag.Behind) === 0) {
       client.readOn();
@@ -121,13 +121,13 @@ export class OutputControl {
   // ---- the limit of a client's class
 
   /** The cron's look at what waits for the client: it may do so for too long. */
-  check(client: ClientImpl): void {
+  check(client: Client): void {
     if (client.outputBytes <= UNLIMITED_BYTES || !this.exceedsLimit(client, 0)) return;
     this.logLimit(client, 'closed');
     client.close(false);
   }
 
-  private exceedsLimit(client: ClientImpl, writing: number): boolean {
+  private exceedsLimit(client: Client, writing: number): boolean {
     const { backlogBytes, clock, limits } = this.parts;
     const limit = outputLimitOf(limits(), client.flags);
     if (limit.hardBytes === 0 && limit.softBytes === 0) return false;
@@ -137,11 +137,11 @@ export class OutputControl {
     return client.outputWatch.isExceeded(limit, bytes, now, backlog);
   }
 
-  private logLimit(client: ClientImpl, done: string): void {
+  private logLimit(client: Client, done: string): void {
     this.logEnd(client, `${done} for overcoming of output buffer limits.`);
   }
 
-  private logEnd(client: ClientImpl, done: string): void {
+  private logEnd(client: Client, done: string): void {
     const { clock, log, stats } = this.parts;
     stats.clientOutputLimitDisconnections++;
     log.warning(`Client ${clientInfo(client, clock.monotonicNow())} ${done}`);
@@ -158,7 +158,7 @@ export class OutputControl {
       return;
     }
     let replies = 0;
-    const unread: ClientImpl[] = [];
+    const unread: Client[] = [];
     for (const client of this.parts.all()) {
       const monitors = (client.flags & ClientFlag.Monitor) !== 0;
       if ((client.flags & HAS_OWN_LIMIT) !== 0 && !monitors) continue;
@@ -175,7 +175,7 @@ export class OutputControl {
     }
   }
 
-  private isStalled(client: ClientImpl): boolean {
+  private isStalled(client: Client): boolean {
     if ((client.flags & ClientFlag.NoEvict) !== 0) return false;
     if ((client.flags & ClientFlag.Monitor) !== 0) return true;
     const now = this.parts.clock.monotonicNow();
@@ -187,6 +187,6 @@ export class OutputControl {
   }
 }
 
-function sizeOf(client: ClientImpl): number {
+function sizeOf(client: Client): number {
   return client.output.bytes + client.inputBytes;
 }

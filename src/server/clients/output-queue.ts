@@ -69,8 +69,8 @@ export class OutputQueue {
     this.grow(size);
     if (this.block === undefined || this.blockEnd + size > this.block.length) {
       this.endBlock();
-      const room = Math.max(BLOCK_MIN_BYTES, Math.min(2 * this.bytes, BLOCK_MAX_BYTES));
-      this.block = Buffer.allocUnsafe(Math.max(room, size));
+      const neededBytes = Math.max(BLOCK_MIN_BYTES, Math.min(2 * this.bytes, BLOCK_MAX_BYTES));
+      this.block = Buffer.allocUnsafe(Math.max(neededBytes, size));
       this.chunks.push(this.block);
     }
     copyBytes(buf, start, size, this.block, this.blockEnd);

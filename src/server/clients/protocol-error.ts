@@ -1,6 +1,6 @@
 /** What the log says of a client that breaks the protocol or sends without end, as Redis does. */
 import { quoteBytes } from '../../text/quote.js';
-import type { Client } from '../api/client.js';
+import type { ClientApi } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
 
 /** So much of what the client sent is shown, in bytes: of a longer piece, its head and tail. */
@@ -21,7 +21,7 @@ const CAUSES: Readonly<Record<string, string>> = {
  */
 export function describeProtocolError(
   error: string,
-  client: Client,
+  client: ClientApi,
   input: Buffer,
   nowMs: number,
 ): string {
@@ -48,7 +48,7 @@ function printable(bytes: Buffer): string {
 }
 
 /** @param input all bytes that wait to be run */
-export function describeQueryBufferLimit(client: Client, input: Buffer, nowMs: number): string {
+export function describeQueryBufferLimit(client: ClientApi, input: Buffer, nowMs: number): string {
   return (
     `Closing client that reached max query buffer length: ${clientInfo(client, nowMs)} ` +
     `(qbuf initial bytes: ${quoteBytes(input.subarray(0, SHOWN_INITIAL_BYTES))})`

@@ -9,8 +9,8 @@
  * also for the 10,000th subscriber of a channel.
  */
 import { sameBytes } from '../../datastructs/move-bytes.js';
-import type { Client } from '../api/client.js';
-import type { Topic, TopicKind } from '../api/pubsub.js';
+import type { ClientApi } from '../api/client.js';
+import type { TopicApi, TopicKind } from '../api/pubsub.js';
 import type { Subscriptions } from '../api/subscriptions.js';
 
 /** A client's own tables, and one entry in them and in the topic's set, in bytes (measured). */
@@ -18,10 +18,10 @@ const TABLES_BYTES = 208;
 const ENTRY_BYTES = 72;
 /** A topic with its set and its entry in the table, apart from its name, in bytes (measured). */
 const TOPIC_BYTES = 300;
-const NONE: ReadonlyMap<string, TopicImpl> = new Map();
+const NONE: ReadonlyMap<string, Topic> = new Map();
 
-export class TopicImpl implements Topic {
-  readonly subscribers = new Set<Client>();
+export class Topic implements TopicApi {
+  readonly subscribers = new Set<ClientApi>();
 
   constructor(
     readonly kind: TopicKind,
@@ -38,18 +38,18 @@ const RECENT = 256;
 export class TopicTable {
   /** What the topics take, beyond what their subscribers are charged. */
   bytes = 0;
-  private readonly topics = new Map<string, TopicImpl>();
+  private readonly topics = new Map<string, Topic>();
   /** Spares a name that is published to again and again from being made a string. */
-  private readonly recent = new Array<TopicImpl | undefined>(RECENT).fill(undefined);
+  private readonly recent = new Array<Topic | undefined>(RECENT).fill(undefined);
 
   constructor(private readonly kind: TopicKind) {}
 
-  get all(): ReadonlyMap<string, TopicImpl> {
+  get all(): ReadonlyMap<string, Topic> {
     return this.topics;
   }
 
   /** The topic whose name is buf[off..off+len). Allocates nothing for one found of late. */
-  find(buf: Buffer, off: number, len: number): TopicImpl | undefined {
+  find(buf: Buffer, off: number, len: number): Topic | undefined {
     if (this.topics.size === 0) return undefined;
     const at = recentPlace(buf, off, len);
     let topic = this.recent[at];
@@ -66,11 +66,11 @@ export class TopicTable {
   }
 
   /** The topic of this name, new if there is none. */
-  open(name: Buffer): TopicImpl {
+  open(name: Buffer): Topic {
     const key = name.toString('latin1');
     let topic = this.topics.get(key);
     if (topic === undefined) {
-      topic = new TopicImpl(this.kind, Buffer.from(name), key);
+      topic = new Topic(this.kind, Buffer.from(name), key);
       this.topics.set(key, topic);
       this.bytes += TOPIC_BYTES + name.length;
     }
@@ -78,7 +78,7 @@ export class TopicTable {
   }
 
   /** A client listens to the topic no more. */
-  leave(topic: TopicImpl, client: Client): void {
+  leave(topic: Topic, client: ClientApi): void {
     topic.subscribers.delete(client);
     if (topic.subscribers.size > 0) return;
     if (this.topics.delete(topic.key)) this.bytes -= TOPIC_BYTES + topic.name.length;
@@ -90,19 +90,19 @@ export class TopicTable {
 /** What one client listens to. Most have topics of one kind only: each map is made when needed. */
 export class ClientSubscriptions implements Subscriptions {
   bytes = TABLES_BYTES;
-  private ofChannels: Map<string, TopicImpl> | undefined = undefined;
-  private ofPatterns: Map<string, TopicImpl> | undefined = undefined;
-  private ofShard: Map<string, TopicImpl> | undefined = undefined;
+  private ofChannels: Map<string, Topic> | undefined = undefined;
+  private ofPatterns: Map<string, Topic> | undefined = undefined;
+  private ofShard: Map<string, Topic> | undefined = undefined;
 
-  get channels(): ReadonlyMap<string, TopicImpl> {
+  get channels(): ReadonlyMap<string, Topic> {
     return this.ofChannels ?? NONE;
   }
 
-  get patterns(): ReadonlyMap<string, TopicImpl> {
+  get patterns(): ReadonlyMap<string, Topic> {
     return this.ofPatterns ?? NONE;
   }
 
-  get shardChannels(): ReadonlyMap<string, TopicImpl> {
+  get shardChannels(): ReadonlyMap<string, Topic> {
     return this.ofShard ?? NONE;
   }
 
@@ -110,13 +110,13 @@ export class ClientSubscriptions implements Subscriptions {
     return this.channels.size + this.patterns.size + this.shardChannels.size;
   }
 
-  *all(): Iterable<TopicImpl> {
+  *all(): Iterable<Topic> {
     yield* this.channels.values();
     yield* this.patterns.values();
     yield* this.shardChannels.values();
   }
 
-  add(topic: TopicImpl): void {
+  add(topic: Topic): void {
     const map = this.mapOf(topic.kind);
     if (map.has(topic.key)) return;
     map.set(topic.key, topic);
@@ -124,13 +124,13 @@ export class ClientSubscriptions implements Subscriptions {
   }
 
   /** @returns whether it was there */
-  remove(topic: TopicImpl): boolean {
+  remove(topic: Topic): boolean {
     if (!this.mapOf(topic.kind).delete(topic.key)) return false;
     this.bytes -= bytesOf(topic);
     return true;
   }
 
-  private mapOf(kind: TopicKind): Map<string, TopicImpl> {
+  private mapOf(kind: TopicKind): Map<string, Topic> {
     switch (kind) {
       case 'channel':
         this.ofChannels ??= new Map();
@@ -156,6 +156,6 @@ function recentPlace(name: Buffer, off: number, len: number): number {
  * What a topic adds to what its subscriber takes. The name is counted for each of several
  * subscribers: a client that listens to long names must not look small for sharing them.
  */
-function bytesOf(topic: TopicImpl): number {
+function bytesOf(topic: Topic): number {
   return ENTRY_BYTES + topic.name.length;
 }

@@ -46,7 +46,7 @@ export class TimeSlices<C> {
   private floodId = 0;
   private floodTurnUs = DOUBLE_FIELD;
   private floodUs = DOUBLE_FIELD;
-  private readonly goOn = () => {
+  private readonly resume = () => {
     this.isScheduled = false;
     this.runSome();
   };
@@ -99,7 +99,7 @@ export class TimeSlices<C> {
   private schedule(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
-    this.parts.defer(this.goOn);
+    this.parts.defer(this.resume);
   }
 
   /** Runs clients one after the other until the time is up. */

@@ -25,11 +25,11 @@ const READ_SIZE = 64 * 1024;
 /** Bytes that a stream without a descriptor is given at a time. */
 const PIECE_BYTES = 128 * 1024;
 /** … and one that is only to tell when there is room: so few that Node has a buffer for them. */
-const ROOM_PIECE_BYTES = 2048;
+const PROBE_PIECE_BYTES = 2048;
 /** Node refuses a single write of 2 GiB or more. */
 const WRITE_MAX_BYTES = 1 << 29;
 /** A stream without a descriptor is given more while it holds less than this, in bytes. */
-const STREAM_ROOM_BYTES = 64 * 1024;
+const STREAM_HIGH_WATER_BYTES = 64 * 1024;
 
 export interface TransportEvents {
   /** Bytes have come: `buf[0..length)`, valid during the call. */
@@ -84,7 +84,7 @@ export class StreamTransport implements Transport {
   private readonly fd: number;
   private events: TransportEvents | undefined = undefined;
   /** While the stream holds more than this, `write` takes nothing: bytes must not overtake others. */
-  private readonly streamRoom: number;
+  private readonly highWaterMark: number;
   private readonly onWritten = () => this.events?.onDrain();
   /** Whether the stream gathers what it is given until this turn's end. */
   private gathers = false;
@@ -100,7 +100,7 @@ export class StreamTransport implements Transport {
   ) {
     this.stream = stream;
     this.fd = fd;
-    this.streamRoom = fd < 0 ? STREAM_ROOM_BYTES : 0;
+    this.highWaterMark = fd < 0 ? STREAM_HIGH_WATER_BYTES : 0;
     stream.on('end', () => this.events?.onEnd());
     stream.on('error', () => stream.destroy());
     stream.on('close', () => {
@@ -175,17 +175,17 @@ export class StreamTransport implements Transport {
   }
 
   get hasRoom(): boolean {
-    return this.stream.writableLength <= this.streamRoom;
+    return this.stream.writableLength <= this.highWaterMark;
   }
 
   /** Allocates nothing while the kernel takes all; guarded by `npm run bench`. */
   write(buf: Buffer, start: number, end: number): number {
     // The descriptor of a socket that is gone may be another's by now.
     if (this.stream.destroyed) return end;
-    if (this.stream.writableLength > this.streamRoom) return start;
+    if (this.stream.writableLength > this.highWaterMark) return start;
     const from = this.fd < 0 ? start : this.writeNow(buf, start, end);
     if (from === end) return end;
-    const to = Math.min(end, from + (this.fd < 0 ? PIECE_BYTES : ROOM_PIECE_BYTES));
+    const to = Math.min(end, from + (this.fd < 0 ? PIECE_BYTES : PROBE_PIECE_BYTES));
     if (this.fd < 0) this.gather();
     this.stream.write(Buffer.from(buf.subarray(from, to)), this.onWritten);
     return to;

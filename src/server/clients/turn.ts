@@ -18,7 +18,7 @@
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { ServerClock } from '../clock.js';
 import type { Stats } from '../stats.js';
-import { type ClientImpl, Due } from './client.js';
+import { type Client, Due } from './client.js';
 import type { MessageBuffer } from './message-buffer.js';
 import { UNLIMITED_BYTES } from './output-limits.js';
 
@@ -40,11 +40,11 @@ export const NOBODY = Number.POSITIVE_INFINITY;
 
 export class Turn {
   /** Due clients: the first `dueCount`; the array keeps its length, to keep its memory. */
-  private due: (ClientImpl | undefined)[] = [];
+  private due: (Client | undefined)[] = [];
   private dueCount = 0;
-  private spare: (ClientImpl | undefined)[] = [];
+  private spare: (Client | undefined)[] = [];
   /** Clients that are due messages only, and may have been sent them since. */
-  private listeners: ClientImpl[] = [];
+  private listeners: Client[] = [];
   private scheduled = false;
   private loneTurns = 0;
   private uncheckedTurns = 0;
@@ -63,7 +63,7 @@ export class Turn {
   /** All that the end of a turn has to do, in its order, `send` among it: app/before-sleep.ts. */
   beforeSleep: () => void = () => this.send(NOBODY);
   /** Told of each client that was sent something, if anybody wants to know. */
-  onSent: ((client: ClientImpl) => void) | undefined = undefined;
+  onSent: ((client: Client) => void) | undefined = undefined;
   /** Clients whose replies had to wait, this time. */
   private kept = 0;
 
@@ -75,14 +75,14 @@ export class Turn {
   ) {}
 
   /** Has the client's replies sent at the end of this turn. */
-  add(client: ClientImpl): void {
+  add(client: Client): void {
     client.due = Due.Replies;
     this.due[this.dueCount++] = client;
     this.schedule();
   }
 
   /** Has the messages to a client that is due nothing sent, at the end of this turn or soon after. */
-  addListener(client: ClientImpl): void {
+  addListener(client: Client): void {
     client.due = Due.Messages;
     this.listeners.push(client);
     this.schedule();
@@ -116,7 +116,7 @@ export class Turn {
   }
 
   /** Sends early when much has been gathered; to be called between two clients' requests. */
-  relieve(): void {
+  flushIfLarge(): void {
     if (this.reply.pos > EARLY_BYTES || this.messages.bytes > EARLY_MESSAGE_BYTES) this.end();
   }
 
@@ -159,7 +159,7 @@ export class Turn {
   }
 
   /** The client's replies have to wait for a later turn. */
-  private keepBack(client: ClientImpl): void {
+  private keepBack(client: Client): void {
     client.keepBack();
     this.due[this.dueCount++] = client;
   }

@@ -14,9 +14,9 @@ import { lowerAscii, upperAscii } from '../../text/ascii-case.js';
 import { untilNul } from '../../text/c-string.js';
 import type { Call } from '../api/call.js';
 import type { CommandFlag, CommandGroup, CommandSpec, ModuleName } from '../api/command.js';
-import { type Command, CommandBit, type CommandTable } from '../api/command-table.js';
+import { type Command, CommandBit, type CommandTableApi } from '../api/command-table.js';
 import { legacyKeyRange } from '../api/keys.js';
-import { LatencyHistogramImpl } from './latency-histogram.js';
+import { LatencyHistogram } from './latency-histogram.js';
 import { NameTable } from './name-table.js';
 
 /** In `sampleUsec`: no call has been timed yet. (A fraction, so that the field is a double.) */
@@ -32,7 +32,7 @@ const FAST_IF_SHORT = new Set(['set', 'setex', 'psetex']);
 /** They follow from a declaration alone, so all servers of a process have the same lists. */
 const CATEGORIES_OF = new WeakMap<CommandSpec, readonly string[]>();
 
-export class CommandTableImpl implements CommandTable {
+export class CommandTable implements CommandTableApi {
   private commands: RegisteredCommand[];
   /** All commands and subcommands by id, whatever `rename-command` has taken away. */
   readonly everything: readonly RegisteredCommand[];
@@ -141,7 +141,7 @@ export class RegisteredCommand implements Command {
   usec = DOUBLE_FIELD;
   rejected = 0;
   failed = 0;
-  private histogram: LatencyHistogramImpl | undefined = undefined;
+  private histogram: LatencyHistogram | undefined = undefined;
   /** Calls that were charged `sampleUsec`, and are not in the histogram yet: that is far away in memory. */
   unrecorded = 0;
   /** What the last call that was timed took, in microseconds; negative: none yet. */
@@ -187,11 +187,11 @@ export class RegisteredCommand implements Command {
 
   /** Adds `times` runs of `usec` microseconds each to the latency histogram. */
   recordLatency(usec: number, times: number): void {
-    this.histogram ??= new LatencyHistogramImpl();
+    this.histogram ??= new LatencyHistogram();
     this.histogram.record(usec, times);
   }
 
-  get latency(): LatencyHistogramImpl | undefined {
+  get latency(): LatencyHistogram | undefined {
     this.setSample(this.sampleUsec);
     return this.histogram;
   }

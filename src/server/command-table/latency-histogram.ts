@@ -12,7 +12,7 @@
  *
  * Source: http://hdrhistogram.org
  */
-import type { LatencyHistogram } from '../api/command-table.js';
+import type { LatencyHistogramApi } from '../api/command-table.js';
 
 /** Counters per group; group 0 has twice as many. */
 const HALF = 128;
@@ -23,7 +23,7 @@ const GROUPS = 23;
 const FIRST_STEP = 10;
 const LAST_STEP = 30;
 
-export class LatencyHistogramImpl implements LatencyHistogram {
+export class LatencyHistogram implements LatencyHistogramApi {
   /** Values recorded. */
   count = 0;
   private readonly groups: (Float64Array | undefined)[] = new Array<undefined>(GROUPS).fill(

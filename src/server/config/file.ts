@@ -135,7 +135,7 @@ class ConfigReader {
       if (!isOpenLine) this.line++;
       this.readText(optionsText, undefined, 0);
     }
-    this.settleDeclarations();
+    this.applyDeclarations();
     this.checkWhole();
     return this.extras;
   }
@@ -337,7 +337,7 @@ class ConfigReader {
     });
   }
 
-  private settleDeclarations(): void {
+  private applyDeclarations(): void {
     const { sentinel, users, warnings } = this.extras;
     const warn = (text: string) => void warnings.push(text);
     const rulesOf = ({ words: [, ...rules] }: Declaration) =>

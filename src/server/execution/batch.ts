@@ -12,14 +12,14 @@
  * There is one batch for all clients: the next requests overwrite it. Nothing here allocates; guarded by
  * `npm run bench`.
  */
-import { WARM_MAX } from '../../datastructs/dict.js';
+import { PREFETCH_MAX } from '../../datastructs/dict.js';
 import { sameBytes } from '../../datastructs/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import { Args } from '../../resp/args.js';
 import type { ParsedRequests } from '../../resp/parsed-requests.js';
 import type { RequestReader } from '../../resp/request-reader.js';
-import type { CommandTableImpl, RegisteredCommand } from '../command-table/command-table.js';
-import { MemberWarmer } from './member-warmer.js';
+import type { CommandTable, RegisteredCommand } from '../command-table/command-table.js';
+import { MemberPrefetcher } from './member-warmer.js';
 
 export class Batch<Reader extends ParsedRequests = RequestReader> {
   /** The arguments of the request that runs. */
@@ -27,11 +27,11 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
   /** By request; undefined for an unknown name. */
   readonly commands: (RegisteredCommand | undefined)[] = [];
 
-  private readonly members = new MemberWarmer();
-  private readonly warmHashes = new Int32Array(WARM_MAX);
+  private readonly members = new MemberPrefetcher();
+  private readonly prefetchHashes = new Int32Array(PREFETCH_MAX);
 
   constructor(
-    private readonly table: CommandTableImpl,
+    private readonly table: CommandTable,
     readonly reader: Reader,
   ) {
     this.args = new Args(reader.buf, reader.offs, reader.lens, reader.hashes);
@@ -74,11 +74,11 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
   }
 
   /** Hashes the keys of the commands, and touches their memory. */
-  warm(db: Database): void {
-    const { commands, reader, warmHashes } = this;
+  prefetch(db: Database): void {
+    const { commands, reader, prefetchHashes } = this;
     const { hasher } = db;
     const { argc, buf, count, first, hashes, lens, offs } = reader;
-    let warmed = 0;
+    let prefetched = 0;
     let hasMembers = false;
     // The key before: pipelines often name the same one again, which need not be hashed twice.
     let before = 0;
@@ -92,21 +92,21 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
       const n = argc[i]!;
       const last = command.keyLast < 0 ? n + command.keyLast : command.keyLast;
       const base = first[i]!;
-      for (let k = keyFirst; k <= last && k < n && warmed < WARM_MAX; k += keyStep) {
+      for (let k = keyFirst; k <= last && k < n && prefetched < PREFETCH_MAX; k += keyStep) {
         const off = offs[base + k]!;
         const len = lens[base + k]!;
         if (len === beforeLen && sameBytes(buf, before, buf, off, len)) {
-          hashes[base + k] = warmHashes[warmed - 1]!;
+          hashes[base + k] = prefetchHashes[prefetched - 1]!;
           continue;
         }
         const hash = hasher.hash(buf, off, len);
         hashes[base + k] = hash;
-        warmHashes[warmed++] = hash;
+        prefetchHashes[prefetched++] = hash;
         before = off;
         beforeLen = len;
       }
     }
-    if (warmed > 1) db.dict.warm(warmHashes, warmed);
-    if (hasMembers) this.members.warm(reader, commands, db);
+    if (prefetched > 1) db.dict.prefetch(prefetchHashes, prefetched);
+    if (hasMembers) this.members.prefetch(reader, commands, db);
   }
 }

@@ -19,10 +19,10 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import { CommandBit, MAY_CHANGE } from '../api/command-table.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import {
-  type CommandTableImpl,
+  type CommandTable,
   type RegisteredCommand,
   unknownSubcommand,
 } from '../command-table/command-table.js';
@@ -52,7 +52,7 @@ export interface CommandProcessorParts {
   readonly call: Call;
   readonly commandStats: CommandStats;
   readonly clock: ServerClock;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly gate: Gate;
   readonly gateParts: GateParts;
   readonly runner: CommandRunner;
@@ -66,24 +66,19 @@ export interface CommandProcessorParts {
 /** Who is asked and told of commands that pass the gate. */
 export interface CommandListeners {
   /** The client's command has to wait until the pause ends. */
-  onPaused(client: ClientImpl): void;
+  onPaused(client: Client): void;
   /** The client speaks HTTP: its connection is to be ended. */
-  onHttp(client: ClientImpl): void;
+  onHttp(client: Client): void;
   /** EXEC was refused before it ran: the transaction is to be forgotten. */
-  onExecRefused(client: ClientImpl): void;
+  onExecRefused(client: Client): void;
   /** Clients that wait for keys, and may be served between two commands. */
   waiting(): { readonly hasReady: boolean; serve(): void };
   /** A command has run (or waits, and will not be told of again) while ServerGate.Monitored is set. */
-  onMonitored(
-    client: ClientImpl,
-    command: RegisteredCommand,
-    args: Args,
-    isInScript: boolean,
-  ): void;
+  onMonitored(client: Client, command: RegisteredCommand, args: Args, isInScript: boolean): void;
   /** A command of a client with ClientGate.Tracking has run. */
-  onTracked(client: ClientImpl, command: RegisteredCommand, args: Args): void;
+  onTracked(client: Client, command: RegisteredCommand, args: Args): void;
   /** A request of such a client has been answered; what was pushed to it meanwhile is to follow. */
-  onTrackedDone(client: ClientImpl, command: RegisteredCommand | undefined): void;
+  onTrackedDone(client: Client, command: RegisteredCommand | undefined): void;
   /** A command is about to run while ServerGate.TrackingFull is set. */
   onTrackingFull(): void;
   /** Told while ServerGate.Measured is set. */
@@ -102,7 +97,7 @@ export interface CommandMeter {
   readonly needsTime: boolean;
   /** @param isFirstRun false: the command has waited, and its request was told before */
   note(
-    client: ClientImpl,
+    client: Client,
     command: RegisteredCommand,
     args: Args,
     usec: number,
@@ -120,7 +115,7 @@ const OBSERVING = ServerGate.HotKeys | ServerGate.Measured;
  * @returns what has become of it; or an error, which is to be its reply
  */
 export type Interceptor = (
-  client: ClientImpl,
+  client: Client,
   command: RegisteredCommand,
   args: Args,
   pass: () => Verdict,
@@ -133,7 +128,7 @@ export class CommandProcessor {
   constructor(private readonly parts: CommandProcessorParts) {}
 
   /** Runs a request on `call.args`. @returns false: it has to wait, and is to be run again */
-  execute(client: ClientImpl, command: RegisteredCommand | undefined): boolean {
+  execute(client: Client, command: RegisteredCommand | undefined): boolean {
     const { call, commandStats, pushes, reply, stats } = this.parts;
     if (command !== undefined && this.isOnlyQueued(client, command, call.args)) {
       this.enqueue(client, command);
@@ -171,13 +166,13 @@ export class CommandProcessor {
     return true;
   }
 
-  private admit(client: ClientImpl, command: RegisteredCommand): Verdict {
+  private admit(client: Client, command: RegisteredCommand): Verdict {
     if ((client.gate & ClientGate.Uncounted) !== 0) return this.passUncounted(client, command);
     if (this.interceptor === undefined) return this.pass(client, command, 'request');
     return this.intercept(client, command);
   }
 
-  private intercept(client: ClientImpl, command: RegisteredCommand): Verdict {
+  private intercept(client: Client, command: RegisteredCommand): Verdict {
     const { call, commandStats, reply } = this.parts;
     const outcome = this.interceptor!(client, command, call.args, () =>
       this.pass(client, command, 'request'),
@@ -188,7 +183,7 @@ export class CommandProcessor {
     return 'rejected';
   }
 
-  private passUncounted(client: ClientImpl, command: RegisteredCommand): Verdict {
+  private passUncounted(client: Client, command: RegisteredCommand): Verdict {
     const { call, commandStats } = this.parts;
     const { calls, failed, notRun, rejected } = command;
     const { hits, misses } = call.keyspace;
@@ -200,26 +195,26 @@ export class CommandProcessor {
   }
 
   /** Whether nothing is set but bits of OBSERVING. */
-  private isOpen(client: ClientImpl, command: RegisteredCommand, args: Args): boolean {
+  private isOpen(client: Client, command: RegisteredCommand, args: Args): boolean {
     const { bits } = this.parts.gate;
     if (bits === 0 || ((bits & ~OBSERVING) | client.gate) !== 0) return false;
     return this.isServed(client, command, args);
   }
 
   /** Whether a transaction takes the command, and there is no other reason to look at it. */
-  private isOnlyQueued(client: ClientImpl, command: RegisteredCommand, args: Args): boolean {
+  private isOnlyQueued(client: Client, command: RegisteredCommand, args: Args): boolean {
     if (client.gate !== ClientGate.Multi || this.parts.gate.bits !== 0) return false;
     if (!command.isQueued || (command.bits & CommandBit.NoMulti) !== 0) return false;
     return (client.flags & ClientFlag.Replica) === 0 && this.isServed(client, command, args);
   }
 
-  private isServed(client: ClientImpl, command: RegisteredCommand, args: Args): boolean {
+  private isServed(client: Client, command: RegisteredCommand, args: Args): boolean {
     if (args.count < command.openFrom || args.count > command.maxArgs) return false;
     return this.parts.gateParts.router?.isServed(client, command, args) ?? true;
   }
 
   /** Answers a request that names no command. */
-  private refuseUnknown(client: ClientImpl): void {
+  private refuseUnknown(client: Client): void {
     const { args } = this.parts.call;
     if (isHttp(args)) {
       this.parts.listeners.onHttp(client);
@@ -234,7 +229,7 @@ export class CommandProcessor {
   }
 
   /** A request was not run: it spoils the transaction; an EXEC takes it along, and what is watched. */
-  private refused(client: ClientImpl, command: RegisteredCommand | undefined): void {
+  private refused(client: Client, command: RegisteredCommand | undefined): void {
     if (command?.fullName === 'exec') {
       this.parts.listeners.onExecRefused(client);
       // Those who have seen MULTI shall see that it is over.
@@ -245,7 +240,7 @@ export class CommandProcessor {
   }
 
   /** Has a command pass the gate, and runs it on `call.args` if it may. */
-  pass(client: ClientImpl, command: RegisteredCommand, origin: Origin): Verdict {
+  pass(client: Client, command: RegisteredCommand, origin: Origin): Verdict {
     const { call, commandStats, gate, gateParts, listeners, pushes, reply } = this.parts;
     const verdict = passGate(gateParts, gate.bits, client, command, call.args, reply);
     if (verdict === 'run') {
@@ -260,7 +255,7 @@ export class CommandProcessor {
   }
 
   /** Does a slice of what the command does ahead of its run. @returns whether it can run now */
-  private prepare(client: ClientImpl, command: RegisteredCommand): boolean {
+  private prepare(client: Client, command: RegisteredCommand): boolean {
     const { call, clock, gate } = this.parts;
     if (gate.has(ServerGate.Saving) && this.waitsForSnapshot(client, command)) return false;
     const { prepare } = command;
@@ -279,7 +274,7 @@ export class CommandProcessor {
     return false;
   }
 
-  private waitsForSnapshot({ db, transaction }: ClientImpl, command: RegisteredCommand): boolean {
+  private waitsForSnapshot({ db, transaction }: Client, command: RegisteredCommand): boolean {
     const { call, gateParts } = this.parts;
     if (!call.canBlock || this.interceptor !== undefined) return false;
     if (transaction !== undefined) {
@@ -292,16 +287,16 @@ export class CommandProcessor {
   }
 
   /** Runs what another node has run: as there, no key is due unless that node says so. */
-  private obey(client: ClientImpl, command: RegisteredCommand): void {
+  private obey(client: Client, command: RegisteredCommand): void {
     const { call } = this.parts;
     call.nested(() => {
-      call.keepsDue = true;
+      call.isReplayed = true;
       this.invoke(client, command, call.args, 'request');
     });
   }
 
   /** Keeps a command of a transaction for EXEC. */
-  private enqueue(client: ClientImpl, command: RegisteredCommand): void {
+  private enqueue(client: Client, command: RegisteredCommand): void {
     const { call, commandStats, gateParts, reply } = this.parts;
     commandStats.skipped(command);
     client.transaction!.add(command, call.args, ownBitsOf(gateParts, command, call.args));
@@ -309,7 +304,7 @@ export class CommandProcessor {
   }
 
   /** Runs a command that somebody may want to know of. */
-  invoke(client: ClientImpl, command: RegisteredCommand, args: Args, origin: Origin): void {
+  invoke(client: Client, command: RegisteredCommand, args: Args, origin: Origin): void {
     const { call, gate, runner } = this.parts;
     if (gate.has(OBSERVING) && origin !== 'script') {
       this.invokeObserved(client, command, args, origin);
@@ -322,7 +317,7 @@ export class CommandProcessor {
   }
 
   private invokeObserved(
-    client: ClientImpl,
+    client: Client,
     command: RegisteredCommand,
     args: Args,
     origin: Origin,
@@ -343,7 +338,7 @@ export class CommandProcessor {
 
   /** Tells the meter of a run. @param beginUs `meterMicros` before it @param mark where its reply begins */
   measure(
-    client: ClientImpl,
+    client: Client,
     command: RegisteredCommand,
     args: Args,
     beginUs: number,
@@ -364,7 +359,7 @@ export class CommandProcessor {
   }
 
   /** Runs a command and tells how much it was, if it is one of those that are looked at. */
-  private invokeNoted(client: ClientImpl, command: RegisteredCommand, args: Args): void {
+  private invokeNoted(client: Client, command: RegisteredCommand, args: Args): void {
     const { batch, call, commandStats, clock, runner, listeners } = this.parts;
     const { hotKeys } = listeners;
     const { reply } = call;
@@ -388,10 +383,10 @@ export class CommandProcessor {
    * A client's command is answered, left or made to wait.
    * @param mark where its replies begin @param command undefined: the rest of an earlier one
    */
-  end(client: ClientImpl, command: RegisteredCommand | undefined, mark: number): void {
+  end(client: Client, command: RegisteredCommand | undefined, mark: number): void {
     const { pushes } = this.parts;
     if ((client.gate & ClientGate.Reply) !== 0) this.applyReplyMode(client, mark);
-    if ((client.gate & ClientGate.Asking) !== 0 && !goesOnAsking(client, command)) {
+    if ((client.gate & ClientGate.Asking) !== 0 && !keepsAsking(client, command)) {
       client.gate &= ~ClientGate.Asking;
     }
     pushes.replied();
@@ -405,7 +400,7 @@ export class CommandProcessor {
   }
 
   /** CLIENT REPLY OFF and SKIP: takes back what was written since the mark. */
-  private applyReplyMode(client: ClientImpl, mark: number): void {
+  private applyReplyMode(client: Client, mark: number): void {
     const { flags } = client;
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) {
       this.parts.reply.truncate(mark);
@@ -419,7 +414,7 @@ export class CommandProcessor {
   }
 
   /** Serves clients that wait for what this client's command has brought, before its next. */
-  private serveOthers(client: ClientImpl): void {
+  private serveOthers(client: Client): void {
     const { commandStats, clock, reply } = this.parts;
     const begin = clock.micros();
     client.collect(reply);
@@ -430,7 +425,7 @@ export class CommandProcessor {
 }
 
 /** ASKING holds for the next command until that is answered, and for all of a transaction. */
-function goesOnAsking(client: ClientImpl, command: RegisteredCommand | undefined): boolean {
+function keepsAsking(client: Client, command: RegisteredCommand | undefined): boolean {
   if (client.transaction !== undefined || client.blockedBy !== undefined) return true;
   return command?.fullName === 'asking';
 }

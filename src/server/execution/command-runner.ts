@@ -13,7 +13,7 @@ import { Refusal, ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import type { Log } from '../api/log.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Propagation } from '../propagation/propagation.js';
 import type { CommandStats } from './command-stats.js';
@@ -28,7 +28,7 @@ export class CommandRunner {
   constructor(private readonly parts: CommandRunnerParts) {}
 
   /** Runs a command on `call.args`. @param reply where it replies to; `call.reply` as well */
-  run(client: ClientImpl, command: RegisteredCommand, call: Call, reply: ReplyWriter): void {
+  run(client: Client, command: RegisteredCommand, call: Call, reply: ReplyWriter): void {
     call.db = client.db;
     call.command = command;
     const errors = reply.errors;
@@ -52,7 +52,7 @@ export class CommandRunner {
    * The rest of a command that was counted when it began.
    * @param rest what is left to do, and the reply
    */
-  finish(client: ClientImpl, command: RegisteredCommand, call: Call, rest: () => void): void {
+  finish(client: Client, command: RegisteredCommand, call: Call, rest: () => void): void {
     const { reply } = call;
     const errors = reply.errors;
     const mark = reply.size;

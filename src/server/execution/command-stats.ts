@@ -22,7 +22,7 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Args } from '../../resp/args.js';
 import { CommandBit } from '../api/command-table.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Stats } from '../stats.js';
@@ -37,7 +37,7 @@ const SAMPLE_MAX_BYTES = 4096;
 
 /** Told of commands that have taken `slowerThanUsec` or longer. */
 export type SlowListener = (
-  client: ClientImpl,
+  client: Client,
   command: RegisteredCommand,
   args: Args,
   usec: number,
@@ -115,7 +115,7 @@ export class CommandStats {
   }
 
   /** Charges the batch's commands [from, to) their share of the time since `since`. @returns now */
-  run(client: ClientImpl, from: number, to: number, since: number): number {
+  run(client: Client, from: number, to: number, since: number): number {
     const { batch, clock } = this.parts;
     const now = clock.micros();
     const own = this.ownTime(now - since);
@@ -142,10 +142,10 @@ export class CommandStats {
   }
 
   /** Charges the batch's command that has run last with the time since `since`. @returns now */
-  single(client: ClientImpl, command: RegisteredCommand, since: number): number {
+  single(client: Client, command: RegisteredCommand, since: number): number {
     const { batch, clock } = this.parts;
     const now = clock.micros();
-    this.settle(client, command, batch.args, this.ownTime(now - since));
+    this.charge(client, command, batch.args, this.ownTime(now - since));
     return now;
   }
 
@@ -153,7 +153,7 @@ export class CommandStats {
    * Tells of the batch's commands [from, to), which took so long each. Which calls of a command were
    * refused is not known by now, so that its other calls in the run are left out with them.
    */
-  private tellOfRun(client: ClientImpl, from: number, to: number, usec: number): void {
+  private tellOfRun(client: Client, from: number, to: number, usec: number): void {
     const { batch, onSlow } = this.parts;
     const { args, commands, reader } = batch;
     const { base, count } = args;
@@ -179,7 +179,7 @@ export class CommandStats {
   // ---- any command
 
   /** Charges a command with the time that it took, unless it did not run, or waits. */
-  settle(client: ClientImpl, command: RegisteredCommand, args: Args, usec: number): void {
+  charge(client: Client, command: RegisteredCommand, args: Args, usec: number): void {
     const waiting = client.blockedBy;
     if (command.notRun !== 0) command.notRun = 0;
     else if (waiting?.charge !== undefined) waiting.charge(usec);
@@ -187,7 +187,7 @@ export class CommandStats {
   }
 
   /** Charges a command that is done with the time that it took. */
-  done(client: ClientImpl, command: RegisteredCommand, args: Args, usec: number): void {
+  done(client: Client, command: RegisteredCommand, args: Args, usec: number): void {
     command.usec += usec;
     if (this.trackLatency) command.recordLatency(usec, 1);
     if (usec >= this.slowerThanUsec) this.parts.onSlow(client, command, args, usec);

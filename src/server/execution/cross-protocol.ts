@@ -5,10 +5,10 @@
  * with `POST` (or has `Host:` before its body), so a client that sends one of these is cut off.
  */
 import type { Args } from '../../resp/args.js';
-import { type Client, ClientFlag } from '../api/client.js';
+import { type ClientApi, ClientFlag } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import type { Log } from '../api/log.js';
-import { RareLine } from '../rare-line.js';
+import { LogThrottle } from '../rare-line.js';
 
 /** First words of the lines that no client of ours sends. */
 const HTTP_WORDS = ['post', 'host:'];
@@ -21,18 +21,18 @@ export function isHttp(args: Args): boolean {
 
 export class CrossProtocolGuard {
   /** Else the attack would be one on the disk. */
-  private readonly rare: RareLine;
+  private readonly throttle: LogThrottle;
 
   constructor(
     clock: Clock,
     private readonly log: Log,
   ) {
-    this.rare = new RareLine(() => clock.monotonicNow());
+    this.throttle = new LogThrottle(() => clock.monotonicNow());
   }
 
   /** Ends the connection at the end of this turn, without a word. */
-  refuse(client: Client): void {
-    if (this.rare.isDue('HTTP')) {
+  refuse(client: ClientApi): void {
+    if (this.throttle.allows('HTTP')) {
       const isUnix = (client.flags & ClientFlag.UnixSocket) !== 0;
       const from = isUnix ? '' : ` from ${client.addr.replace(/[[\]]/g, '')}`;
       this.log.warning(

@@ -14,10 +14,10 @@ import { RequestReader } from '../../resp/request-reader.js';
 import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
 import type { Log } from '../api/log.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { TimeSlices } from '../clients/time-slices.js';
 import type { ServerClock } from '../clock.js';
-import type { CommandTableImpl } from '../command-table/command-table.js';
+import type { CommandTable } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
 import type { Propagation } from '../propagation/propagation.js';
 import type { Stats } from '../stats.js';
@@ -35,7 +35,7 @@ export interface ExecutionParts {
   readonly acl: Acl;
   readonly call: Call;
   readonly clock: ServerClock;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly gate: Gate;
   readonly gateParts: GateParts;
   readonly listeners: CommandListeners;
@@ -44,7 +44,7 @@ export interface ExecutionParts {
   readonly onSlow: SlowListener;
   /** Where clients are replied to. */
   readonly reply: ReplyWriter;
-  readonly slices: TimeSlices<ClientImpl>;
+  readonly slices: TimeSlices<Client>;
   readonly stats: Stats;
 }
 

@@ -21,7 +21,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import type { Log } from '../api/log.js';
-import { type ClientImpl, HELD } from '../clients/client.js';
+import { type Client, HELD } from '../clients/client.js';
 import { describeProtocolError } from '../clients/protocol-error.js';
 import type { TimeSlices } from '../clients/time-slices.js';
 import type { ServerClock } from '../clock.js';
@@ -50,7 +50,7 @@ export interface ExecutorParts {
   readonly router: SlotRouter | undefined;
   readonly log: Log;
   readonly reply: ReplyWriter;
-  readonly slices: TimeSlices<ClientImpl>;
+  readonly slices: TimeSlices<Client>;
   readonly stats: Stats;
 }
 
@@ -88,7 +88,7 @@ export class Executor {
   private prepare(db: Database): void {
     const { batch } = this.parts;
     batch.open();
-    if (batch.reader.count > 1) batch.warm(db);
+    if (batch.reader.count > 1) batch.prefetch(db);
   }
 
   /**
@@ -96,7 +96,7 @@ export class Executor {
    * just there: an unfinished request of one client must not take in another's bytes.
    * @returns the number behind the last of them; 0: the bytes have to be parsed by themselves
    */
-  private findAhead(client: ClientImpl, buf: Buffer, at: number, end: number): number {
+  private findAhead(client: Client, buf: Buffer, at: number, end: number): number {
     const { reader } = this.parts.batch;
     if (reader.buf !== buf || (client.gate & ClientGate.NeedsAuth) !== 0) return 0;
     let to = this.aheadFrom;
@@ -110,13 +110,13 @@ export class Executor {
    * have waited long enough.
    * @returns the offset behind the last one that was run
    */
-  run(client: ClientImpl, buf: Buffer, at: number, end: number): number {
+  run(client: Client, buf: Buffer, at: number, end: number): number {
     const { reply } = this;
     const { clock, slices } = this.parts;
     const { reader } = this.parts.batch;
     let beganUs = Number.POSITIVE_INFINITY;
     client.inNeeded = 0;
-    client.inRoom = 0;
+    client.inNeededBytes = 0;
     while (at < end) {
       let from = this.aheadFrom;
       let to = buf === this.ahead ? this.findAhead(client, buf, at, end) : 0;
@@ -150,7 +150,7 @@ export class Executor {
    * The source of a slot migration is exempt from `proto-max-bulk-len`: a module value comes as one RESTORE.
    * @returns whether a request that the limit has stopped is complete
    */
-  private parseUnlimited(client: ClientImpl, buf: Buffer, at: number, end: number): boolean {
+  private parseUnlimited(client: Client, buf: Buffer, at: number, end: number): boolean {
     const { reader } = this.parts.batch;
     if (reader.error === undefined || (client.gate & ClientGate.SlotSource) === 0) return false;
     const { maxBulkLength } = reader;
@@ -164,14 +164,14 @@ export class Executor {
   }
 
   /** What is left of a client's bytes is unfinished, or broken. @returns as `run` */
-  private stopAtRest(client: ClientImpl, buf: Buffer, end: number): number {
+  private stopAtRest(client: Client, buf: Buffer, end: number): number {
     const { reader } = this.parts.batch;
     if (reader.error !== undefined) {
       this.protocolError(client, reader.error, buf, reader.consumed, end);
       return end;
     }
     client.inNeeded = reader.needed;
-    client.inRoom = reader.room;
+    client.inNeededBytes = reader.neededBytes;
     return reader.consumed;
   }
 
@@ -190,7 +190,7 @@ export class Executor {
   }
 
   /** Runs the reader's requests [from, to). @returns the first that was not run */
-  private runBatch(client: ClientImpl, from: number, to: number): number {
+  private runBatch(client: Client, from: number, to: number): number {
     const { args, call } = this;
     const { batch, commandStats, clock, slices, stats } = this.parts;
     const { commands, reader } = batch;
@@ -233,7 +233,7 @@ export class Executor {
   }
 
   /** Runs one such request by the turn's time. @returns as `runBatch` */
-  private runSingle(client: ClientImpl, i: number): number {
+  private runSingle(client: Client, i: number): number {
     const { call } = this;
     const { batch, commandStats, clock, stats } = this.parts;
     const command = batch.commands[i]!;
@@ -253,7 +253,7 @@ export class Executor {
   }
 
   /** Runs one request, of a known command or not. @returns false: it has to wait, and comes again */
-  private execute(client: ClientImpl, command: RegisteredCommand | undefined): boolean {
+  private execute(client: Client, command: RegisteredCommand | undefined): boolean {
     const { count } = this.args;
     if (
       command === undefined ||
@@ -268,13 +268,7 @@ export class Executor {
     return true;
   }
 
-  private protocolError(
-    client: ClientImpl,
-    error: string,
-    buf: Buffer,
-    at: number,
-    end: number,
-  ): void {
+  private protocolError(client: Client, error: string, buf: Buffer, at: number, end: number): void {
     const { clock, reply, log } = this.parts;
     log.verbose(describeProtocolError(error, client, buf.subarray(at, end), clock.monotonicNow()));
     const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip | ClientFlag.ReplySkipNext;

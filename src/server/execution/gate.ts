@@ -12,7 +12,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { untilNul } from '../../text/c-string.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import { SLOT_HELD, type SlotRouter } from './slot-router.js';
 
 /** Why commands of any client must pass the checks: bits of the server's gate. */
@@ -83,7 +83,7 @@ export interface GateParts {
 
 /** What clients of a replica may do. */
 export interface ReplicaGate {
-  /** Whether they may only read. Commands that write are guarded then (CommandTableImpl.guard). */
+  /** Whether they may only read. Commands that write are guarded then (CommandTable.guard). */
   readonly isReadonly: boolean;
   /** The error that sends a client to the master; undefined: it is not yet sure who that is. */
   readonly redirection: string | undefined;
@@ -121,7 +121,7 @@ export interface DiskGate {
 /** Asked before each command while there is a limit: whether there is memory for it. */
 export interface MemoryGate {
   /** Makes room, as far as that is possible. */
-  relieve(): void;
+  evictIfNeeded(): void;
   readonly isOutOfMemory: boolean;
 }
 
@@ -138,7 +138,7 @@ export interface HeapGate {
 /** Asked only of clients whose user may not do everything. */
 export interface PermissionGate {
   /** @returns the error; undefined if the client may run this */
-  refusal(client: ClientImpl, command: Command, args: Args): string | undefined;
+  refusal(client: Client, command: Command, args: Args): string | undefined;
 }
 
 /** Commands that a client may use that listens to something, in RESP2. */
@@ -202,7 +202,7 @@ export function checkArity(command: Command, args: Args, reply: ReplyWriter): bo
 export function passGate(
   parts: GateParts,
   gate: number,
-  client: ClientImpl,
+  client: Client,
   command: Command,
   args: Args,
   reply: ReplyWriter,
@@ -256,7 +256,7 @@ function waitsForScript({ scripts }: GateParts, command: Command): boolean {
   return (command.bits & CommandBit.AllowBusy) === 0;
 }
 
-function checkAuthenticated(client: ClientImpl, command: Command, reply: ReplyWriter): boolean {
+function checkAuthenticated(client: Client, command: Command, reply: ReplyWriter): boolean {
   if ((client.gate & ClientGate.NeedsAuth) === 0) return true;
   if ((command.bits & CommandBit.NoAuth) !== 0) return true;
   reply.error(refusal(command, NO_AUTH));
@@ -264,7 +264,7 @@ function checkAuthenticated(client: ClientImpl, command: Command, reply: ReplyWr
 }
 
 /** Some commands make no sense inside of a transaction. */
-function checkMulti(client: ClientImpl, command: Command, reply: ReplyWriter): boolean {
+function checkMulti(client: Client, command: Command, reply: ReplyWriter): boolean {
   if (client.transaction === undefined || (command.bits & CommandBit.NoMulti) === 0) return true;
   reply.error(NOT_IN_TRANSACTION);
   return false;
@@ -273,7 +273,7 @@ function checkMulti(client: ClientImpl, command: Command, reply: ReplyWriter): b
 /** ACL: its user may run the command, and use the keys and channels among the arguments. */
 function checkPermitted(
   { acl }: GateParts,
-  client: ClientImpl,
+  client: Client,
   command: Command,
   args: Args,
   reply: ReplyWriter,
@@ -288,7 +288,7 @@ function checkPermitted(
 /** Cluster: its keys are here. EXEC answers with the redirection itself, so that clients follow it. */
 function checkSlot(
   { router }: GateParts,
-  client: ClientImpl,
+  client: Client,
   command: Command,
   args: Args,
   bits: number,
@@ -305,7 +305,7 @@ function checkSlot(
 /** CLIENT CAPA redirect: a replica sends writers to its master, and readers who have not said READONLY. */
 function checkRedirect(
   { replica }: GateParts,
-  client: ClientImpl,
+  client: Client,
   bits: number,
   reply: ReplyWriter,
 ): Verdict {
@@ -320,12 +320,12 @@ function checkRedirect(
 /** Memory: what may need more of it is refused while there is none left, and nothing to evict. */
 function checkMemory(
   { memory }: GateParts,
-  client: ClientImpl,
+  client: Client,
   command: Command,
   bits: number,
   reply: ReplyWriter,
 ): boolean {
-  memory.relieve();
+  memory.evictIfNeeded();
   if (!memory.isOutOfMemory || !needsMemory(client, command, bits)) return true;
   reply.error(refusal(command, OUT_OF_MEMORY));
   return false;
@@ -333,7 +333,7 @@ function checkMemory(
 
 function checkHeap(
   { heap }: GateParts,
-  client: ClientImpl,
+  client: Client,
   command: Command,
   args: Args,
   bits: number,
@@ -345,7 +345,7 @@ function checkHeap(
   return false;
 }
 
-function needsMemory(client: ClientImpl, command: Command, bits: number): boolean {
+function needsMemory(client: Client, command: Command, bits: number): boolean {
   // What is queued takes memory, too.
   const isQueued = client.transaction !== undefined && !ENDS_TRANSACTION.has(command.fullName);
   return isQueued || (bits & CommandBit.DenyOom) !== 0;
@@ -386,7 +386,7 @@ function checkWritable(
 /** A replica may have no data, or some that are too old to be served. */
 function checkFresh(
   { replica }: GateParts,
-  client: ClientImpl,
+  client: Client,
   command: Command,
   bits: number,
   reply: ReplyWriter,
@@ -399,7 +399,7 @@ function checkFresh(
 }
 
 /** In RESP2, a client that listens could not tell a message from a reply: most have to wait. */
-function checkSubscribed(client: ClientImpl, command: Command, reply: ReplyWriter): boolean {
+function checkSubscribed(client: Client, command: Command, reply: ReplyWriter): boolean {
   if ((client.gate & ClientGate.Subscribed) === 0 || client.resp !== 2) return true;
   if (WHILE_SUBSCRIBED.has(command.fullName)) return true;
   const error =
@@ -410,7 +410,7 @@ function checkSubscribed(client: ClientImpl, command: Command, reply: ReplyWrite
 }
 
 /** While data are loaded, only commands run that need none. */
-function checkLoaded(client: ClientImpl, command: Command, reply: ReplyWriter): boolean {
+function checkLoaded(client: Client, command: Command, reply: ReplyWriter): boolean {
   if (hasThroughout(client, command, CommandBit.Loading, command.bits)) return true;
   reply.error(refusal(command, LOADING));
   return false;
@@ -418,7 +418,7 @@ function checkLoaded(client: ClientImpl, command: Command, reply: ReplyWriter): 
 
 /** Whether a command with these bits has this one; EXEC has it if all that it would run has it, too. */
 function hasThroughout(
-  { transaction }: ClientImpl,
+  { transaction }: Client,
   command: Command,
   bit: number,
   bits: number,
@@ -428,7 +428,7 @@ function hasThroughout(
 }
 
 /** While other data are loaded beside those that are served, all but a few commands run. */
-function checkUndisturbed(client: ClientImpl, command: Command, reply: ReplyWriter): boolean {
+function checkUndisturbed(client: Client, command: Command, reply: ReplyWriter): boolean {
   let { bits } = command;
   if (command.fullName === 'exec') bits |= client.transaction?.bits ?? 0;
   if ((bits & CommandBit.NoAsyncLoading) === 0) return true;
@@ -446,7 +446,7 @@ function checkNotBusy({ scripts }: GateParts, command: Command, reply: ReplyWrit
 
 /** Replicas, and monitors, which are a kind of them, have no business with the data. */
 function checkNotReplica(
-  client: ClientImpl,
+  client: Client,
   command: Command,
   bits: number,
   reply: ReplyWriter,
@@ -458,12 +458,7 @@ function checkNotReplica(
 }
 
 /** A command's bits; EXEC's are those of all that it runs. */
-function bitsOf(
-  parts: GateParts,
-  { transaction }: ClientImpl,
-  command: Command,
-  args: Args,
-): number {
+function bitsOf(parts: GateParts, { transaction }: Client, command: Command, args: Args): number {
   if (transaction === undefined || command.fullName !== 'exec') {
     return ownBitsOf(parts, command, args);
   }

@@ -9,7 +9,7 @@
  *
  * To be called when the keys are warm; allocates nothing, guarded by `npm run bench -- sets`.
  */
-import { type Dict, WARM_MAX, WARM_SIZE } from '../../datastructs/dict.js';
+import { type Dict, PREFETCH_MAX, PREFETCH_SIZE } from '../../datastructs/dict.js';
 import type { Database } from '../../keyspace/database.js';
 import { isHashed } from '../../keyspace/kinds.js';
 import type { ParsedRequests } from '../../resp/parsed-requests.js';
@@ -23,20 +23,20 @@ const FIRST_BEHIND_KEY = 2;
 interface HashedCollection {
   readonly dict: Dict;
   /** Touches the places of these members in its order; a score that is not known is NaN. */
-  warm?(entries: Int32Array, scores: Float64Array, count: number): void;
+  prefetch?(entries: Int32Array, scores: Float64Array, count: number): void;
 }
 
-export class MemberWarmer {
-  private readonly memberHashes = new Int32Array(WARM_MAX);
+export class MemberPrefetcher {
+  private readonly memberHashes = new Int32Array(PREFETCH_MAX);
   /** Numbers of the members' arguments in the reader's tables. */
-  private readonly memberArgs = new Int32Array(WARM_MAX);
-  private readonly entries = new Int32Array(WARM_MAX);
+  private readonly memberArgs = new Int32Array(PREFETCH_MAX);
+  private readonly entries = new Int32Array(PREFETCH_MAX);
   /** What stands before a member that is not the first argument behind the key: its new score. */
-  private readonly scores = new Float64Array(WARM_MAX);
+  private readonly scores = new Float64Array(PREFETCH_MAX);
   private count = 0;
 
   /** @param batch the commands of the reader's requests */
-  warm(reader: ParsedRequests, batch: readonly (Command | undefined)[], db: Database): void {
+  prefetch(reader: ParsedRequests, batch: readonly (Command | undefined)[], db: Database): void {
     const { argc, first, hashes, offs, lens, buf } = reader;
     let found: HashedCollection | undefined;
     let keyHash = 0;
@@ -53,9 +53,9 @@ export class MemberWarmer {
         found = collectionAt(db, buf, offs[base + 1]!, lens[base + 1]!, hash);
       }
       if (found === undefined) continue;
-      const hasScores = command.memberFirst > FIRST_BEHIND_KEY && found.warm !== undefined;
+      const hasScores = command.memberFirst > FIRST_BEHIND_KEY && found.prefetch !== undefined;
       for (let k = base + command.memberFirst; k < base + n; k += command.memberStep) {
-        if (this.count === WARM_MAX) this.flush(found, reader);
+        if (this.count === PREFETCH_MAX) this.flush(found, reader);
         const memberHash = db.hasher.hash(buf, offs[k]!, lens[k]!);
         hashes[k] = memberHash;
         this.memberArgs[this.count] = k;
@@ -73,13 +73,13 @@ export class MemberWarmer {
     this.count = 0;
     if (count < 2) return;
     const { dict } = found;
-    dict.warm(memberHashes, count);
-    if (found.warm === undefined || dict.size < WARM_SIZE) return;
+    dict.prefetch(memberHashes, count);
+    if (found.prefetch === undefined || dict.size < PREFETCH_SIZE) return;
     for (let i = 0; i < count; i++) {
       const k = memberArgs[i]!;
       entries[i] = dict.find(buf, offs[k]!, lens[k]!, memberHashes[i]!);
     }
-    found.warm(entries, this.scores, count);
+    found.prefetch(entries, this.scores, count);
   }
 }
 

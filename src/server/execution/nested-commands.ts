@@ -9,7 +9,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Acl } from '../acl/acl.js';
 import type { Call } from '../api/call.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Stats } from '../stats.js';
@@ -34,7 +34,7 @@ export class NestedCommands {
   constructor(private readonly parts: NestedCommandsParts) {}
 
   /** Runs a command that was queued. To be called by EXEC only. */
-  runQueued(client: ClientImpl, command: RegisteredCommand, args: Args): void {
+  runQueued(client: Client, command: RegisteredCommand, args: Args): void {
     const { acl, call, commandStats, processor, clock, stats } = this.parts;
     const { reply } = call;
     // Its user's rights may have changed since the command was queued.
@@ -58,7 +58,7 @@ export class NestedCommands {
     stats.commandsProcessed++;
     const usec = isTimed ? clock.micros() - begin : command.sampleUsec;
     if (isTimed) commandStats.sample(command, args, usec);
-    if (isTimed || command.notRun !== 0) commandStats.settle(client, command, args, usec);
+    if (isTimed || command.notRun !== 0) commandStats.charge(client, command, args, usec);
     else commandStats.estimate(command);
   }
 
@@ -68,12 +68,7 @@ export class NestedCommands {
    * @param reply where it replies to; `call.reply` as well
    * @returns what it took, in microseconds, if it is not known to be short; else 0
    */
-  runInScript(
-    client: ClientImpl,
-    command: RegisteredCommand,
-    args: Args,
-    reply: ReplyWriter,
-  ): number {
+  runInScript(client: Client, command: RegisteredCommand, args: Args, reply: ReplyWriter): number {
     const { call, commandStats, processor, clock, gate, runner, stats } = this.parts;
     const isTimed = !commandStats.isSampled(command, args);
     const begin = isTimed ? clock.micros() : 0;
@@ -96,7 +91,7 @@ export class NestedCommands {
    * `maxmemory` lets a script or transaction finish once it has begun, but V8 would not. Writes the error.
    * What a master or the AOF says is not refused: the heap guard ends that load or replica instead.
    */
-  private lacksHeap(client: ClientImpl, command: RegisteredCommand, reply: ReplyWriter): boolean {
+  private lacksHeap(client: Client, command: RegisteredCommand, reply: ReplyWriter): boolean {
     const { commandStats, gate, gateParts } = this.parts;
     if (!gate.has(ServerGate.HeapLimited) || (client.flags & ClientFlag.Master) !== 0) return false;
     const error = gateParts.heap.nestedRefusal(command);

@@ -14,11 +14,11 @@
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { ClientGate } from '../api/client.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 
 export class Pushes {
   /** The client whose command runs now, if it passes the gate. */
-  private client: ClientImpl | undefined = undefined;
+  private client: Client | undefined = undefined;
   /** Whether its reply may be under way, so that messages to it have to wait. */
   isReplying = false;
   /** Those. */
@@ -29,7 +29,7 @@ export class Pushes {
   constructor(private readonly reply: ReplyWriter) {}
 
   /** The client whose command is running, if it passes the gate. */
-  get current(): ClientImpl | undefined {
+  get current(): Client | undefined {
     return this.client;
   }
 
@@ -37,12 +37,12 @@ export class Pushes {
    * Sends a message. To the client whose command is running it goes behind the reply.
    * @param message encoded for this client's protocol; shared by all who get it, so not to be changed
    */
-  push(client: ClientImpl, message: Buffer): void {
+  push(client: Client, message: Buffer): void {
     this.pushBytes(client, message, 0, message.length);
   }
 
   /** Sends buf[start..end) as `push` does; it must stay as it is until the turn's end. */
-  pushBytes(client: ClientImpl, buf: Buffer, start: number, end: number): void {
+  pushBytes(client: Client, buf: Buffer, start: number, end: number): void {
     if (client !== this.client) client.deliver(buf, start, end);
     else if (this.isReplying) this.waiting.push(buf.subarray(start, end));
     else this.reply.raw(buf, start, end - start);
@@ -51,7 +51,7 @@ export class Pushes {
   // ---- the client whose command runs
 
   /** A command of this client's is looked at: what that brings about is told before its reply. */
-  begin(client: ClientImpl): void {
+  begin(client: Client): void {
     this.client = client;
     // A reply that may be taken back would take along what stands before it.
     this.isReplying = (client.gate & ClientGate.Reply) !== 0;
@@ -63,7 +63,7 @@ export class Pushes {
   }
 
   /** A command that was left goes on. */
-  resume(client: ClientImpl): void {
+  resume(client: Client): void {
     this.client = client;
     this.isReplying = true;
     this.waiting = this.held;

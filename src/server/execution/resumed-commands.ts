@@ -12,7 +12,7 @@
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Stats } from '../stats.js';
@@ -23,7 +23,7 @@ import type { Pushes } from './pushes.js';
 
 /** A command that has begun, was counted, and has not replied yet. */
 export interface ResumedCommand {
-  readonly client: ClientImpl;
+  readonly client: Client;
   readonly command: RegisteredCommand;
   /** A copy of its arguments. */
   readonly request: Args;
@@ -58,7 +58,7 @@ export class ResumedCommands {
       call.client = client;
       call.args = request;
       call.canBlock = true;
-      call.keepsDue = false;
+      call.isReplayed = false;
       reply.open(client.resp === 3);
       pushes.begin(client);
       const passed = processor.pass(client, command, 'again');

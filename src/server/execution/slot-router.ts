@@ -14,7 +14,7 @@ import { type Command, CommandBit, MAY_CHANGE } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
 import { slotArguments } from '../api/keys.js';
 import { Served, type SlotRoutes } from '../api/slot-routes.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 
 /** Of a request without keys. */
 export const NO_SLOT = -1;
@@ -46,7 +46,7 @@ export class SlotRouter {
    * Whether a request of the right length may run without `route`.
    * Allocates nothing; guarded by `npm run bench -- cluster`.
    */
-  isServed(client: ClientImpl, command: Command, args: Args): boolean {
+  isServed(client: Client, command: Command, args: Args): boolean {
     const { keyFirst, keyLast, keyStep } = command;
     if (command.movableKeys) return false;
     if (keyFirst === 0 || keyFirst >= args.count) {
@@ -66,7 +66,7 @@ export class SlotRouter {
    * @param bits of the command, as its script or transaction makes them
    * @returns the error, or SLOT_HELD; undefined: it is served here
    */
-  route(client: ClientImpl, command: Command, args: Args, bits: number): string | undefined {
+  route(client: Client, command: Command, args: Args, bits: number): string | undefined {
     if ((client.gate & ClientGate.SlotSource) !== 0) return undefined;
     const queue = command.fullName === 'exec' ? client.transaction?.queue : undefined;
     if (queue === undefined && this.isServed(client, command, args)) return undefined;
@@ -89,7 +89,7 @@ export class SlotRouter {
   }
 
   /** The same for a client that waits for keys: those of a slot on its way may still come. */
-  routeWaiting(client: ClientImpl, command: Command, args: Args): string | undefined {
+  routeWaiting(client: Client, command: Command, args: Args): string | undefined {
     const { routes } = this;
     if (!routes.isUp) return CLUSTER_DOWN;
     const slot = firstSlot(command, args);
@@ -110,7 +110,7 @@ export class SlotRouter {
   }
 
   private routeSlot(
-    client: ClientImpl,
+    client: Client,
     command: Command,
     requests: readonly Request[],
     slot: number,
@@ -137,7 +137,7 @@ export class SlotRouter {
   }
 
   /** How many different keys there are, and how many of them are not here. Touches nothing. */
-  private countKeys({ db }: ClientImpl, requests: readonly Request[]) {
+  private countKeys({ db }: Client, requests: readonly Request[]) {
     const now = this.clock.now();
     const all = new Set<string>();
     const missing = new Set<string>();
@@ -152,7 +152,7 @@ export class SlotRouter {
     return { all: all.size, missing: missing.size };
   }
 
-  private moved(slot: number, client: ClientImpl): string {
+  private moved(slot: number, client: Client): string {
     const address = this.routes.ownerAddress(slot, client);
     return address === undefined ? NOT_SERVED : `MOVED ${slot} ${address}`;
   }
@@ -174,7 +174,7 @@ function slotAt(args: Args, i: number): number {
   return keySlot(args.buf, args.off(i), args.len(i));
 }
 
-function readsAtReplica(client: ClientImpl, bits: number): boolean {
+function readsAtReplica(client: Client, bits: number): boolean {
   return (client.flags & ClientFlag.Readonly) !== 0 && (bits & CommandBit.Write) === 0;
 }
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { UNIX_PATH_ROOM } from '../network/listeners.js';
+import { UNIX_PATH_MAX_BYTES } from '../network/listeners.js';
 
 export class WakeListener {
   private readonly server = createServer({ pauseOnConnect: true });
@@ -15,7 +15,7 @@ export class WakeListener {
     try {
       this.folder = mkdtempSync(join(tmpdir(), 'respd-io-'));
       const path = join(this.folder, 's');
-      if (Buffer.byteLength(path) >= UNIX_PATH_ROOM) return undefined;
+      if (Buffer.byteLength(path) >= UNIX_PATH_MAX_BYTES) return undefined;
       await once(this.server.once('connection', onSocket).listen(path), 'listening');
       return path;
     } catch {

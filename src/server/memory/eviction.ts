@@ -39,10 +39,10 @@ export interface EvictionParts {
   isHeld(): boolean;
   latency: { add(event: 'eviction-cycle', ms: number): void };
   /** Has what was removed so far passed on, by itself. */
-  settle(): void;
+  propagatePending(): void;
   defer(go: () => void): void;
   /** Sends what clients are due. */
-  sendDue(): void;
+  sendPending(): void;
 }
 
 /** Clients' buffers are summed up again when new ones for their requests come to so many bytes. */
@@ -67,12 +67,12 @@ export class Eviction implements MemoryGate {
   /** Since when memory is above the limit, in microseconds; 0: it isn't. */
   private exceededSince = DOUBLE_FIELD;
   private exceededMicros = DOUBLE_FIELD;
-  private readonly goOn = () => {
+  private readonly resume = () => {
     this.isDeferred = false;
-    this.relieve();
+    this.evictIfNeeded();
     // Messages about what was evicted must not be waiting when clients' memory is next summed up:
     // more would be evicted for them.
-    this.parts.sendDue();
+    this.parts.sendPending();
   };
 
   constructor(private readonly parts: EvictionParts) {
@@ -129,7 +129,7 @@ export class Eviction implements MemoryGate {
    * Evicts keys until memory is within the limit, for a while. To be called before a command runs
    * while ServerGate.MemoryLimited is set; sets `isOutOfMemory`.
    */
-  relieve(): void {
+  evictIfNeeded(): void {
     const { clock, isHeld, keyspace } = this.parts;
     const now = keyspace.meter.isExceeded || this.exceededSince !== 0 ? clock.micros() : 0;
     if (!this.isExceeded(now)) {
@@ -159,7 +159,7 @@ export class Eviction implements MemoryGate {
     this.limitBytes = bytes;
     this.parts.sample();
     this.follow();
-    if (bytes === 0) this.relieve();
+    if (bytes === 0) this.evictIfNeeded();
     else this.defer();
   }
 
@@ -182,7 +182,7 @@ export class Eviction implements MemoryGate {
       }
       keyspace.evict(evictor.database!, e);
     }
-    this.parts.settle();
+    this.parts.propagatePending();
     const end = clock.micros();
     latency.add('eviction-cycle', (end - start) / 1000);
     if (outcome === 'enough') this.endExceeded(end);
@@ -210,6 +210,6 @@ export class Eviction implements MemoryGate {
   private defer(): void {
     if (this.isDeferred) return;
     this.isDeferred = true;
-    this.parts.defer(this.goOn);
+    this.parts.defer(this.resume);
   }
 }

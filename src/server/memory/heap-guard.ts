@@ -21,7 +21,7 @@ import { type Command, CommandBit } from '../api/command-table.js';
 import type { Log } from '../api/log.js';
 import type { Config } from '../config/config.js';
 import { type Gate, type HeapGate, ServerGate } from '../execution/gate.js';
-import { RareLine } from '../rare-line.js';
+import { LogThrottle } from '../rare-line.js';
 import { HeapEviction } from './heap-eviction.js';
 
 export interface HeapGuardParts {
@@ -41,7 +41,7 @@ export interface HeapGuardParts {
   /** Whether a script is suspended in the middle of its run. */
   isScriptRunning(): boolean;
   /** Propagates the evictions so far. */
-  settle(): void;
+  propagatePending(): void;
   /** Told of each measurement above HeapMark.Critical, and with `false` once there is room again. */
   onCritical(isCritical: boolean): void;
   /** Stops the server, after this turn. */
@@ -106,7 +106,7 @@ export class HeapGuard implements HeapGate {
   /** Whether it has stopped a replica: nothing more of the master's may be applied. */
   hasGivenUp = false;
   private readonly eviction: HeapEviction;
-  private readonly rare = new RareLine();
+  private readonly throttle = new LogThrottle();
   private isNegligible = false;
   /** Whether the heap is full and eviction does not help. */
   private isFull = false;
@@ -138,10 +138,10 @@ export class HeapGuard implements HeapGate {
   }
 
   /** For the cron. */
-  tend(): void {
+  cron(): void {
     this.look();
     this.stopExhaustedReplica();
-    this.relieve();
+    this.evictIfNeeded();
   }
 
   /** Why a load must end here; undefined: it may go on. Logs it. */
@@ -162,12 +162,12 @@ export class HeapGuard implements HeapGate {
 
   refusal(command: Command, args: Args, needsMemory: boolean): string | undefined {
     if (this.isLookDue) this.look();
-    this.relieve();
+    this.evictIfNeeded();
     const mayWrite = needsMemory || GROWS_A_TABLE.has(command.fullName);
     if (!mayWrite) return undefined;
     if (this.isRefused(command, args, needsMemory) && this.isMeasurementDue()) {
       this.look(true);
-      this.relieve();
+      this.evictIfNeeded();
     }
     return this.isRefused(command, args, needsMemory) ? this.refuse() : undefined;
   }
@@ -244,11 +244,13 @@ export class HeapGuard implements HeapGate {
 
   private planNextLook(): void {
     const { gate, gauge, keyspace } = this.parts;
-    const roomBytes = this.isNegligible ? NEGLIGIBLE_SHARE * gauge.limitBytes : gauge.roomBytes;
-    this.inputLeft = roomBytes / INPUT_FACTOR;
-    keyspace.meter.setMilestone(roomBytes / 4);
+    const headroomBytes = this.isNegligible
+      ? NEGLIGIBLE_SHARE * gauge.limitBytes
+      : gauge.headroomBytes;
+    this.inputLeft = headroomBytes / INPUT_FACTOR;
+    keyspace.meter.setMilestone(headroomBytes / 4);
     const isNews = gauge.measurements !== this.measurement;
-    this.isLookDue = !this.isNegligible && (isNews || roomBytes < CLOSE_BYTES);
+    this.isLookDue = !this.isNegligible && (isNews || headroomBytes < CLOSE_BYTES);
     const isLimited = this.isLookDue || this.eviction.isOn || this.isAbove(HeapMark.Full);
     gate.set(ServerGate.HeapLimited, isLimited);
   }
@@ -294,11 +296,11 @@ export class HeapGuard implements HeapGate {
 
   // ---- acting
 
-  private relieve(): void {
+  private evictIfNeeded(): void {
     const { eviction, parts } = this;
     if (!eviction.isOn || parts.isHeld() || parts.isReplica()) return;
     const isEvicting = eviction.run();
-    parts.settle();
+    parts.propagatePending();
     if (!isEvicting) eviction.lift();
     this.isFull = this.isAbove(isEvicting ? HeapMark.Exhausted : HeapMark.Full);
   }
@@ -317,7 +319,7 @@ export class HeapGuard implements HeapGate {
   }
 
   private warn(consequence: string): void {
-    if (!this.rare.isDue(consequence)) return;
+    if (!this.throttle.allows(consequence)) return;
     this.parts.log.warning(
       `The JavaScript heap is nearly full ${this.figures}: ${consequence}. ${this.remedy}`,
     );

@@ -26,7 +26,7 @@ export interface MemoryOverheads {
   /** Channels, patterns and ACL users. */
   tableBytes(): number;
   /** What waits to be written to the append-only file. */
-  logBytes(): number;
+  aofBufferBytes(): number;
   /** What is kept of the replication stream, and what of it beyond `repl-backlog-size`, for replicas. */
   readonly backlog: { readonly memoryBytes: number; readonly excessBytes: number };
 }
@@ -52,9 +52,9 @@ export class MemoryTracker implements MemoryApi {
   }
 
   used(): number {
-    const { backlog, functionBytes, logBytes, scriptBytes, tableBytes } = this.overheads;
+    const { backlog, functionBytes, aofBufferBytes, scriptBytes, tableBytes } = this.overheads;
     const others =
-      scriptBytes() + functionBytes() + tableBytes() + logBytes() + backlog.memoryBytes;
+      scriptBytes() + functionBytes() + tableBytes() + aofBufferBytes() + backlog.memoryBytes;
     return this.keyspace.meter.usedBytes + this.clientBytes() + others;
   }
 
@@ -89,8 +89,8 @@ export class MemoryTracker implements MemoryApi {
   /** Notes a new peak; called by the cron. */
   sample(): void {
     this.sampledBytes = this.bytesToSample();
-    const { backlog, logBytes } = this.overheads;
-    const waiting = logBytes() + backlog.excessBytes;
+    const { backlog, aofBufferBytes } = this.overheads;
+    const waiting = aofBufferBytes() + backlog.excessBytes;
     const used = this.keyspace.meter.usedBytes + this.sampledBytes + waiting;
     if (used <= this.peakBytes) return;
     this.peakBytes = used;
@@ -130,8 +130,8 @@ export class MemoryTracker implements MemoryApi {
     const usedBytes = this.used();
     const clientBytes = this.clientBytes();
     const databases = this.databases();
-    const { backlog, functionBytes, logBytes, scriptBytes } = this.overheads;
-    const waiting = logBytes();
+    const { backlog, functionBytes, aofBufferBytes, scriptBytes } = this.overheads;
+    const waiting = aofBufferBytes();
     const replicaBytes = backlog.excessBytes;
     const backlogBytes = backlog.memoryBytes - replicaBytes;
     const scripts = scriptBytes();
@@ -154,7 +154,7 @@ export class MemoryTracker implements MemoryApi {
       startupBytes,
       residentBytes: this.recentResident(),
       clientBytes,
-      logBytes: waiting,
+      aofBufferBytes: waiting,
       backlogBytes,
       replicaBytes,
       scripts: this.overheads.scripts(),

@@ -32,7 +32,7 @@ import type {
   MigrationTarget,
 } from '../api/migration.js';
 import type { PausesApi } from '../api/pauses.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Cron } from '../cron.js';
 import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
@@ -59,7 +59,7 @@ export interface MigrationsParts {
 /** A MIGRATE that waits for the target. */
 class MigrationWait implements BlockReason, ResumedCommand {
   readonly kind = 'async';
-  readonly client: ClientImpl;
+  readonly client: Client;
   readonly command: RegisteredCommand;
   readonly request: Args;
   readonly accepted: boolean[] = [];
@@ -74,7 +74,7 @@ class MigrationWait implements BlockReason, ResumedCommand {
     readonly requests: RestoreRequests,
     readonly finish: (result: MigrationResult) => void,
   ) {
-    this.client = call.client as ClientImpl;
+    this.client = call.client as Client;
     this.command = call.command as RegisteredCommand;
     this.request = call.args.copy();
   }

@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import type { Log } from '../api/log.js';
 import type { DirectiveValues } from '../config/directives.js';
-import { RareLine } from '../rare-line.js';
+import { LogThrottle } from '../rare-line.js';
 
 export const SOMAXCONN = '/proc/sys/net/core/somaxconn';
 /** Each system cuts it down to its own limit. */
@@ -31,7 +31,7 @@ export function backlogAdvice(values: DirectiveValues, most: number): string | u
 
 export class AcceptQueueWatch {
   private readonly limit: number;
-  private readonly rare = new RareLine();
+  private readonly throttle = new LogThrottle();
   private overflows: number;
   /** Connections since the last rest, or the last look at the counter. */
   private inARow = 0;
@@ -54,7 +54,7 @@ export class AcceptQueueWatch {
     const text =
       `More than ${this.limit} connections came at once, which is the system's limit: some clients ` +
       `had to wait a second or more. Raise ${SOMAXCONN}, and restart.`;
-    if (this.overflows > before && this.rare.isDue(text)) this.log.warning(text);
+    if (this.overflows > before && this.throttle.allows(text)) this.log.warning(text);
   }
 
   /** No connection between two calls is a rest. */

@@ -9,7 +9,7 @@ import { type AddressInfo, createServer, isIPv4, type Server, type Socket } from
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
-import { RareLine } from '../rare-line.js';
+import { LogThrottle } from '../rare-line.js';
 import { LONGEST_BACKLOG } from './accept-queue.js';
 import { type TcpHandle, takeHandles } from './tcp-handles.js';
 
@@ -141,7 +141,7 @@ export class PortListener {
 }
 
 /** A Unix socket's path has room for so many bytes, the zero at its end included. */
-export const UNIX_PATH_ROOM = process.platform === 'linux' ? 108 : 104;
+export const UNIX_PATH_MAX_BYTES = process.platform === 'linux' ? 108 : 104;
 
 export class UnixListener {
   /** The socket's path, undefined while it doesn't listen. */
@@ -154,8 +154,8 @@ export class UnixListener {
   async listen(options: UnixOptions): Promise<void> {
     const length = Buffer.byteLength(options.path);
     // Node.js would cut it off in silence.
-    if (length >= UNIX_PATH_ROOM && process.platform !== 'win32') {
-      const reason = `unix socket path too long (${length}), must be under ${UNIX_PATH_ROOM}`;
+    if (length >= UNIX_PATH_MAX_BYTES && process.platform !== 'win32') {
+      const reason = `unix socket path too long (${length}), must be under ${UNIX_PATH_MAX_BYTES}`;
       throw new ListenError(options.path, reason, 'unix');
     }
     removeSocket(options.path);
@@ -206,10 +206,10 @@ function listen(server: Server, log: Log, options: object): Promise<void> {
 
 /** What goes wrong while a server listens is told in the log, and does no more harm. */
 export function tellAcceptErrors(server: Server, log: Log): void {
-  const rare = new RareLine();
+  const throttle = new LogThrottle();
   server.on('error', (error) => {
     const text = `Accepting client connection: accept: ${systemErrorText(error)}`;
-    if (rare.isDue(text)) log.warning(text);
+    if (throttle.allows(text)) log.warning(text);
   });
 }
 

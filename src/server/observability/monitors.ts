@@ -15,10 +15,10 @@
  */
 import type { Args } from '../../resp/args.js';
 import { quotedLength, writeQuoted } from '../../text/quote.js';
-import { type Client, ClientFlag } from '../api/client.js';
+import { type ClientApi, ClientFlag } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { MonitorsApi } from '../api/monitors.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import { type Gate, ServerGate } from '../execution/gate.js';
 import type { Pushes } from '../execution/pushes.js';
@@ -36,7 +36,7 @@ const SPACE = 32;
 const LINE_END = Buffer.from('\r\n');
 
 export class Monitors implements MonitorsApi {
-  private readonly clients = new Set<ClientImpl>();
+  private readonly clients = new Set<Client>();
 
   constructor(
     private readonly gate: Gate,
@@ -44,30 +44,30 @@ export class Monitors implements MonitorsApi {
     private readonly clock: ServerClock,
   ) {}
 
-  add(client: Client): void {
+  add(client: ClientApi): void {
     client.flags |= MONITOR_FLAGS;
-    this.clients.add(client as ClientImpl);
+    this.clients.add(client as Client);
     this.gate.set(ServerGate.Monitored, true);
   }
 
-  remove(client: Client): void {
-    if (!this.clients.delete(client as ClientImpl)) return;
+  remove(client: ClientApi): void {
+    if (!this.clients.delete(client as Client)) return;
     client.flags &= ~MONITOR_FLAGS;
     if (this.clients.size === 0) this.gate.set(ServerGate.Monitored, false);
   }
 
   /** Tells of a command that has run. @param isInScript whether by a script of the client */
-  tell(client: Client, command: Command, args: Args, isInScript: boolean): void {
+  tell(client: ClientApi, command: Command, args: Args, isInScript: boolean): void {
     if ((command.bits & NOT_TOLD) !== 0) return;
     this.send(client, isInScript ? SCRIPT : origin(client), command, args);
   }
 
   /** Tells of a command that is about to run a script. */
-  tellOfScript(client: Client, command: Command, args: Args): void {
+  tellOfScript(client: ClientApi, command: Command, args: Args): void {
     this.send(client, origin(client), command, args);
   }
 
-  private send(client: Client, by: string, command: Command, args: Args): void {
+  private send(client: ClientApi, by: string, command: Command, args: Args): void {
     if (this.clients.size === 0) return;
     const line = this.line(client, by, command, args);
     for (const monitor of this.clients) {
@@ -76,7 +76,7 @@ export class Monitors implements MonitorsApi {
   }
 
   /** Built as bytes: a big value, quoted, may be longer than any string. */
-  private line(client: Client, by: string, command: Command, args: Args): Buffer {
+  private line(client: ClientApi, by: string, command: Command, args: Args): Buffer {
     const redacted = redactedArgs(command, args);
     const shown = (i: number) => (redacted.includes(i) ? REDACTED : args.view(i));
     const head = `+${this.time()} [${client.db.index} ${by}]`;
@@ -100,7 +100,7 @@ export class Monitors implements MonitorsApi {
 }
 
 /** Who has sent the request. */
-function origin({ addr, flags }: Client): string {
+function origin({ addr, flags }: ClientApi): string {
   if ((flags & ClientFlag.UnixSocket) === 0) return addr;
   return `unix:${addr.endsWith(NO_PORT) ? addr.slice(0, -NO_PORT.length) : addr}`;
 }

@@ -8,7 +8,7 @@
  * all (latency monitoring).
  */
 import type { Args } from '../../resp/args.js';
-import type { Client } from '../api/client.js';
+import type { ClientApi } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
 import type { CommandStats } from '../execution/command-stats.js';
@@ -51,7 +51,7 @@ export class SlowCommands {
   }
 
   /** A command has taken at least as long as someone wants to know of. */
-  note(client: Client, command: Command, args: Args, usec: number): void {
+  note(client: ClientApi, command: Command, args: Args, usec: number): void {
     const isFast = (command.bits & CommandBit.Fast) !== 0;
     this.latency.add(isFast ? 'fast-command' : 'command', usec / 1000);
     if (usec < this.slowLogUsec || (command.bits & CommandBit.SkipSlowLog) !== 0) return;

@@ -12,7 +12,7 @@
  */
 import Denque from 'denque';
 import type { Args } from '../../resp/args.js';
-import type { Client } from '../api/client.js';
+import type { ClientApi } from '../api/client.js';
 import type { Command } from '../api/command-table.js';
 import type { SlowLogApi, SlowLogEntry } from '../api/slowlog.js';
 import { REDACTED, redactedArgs } from './redacted-args.js';
@@ -36,7 +36,7 @@ export class SlowLog implements SlowLogApi {
     return this.entries.length;
   }
 
-  add(client: Client, command: Command, args: Args, cost: number): void {
+  add(client: ClientApi, command: Command, args: Args, cost: number): void {
     this.entries.unshift({
       id: this.nextId++,
       timeSec: Math.floor(this.now() / 1000),

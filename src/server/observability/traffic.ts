@@ -5,7 +5,7 @@
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
 import { integerLength } from '../../text/int64.js';
-import type { Client } from '../api/client.js';
+import type { ClientApi } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
@@ -75,7 +75,7 @@ export class Traffic implements TrafficApi, CommandMeter {
   }
 
   note(
-    client: Client,
+    client: ClientApi,
     command: Command,
     args: Args,
     usec: number,

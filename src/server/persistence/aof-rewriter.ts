@@ -155,7 +155,7 @@ export class AofRewriter {
 
   /** The log is switched off, or the server ends. */
   stop(): void {
-    this.parts.aof.settle();
+    this.parts.aof.finishPendingWrites();
     const { job } = this;
     this.isScheduled = false;
     if (job === undefined) return;
@@ -166,7 +166,7 @@ export class AofRewriter {
   }
 
   /** Each run of the cron: begins what is due. */
-  tend(): void {
+  cron(): void {
     if (this.mustWait) return;
     if (this.isScheduled) {
       if (!this.isLimited()) this.start();

@@ -10,7 +10,7 @@
  * part of the manifest, and only then is the log worth anything ('on').
  *
  * What the log is made of changes on the disk first (`storing`), which takes syncs and is not waited for;
- * until it has, the log goes on as it was. Whoever has more to change has that done at once (`settle`).
+ * until it has, the log goes on as it was. Whoever has more to change has that done at once (`propagatePending`).
  *
  * Promise: a reply to a client that has written leaves after its commands are in the file (with
  * `appendfsync always`: on the disk). Where Redis answers while a write waits for a sync that is slow
@@ -200,7 +200,7 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   /** Each run of the cron; once a second also what is not urgent. */
-  tend(isSecond: boolean): void {
+  cron(isSecond: boolean): void {
     const { writer } = this;
     if (this.isOwed && this.parts.clock.monotonicNow() - this.triedMs > RETRY_MS) this.resume();
     if (this.state === 'off' || this.isDoomed) return;
@@ -212,10 +212,10 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** The server ends: writes and syncs what there is. */
   finish(): void {
-    this.settle();
+    this.finishPendingWrites();
     if (!this.writer.isOpen || this.isDoomed) return;
     this.parts.log.notice('Calling fsync() on the AOF file.');
-    this.parts.propagation.settle();
+    this.parts.propagation.propagatePending();
     this.notePlace();
     this.writer.close();
     this.writtenSequence = this.parts.propagation.sequence;
@@ -303,8 +303,8 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Writes all there is, for its files are read again (DEBUG LOADAOF). */
   flushAll(): void {
-    this.settle();
-    this.parts.propagation.settle();
+    this.finishPendingWrites();
+    this.parts.propagation.propagatePending();
     if (this.isOn) this.writer.flush(true);
   }
 
@@ -329,16 +329,16 @@ export class AppendOnlyFile implements PropagationSink {
 
   /**
    * What a log must begin with that has nothing of the present one.
-   * @param dump path of the file that is loaded
+   * @param rdbFile path of the file that is loaded
    * @returns undefined if the log is off, or can't be read: that is in the server's log
    */
-  makeFirstBase(dump: string): FirstBase | undefined {
+  makeFirstBase(rdbFile: string): FirstBase | undefined {
     if (!this.parts.config.values.appendonly || this.state !== 'off' || !this.reread()) {
       return undefined;
     }
     const manifest = this.manifest.withIncrRewritten(0);
     const onFailed = (error: AofError) => this.logError(error);
-    return new FirstBase(this.parts.files, this.store, dump, manifest, onFailed);
+    return new FirstBase(this.parts.files, this.store, rdbFile, manifest, onFailed);
   }
 
   private feed(isFed: boolean): void {
@@ -349,7 +349,7 @@ export class AppendOnlyFile implements PropagationSink {
   // ---- on and off
 
   private switchOn(): boolean {
-    this.settle();
+    this.finishPendingWrites();
     this.state = 'waiting';
     if (!this.reread() || !this.parts.onSwitched(true)) {
       this.state = 'off';
@@ -367,8 +367,8 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   private switchOff(): void {
-    this.settle();
-    this.parts.propagation.settle();
+    this.finishPendingWrites();
+    this.parts.propagation.propagatePending();
     this.writer.close();
     this.feed(false);
     this.state = 'off';
@@ -410,7 +410,7 @@ export class AppendOnlyFile implements PropagationSink {
    * @param then told, at once or soon, whether it does; if not, the log says why
    */
   beginIncr(then: (hasBegun: boolean) => void): void {
-    this.settle();
+    this.finishPendingWrites();
     if (this.state === 'off') then(this.reread());
     else if (this.state === 'waiting') then(this.beginTempIncr());
     else this.beginNamedIncr(then);
@@ -462,7 +462,7 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** What is in a new base must not be in the new file as well. @throws AofError */
   private writeAll(): void {
-    this.parts.propagation.settle();
+    this.parts.propagation.propagatePending();
     if (this.state === 'on' && !this.writer.flush(true)) throw new AofError(UNWRITTEN);
   }
 
@@ -486,7 +486,7 @@ export class AppendOnlyFile implements PropagationSink {
    * @param then told, at once or soon, whether the log has the new base
    */
   replaceBase(temp: string, format: BaseFormat, then: (isReplaced: boolean) => void): void {
-    this.settle();
+    this.finishPendingWrites();
     const { store, state } = this;
     const { files, log } = this.parts;
     let manifest = this.manifest.withNextBase(store.filename, format);
@@ -550,7 +550,7 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Deletes what rewrites have left behind. @param then told, at once or soon, that it is done with */
   private collectHistory(then: () => void): void {
-    this.settle();
+    this.finishPendingWrites();
     const { config, files, log } = this.parts;
     const { manifest, store } = this;
     if (config.values['aof-disable-auto-gc'] || manifest.history.length === 0) {
@@ -573,13 +573,13 @@ export class AppendOnlyFile implements PropagationSink {
   /** The same, at once. */
   private collectHistoryNow(): void {
     this.collectHistory(() => {});
-    this.settle();
+    this.finishPendingWrites();
   }
 
   // ---- the manifest
 
   /** What is on its way to the disk gets there at once. */
-  settle(): void {
+  finishPendingWrites(): void {
     while (this.storing !== undefined) this.storing.finish();
   }
 
@@ -598,13 +598,13 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Another is on disk than the log goes on with. @returns whether that could be mended */
   private restoreManifest(): boolean {
-    let isMended = false;
+    let isRepaired = false;
     const storing = this.store.storeLater(this.manifest, (error, isNamed) => {
       if (error !== undefined) this.logError(error);
-      isMended = isNamed;
+      isRepaired = isNamed;
     });
     storing.finish();
-    return isMended;
+    return isRepaired;
   }
 
   // ---- files

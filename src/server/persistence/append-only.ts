@@ -2,7 +2,7 @@
  * The append-only file's parts, put together: the log itself (aof.ts) and its rewrites (aof-rewriter.ts).
  */
 import type { AppendOnlyApi, RewriteRequest } from '../api/append-only.js';
-import type { Client } from '../api/client.js';
+import type { ClientApi } from '../api/client.js';
 import { AppendOnlyFile, type AppendOnlyParts } from './aof.js';
 import { AofRewriter, type BaseWriter } from './aof-rewriter.js';
 
@@ -48,9 +48,9 @@ export class AppendOnly implements AppendOnlyApi {
   }
 
   /** Each run of the cron. */
-  tend(isSecond: boolean): void {
-    this.file.tend(isSecond);
-    this.rewriter.tend();
+  cron(isSecond: boolean): void {
+    this.file.cron(isSecond);
+    this.rewriter.cron();
   }
 
   /** What was saved elsewhere is in the log as well: the next start is not to take the log for older. */
@@ -94,7 +94,7 @@ export class AppendOnly implements AppendOnlyApi {
     return this.rewriter.request();
   }
 
-  syncedLocally(client: Client): number {
+  syncedLocally(client: ClientApi): number {
     return this.isOn && this.file.syncedSequence >= client.lastWrite ? 1 : 0;
   }
 }

@@ -35,7 +35,7 @@ export interface BackupParts {
   readonly log: Log;
   readonly propagation: Propagation;
   /** Path of the last file of the server's own log. */
-  lastLogFile(): string | undefined;
+  lastAofFile(): string | undefined;
 }
 
 /** More than this is written at once, and does not wait for the cron. */
@@ -93,7 +93,7 @@ export class Backup implements BackupApi {
   seal(): void {
     const { clock, propagation } = this.parts;
     if (this.state !== 'incrementing') throw new ReplyError('ERR No backup ready to seal');
-    propagation.settle();
+    propagation.propagatePending();
     this.attempt(() => {
       this.increment!.sync();
       this.release();
@@ -139,10 +139,10 @@ export class Backup implements BackupApi {
   }
 
   private beginSnapshot(): void {
-    const { base, config, disk, lastLogFile, propagation } = this.parts;
+    const { base, config, disk, lastAofFile, propagation } = this.parts;
     // Who may read the server's data may read their backup.
-    const like = lastLogFile() ?? join(config.values.dir, config.values.dbfilename);
-    propagation.settle();
+    const like = lastAofFile() ?? join(config.values.dir, config.values.dbfilename);
+    propagation.propagatePending();
     this.increment = new Increment(this.parts, disk.open(this.paths[1]!, 'fresh', like));
     propagation.feed(this.increment, true);
     this.state = 'snapshotting';

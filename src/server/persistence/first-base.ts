@@ -29,13 +29,13 @@ export class FirstBase {
 
   /**
    * Does nothing yet.
-   * @param dump path of the dump @param manifest of a log without files, or with none that count any more
+   * @param rdbFile path of the dump @param manifest of a log without files, or with none that count any more
    * @param onFailed told when the base can't be written, instead of who writes: the data matter more
    */
   constructor(
     private readonly files: Disk,
     private readonly store: ManifestStore,
-    private readonly dump: string,
+    private readonly rdbFile: string,
     manifest: Manifest,
     private readonly onFailed?: (error: AofError) => void,
   ) {
@@ -80,7 +80,7 @@ export class FirstBase {
 
   private open(): void {
     this.store.makeFolder();
-    this.fd = this.files.open(this.path, 'fresh', this.dump);
+    this.fd = this.files.open(this.path, 'fresh', this.rdbFile);
   }
 
   private sync(): void {

@@ -6,12 +6,12 @@
 
 export interface FoundData {
   /** `dbfilename` */
-  readonly dump: string;
+  readonly rdbFile: string;
   /** The log's folder; or its file, if it is one of a Redis before 7.0. */
-  readonly log: string;
+  readonly aof: string;
   /** When each was last changed, Unix ms; 0: it isn't there. */
-  readonly dumpMs: number;
-  readonly logMs: number;
+  readonly rdbMs: number;
+  readonly aofMs: number;
 }
 
 /** File systems and copying programs may be so far apart. */
@@ -19,18 +19,18 @@ const SAME_TIME_MS = 2000;
 
 /** @param appendonly whether it is the log that was loaded @returns undefined: there is nothing to say */
 export function leftOutText(appendonly: boolean, found: FoundData): string | undefined {
-  const { dump, dumpMs, log, logMs } = found;
+  const { rdbFile, rdbMs, aof, aofMs } = found;
   if (appendonly) {
-    if (dumpMs <= logMs + SAME_TIME_MS) return undefined;
+    if (rdbMs <= aofMs + SAME_TIME_MS) return undefined;
     return (
-      `${dump} is newer than the append only file (${log}), which was loaded, and will be overwritten by ` +
-      `the next save. To load ${dump} instead: SHUTDOWN NOSAVE, move ${log} away, and start again.`
+      `${rdbFile} is newer than the append only file (${aof}), which was loaded, and will be overwritten by ` +
+      `the next save. To load ${rdbFile} instead: SHUTDOWN NOSAVE, move ${aof} away, and start again.`
     );
   }
-  if (logMs <= dumpMs + SAME_TIME_MS) return undefined;
-  const loaded = dumpMs === 0 ? 'nothing was loaded' : `${dump} was loaded, which is older`;
+  if (aofMs <= rdbMs + SAME_TIME_MS) return undefined;
+  const loaded = rdbMs === 0 ? 'nothing was loaded' : `${rdbFile} was loaded, which is older`;
   return (
-    `There is an append only file (${log}), but appendonly is off: ${loaded}. To load the append only file ` +
+    `There is an append only file (${aof}), but appendonly is off: ${loaded}. To load the append only file ` +
     'instead: SHUTDOWN NOSAVE, and start again with appendonly yes.'
   );
 }

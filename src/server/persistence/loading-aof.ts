@@ -19,22 +19,22 @@ import type { Call } from '../api/call.js';
 import { ClientFlag } from '../api/client.js';
 import type { Log } from '../api/log.js';
 import type { StreamPosition } from '../api/replication.js';
-import type { ClientImpl } from '../clients/client.js';
-import type { CommandTableImpl, RegisteredCommand } from '../command-table/command-table.js';
+import type { Client } from '../clients/client.js';
+import type { CommandTable, RegisteredCommand } from '../command-table/command-table.js';
 import { Batch } from '../execution/batch.js';
 import type { LoadOutcome, LoadSource } from './loading.js';
 import { describeFault, RdbIntake, type RdbLoadParts } from './loading-rdb.js';
-import type { LogReplay } from './replay.js';
+import type { AofReplay } from './replay.js';
 
 export interface AofLoadingParts {
   readonly rdb: RdbLoadParts;
-  readonly commands: CommandTableImpl;
-  readonly replay: LogReplay;
+  readonly commands: CommandTable;
+  readonly replay: AofReplay;
   scripts(): ReplayedScripts;
   /** A client without a connection. */
-  makeClient(): ClientImpl;
+  makeClient(): Client;
   /** Has a client forget the transaction that it is in. */
-  dropTransaction(client: ClientImpl): void;
+  dropTransaction(client: Client): void;
   /** A command has answered with an error: the server may be told to end then. */
   onUnexpectedError(command: string): void;
 }
@@ -42,7 +42,7 @@ export interface AofLoadingParts {
 /** Scripts that a log runs: one that takes its time is left, so that others are served. */
 export interface ReplayedScripts {
   readonly isReplayLeft: boolean;
-  goOnReplaying(call: Call): void;
+  resumeReplay(call: Call): void;
 }
 
 /** The files of a log, as they were found. */
@@ -59,13 +59,13 @@ const COMMANDS = 128;
 /** Of an error, so much is logged. */
 const ERROR_SHOWN = 4096;
 
-export class AofLogLoad implements LoadSource {
+export class AofSource implements LoadSource {
   itemsRead = 0;
   /** Changes that its commands have made so far. */
   changes = 0;
   private readonly load: AofLoad;
   private intake: RdbIntake | undefined = undefined;
-  private readonly client: ClientImpl;
+  private readonly client: Client;
   /** The commands of a file that were parsed together: they are looked up, and warmed, together. */
   private batch: Batch<AofReader> | undefined = undefined;
   /** A command whose script was left. */
@@ -133,7 +133,7 @@ export class AofLogLoad implements LoadSource {
 
   private runUntil(until: number): LoadOutcome | undefined {
     if (this.left !== undefined) {
-      this.goOn(this.left);
+      this.resume(this.left);
       return undefined;
     }
     for (let i = 0; i < COMMANDS && this.bytesRead <= until; i++) {
@@ -198,7 +198,7 @@ export class AofLogLoad implements LoadSource {
     const i = reader.index;
     if (i === 0) {
       batch.open();
-      batch.warm(client.db);
+      batch.prefetch(client.db);
     }
     args.base = reader.first[i]!;
     args.count = reader.argc[i]!;
@@ -217,17 +217,17 @@ export class AofLogLoad implements LoadSource {
       );
       return;
     }
-    this.settle(command, parts.replay.run(client, command, args));
+    this.finishCommand(command, parts.replay.run(client, command, args));
   }
 
   /** Goes on with a script. */
-  private goOn(command: RegisteredCommand): void {
+  private resume(command: RegisteredCommand): void {
     const { batch, client, parts } = this;
-    const goOn = (call: Call) => parts.scripts().goOnReplaying(call);
-    this.settle(command, parts.replay.run(client, command, batch!.args, goOn));
+    const resume = (call: Call) => parts.scripts().resumeReplay(call);
+    this.finishCommand(command, parts.replay.run(client, command, batch!.args, resume));
   }
 
-  private settle(command: RegisteredCommand, error: string | undefined): void {
+  private finishCommand(command: RegisteredCommand, error: string | undefined): void {
     this.left = this.parts.scripts().isReplayLeft ? command : undefined;
     if (error === undefined) return;
     // The commands that follow would change another database.

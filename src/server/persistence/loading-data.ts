@@ -17,11 +17,11 @@ import type { LoadedHistory } from '../api/replication.js';
 import { FirstBase } from './first-base.js';
 import { leftOutText } from './left-out.js';
 import type { Loading, LoadOutcome, LoadSource } from './loading.js';
-import { type AofLoadingParts, AofLogLoad, type AofOnDisk } from './loading-aof.js';
+import { type AofLoadingParts, type AofOnDisk, AofSource } from './loading-aof.js';
 import { openRdbFile } from './loading-rdb.js';
 
 /** The writing of the append-only log, as far as loading is concerned. */
-export interface LogToLoad {
+export interface AofToLoad {
   readonly files: Disk;
   /** Writes all that is due, before the files are read again. */
   flush(): void;
@@ -34,7 +34,7 @@ export interface LogToLoad {
 
 export interface DataLoaderParts extends AofLoadingParts {
   readonly loading: Loading;
-  readonly log: LogToLoad;
+  readonly aof: AofToLoad;
   history(): LoadedHistory;
   /** The log has made so many changes, which are in no RDB file. */
   countChanges(changes: number): void;
@@ -87,25 +87,25 @@ export class DataLoader implements LoadingApi {
     // A manifest that is damaged is told of though the log may not be wanted now.
     const onDisk = this.find(config.values.appendonly);
     if (!('manifest' in onDisk)) throw new LoadError(onDisk.reason, undefined);
-    const dumpMs = onDisk.files.changedMs(this.rdbPath);
+    const rdbMs = onDisk.files.changedMs(this.rdbPath);
     const outcome = await this.loadFirst(onDisk);
     if (outcome?.kind === 'failed') throw new LoadError(outcome.reason, outcome.lastWords);
-    if (outcome !== undefined) this.tellLeftOut(dumpMs, onDisk);
+    if (outcome !== undefined) this.tellLeftOut(rdbMs, onDisk);
     return outcome !== undefined;
   }
 
   private loadFirst(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
     if (!this.parts.rdb.config.values.appendonly) return this.loadRdb();
-    return onDisk.manifest.isEmpty ? this.beginLog(onDisk) : this.loadLog(onDisk);
+    return onDisk.manifest.isEmpty ? this.createAof(onDisk) : this.loadAof(onDisk);
   }
 
-  private tellLeftOut(dumpMs: number, { changedMs: logMs, manifest }: AofOnDisk): void {
-    const { config, log } = this.parts.rdb;
-    const { appenddirname, appendfilename, appendonly, dbfilename: dump } = config.values;
+  private tellLeftOut(rdbMs: number, { changedMs: aofMs, manifest }: AofOnDisk): void {
+    const { config, log: aof } = this.parts.rdb;
+    const { appenddirname, appendfilename, appendonly, dbfilename: rdbFile } = config.values;
     if (appendonly && manifest.isEmpty) return;
     const found = manifest.isEmpty ? appendfilename : appenddirname;
-    const text = leftOutText(appendonly, { dump, log: found, dumpMs, logMs });
-    if (text !== undefined) log.warning(text);
+    const text = leftOutText(appendonly, { rdbFile, aof: found, rdbMs, aofMs });
+    if (text !== undefined) aof.warning(text);
   }
 
   reloadRdb(replaces: boolean, mayWait: boolean): boolean | Promise<boolean> {
@@ -113,15 +113,15 @@ export class DataLoader implements LoadingApi {
     return 'kind' in source ? false : this.reload(source, mayWait, ['loaded']);
   }
 
-  flushLog(): void {
-    this.parts.log.flush();
+  flushAof(): void {
+    this.parts.aof.flush();
   }
 
-  reloadLog(mayWait: boolean): boolean | Promise<boolean> {
+  reloadAof(mayWait: boolean): boolean | Promise<boolean> {
     const onDisk = this.find(true);
     if (!('manifest' in onDisk) || onDisk.manifest.isEmpty) return false;
     this.parts.forgetChanges();
-    return this.reload(new AofLogLoad(this.parts, onDisk), mayWait, ['loaded', 'nothing']);
+    return this.reload(new AofSource(this.parts, onDisk), mayWait, ['loaded', 'nothing']);
   }
 
   /** @returns whether it has ended in one of these ways */
@@ -143,37 +143,37 @@ export class DataLoader implements LoadingApi {
     return 'kind' in source ? source : this.parts.loading.run(source);
   }
 
-  private async loadLog(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
+  private async loadAof(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
     const { loading, rdb } = this.parts;
     const began = rdb.clock.micros();
-    const source = new AofLogLoad(this.parts, onDisk);
+    const source = new AofSource(this.parts, onDisk);
     const outcome = await loading.run(source);
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
     this.parts.countChanges(source.changes);
     if (source.place !== undefined) this.parts.history().isAt(source.place);
     const seconds = (rdb.clock.micros() - began) / 1e6;
     rdb.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
-    return this.writeLog(onDisk.manifest, source.totalBytes, source.baseBytes) ?? outcome;
+    return this.openAof(onDisk.manifest, source.totalBytes, source.baseBytes) ?? outcome;
   }
 
   /** There is no log yet: it begins with what the RDB file holds. */
-  private async beginLog({ files, manifest, store }: AofOnDisk): Promise<LoadOutcome | undefined> {
+  private async createAof({ files, manifest, store }: AofOnDisk): Promise<LoadOutcome | undefined> {
     const { loading, rdb } = this.parts;
     const base = new FirstBase(files, store, this.rdbPath, manifest);
     const source = openRdbFile(rdb, this.rdbPath, { base, history: this.parts.history() });
     const outcome = 'kind' in source ? source : await loading.run(source);
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
-    if (outcome.kind === 'nothing') return this.writeLog(manifest, 0, 0) ?? outcome;
+    if (outcome.kind === 'nothing') return this.openAof(manifest, 0, 0) ?? outcome;
     rdb.log.notice(
       `There is no append only file yet: it begins with the keys of ${rdb.config.values.dbfilename}, ` +
         `as ${base.name}`,
     );
-    return this.writeLog(base.manifest, base.size, base.size) ?? outcome;
+    return this.openAof(base.manifest, base.size, base.size) ?? outcome;
   }
 
   /** From now on the log is written. @returns what is wrong, if anything */
-  private writeLog(manifest: Manifest, total: number, base: number): LoadOutcome | undefined {
-    const reason = this.parts.log.begin(manifest, { total, base });
+  private openAof(manifest: Manifest, total: number, base: number): LoadOutcome | undefined {
+    const reason = this.parts.aof.begin(manifest, { total, base });
     return reason === undefined ? undefined : { kind: 'failed', reason };
   }
 
@@ -183,7 +183,7 @@ export class DataLoader implements LoadingApi {
    */
   private find(upgrades: boolean): AofOnDisk | Failure {
     const { log: server, config } = this.parts.rdb;
-    const { files } = this.parts.log;
+    const { files } = this.parts.aof;
     const { appenddirname, appendfilename, dir } = config.values;
     const store = new ManifestStore(files, dir, appenddirname, appendfilename);
     try {

@@ -65,7 +65,7 @@ export interface LoadingParts {
    */
   onActive(isActive: boolean, isBeside: boolean): void;
   /** Called between two slices: what is due is to be sent. */
-  sendDue(): void;
+  sendPending(): void;
   /** Called now and then, for statistics of memory. */
   sample(): void;
   /** Why V8's heap can take no more, which it has logged; undefined: it can. */
@@ -120,18 +120,18 @@ export class Loading {
       this.end(source);
       throw error;
     }
-    if (outcome === undefined) return this.goOn(source);
+    if (outcome === undefined) return this.resume(source);
     this.end(source);
     return outcome;
   }
 
-  private async goOn(source: LoadSource): Promise<LoadOutcome | undefined> {
+  private async resume(source: LoadSource): Promise<LoadOutcome | undefined> {
     try {
       for (;;) {
         this.tell(source);
         await this.nextTurn(source);
         if (this.isStopped) return undefined;
-        this.parts.sendDue();
+        this.parts.sendPending();
         const outcome = this.slice(source);
         if (outcome !== undefined) return outcome;
       }

@@ -1,44 +1,30 @@
-/**
- * What commands may ask of persistence: DUMP payloads, as the configuration wants them, and dump.rdb,
- * which rdb-saves.ts writes. Loading: see loading-data.ts.
- */
+/** Writes and reads the payloads of DUMP, RESTORE and MIGRATE, as the configuration asks. */
 import type { Database } from '../../keyspace/database.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { LoadContext } from '../../persistence/rdb/load-context.js';
 import { isPayload, PayloadWriter, readPayload } from '../../persistence/rdb/payload.js';
 import { type PayloadFlaw, PayloadSteps } from '../../persistence/rdb/payload-steps.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
-import type {
-  BackgroundSave,
-  PayloadOutcome,
-  PayloadReading,
-  PersistenceApi,
-} from '../api/persistence.js';
-import type { ModuleKeep } from './module-keep.js';
-import type { RdbSaves } from './rdb-saves.js';
+import type { DumpPayloadsApi, PayloadOutcome, PayloadReading } from '../api/persistence.js';
 
 /** A slice of reading ends after so long, or so many steps: a clock may stand still. */
 const SLICE_US = 1000;
 const SLICE_STEPS = 64;
 
-export interface PersistenceParts {
+export interface DumpPayloadsParts {
   readonly config: Config;
   readonly log: Log;
-  readonly moduleKeep: ModuleKeep;
-  readonly rdb: RdbSaves;
 }
 
-export class Persistence implements PersistenceApi {
+export class DumpPayloads implements DumpPayloadsApi {
   skipsChecksums = false;
   private readonly context = new LoadContext();
   /** Held weakly: its cursors would keep the memory of a value that is long gone. */
   private payloads: WeakRef<PayloadWriter> | undefined = undefined;
 
-  constructor(private readonly parts: PersistenceParts) {}
-
-  // ---- payloads
+  constructor(private readonly parts: DumpPayloadsParts) {}
 
   serialize(db: Database, e: number): Buffer {
     let writer = this.payloads?.deref();
@@ -54,7 +40,7 @@ export class Persistence implements PersistenceApi {
     payload: Uint8Array,
     off: number,
     len: number,
-    value: LooseValue,
+    value: DetachedValue,
     isTrusted: boolean,
   ): PayloadOutcome {
     if (!isPayload(payload, off, len, !this.skipsChecksums)) return 'wrong footer';
@@ -95,29 +81,5 @@ export class Persistence implements PersistenceApi {
       `Internal error in RESTORE payload offset ${flaw.offset} -> ${flaw.reason}`,
     );
     return 'wrong data';
-  }
-
-  // ---- dump.rdb
-
-  get lastSaveMs(): number {
-    return this.parts.rdb.lastSaveMs;
-  }
-
-  get isSaving(): boolean {
-    return this.parts.rdb.isActive;
-  }
-
-  save(): boolean {
-    return this.parts.rdb.save();
-  }
-
-  saveInBackground(waits: boolean, isInExec: boolean): BackgroundSave {
-    return this.parts.rdb.saveInBackground(waits, isInExec);
-  }
-
-  flushed(): void {
-    // First: the file follows at once.
-    this.parts.moduleKeep.flushed();
-    this.parts.rdb.flushed();
   }
 }

@@ -112,16 +112,16 @@ export class RdbSaves {
   /**
    * Saves all keys as they are now, to be sent to replicas. Nothing else may be under way.
    * @param version of RDB: what they read
-   * @param isDump whether the file becomes dump.rdb; if not, it is no save, and the caller removes it
+   * @param isRdbFile whether the file becomes dump.rdb; if not, it is no save, and the caller removes it
    * @param onEnd given the file's path; undefined: it could not be written
    * @returns whether it has begun
    */
   saveForReplicas(
     version: number,
-    isDump: boolean,
+    isRdbFile: boolean,
     onEnd: (path: string | undefined) => void,
   ): boolean {
-    return this.begin(replicaRdb(this.parts, version), onEnd, isDump);
+    return this.begin(replicaRdb(this.parts, version), onEnd, isRdbFile);
   }
 
   /** Ends the one under way, if there is one. */
@@ -136,7 +136,7 @@ export class RdbSaves {
   }
 
   /** The cron's part: save points, and what was scheduled. */
-  tend(): void {
+  cron(): void {
     const { config, log, snapshots } = this.parts;
     if (snapshots.active !== undefined || !this.mayRetry()) return;
     if (this.isScheduled) {
@@ -161,7 +161,7 @@ export class RdbSaves {
   private begin(
     format = rdbFormat(this.parts, false),
     onEnd: (path: string | undefined) => void = () => {},
-    isDump = true,
+    isRdbFile = true,
   ): boolean {
     const { config, log, snapshots } = this.parts;
     const { values } = config;
@@ -175,10 +175,12 @@ export class RdbSaves {
         compresses: values.rdbcompression,
         directory: values.dir,
         temporary: TEMPORARY,
-        ...(isDump ? { name: values.dbfilename } : { like: join(values.dir, values.dbfilename) }),
+        ...(isRdbFile
+          ? { name: values.dbfilename }
+          : { like: join(values.dir, values.dbfilename) }),
         syncs: values['rdb-save-incremental-fsync'],
         onEnd: (end) => {
-          if (isDump || end.kind !== 'saved') this.ended(end, dirty);
+          if (isRdbFile || end.kind !== 'saved') this.ended(end, dirty);
           onEnd(end.kind === 'saved' ? end.path : undefined);
         },
       },

@@ -9,12 +9,12 @@
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { CommandRunner } from '../execution/command-runner.js';
 
-export interface LogReplayParts {
+export interface AofReplayParts {
   readonly call: Call;
   readonly clock: ServerClock;
   /** Answers with what a command has thrown. */
@@ -22,8 +22,8 @@ export interface LogReplayParts {
   readonly reply: ReplyWriter;
 }
 
-export class LogReplay {
-  constructor(private readonly parts: LogReplayParts) {}
+export class AofReplay {
+  constructor(private readonly parts: AofReplayParts) {}
 
   /**
    * Does `work`, which may run commands of a log.
@@ -37,7 +37,7 @@ export class LogReplay {
         clock.tick();
         call.now = clock.ms;
         call.canBlock = false;
-        call.keepsDue = true;
+        call.isReplayed = true;
         call.propagating = false;
         return work();
       });
@@ -50,14 +50,14 @@ export class LogReplay {
 
   /**
    * Runs a command, within `within`.
-   * @param goOn with what it goes on, if it was left (a script)
+   * @param resume with what it goes on, if it was left (a script)
    * @returns the reply if it is an error
    */
   run(
-    client: ClientImpl,
+    client: Client,
     command: RegisteredCommand,
     args: Args,
-    goOn?: (call: Call) => void,
+    resume?: (call: Call) => void,
   ): string | undefined {
     const { call, reply } = this.parts;
     call.client = client;
@@ -67,8 +67,8 @@ export class LogReplay {
     const { errors, size } = reply;
     let error: string | undefined;
     try {
-      if (goOn === undefined) command.run(call);
-      else goOn(call);
+      if (resume === undefined) command.run(call);
+      else resume(call);
     } catch (thrown) {
       reply.truncate(size);
       this.parts.runner.failed(thrown, command, reply);

@@ -5,7 +5,7 @@
  *     turn    clients     slice   clients   slice   clients
  *           |-----------|-------|---------|-------|---------|
  *
- * A sink that is full makes it wait (whoever drains the sink calls `goOn`), and so does
+ * A sink that is full makes it wait (whoever drains the sink calls `resume`), and so does
  * `rdb-key-save-delay`: the walk, not the server.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -55,7 +55,7 @@ export class SnapshotWalk {
    * Begins, or goes on now that the sink has room. Not at once: a pipe may have taken all before this
    * turn ends, and the next slice, and the next.
    */
-  goOn(): void {
+  resume(): void {
     this.parts.defer(this.slice);
   }
 
@@ -79,7 +79,7 @@ export class SnapshotWalk {
     if (end === 'done') {
       this.stop();
       this.onDone();
-    } else if (end === 'more' && !this.isDelayed()) this.goOn();
+    } else if (end === 'more' && !this.isDelayed()) this.resume();
   }
 
   /** Whether the walk goes on later, for the entries that were encoded since the last time. */

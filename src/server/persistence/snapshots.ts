@@ -166,7 +166,7 @@ export class Snapshots {
     const begin = clock.micros();
     const worker = launcher.launch({
       onFailed,
-      onReady: () => running.goOn(),
+      onReady: () => running.resume(),
       onEnd: (end) => {
         this.over();
         running.ended(end);
@@ -185,12 +185,12 @@ export class Snapshots {
     const begin = this.parts.clock.micros();
     const copy = new Copy(request, this.parts, () => this.over());
     this.begun(copy, begin);
-    copy.goOn();
+    copy.resume();
     return copy;
   }
 
   /** The cron's part: a server that grows large takes care that workers start quickly. */
-  tend(): void {
+  cron(): void {
     const { keyspace, launcher } = this.parts;
     if (keyspace.usedBytes > LARGE_BYTES) launcher.prepare();
   }
@@ -247,7 +247,7 @@ class Running {
     const { compresses, directory, format, kind, like, name, syncs, temporary } = request;
     this.startedMs = clock.monotonicNow();
     const delay = saveDelay(config);
-    const sink = new FrameSink(worker.input, frames, () => this.walk.goOn());
+    const sink = new FrameSink(worker.input, frames, () => this.walk.resume());
     sink.job({
       directory,
       temporary,
@@ -276,8 +276,8 @@ class Running {
   }
 
   /** Begins with the walk. */
-  goOn(): void {
-    this.walk.goOn();
+  resume(): void {
+    this.walk.resume();
   }
 
   kill(): void {
@@ -340,8 +340,8 @@ export class Copy {
   }
 
   /** The sink has room again. */
-  goOn(): void {
-    this.walk.goOn();
+  resume(): void {
+    this.walk.resume();
   }
 
   /** Ends it before its time, if it has not ended. */

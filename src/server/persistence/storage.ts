@@ -3,7 +3,7 @@
  *
  *     Snapshots ──┬── RdbSaves   dump.rdb: save points, SAVE, BGSAVE      FinalSave   … at the end
  *                 └── AofBase ── AppendOnly   the log of changes, and its rewriting
- *     Loading ── DataLoader      at the start, and for DEBUG: dump.rdb, or the log (LogReplay)
+ *     Loading ── DataLoader      at the start, and for DEBUG: dump.rdb, or the log (AofReplay)
  *     DiskErrors                 no writes while none of that works
  */
 
@@ -14,12 +14,13 @@ import { onDemand } from '../../platform/on-demand.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import type { PausesApi } from '../api/pauses.js';
+import type { BackgroundSave, PersistenceApi } from '../api/persistence.js';
 import type { StreamPosition } from '../api/replication.js';
 import type { SpareFunctions } from '../api/scripting.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { Turn } from '../clients/turn.js';
 import type { ServerClock } from '../clock.js';
-import type { CommandTableImpl } from '../command-table/command-table.js';
+import type { CommandTable } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
 import type { CommandRunner } from '../execution/command-runner.js';
@@ -39,9 +40,9 @@ import type { ReplayedScripts } from './loading-aof.js';
 import { DataLoader, type DataLoaderParts } from './loading-data.js';
 import type { RdbLoadParts } from './loading-rdb.js';
 import { type ModuleDataOwner, ModuleKeep } from './module-keep.js';
-import { Persistence } from './persistence.js';
+import { DumpPayloads } from './persistence.js';
 import { RdbSaves } from './rdb-saves.js';
-import { LogReplay } from './replay.js';
+import { AofReplay } from './replay.js';
 import { Snapshots } from './snapshots.js';
 
 /** Scripts and functions, as far as what is saved and loaded is concerned. */
@@ -58,10 +59,10 @@ interface StoredFunctions {
   makeSpare(): SpareFunctions;
 }
 
-export interface StorageParts {
+export interface PersistenceParts {
   readonly call: Call;
   readonly clock: ServerClock;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly disk: Disk;
   readonly gate: Gate;
@@ -86,9 +87,9 @@ export interface StorageParts {
   /** As in LoadingParts. */
   heapFailure(): string | undefined;
   /** A client without a connection. */
-  makeClient(): ClientImpl;
+  makeClient(): Client;
   /** Has a client forget the transaction that it is in. */
-  dropTransaction(client: ClientImpl): void;
+  dropTransaction(client: Client): void;
   /** A command of the log has answered with an error. */
   onUnexpectedError(command: string): void;
   /** A worker has started. */
@@ -101,7 +102,7 @@ export interface StorageParts {
 
 const SHUTTING_DOWN = 'the server is shutting down';
 
-export class Storage {
+export class Persistence implements PersistenceApi {
   readonly snapshots: Snapshots;
   readonly moduleKeep: ModuleKeep;
   readonly rdbSaves: RdbSaves;
@@ -113,13 +114,13 @@ export class Storage {
   readonly rdbLoading: RdbLoadParts;
   /** Why writes are refused: what writes to disk says when that may have changed. */
   readonly diskErrors: DiskErrors;
-  readonly persistence: Persistence;
+  readonly payloads: DumpPayloads;
   /** What becomes of the data when the server ends. */
   readonly keeper: DataKeeper;
   /** Undefined until somebody asks for it. */
   private usedBackup: Backup | undefined = undefined;
 
-  constructor(private readonly parts: StorageParts) {
+  constructor(private readonly parts: PersistenceParts) {
     const { config, gate, log } = parts;
     this.snapshots = this.makeSnapshots();
     this.moduleKeep = new ModuleKeep(log, parts.search);
@@ -140,12 +141,7 @@ export class Storage {
       snapshotFailed: () => this.rdbSaves.refusesWrites,
       appendFailure: () => this.appendOnly.file.failure,
     });
-    this.persistence = new Persistence({
-      config,
-      log,
-      moduleKeep: this.moduleKeep,
-      rdb: this.rdbSaves,
-    });
+    this.payloads = new DumpPayloads({ config, log });
     const { appendOnly, finalSave, snapshots } = this;
     this.keeper = new ServerDataKeeper({
       endBackup: () => this.endBackup(SHUTTING_DOWN),
@@ -157,16 +153,38 @@ export class Storage {
     });
   }
 
+  get lastSaveMs(): number {
+    return this.rdbSaves.lastSaveMs;
+  }
+
+  get isSaving(): boolean {
+    return this.rdbSaves.isActive;
+  }
+
+  save(): boolean {
+    return this.rdbSaves.save();
+  }
+
+  saveInBackground(waits: boolean, isInExec: boolean): BackgroundSave {
+    return this.rdbSaves.saveInBackground(waits, isInExec);
+  }
+
+  flushed(): void {
+    // First: the file follows at once.
+    this.moduleKeep.flushed();
+    this.rdbSaves.flushed();
+  }
+
   /** Has done what is to be done now and then. */
   schedule(cron: Cron): void {
     const { appendOnly, rdbSaves, snapshots } = this;
-    cron.every(0, () => snapshots.tend());
+    cron.every(0, () => snapshots.cron());
     cron.every(0, () => {
-      if (this.isWhole) rdbSaves.tend();
+      if (this.isWhole) rdbSaves.cron();
     });
-    cron.every(0, () => appendOnly.tend(false));
+    cron.every(0, () => appendOnly.cron(false));
     cron.every(0, () => this.usedBackup?.cron());
-    cron.every(1000, () => appendOnly.tend(true));
+    cron.every(1000, () => appendOnly.cron(true));
   }
 
   applyConfig(config: Config): void {
@@ -182,7 +200,7 @@ export class Storage {
       ...this.parts,
       // Writes follow its base, so it is of no place in the history that replicas share.
       base: new AofBase({ ...this.rdbParts(), position: () => undefined }),
-      lastLogFile: () => this.appendOnly.file.lastFile,
+      lastAofFile: () => this.appendOnly.file.lastFile,
     });
     return this.usedBackup;
   }
@@ -287,7 +305,7 @@ export class Storage {
         pauses.set('loading', { waits: 'eviction' });
         this.snapshots.expect(this.dataLoading.totalBytes);
       },
-      sendDue: () => turn.end(),
+      sendPending: () => turn.end(),
       sample: sampleMemory,
       heapFailure: this.parts.heapFailure,
     });
@@ -302,7 +320,7 @@ export class Storage {
       keyspace,
       log,
       moduleKeep: this.moduleKeep,
-      skipsChecksums: () => this.persistence.skipsChecksums,
+      skipsChecksums: () => this.payloads.skipsChecksums,
       loadFunctions: (code, replaces) => scripts().functions.loadFrom(code, replaces),
     };
   }
@@ -312,10 +330,10 @@ export class Storage {
     const { dropTransaction, makeClient, onUnexpectedError, reply, scripts } = this.parts;
     return new DataLoader({
       commands,
-      replay: new LogReplay({ call, clock, runner, reply }),
+      replay: new AofReplay({ call, clock, runner, reply }),
       loading: this.dataLoading,
       rdb: this.rdbLoading,
-      log: {
+      aof: {
         files: disk,
         flush: () => this.appendOnly.file.flushAll(),
         begin: (manifest, sizes) => this.appendOnly.file.begin(manifest, sizes),

@@ -142,7 +142,7 @@ export class Propagation implements PropagationApi, RemovalListener {
    * Passes on, one by one, what was removed outside of commands: to be called when the expire cycle
    * has run, and before a turn's bytes are sent.
    */
-  settle(): void {
+  propagatePending(): void {
     if (this.effects.count === 0 || this.depth > 0) return;
     this.flush(false);
     this.parts.scheduleTurn();

@@ -12,11 +12,11 @@
  */
 import type { Args } from '../../resp/args.js';
 import { globMatch } from '../../text/glob.js';
-import { type Client, ClientFlag, ClientGate } from '../api/client.js';
+import { type ClientApi, ClientFlag, ClientGate } from '../api/client.js';
 import type { PubsubApi, TopicKind } from '../api/pubsub.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { MessageBuffer } from '../clients/message-buffer.js';
-import { ClientSubscriptions, type TopicImpl, TopicTable } from '../clients/subscriptions.js';
+import { ClientSubscriptions, type Topic, TopicTable } from '../clients/subscriptions.js';
 import { Message } from './messages.js';
 
 const MESSAGE = Buffer.from('message');
@@ -26,7 +26,7 @@ const SHARD_MESSAGE = Buffer.from('smessage');
 export interface PubsubParts {
   readonly messages: MessageBuffer;
   /** Sends a message behind the reply to the client's running command, if any; see Pushes. */
-  push(client: ClientImpl, buf: Buffer, start: number, end: number): void;
+  push(client: Client, buf: Buffer, start: number, end: number): void;
 }
 
 export class Pubsub implements PubsubApi {
@@ -45,14 +45,14 @@ export class Pubsub implements PubsubApi {
     return this.channels.bytes + this.patterns.bytes + this.shardChannels.bytes;
   }
 
-  topics(kind: TopicKind): ReadonlyMap<string, TopicImpl> {
+  topics(kind: TopicKind): ReadonlyMap<string, Topic> {
     return this.tableOf(kind).all;
   }
 
   // ---- listening
 
-  subscribe(client: Client, kind: TopicKind, name: Buffer): number {
-    const impl = client as ClientImpl;
+  subscribe(client: ClientApi, kind: TopicKind, name: Buffer): number {
+    const impl = client as Client;
     const topic = this.tableOf(kind).open(name);
     topic.subscribers.add(client);
     impl.subscriptions ??= new ClientSubscriptions();
@@ -62,8 +62,8 @@ export class Pubsub implements PubsubApi {
     return this.countOf(client, kind);
   }
 
-  unsubscribe(client: Client, kind: TopicKind, name: Buffer): number {
-    const { subscriptions } = client as ClientImpl;
+  unsubscribe(client: ClientApi, kind: TopicKind, name: Buffer): number {
+    const { subscriptions } = client as Client;
     const table = this.tableOf(kind);
     const topic = table.find(name, 0, name.length);
     if (subscriptions !== undefined && topic !== undefined && subscriptions.remove(topic)) {
@@ -73,14 +73,14 @@ export class Pubsub implements PubsubApi {
     return this.countOf(client, kind);
   }
 
-  countOf({ subscriptions }: Client, kind: TopicKind): number {
+  countOf({ subscriptions }: ClientApi, kind: TopicKind): number {
     if (subscriptions === undefined) return 0;
     if (kind === 'shard') return subscriptions.shardChannels.size;
     return subscriptions.channels.size + subscriptions.patterns.size;
   }
 
-  forget(client: Client): void {
-    const { subscriptions } = client as ClientImpl;
+  forget(client: ClientApi): void {
+    const { subscriptions } = client as Client;
     if (subscriptions === undefined) return;
     for (const topic of subscriptions.all()) this.tableOf(topic.kind).leave(topic, client);
     leaveMode(client);
@@ -109,10 +109,10 @@ export class Pubsub implements PubsubApi {
     return this.sendAll();
   }
 
-  tell(client: Client, message: Buffer): void {
+  tell(client: ClientApi, message: Buffer): void {
     // What ends after its reply gets nothing behind it.
     if ((client.flags & ClientFlag.CloseAfterReply) !== 0) return;
-    this.parts.push(client as ClientImpl, message, 0, message.length);
+    this.parts.push(client as Client, message, 0, message.length);
   }
 
   private begin(args: Args, channel: number, content: number): void {
@@ -146,13 +146,13 @@ export class Pubsub implements PubsubApi {
   }
 
   /** @returns to how many, those included whose connection is about to end */
-  private send({ subscribers }: TopicImpl, word: Buffer, pattern: Buffer | undefined): number {
+  private send({ subscribers }: Topic, word: Buffer, pattern: Buffer | undefined): number {
     const { message, parts } = this;
     message.as(word, pattern);
     for (const client of subscribers) {
       if ((client.flags & ClientFlag.CloseAfterReply) !== 0) continue;
       const { buf, start, end } = message.in(client.resp);
-      parts.push(client as ClientImpl, buf, start, end);
+      parts.push(client as Client, buf, start, end);
     }
     return subscribers.size;
   }
@@ -164,7 +164,7 @@ export class Pubsub implements PubsubApi {
 }
 
 /** The client listens to nothing more. */
-function leaveMode(client: Client): void {
+function leaveMode(client: ClientApi): void {
   client.subscriptions = undefined;
   client.flags &= ~ClientFlag.Pubsub;
   client.gate &= ~ClientGate.Subscribed;

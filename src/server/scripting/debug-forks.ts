@@ -26,7 +26,7 @@ import type { BlockReason } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { Snapshots } from '../persistence/snapshots.js';
 import { streamPair } from '../stream-pair.js';
 
@@ -34,7 +34,7 @@ import { streamPair } from '../stream-pair.js';
 export interface ForkedServer {
   readonly keyspace: Keyspace;
   /** Takes a connection for the client's: its user, its database, its protocol. */
-  join(stream: Duplex, client: ClientImpl): void;
+  join(stream: Duplex, client: Client): void;
   stop(): void;
 }
 
@@ -57,7 +57,7 @@ export class DebugForks {
    * @param request which begins the script
    * @returns whether a session has begun: not while there is a snapshot under way
    */
-  begin(client: ClientImpl, request: Args): boolean {
+  begin(client: Client, request: Args): boolean {
     if (this.parts.snapshots.active !== undefined) return false;
     const session = new DebugFork(client, request, this.parts, () => this.sessions.delete(session));
     this.sessions.add(session);
@@ -81,7 +81,7 @@ class DebugFork implements BlockReason {
   private hasEnded = false;
 
   constructor(
-    private readonly client: ClientImpl,
+    private readonly client: Client,
     request: Args,
     private readonly parts: DebugForksParts,
     private readonly onEnd: () => void,

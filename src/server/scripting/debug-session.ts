@@ -34,7 +34,7 @@ export interface DebugSessionParts {
   /** Sends bytes to the client at once. */
   send(bytes: Buffer): void;
   /** The script is to go on. */
-  goOn(): void;
+  resume(): void;
   /** … and to end with this error. */
   end(error: string): void;
   /** Monotonic microseconds. */
@@ -132,7 +132,7 @@ export class DebugSession implements Probe {
     this.steps = false;
     this.isAsked = false;
     this.breakpoints = [];
-    if (this.isStopped) this.goOn();
+    if (this.isStopped) this.resume();
   }
 
   /** Runs the commands that are there, while the script is stopped. */
@@ -148,10 +148,10 @@ export class DebugSession implements Probe {
     }
   }
 
-  private goOn(): void {
+  private resume(): void {
     this.isStopped = false;
     this.startUs = this.parts.micros();
-    this.parts.goOn();
+    this.parts.resume();
   }
 
   private run(words: readonly string[]): void {
@@ -163,11 +163,11 @@ export class DebugSession implements Probe {
       case 'n':
       case 'next':
         this.steps = true;
-        this.goOn();
+        this.resume();
         return;
       case 'c':
       case 'continue':
-        this.goOn();
+        this.resume();
         return;
       case 'a':
       case 'abort':
@@ -376,7 +376,7 @@ class WatchedHost implements ScriptHost {
     this.inner.log(level, text);
   }
 
-  isDue(): boolean {
-    return this.session.isStopped || this.inner.isDue();
+  shouldYield(): boolean {
+    return this.session.isStopped || this.inner.shouldYield();
   }
 }

@@ -8,11 +8,11 @@
  */
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
-import { type Client, ClientFlag } from '../api/client.js';
+import { type ClientApi, ClientFlag } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { DebugForks } from './debug-forks.js';
 import { DebugSession } from './debug-session.js';
 import type { Runnable, Runnables } from './runnables.js';
@@ -36,7 +36,7 @@ export interface DebuggingParts {
   readonly forks: DebugForks | undefined;
   readonly log: Log;
   /** The script is to go on. */
-  goOn(): void;
+  resume(): void;
   /** … and to end with this error. */
   endWith(error: string): void;
 }
@@ -48,7 +48,7 @@ export class Debugging {
   constructor(private readonly parts: DebuggingParts) {}
 
   /** SCRIPT DEBUG */
-  setMode(client: Client, mode: 'yes' | 'sync' | 'no'): void {
+  setMode(client: ClientApi, mode: 'yes' | 'sync' | 'no'): void {
     client.flags &= ~(ClientFlag.ScriptDebug | ClientFlag.ScriptDebugSync);
     if (mode !== 'no') client.flags |= ClientFlag.ScriptDebug;
     if (mode === 'sync') client.flags |= ClientFlag.ScriptDebugSync;
@@ -60,8 +60,8 @@ export class Debugging {
    * @returns whether it is here; else it has been begun on a copy, and nothing more is to be done
    * @throws ReplyError there can be no copy now; scripts are debugged no more
    */
-  begin(client: ClientImpl, request: Args): boolean {
-    const { calls, clock, config, endWith, forks, goOn, log } = this.parts;
+  begin(client: Client, request: Args): boolean {
+    const { calls, clock, config, endWith, forks, resume, log } = this.parts;
     if (!isSync(client) && forks !== undefined) {
       if (forks.begin(client, request)) return false;
       client.flags &= ~ClientFlag.ScriptDebug;
@@ -72,7 +72,7 @@ export class Debugging {
       source: request.text(1),
       host: calls,
       send: (bytes) => client.queueReply([bytes]),
-      goOn,
+      resume,
       end: endWith,
       micros: () => clock.micros(),
       patienceMs: () => config.values['busy-reply-threshold'] || PATIENCE_MS,
@@ -96,7 +96,7 @@ export class Debugging {
   }
 
   /** The script that was debugged, if one was, is over; its reply follows. */
-  end(client: ClientImpl): void {
+  end(client: Client): void {
     const { session } = this;
     if (session === undefined) return;
     this.session = undefined;
@@ -106,6 +106,6 @@ export class Debugging {
   }
 }
 
-function isSync(client: Client): boolean {
+function isSync(client: ClientApi): boolean {
   return (client.flags & ClientFlag.ScriptDebugSync) !== 0;
 }

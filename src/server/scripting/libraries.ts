@@ -170,7 +170,7 @@ function runLibrary(
   const host: LibraryHost = {
     register: (entry) => register(library, entry),
     log: (level, text) => loading.log(level, text),
-    isDue: () => loading.micros() > sliceEnd,
+    shouldYield: () => loading.micros() > sliceEnd,
   };
   let execution: Execution;
   try {

@@ -25,8 +25,8 @@ import { ClientFlag, ClientGate } from '../api/client.js';
 import { CommandBit, MAY_CHANGE } from '../api/command-table.js';
 import type { Log } from '../api/log.js';
 import type { PropagationApi } from '../api/propagation.js';
-import type { ClientImpl } from '../clients/client.js';
-import type { CommandTableImpl, RegisteredCommand } from '../command-table/command-table.js';
+import type { Client } from '../clients/client.js';
+import type { CommandTable, RegisteredCommand } from '../command-table/command-table.js';
 import type { NestedCommands } from '../execution/nested-commands.js';
 import type { Stats } from '../stats.js';
 import type { ScriptSlots } from './script-slots.js';
@@ -46,7 +46,7 @@ export const FIRST_SLICE_US = 5000;
 
 export interface ScriptCallsParts {
   readonly acl: Acl;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly nested: NestedCommands;
   readonly log: Log;
   readonly stats: Stats;
@@ -68,7 +68,7 @@ export class ScriptCalls implements ScriptHost {
   resp = 2;
 
   /** Whose script runs. */
-  client: ClientImpl = undefined!;
+  client: Client = undefined!;
   /** Full name of the command that it has sent. */
   sent = '';
   /** Whether it may not write. */
@@ -96,7 +96,7 @@ export class ScriptCalls implements ScriptHost {
   }
 
   /** A script begins. */
-  begin(client: ClientImpl, sent: string): void {
+  begin(client: Client, sent: string): void {
     this.client = client;
     this.sent = sent;
     this.resp = 2;
@@ -169,7 +169,7 @@ export class ScriptCalls implements ScriptHost {
     else log.warning(text);
   }
 
-  isDue(): boolean {
+  shouldYield(): boolean {
     const now = this.parts.micros();
     if (this.sliceEndUs === 0) this.sliceEndUs = now + FIRST_SLICE_US;
     return now > this.sliceEndUs;

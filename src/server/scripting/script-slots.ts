@@ -5,7 +5,7 @@
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Command } from '../api/command-table.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import {
   CLUSTER_DOWN,
   firstSlot,
@@ -41,7 +41,7 @@ export class ScriptSlots {
   }
 
   /** Why the script may not run this; undefined: it may. */
-  refusal(client: ClientImpl, command: Command, args: Args): string | undefined {
+  refusal(client: Client, command: Command, args: Args): string | undefined {
     const error = this.router.route(client, command, args, command.bits);
     if (error !== undefined) return SCRIPT_ERRORS[error] ?? NOT_HERE;
     if (this.allowsAny) return undefined;

@@ -29,9 +29,9 @@ import type { Command } from '../api/command-table.js';
 import type { PausesApi } from '../api/pauses.js';
 import { PropagateTo, type PropagationApi } from '../api/propagation.js';
 import type { RunningScript, ScriptingApi, ScriptKind } from '../api/scripting.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import type { ServerClock } from '../clock.js';
-import type { CommandTableImpl, RegisteredCommand } from '../command-table/command-table.js';
+import type { CommandTable, RegisteredCommand } from '../command-table/command-table.js';
 import type { Config } from '../config/config.js';
 import { type Gate, type ScriptGate, ServerGate } from '../execution/gate.js';
 import type { NestedCommands } from '../execution/nested-commands.js';
@@ -84,7 +84,7 @@ export interface ScriptingParts {
   readonly acl: Acl;
   readonly call: Call;
   readonly clock: ServerClock;
-  readonly commands: CommandTableImpl;
+  readonly commands: CommandTable;
   readonly config: Config;
   readonly engines: readonly ScriptEngine[];
   /** Sessions on a copy of the data; undefined: the server is one that has such a session. */
@@ -104,9 +104,9 @@ export interface ScriptingParts {
   /** To be called in another turn of the event loop. */
   defer(go: () => void): void;
   /** Clients are told of a command that runs others before those. */
-  onMonitored(client: ClientImpl, args: Args): void;
+  onMonitored(client: Client, args: Args): void;
   /** A script that was left is done: the client's transaction may go on, if it was in one. */
-  onDone(client: ClientImpl): void;
+  onDone(client: Client): void;
 }
 
 /** Why a client waits whose script was left. */
@@ -116,7 +116,7 @@ class ScriptWait implements BlockReason, ResumedCommand {
   usec = 0;
 
   constructor(
-    readonly client: ClientImpl,
+    readonly client: Client,
     readonly request: Args,
     readonly command: RegisteredCommand,
     /** Takes what the client says to the debugger of its script. */
@@ -138,7 +138,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   readonly cache: ScriptCache;
   private readonly runnables: Runnables;
   private readonly debugging: Debugging;
-  /** Whether a script of a log that is replayed takes its time, and was left for a while: `goOnReplaying`. */
+  /** Whether a script of a log that is replayed takes its time, and was left for a while: `resumeReplay`. */
   isReplayLeft = false;
   readonly calls: ScriptCalls;
 
@@ -146,7 +146,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   private execution: Execution | undefined = undefined;
   private kind: ScriptKind = 'script';
   private name = '';
-  private database: ClientImpl['db'] | undefined = undefined;
+  private database: Client['db'] | undefined = undefined;
   /** Unix ms at which it was begun. */
   private startMs = DOUBLE_FIELD;
   /** … in monotonic microseconds, about; known once it was left. */
@@ -155,7 +155,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   private wait: ScriptWait | undefined = undefined;
   private isBusy = false;
   private isStopped = false;
-  private readonly goOn = () => this.resume();
+  private readonly resume = () => this.resumeScript();
 
   constructor(private readonly parts: ScriptingParts) {
     const { clock, config, log } = parts;
@@ -185,7 +185,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       config,
       forks: parts.forks,
       log,
-      goOn: () => parts.defer(this.goOn),
+      resume: () => parts.defer(this.resume),
       endWith: (error) => this.endWith(error),
     });
     this.functions = this.runnables.functions;
@@ -229,7 +229,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   private tellMonitors({ args, client }: Call): void {
     if (!this.parts.gate.has(ServerGate.Monitored)) return;
-    this.parts.onMonitored(client as ClientImpl, args);
+    this.parts.onMonitored(client as Client, args);
   }
 
   // ---- debugging
@@ -243,7 +243,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   /** EVAL of a client that debugs its scripts. @throws ReplyError */
   private debugSource(call: Call, isReadonly: boolean): void {
     const { debugging } = this;
-    const client = call.client as ClientImpl;
+    const client = call.client as Client;
     if (!debugging.begin(client, call.args)) return;
     try {
       const keyCount = keyCountOf(call.args, call.args.int(2));
@@ -271,7 +271,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     const { session } = this.debugging;
     if (session?.isStopped !== true) return;
     session.isStopped = false;
-    this.parts.defer(this.goOn);
+    this.parts.defer(this.resume);
   }
 
   // ---- running
@@ -287,7 +287,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     const { calls } = this;
     calls.memoryRefusal = this.parts.memoryRefusal();
     const isDeclared = (flags & ScriptFlag.Undeclared) === 0;
-    const client = call.client as ClientImpl;
+    const client = call.client as Client;
     // What a master or a log says was allowed once.
     if ((client.flags & ClientFlag.Master) === 0) {
       this.parts.slots?.begin(call.command, call.args, flags);
@@ -316,7 +316,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   /** A script takes its time. */
   private leave(call: Call): void {
-    if (call.keepsDue) {
+    if (call.isReplayed) {
       this.isReplayLeft = true;
       this.beganUs = this.parts.clock.micros() - FIRST_SLICE_US;
     } else this.suspend(call);
@@ -348,7 +348,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   }
 
   /** A script is done that was not left. */
-  private finish(call: Call, client: ClientImpl): void {
+  private finish(call: Call, client: Client): void {
     this.debugging.end(client);
     this.answer(call.reply);
     this.end(client);
@@ -370,7 +370,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   }
 
   /** It runs no more. */
-  private end(client: ClientImpl): void {
+  private end(client: Client): void {
     const { call, propagation } = this.parts;
     this.execution = undefined;
     if (this.database !== undefined) client.db = this.database;
@@ -383,8 +383,8 @@ export class Scripting implements ScriptingApi, ScriptGate {
   // ---- running long
 
   /** Another slice of a script of a log that is replayed, and was left. */
-  goOnReplaying(call: Call): void {
-    const client = call.client as ClientImpl;
+  resumeReplay(call: Call): void {
+    const client = call.client as Client;
     call.now = this.startMs;
     this.calls.sliceEndUs = this.parts.clock.micros() + SLICE_US;
     this.isReplayLeft = false;
@@ -407,7 +407,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   private suspend(call: Call): void {
     const { clock, defer, gate, pauses } = this.parts;
     this.wait = new ScriptWait(
-      call.client as ClientImpl,
+      call.client as Client,
       call.args.copy(),
       call.command as RegisteredCommand,
       this.debugging.session === undefined ? undefined : (bytes) => this.tellSession(bytes),
@@ -418,10 +418,10 @@ export class Scripting implements ScriptingApi, ScriptGate {
     call.client.block(this.wait);
     gate.set(ServerGate.Scripting, true);
     pauses.set('script', { waits: 'eviction' });
-    if (this.debugging.session?.isStopped !== true) defer(this.goOn);
+    if (this.debugging.session?.isStopped !== true) defer(this.resume);
   }
 
-  private resume(): void {
+  private resumeScript(): void {
     if (this.isStopped || this.wait === undefined) return;
     const { wait } = this;
     this.parts.resumed.resume(wait, this.startMs, () => this.resumeWithin(wait));
@@ -454,7 +454,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       this.calls.within(call, () => session.work());
       if (session.isStopped) return;
     }
-    defer(this.goOn);
+    defer(this.resume);
   }
 
   /** `busy-reply-threshold`: from then on, others are answered with BUSY. */

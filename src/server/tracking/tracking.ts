@@ -21,11 +21,11 @@ import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Args } from '../../resp/args.js';
-import { type Client, ClientFlag, ClientGate } from '../api/client.js';
+import { type ClientApi, ClientFlag, ClientGate } from '../api/client.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import { keyPositions } from '../api/keys.js';
 import type { TrackingApi, TrackingCounts, TrackingOptions } from '../api/tracking.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import { TrackedClient } from '../clients/tracked-client.js';
 import type { Config } from '../config/config.js';
 import type { Cron } from '../cron.js';
@@ -35,7 +35,7 @@ import { Invalidation, redirectBroken } from './invalidation.js';
 import { checkOptions } from './options.js';
 import { TrackingTable } from './tracking-table.js';
 
-type Tracked = TrackedClient<ClientImpl>;
+type Tracked = TrackedClient<Client>;
 
 /** Keys that are removed at a time while there are too many; more each time that it was not enough. */
 const EVICTED_AT_ONCE = 100;
@@ -45,14 +45,14 @@ export interface TrackingParts {
   /** A client that tracks passes the gate, and so is the current one while its command runs. */
   readonly pushes: Pushes;
   readonly keyspace: Keyspace;
-  clientById(id: number): ClientImpl | undefined;
+  clientById(id: number): Client | undefined;
   /** There is something to do at the turn's end. */
   scheduleTurn(): void;
 }
 
 export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   private readonly table: TrackingTable;
-  private readonly prefixes = new PrefixTable<Tracked, ClientImpl>();
+  private readonly prefixes = new PrefixTable<Tracked, Client>();
   private readonly tracked = new Set<Tracked>();
   /** How many clients have their messages sent to the client of this number. */
   private readonly redirections = new Map<number, number>();
@@ -92,8 +92,8 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
 
   // ---- CLIENT TRACKING
 
-  enable(client: Client, options: TrackingOptions): void {
-    const impl = client as ClientImpl;
+  enable(client: ClientApi, options: TrackingOptions): void {
+    const impl = client as Client;
     checkOptions(impl.tracking, options);
     const state = impl.tracking ?? new TrackedClient(impl);
     this.redirected(state.redirect, -1);
@@ -108,13 +108,13 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
       for (const bytes of prefixes) state.joinedTo(this.prefixes.join(bytes, state));
     }
     this.tracked.add(state);
-    this.settleGate(impl);
+    this.updateGate(impl);
     this.checkSize();
     this.listen();
   }
 
-  disable(client: Client): void {
-    const impl = client as ClientImpl;
+  disable(client: ClientApi): void {
+    const impl = client as Client;
     const state = impl.tracking;
     if (state === undefined) return;
     for (const prefix of state.joined) this.prefixes.leave(prefix, state);
@@ -123,12 +123,12 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     this.tracked.delete(state);
     this.redirected(state.redirect, -1);
     // While its command is running, `done` is still to come.
-    if (impl !== this.parts.pushes.current) this.settleGate(impl);
+    if (impl !== this.parts.pushes.current) this.updateGate(impl);
     this.listen();
   }
 
-  chooseNext(client: Client): void {
-    (client as ClientImpl).tracking!.chooseNext();
+  chooseNext(client: ClientApi): void {
+    (client as Client).tracking!.chooseNext();
   }
 
   canRedirect(id: number): boolean {
@@ -138,7 +138,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   // ---- what is told of commands
 
   /** A command of a client that tracks has run; EXEC's commands one by one. */
-  remember(client: ClientImpl, command: Command, args: Args): void {
+  remember(client: Client, command: Command, args: Args): void {
     const { tracking: state } = client;
     if (state === undefined || (command.bits & CommandBit.Readonly) === 0) return;
     if (!state.remembers) return;
@@ -162,7 +162,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   }
 
   /** A request of a client that tracks has been answered. @param command undefined: unknown */
-  done(client: ClientImpl, command: Command | undefined): void {
+  done(client: Client, command: Command | undefined): void {
     if (this.pending.length > 0) {
       const { pending } = this;
       this.pending = [];
@@ -171,7 +171,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     const { tracking: state } = client;
     const keepsChoice = client.transaction !== undefined || command?.parent?.fullName === 'client';
     if (!keepsChoice) state?.endChoice();
-    if (state === undefined) this.settleGate(client);
+    if (state === undefined) this.updateGate(client);
   }
 
   // ---- what the keyspace tells
@@ -258,7 +258,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   }
 
   /** The client of this number, unless it is leaving. */
-  private receiver(id: number): ClientImpl | undefined {
+  private receiver(id: number): Client | undefined {
     const client = this.parts.clientById(id);
     if (client === undefined || (client.flags & ClientFlag.CloseAfterReply) !== 0) return undefined;
     return client;
@@ -271,11 +271,11 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     if (count > 0) this.redirections.set(id, count);
     else this.redirections.delete(id);
     const receiver = this.parts.clientById(id);
-    if (receiver !== undefined) this.settleGate(receiver);
+    if (receiver !== undefined) this.updateGate(receiver);
   }
 
   /** Who tracks, or gets messages that its own commands may cause, has its commands observed. */
-  private settleGate(client: ClientImpl): void {
+  private updateGate(client: Client): void {
     const isConcerned = client.tracking !== undefined || this.redirections.has(client.id);
     if (isConcerned) client.gate |= ClientGate.Tracking;
     else client.gate &= ~ClientGate.Tracking;

@@ -14,9 +14,9 @@ import type { Args } from '../../resp/args.js';
 import { ArgsStore } from '../../resp/args-store.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../api/call.js';
-import { type Client, ClientFlag, ClientGate } from '../api/client.js';
+import { type ClientApi, ClientFlag, ClientGate } from '../api/client.js';
 import type { TransactionsApi } from '../api/transactions.js';
-import type { ClientImpl } from '../clients/client.js';
+import type { Client } from '../clients/client.js';
 import { Transaction } from '../clients/transaction.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Propagation } from '../propagation/propagation.js';
@@ -35,12 +35,12 @@ export interface TransactionsParts {
   readonly watches: Watches;
   readonly propagation: Propagation;
   /** Runs a queued command, as if its request had come now. */
-  run(client: ClientImpl, command: RegisteredCommand, args: Args): void;
+  run(client: Client, command: RegisteredCommand, args: Args): void;
 }
 
 /** A transaction whose script was left. */
 interface Unfinished {
-  readonly client: ClientImpl;
+  readonly client: Client;
   readonly transaction: Transaction;
   /** The command to run next. */
   readonly next: number;
@@ -54,16 +54,16 @@ export class Transactions implements TransactionsApi {
 
   constructor(private readonly parts: TransactionsParts) {}
 
-  begin(client: Client): void {
-    const impl = client as ClientImpl;
+  begin(client: ClientApi): void {
+    const impl = client as Client;
     if (impl.transaction !== undefined) throw NESTED;
     impl.transaction = new Transaction(this.spare.pop() ?? new ArgsStore());
     client.flags |= ClientFlag.Multi;
     client.gate |= ClientGate.Multi;
   }
 
-  execute(caller: Client): void {
-    const client = caller as ClientImpl;
+  execute(caller: ClientApi): void {
+    const client = caller as Client;
     const { transaction } = client;
     if (transaction === undefined) throw EXEC_OUTSIDE;
     const isBroken = this.parts.watches.isBroken(client);
@@ -79,29 +79,29 @@ export class Transactions implements TransactionsApi {
     if (isBroken) this.parts.call.reply.nilArray();
   }
 
-  discard(client: Client): void {
-    if ((client as ClientImpl).transaction === undefined) throw DISCARD_OUTSIDE;
+  discard(client: ClientApi): void {
+    if ((client as Client).transaction === undefined) throw DISCARD_OUTSIDE;
     this.reset(client);
   }
 
-  reset(client: Client): void {
-    (client as ClientImpl).transaction = undefined;
+  reset(client: ClientApi): void {
+    (client as Client).transaction = undefined;
     client.flags &= ~ClientFlag.Multi;
     client.gate &= ~ClientGate.Multi;
     this.parts.watches.remove(client);
   }
 
-  watch(client: Client, db: Database, key: Uint8Array, isDue: boolean): void {
-    if ((client as ClientImpl).transaction !== undefined) throw WATCH_INSIDE;
-    this.parts.watches.add(client, db, key, isDue);
+  watch(client: ClientApi, db: Database, key: Uint8Array, isExpired: boolean): void {
+    if ((client as Client).transaction !== undefined) throw WATCH_INSIDE;
+    this.parts.watches.add(client, db, key, isExpired);
   }
 
-  unwatch(client: Client): void {
+  unwatch(client: ClientApi): void {
     this.parts.watches.remove(client);
   }
 
   /** A script of the client's that was left is done: the rest of its transaction follows, if any. */
-  resume(client: ClientImpl): void {
+  resume(client: Client): void {
     const { unfinished } = this;
     if (unfinished === undefined || unfinished.client !== client) return;
     this.unfinished = undefined;
@@ -114,14 +114,14 @@ export class Transactions implements TransactionsApi {
   }
 
   /** @returns whether all of it is done: not when a script was left */
-  private runAll(client: ClientImpl, transaction: Transaction): boolean {
+  private runAll(client: Client, transaction: Transaction): boolean {
     const { call, propagation } = this.parts;
     call.reply.array(transaction.queue.length);
     propagation.begin();
     return this.runFrom(client, transaction, 0);
   }
 
-  private runFrom(client: ClientImpl, transaction: Transaction, first: number): boolean {
+  private runFrom(client: Client, transaction: Transaction, first: number): boolean {
     const { call, propagation } = this.parts;
     const { queue } = transaction;
     const command = call.command as RegisteredCommand;

@@ -12,31 +12,31 @@
 import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import { type Client, ClientFlag } from '../api/client.js';
+import { type ClientApi, ClientFlag } from '../api/client.js';
 
 /** What a watch takes beside its key: its object, and entries in two maps (measured: 290 to 440). */
 const WATCH_BYTES = 440;
 
 interface Watch {
-  readonly client: Client;
+  readonly client: ClientApi;
   readonly database: number;
   readonly key: Buffer;
   /** Whether the key was due when it was watched, and is still there. */
-  wasDue: boolean;
+  wasExpired: boolean;
 }
 
 export class Watches implements KeyspaceObserver {
   private readonly byKey = new Map<string, Set<Watch>>();
-  private readonly byClient = new Map<Client, Map<string, Watch>>();
-  private readonly keyBytes = new Map<Client, number>();
-  private readonly broken = new Set<Client>();
+  private readonly byClient = new Map<ClientApi, Map<string, Watch>>();
+  private readonly keyBytes = new Map<ClientApi, number>();
+  private readonly broken = new Set<ClientApi>();
 
   constructor(
     private readonly keyspace: Keyspace,
     private readonly now: () => number,
   ) {}
 
-  add(client: Client, db: Database, key: Uint8Array, wasDue: boolean): void {
+  add(client: ClientApi, db: Database, key: Uint8Array, wasExpired: boolean): void {
     const bytes = Buffer.from(key);
     const name = nameOf(db, bytes);
     let mine = this.byClient.get(client);
@@ -45,7 +45,7 @@ export class Watches implements KeyspaceObserver {
       this.byClient.set(client, mine);
     }
     if (mine.has(name)) return;
-    const watch: Watch = { client, database: db.index, key: bytes, wasDue };
+    const watch: Watch = { client, database: db.index, key: bytes, wasExpired };
     mine.set(name, watch);
     this.keyBytes.set(client, (this.keyBytes.get(client) ?? 0) + bytes.length + name.length);
     const others = this.byKey.get(name);
@@ -62,17 +62,17 @@ export class Watches implements KeyspaceObserver {
     return this.byKey.size;
   }
 
-  countOf(client: Client): number {
+  countOf(client: ClientApi): number {
     return this.byClient.get(client)?.size ?? 0;
   }
 
   /** Memory that a client's watches take, in bytes. */
-  bytesOf(client: Client): number {
+  bytesOf(client: ClientApi): number {
     return this.countOf(client) * WATCH_BYTES + (this.keyBytes.get(client) ?? 0);
   }
 
   /** Ends all watches of a client. */
-  remove(client: Client): void {
+  remove(client: ClientApi): void {
     const mine = this.byClient.get(client);
     if (mine === undefined) return;
     for (const [name, watch] of mine) {
@@ -88,10 +88,10 @@ export class Watches implements KeyspaceObserver {
   }
 
   /** Whether a key that the client watches has changed or has become due. */
-  isBroken(client: Client): boolean {
+  isBroken(client: ClientApi): boolean {
     if (this.broken.has(client)) return true;
     for (const watch of this.byClient.get(client)?.values() ?? []) {
-      if (!watch.wasDue && this.isDue(watch)) return true;
+      if (!watch.wasExpired && this.isExpired(watch)) return true;
     }
     return false;
   }
@@ -110,7 +110,7 @@ export class Watches implements KeyspaceObserver {
         if (db !== undefined && watch.database !== db.index) continue;
         const from = this.keyspace.databases[watch.database]!;
         if (find(from, watch.key) === 0) continue;
-        if (watch.wasDue) watch.wasDue = false;
+        if (watch.wasExpired) watch.wasExpired = false;
         else this.break(watch);
       }
     }
@@ -130,7 +130,7 @@ export class Watches implements KeyspaceObserver {
 
   /** @param e the key's entry now */
   private touch(watch: Watch, e: number): void {
-    if (watch.wasDue && e === 0) watch.wasDue = false;
+    if (watch.wasExpired && e === 0) watch.wasExpired = false;
     else this.break(watch);
   }
 
@@ -142,9 +142,9 @@ export class Watches implements KeyspaceObserver {
     const before = find(from, watch.key);
     const after = find(to, watch.key);
     if (before === 0 && after === 0) return;
-    const isGone = after === 0 || this.isDueIn(to, after);
-    if (watch.wasDue || before === 0) {
-      watch.wasDue = after !== 0 && isGone;
+    const isGone = after === 0 || this.isExpiredIn(to, after);
+    if (watch.wasExpired || before === 0) {
+      watch.wasExpired = after !== 0 && isGone;
       if (isGone) return;
     }
     this.break(watch);
@@ -155,13 +155,13 @@ export class Watches implements KeyspaceObserver {
     client.flags |= ClientFlag.WatchBroken;
   }
 
-  private isDue(watch: Watch): boolean {
+  private isExpired(watch: Watch): boolean {
     const db = this.keyspace.databases[watch.database]!;
     const e = find(db, watch.key);
-    return e !== 0 && this.isDueIn(db, e);
+    return e !== 0 && this.isExpiredIn(db, e);
   }
 
-  private isDueIn(db: Database, e: number): boolean {
+  private isExpiredIn(db: Database, e: number): boolean {
     return db.isVolatile(e) && db.expiry(e) < this.now();
   }
 }

@@ -18,7 +18,7 @@
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { Keyspace } from '../../keyspace/keyspace.js';
-import { LooseValue } from '../../keyspace/loose-value.js';
+import { DetachedValue } from '../../keyspace/loose-value.js';
 import { RdbFault } from '../../persistence/rdb/fault.js';
 import {
   EXTRA_STATE_AUX,
@@ -80,7 +80,7 @@ export interface CheckedKey {
   /** Bytes in the file, name and deadline included. */
   readonly bytes: number;
   readonly isVolatile: boolean;
-  readonly isDue: boolean;
+  readonly isExpired: boolean;
 }
 
 /** Something wrong outside of values: the text stands for itself. */
@@ -111,7 +111,7 @@ export class RdbCheck extends ItemReader {
 
   private stage: number = Stage.Header;
   private readonly context = new LoadContext();
-  private readonly value = new LooseValue();
+  private readonly value = new DetachedValue();
   private readonly counter = new ElementCounter();
   private readonly name = new StringSlot();
   private loader: ValueLoader | undefined = undefined;
@@ -327,10 +327,10 @@ export class RdbCheck extends ItemReader {
   private countKey(): void {
     const { context, input, options, value } = this;
     const name = this.key!;
-    const isDue = this.isVolatile && this.expiry < options.now;
+    const isExpired = this.isVolatile && this.expiry < options.now;
     this.keys++;
     if (this.isVolatile) this.expires++;
-    if (isDue) this.alreadyExpired++;
+    if (isExpired) this.alreadyExpired++;
     const isModule = this.keyType === RdbType.Module2;
     const elements = isModule ? 0 : this.counter.take(context.db, value);
     options.onKey?.({
@@ -339,7 +339,7 @@ export class RdbCheck extends ItemReader {
       elements,
       bytes: input.offset - this.keyAt,
       isVolatile: this.isVolatile,
-      isDue,
+      isExpired,
     });
     this.key = undefined;
     this.keyType = NO_TYPE;

@@ -5,7 +5,7 @@ import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { Kind, typeName } from '../../keyspace/kinds.js';
 import { List } from '../../keyspace/list/list.js';
-import type { LooseValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { ZsetReader } from '../../keyspace/zset/open.js';
@@ -19,7 +19,7 @@ export class ElementCounter {
   private readonly hash = new HashFields();
 
   /** Members, fields or entries; 1 for a string. The value is gone afterwards. @param db empty */
-  take(db: Database, value: LooseValue): number {
+  take(db: Database, value: DetachedValue): number {
     if (value.kind === Kind.None) return 0;
     const e = value.addTo(db, KEY, 0, KEY.length, 0);
     value.setNothing();

@@ -55,7 +55,7 @@ export class TypeCount {
     this.elements += key.elements;
     this.bytes += key.bytes;
     if (key.isVolatile) this.expires++;
-    if (key.isDue) this.alreadyExpired++;
+    if (key.isExpired) this.alreadyExpired++;
     if (key.bytes > this.biggestBytes) {
       this.biggestBytes = key.bytes;
       this.biggestKey = Buffer.from(key.name);

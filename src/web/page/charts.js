@@ -53,11 +53,11 @@ export function chart(label, times, series, format, base = 10) {
   const x = (/** @type {number} */ time) => LEFT + ((time - from) / span) * (width - LEFT);
   for (const [i, values] of series.entries()) {
     let path = '';
-    let isDown = false;
+    let isDrawing = false;
     for (const [k, value] of values.entries()) {
       if (value !== null)
-        path += `${isDown ? 'L' : 'M'}${x(times[k] ?? 0).toFixed(1)} ${y(value).toFixed(1)}`;
-      isDown = value !== null;
+        path += `${isDrawing ? 'L' : 'M'}${x(times[k] ?? 0).toFixed(1)} ${y(value).toFixed(1)}`;
+      isDrawing = value !== null;
     }
     root.append(svg('path', { class: i === 0 ? 'first' : 'second', d: path }));
   }

@@ -73,12 +73,12 @@ export function showKeys(main, viewer) {
 function search(list, filter, choice, failed) {
   const tree = el('div', { class: 'tree' });
   const state = el('p', { class: 'note', 'aria-live': 'polite' });
-  const more = el('button', { type: 'button', onclick: () => goOn().catch(failed) }, 'Find more');
+  const more = el('button', { type: 'button', onclick: () => resume().catch(failed) }, 'Find more');
   /** SCAN may name a key twice. */
   const found = new Map();
   let cursor = '0';
 
-  async function goOn() {
+  async function resume() {
     const enough = found.size + ENOUGH;
     more.hidden = true;
     do {

@@ -62,7 +62,7 @@ describeWithRedis('respd and redis-server as masters and replicas of each other'
     // From here on nobody needs all data again: first after a cut link …
     wire.cut();
     await write(master);
-    wire.mend();
+    wire.repair();
     await middle.catchesUpWith(master);
     await last.catchesUpWith(middle);
     expect(await master.info('sync_partial_ok')).toBe('1');

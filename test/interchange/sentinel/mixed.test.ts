@@ -71,20 +71,20 @@ describeWithRedis('Sentinels', () => {
         }
       };
       const faults: ((master: TcpProcess) => unknown)[][] = [
-        [() => all.wire!.cut(), () => all.wire!.mend()],
+        [() => all.wire!.cut(), () => all.wire!.repair()],
         [
           (master) => void master.process.kill('SIGSTOP'),
           (master) => void master.process.kill('SIGCONT'),
         ],
         [(master) => master.close(), (master) => master.run()],
       ];
-      for (const [i, [harm, mend]] of faults.entries()) {
+      for (const [i, [harm, repair]] of faults.entries()) {
         const master = await all.settled();
         await send('SET', 'before', i);
         await send('WAIT', 2, 0);
         await harm(master);
         await send('SET', 'after', i);
-        await mend(master);
+        await repair(master);
         expect(await all.settled()).not.toBe(master);
         await master.until('MGET before after', `${i} ${i}`);
       }

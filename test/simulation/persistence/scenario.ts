@@ -151,7 +151,7 @@ class ServedClients {
 
   private died(isPowerFailure: boolean): void {
     const { disk, host, server } = this.server;
-    this.rewrites += server.storage.snapshots.started;
+    this.rewrites += server.persistence.snapshots.started;
     if (this.syncsAlways) return;
     this.safeUntilUs = Math.min(this.safeUntilUs, disk.fullAtUs);
     if (!isPowerFailure) return;

@@ -58,7 +58,7 @@ export class ReplicationChecks {
 
   check(server: WholeServer): void {
     const { host } = server;
-    const { replication, storage } = server.server;
+    const { replication, persistence } = server.server;
     const { backlog, history, stream } = replication;
     const { id, offset } = history;
     const seen = this.seen.get(server);
@@ -75,7 +75,8 @@ export class ReplicationChecks {
       const next = seen?.id === id ? seen.offset + 1 : 0;
       this.histories.check(host.name, id, backlog, Math.max(next, backlog.firstOffset));
     }
-    if (replication.position !== undefined && !storage.loading.isActive) this.compareData(server);
+    if (replication.position !== undefined && !persistence.loading.isActive)
+      this.compareData(server);
   }
 
   /** Whether those who follow this server have said no more than they have. */

@@ -34,9 +34,9 @@ export class DataHost extends Station {
   }
 
   private handOver(port: number, to: string): void {
-    const heir = this.replicas(port).find(({ host }) => host.address === to);
-    if (heir === undefined || this.masters.has(port)) return;
-    heir.follow(port, undefined);
+    const successor = this.replicas(port).find(({ host }) => host.address === to);
+    if (successor === undefined || this.masters.has(port)) return;
+    successor.follow(port, undefined);
     this.follow(port, to);
   }
 

@@ -57,7 +57,7 @@ export class Safety implements Witness {
     if (name !== '+elected-leader' && name !== '+try-failover') return;
     const group = watcher.state.view.groups.get(payload.split(' ')[1])!;
     if (name === '+elected-leader') this.elected(watcher, group);
-    else if (group.failover!.cause === 'odown' && group.agreedDownMs === 0) {
+    else if (group.failover!.cause === 'odown' && group.odownSinceMs === 0) {
       throw new Violation(`S5: ${watcher.host.name} begins a failover without odown`);
     }
   }

@@ -55,7 +55,7 @@ export class Watcher extends Station {
     const [, , host, port, epoch, leader] = words;
     votes.answer({ host, port: Number(port) }, { epoch: Number(epoch), leader }, (opinion) => {
       this.witness.voted(this, Number(port), opinion);
-      reply([Number(opinion.isDown), opinion.leader, opinion.epoch]);
+      reply([Number(opinion.isSdown), opinion.leader, opinion.epoch]);
     });
   }
 

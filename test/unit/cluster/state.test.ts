@@ -213,7 +213,7 @@ describe('a master', () => {
     rb.view.currentEpoch += 5;
     rb.command('FAILOVER', (admin) => admin.failover('takeover'));
     vote(rb);
-    expect(ra.view.head.id).toBe(a.id);
+    expect(ra.view.shardMaster.id).toBe(a.id);
   });
 
   it('outranks a dead one that has claimed its slots under the same epoch', () => {
@@ -314,7 +314,7 @@ describe('the probe of a master', () => {
     ra.state.probeMaster(ra.nowMs, onConfirmed);
     way.heal();
     group.run(100);
-    expect(ra.nowMs - ra.view.head.pongReceivedMs).toBeLessThanOrEqual(100);
+    expect(ra.nowMs - ra.view.shardMaster.pongReceivedMs).toBeLessThanOrEqual(100);
     expect(onConfirmed).not.toHaveBeenCalled();
   });
 

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Server } from '../../../src/app/server.js';
 import { createServer, type RespdServer } from '../../../src/index.js';
-import type { BlockReason, Client } from '../../../src/server/api/client.js';
+import type { BlockReason, ClientApi } from '../../../src/server/api/client.js';
 import { RespClient, showReply } from '../../support/resp-client.js';
 
 let server: RespdServer;
@@ -402,7 +402,7 @@ describe('CLIENT PAUSE', () => {
 
 describe('CLIENT UNBLOCK', () => {
   /** Has the other client wait as a blocking command will. */
-  async function block(reason: BlockReason): Promise<Client> {
+  async function block(reason: BlockReason): Promise<ClientApi> {
     const blocked = registry().byId(await idOf(other))!;
     blocked.block(reason);
     return blocked;

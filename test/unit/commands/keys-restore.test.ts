@@ -2,25 +2,14 @@ import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { Crc64 } from '../../../src/persistence/crc64.js';
 import type { ServerApi } from '../../../src/server/api/server.js';
-import { ModuleKeep } from '../../../src/server/persistence/module-keep.js';
-import { Persistence } from '../../../src/server/persistence/persistence.js';
-import type { RdbSaves } from '../../../src/server/persistence/rdb-saves.js';
+import { DumpPayloads } from '../../../src/server/persistence/persistence.js';
 import { HandlerRig, RIG_START_MS } from '../../support/handler-rig.js';
 
 function makeRig(options: Record<string, string | number> = {}): HandlerRig {
   const rig = new HandlerRig(coreCommands, options as object);
   const server = rig.call.server as { -readonly [K in keyof ServerApi]: ServerApi[K] };
   const log = { verbose: () => {} } as unknown as ServerApi['log'];
-  server.persistence = new Persistence({
-    config: server.config,
-    log,
-    moduleKeep: new ModuleKeep(log, {
-      isEmpty: true,
-      save: () => [],
-      take: (loaded) => [...loaded],
-    }),
-    rdb: undefined as unknown as RdbSaves,
-  });
+  server.payloads = new DumpPayloads({ config: server.config, log });
   Object.assign(rig.call.client, { user: { name: 'default', skipsSanitizing: false } });
   return rig;
 }

@@ -22,7 +22,7 @@ const HEALTHY: MemoryReport = {
   bytesPerKey: 1,
   allocatedBytes: 100 * MB,
   activeBytes: 105 * MB,
-  logBytes: 0,
+  aofBufferBytes: 0,
   backlogBytes: 0,
   replicaBytes: 0,
   scripts: 10,

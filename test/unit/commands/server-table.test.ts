@@ -7,10 +7,10 @@ import type { CommandSpec, KeySpec } from '../../../src/server/api/command.js';
 import { CommandBit } from '../../../src/server/api/command-table.js';
 import { keyPositions, legacyKeyRange, takesKeys } from '../../../src/server/api/keys.js';
 import {
-  CommandTableImpl,
+  CommandTable,
   commandCategories,
 } from '../../../src/server/command-table/command-table.js';
-import { LatencyHistogramImpl } from '../../../src/server/command-table/latency-histogram.js';
+import { LatencyHistogram } from '../../../src/server/command-table/latency-histogram.js';
 import { NameTable } from '../../../src/server/command-table/name-table.js';
 import { RateSampler } from '../../../src/server/rate-sampler.js';
 
@@ -73,7 +73,7 @@ describe('a name table', () => {
 });
 
 describe('the command table', () => {
-  const table = new CommandTableImpl([...coreCommands, ...moduleCommands]);
+  const table = new CommandTable([...coreCommands, ...moduleCommands]);
 
   it('finds every command and subcommand by its name', () => {
     for (const command of table.all) {
@@ -89,7 +89,7 @@ describe('the command table', () => {
   });
 
   it('renames a command, which keeps its own name in reports', () => {
-    const renamed = new CommandTableImpl([...coreCommands, ...moduleCommands]);
+    const renamed = new CommandTable([...coreCommands, ...moduleCommands]);
     expect(renamed.rename('CONFIG', 'secret')).toBeUndefined();
     expect(renamed.byName('config')).toBeUndefined();
     expect(renamed.byName('SECRET')?.fullName).toBe('config');
@@ -112,7 +112,7 @@ describe('the command table', () => {
   });
 
   it('forgets its counters on resetStats', () => {
-    const get = new CommandTableImpl(coreCommands).byName('get')!;
+    const get = new CommandTable(coreCommands).byName('get')!;
     get.calls = 3;
     get.recordLatency(5, 1);
     get.resetStats();
@@ -224,7 +224,7 @@ describe('key specs', () => {
 
 describe('a latency histogram', () => {
   it('tells percentiles by the upper limit of their bucket, as HdrHistogram', () => {
-    const histogram = new LatencyHistogramImpl();
+    const histogram = new LatencyHistogram();
     histogram.record(1, 98);
     histogram.record(391, 1);
     histogram.record(0.2, 1);
@@ -238,7 +238,7 @@ describe('a latency histogram', () => {
 
   it('keeps every value within its limits to two digits', () => {
     for (let usec = 0.001; usec < 2e6; usec *= 1.13) {
-      const histogram = new LatencyHistogramImpl();
+      const histogram = new LatencyHistogram();
       histogram.record(usec, 1);
       const kept = Math.min(Math.max(Math.round(usec * 1000) / 1000, 0.001), 1e6);
       const told = histogram.percentile(50);
@@ -248,7 +248,7 @@ describe('a latency histogram', () => {
   });
 
   it('counts what took at most so long', () => {
-    const histogram = new LatencyHistogramImpl();
+    const histogram = new LatencyHistogram();
     histogram.record(1, 2);
     histogram.record(100, 3);
     expect(histogram.cumulative()).toEqual([

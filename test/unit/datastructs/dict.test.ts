@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Arena, SEGMENT_BYTES } from '../../../src/datastructs/arena.js';
 import { blockSize } from '../../../src/datastructs/block-lengths.js';
-import { Dict, EntryWords, WARM_MAX } from '../../../src/datastructs/dict.js';
+import { Dict, EntryWords, PREFETCH_MAX } from '../../../src/datastructs/dict.js';
 import type { BigArray } from '../../../src/datastructs/release.js';
 import { SipHasher } from '../../../src/datastructs/siphash.js';
 
@@ -186,7 +186,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
     weight: 1,
     arbitrary: fc.constant<Step>((m) => {
       const hashes = Int32Array.from([...m.expected.keys(), 'none'], (key) => m.hashOf(key));
-      m.dict.warm(hashes, Math.min(hashes.length, WARM_MAX));
+      m.dict.prefetch(hashes, Math.min(hashes.length, PREFETCH_MAX));
     }),
   },
   {

@@ -147,7 +147,7 @@ describe('a skip list', () => {
         const scores = Float64Array.from(batch, ([, score]) => score);
         for (const warmed of [model, other].filter(() => below(2) === 0)) {
           const entries = Int32Array.from(batch, ([member]) => warmed.entry(member));
-          warmed.list.warm(entries, scores, batch.length);
+          warmed.list.prefetch(entries, scores, batch.length);
         }
         for (const [member, score] of batch) {
           const { expected } = model;
@@ -244,10 +244,10 @@ describe('a skip list', () => {
 
   it('is not changed by being warmed', () => {
     const model = new Model();
-    model.list.warm(new Int32Array(2), Float64Array.of(1, 2), 2);
+    model.list.prefetch(new Int32Array(2), Float64Array.of(1, 2), 2);
     for (let i = 0; i < 500; i++) model.set(`m${i}`, (i * 37) % 101);
     const scores = Float64Array.of(-Infinity, 0, 50, 50.5, 1000, Infinity, Number.NaN);
-    model.list.warm(Int32Array.of(0, 1, 2, 3, 0, 499, 500), scores, 7);
+    model.list.prefetch(Int32Array.of(0, 1, 2, 3, 0, 499, 500), scores, 7);
     model.check();
   });
 

@@ -266,7 +266,7 @@ describe('active defragmentation of collections that have an arena of their own'
       if (i % 20 === 7) left.push(i);
       else set.remove(member(i), 0, member(i).length, 0);
     }
-    set.settle();
+    set.commitChanges();
     return left;
   }
 

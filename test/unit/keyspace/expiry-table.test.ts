@@ -53,7 +53,7 @@ describe('the expiry table', () => {
           expect(table.get(slot)).toBe(at);
         });
         const earliest = Math.min(...slots.map((s) => s.at));
-        if (slots.length > 0) expect(table.dueBlockBelow(1, earliest + 1)).toBe(0);
+        if (slots.length > 0) expect(table.expiredBlockBelow(1, earliest + 1)).toBe(0);
       }),
     );
   });
@@ -83,17 +83,17 @@ describe('the expiry table', () => {
     const n = 200 * BLOCK_SLOTS;
     for (let i = 0; i < n; i++) table.add(i + 1, 1_000_000 + i);
     expect(table.blocks).toBe(200);
-    expect(table.dueBlockBelow(200, 1_000_000)).toBe(-1);
-    expect(table.dueBlockBelow(200, 1_000_001)).toBe(0);
+    expect(table.expiredBlockBelow(200, 1_000_000)).toBe(-1);
+    expect(table.expiredBlockBelow(200, 1_000_001)).toBe(0);
     table.set(150 * BLOCK_SLOTS + 7, 5);
-    expect(table.dueBlockBelow(999, 6)).toBe(150);
-    expect(table.dueBlockBelow(150, 6)).toBe(-1);
+    expect(table.expiredBlockBelow(999, 6)).toBe(150);
+    expect(table.expiredBlockBelow(150, 6)).toBe(-1);
     // The last slot moves into the place of the one removed, and its time with it.
     table.set(n - 1, 3n);
     table.remove(20 * BLOCK_SLOTS);
-    expect(table.dueBlockBelow(199, 4)).toBe(20);
+    expect(table.expiredBlockBelow(199, 4)).toBe(20);
     table.setBound(20, 1_000_000);
-    expect(table.dueBlockBelow(199, 4)).toBe(-1);
+    expect(table.expiredBlockBelow(199, 4)).toBe(-1);
   });
 
   it('does not free memory itself that it needs no more', () => {
@@ -118,11 +118,11 @@ describe('the expiry table', () => {
     table.remove(BLOCK_SLOTS);
     expect(table.blocks).toBe(1);
     table.add(1, 99);
-    expect(table.dueBlockBelow(2, 10)).toBe(-1);
-    expect(table.dueBlockBelow(2, 99)).toBe(0);
-    expect(table.dueBlockBelow(2, 100)).toBe(1);
+    expect(table.expiredBlockBelow(2, 10)).toBe(-1);
+    expect(table.expiredBlockBelow(2, 99)).toBe(0);
+    expect(table.expiredBlockBelow(2, 100)).toBe(1);
     table.clear();
     table.add(1, 99);
-    expect(table.dueBlockBelow(1, 50)).toBe(-1);
+    expect(table.expiredBlockBelow(1, 50)).toBe(-1);
   });
 });

@@ -72,7 +72,7 @@ class Model {
       ? fields.update(f, 0, f.length, v, 0, v.length)
       : fields.set(f, 0, f.length, v, 0, v.length);
     if (e === 0) this.keep(key);
-    else fields.settle();
+    else fields.commitChanges();
     const hash = this.hash(key);
     expect(isNew).toBe(!hash.has(field));
     const deadline = keepsDeadline ? (hash.get(field)?.deadline ?? 0) : 0;
@@ -87,7 +87,7 @@ class Model {
     if (fields.place === 0) return;
     fields.remove();
     if (fields.count === 0) this.removeKey(key);
-    else fields.settle();
+    else fields.commitChanges();
   }
 
   setDeadline(key: string, field: string, deadline: number): void {
@@ -97,7 +97,7 @@ class Model {
     fields.allowDeadlines();
     if (!this.find(field)) return;
     fields.setDeadline(deadline);
-    fields.settle();
+    fields.commitChanges();
     this.hash(key).get(field)!.deadline = deadline;
   }
 
@@ -132,7 +132,7 @@ class Model {
       expect(this.walked()).toEqual(new Map(hash));
       expect(fields.count).toBe(hash.size);
       const deadlines = [...hash.values()].map(({ deadline }) => deadline).filter((at) => at > 0);
-      expect(fields.countDue(NOW)).toBe(deadlines.filter((at) => at < NOW).length);
+      expect(fields.countExpired(NOW)).toBe(deadlines.filter((at) => at < NOW).length);
       for (const [field, { value }] of hash) {
         expect(this.find(field)).toBe(true);
         expect(textOf(fields.value, fields.valueOff, fields.valueLen)).toBe(value);

@@ -17,7 +17,7 @@ describe('used memory', () => {
     db.addObjectKey(key, 0, key.length, 0, Kind.SetDict, set);
     let members = 0;
     while (members < 300 || set.dict.rehashAt < 0) add(members++);
-    db.settle(set);
+    db.updateMemory(set);
     const before = db.usedBytes;
     for (let i = 0; set.dict.rehashAt >= 0; i++) set.has(member(i), 0, member(i).length, 0);
     expect(db.usedBytes).toBeLessThan(before);

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { WARM_SIZE } from '../../../src/datastructs/dict.js';
+import { PREFETCH_SIZE } from '../../../src/datastructs/dict.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { DictSet } from '../../../src/keyspace/set/dict-set.js';
 import { ZsetSkiplist } from '../../../src/keyspace/zset/zset-skiplist.js';
 import { seeded } from '../../support/seeded.js';
 
 const POPS = 4000;
-const SIZE = WARM_SIZE + POPS;
+const SIZE = PREFETCH_SIZE + POPS;
 const { arena, hasher } = new Keyspace({ databases: 1, random: () => 0.5 }).databases[0]!;
 const member = (i: number) => Buffer.from(String(i).padStart(6));
 

@@ -115,7 +115,7 @@ describe.each([
           expect(set.size).toBe(model.size);
         }
         expect(members(set).sort()).toEqual([...model].sort());
-        set.settle();
+        set.commitChanges();
         db.remove(set.entry);
         expect([db.objectBytes, db.arena.leaks()]).toEqual([0, []]);
       }),
@@ -176,7 +176,7 @@ describe('A big set', () => {
   function fill(db: Database, n: number): KeySet {
     const set = keySet(db, Kind.SetDict);
     for (let i = 0; i < n; i++) add(set, `member ${i}`);
-    set.settle();
+    set.commitChanges();
     return set;
   }
 

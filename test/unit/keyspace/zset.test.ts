@@ -61,7 +61,7 @@ class Model {
     const p = zset.find(bytes, 1, member.length);
     if (p === 0) this.writer.add(bytes, 1, member.length, score);
     else zset.setScore(p, bytes, 1, member.length, score);
-    this.writer.settle();
+    this.writer.commitChanges();
     this.expected = this.expected.filter((pair) => pair.member !== member);
     this.expected.push({ member, score });
     this.expected.sort(comparePairs);
@@ -70,7 +70,7 @@ class Model {
   remove(member: string): void {
     const p = find(this.open(), member);
     if (p !== 0) this.writer.zset.remove(p);
-    this.writer.settle();
+    this.writer.commitChanges();
     this.expected = this.expected.filter((pair) => pair.member !== member);
   }
 
@@ -79,7 +79,7 @@ class Model {
     const from = Math.min(rank, zset.size);
     const n = Math.min(count, zset.size - from);
     if (n > 0) zset.removeRange(from, n);
-    this.writer.settle();
+    this.writer.commitChanges();
     this.expected.splice(from, n);
   }
 
@@ -322,7 +322,7 @@ describe('the memory of a big sorted set', () => {
     const { db } = model;
     expect(db.objectBytes).toBe(zset.memoryBytes);
     zset.removeRange(0, 990);
-    db.settle(zset);
+    db.updateMemory(zset);
     expect(db.objectBytes).toBe(zset.memoryBytes);
   });
 });
@@ -334,7 +334,7 @@ function fill(model: Model, size: number): ZsetSkiplist {
     const bytes = Buffer.from(`member:${i}`);
     model.writer.add(bytes, 0, bytes.length, (i * 7919) % 1000);
   }
-  model.writer.settle();
+  model.writer.commitChanges();
   return model.writer.zset as ZsetSkiplist;
 }
 

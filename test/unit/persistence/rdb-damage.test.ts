@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { LooseValue } from '../../../src/keyspace/loose-value.js';
+import { DetachedValue } from '../../../src/keyspace/loose-value.js';
 import { LoadContext } from '../../../src/persistence/rdb/load-context.js';
 import { PayloadWriter, readPayload } from '../../../src/persistence/rdb/payload.js';
 import type { HandlerRig } from '../../support/handler-rig.js';
@@ -97,7 +97,7 @@ describe('a damaged DUMP payload', () => {
     const db = rig.keyspace.databases[0]!;
     const random = seeded(3);
     const context = new LoadContext();
-    const value = new LooseValue();
+    const value = new DetachedValue();
     const writer = new PayloadWriter();
     context.isDeep = true;
     const payloads: Buffer[] = [];

@@ -216,7 +216,7 @@ test('CLIENT LIST shows the master, which the limits of clients do not touch', a
 });
 
 test('while the disk fails it obeys, and acknowledges nothing more, unless that is ignored', async () => {
-  const { diskErrors } = rig.server.storage;
+  const { diskErrors } = rig.server.persistence;
   const { applier } = rig.server.replication;
   await send('SET a 1');
   applier.acknowledge();

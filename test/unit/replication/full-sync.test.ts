@@ -249,7 +249,7 @@ describe('a replica that has to know the length first', () => {
     await until(() => replicas.every(({ isClosed }) => isClosed));
     const last = await follow();
     last.hangUp();
-    await until(() => rig.server.storage.snapshots.active === undefined);
+    await until(() => rig.server.persistence.snapshots.active === undefined);
     expect(logged('Background saving terminated by signal')).toBe(2);
   });
 });
@@ -284,9 +284,9 @@ describe('a snapshot on its way to several replicas', () => {
     const another = await follow(CAPABLE);
     another.stopReading();
     await rig.advance(1000);
-    await until(() => rig.server.storage.snapshots.active === 'sync');
+    await until(() => rig.server.persistence.snapshots.active === 'sync');
     another.hangUp();
-    await until(() => rig.server.storage.snapshots.active === undefined);
+    await until(() => rig.server.persistence.snapshots.active === undefined);
     expect(logged('last replica dropped')).toBe(1);
   });
 
@@ -302,6 +302,6 @@ describe('a snapshot on its way to several replicas', () => {
     const [slow, fast] = await setUpLarge();
     await rig.ask(rig.connect(), 'FLUSHALL');
     await until(() => slow.isClosed && fast.isClosed);
-    expect(rig.server.storage.snapshots.active).toBeUndefined();
+    expect(rig.server.persistence.snapshots.active).toBeUndefined();
   });
 });

@@ -115,7 +115,7 @@ function fakeTakeover() {
 async function wait(ms: number): Promise<void> {
   for (let left = ms; left > 0; left -= 100) {
     clock.advance(Math.min(left, 100));
-    link.tend();
+    link.cron();
     await settle();
   }
 }

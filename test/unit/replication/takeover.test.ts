@@ -122,7 +122,7 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
 
 test("a save of the old data never takes the place of the master's file", async () => {
   await start();
-  const { dataLoading, rdbSaves } = rig.server.storage;
+  const { dataLoading, rdbSaves } = rig.server.persistence;
   const sent = send(dataOf('new'));
   while (role() !== 'connected') {
     if (!dataLoading.isActive) rdbSaves.save();

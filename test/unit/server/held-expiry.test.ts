@@ -29,7 +29,7 @@ afterEach(() => rig.close());
 
 describe('What is due while expiry is held', () => {
   it('is hidden from who reads, and stays', async () => {
-    rig.server.upkeep.expireCycle.slow();
+    rig.server.databasesCron.expireCycle.slow();
     const replies = await rig.ask(client, 'GET k', 'EXISTS k', 'TTL k', 'HGET h a', 'DBSIZE');
     expect(replies).toBe('$-1 :0 :-2 $-1 :3');
     expect(await rig.ask(client, 'SCAN 0 COUNT 100 TYPE string')).toBe('*2 $1 0 *1 $5 other');

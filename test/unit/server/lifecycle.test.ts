@@ -1,6 +1,6 @@
 /** How a server ends: what is done about the data, and when it does not end. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { BlockReason, Client } from '../../../src/server/api/client.js';
+import type { BlockReason, ClientApi } from '../../../src/server/api/client.js';
 import type { Pause, PausesApi } from '../../../src/server/api/pauses.js';
 import type { ShutdownOptions } from '../../../src/server/api/server.js';
 import { ManualClock } from '../../../src/server/clock.js';
@@ -86,7 +86,7 @@ async function end(options: Partial<ShutdownOptions> = {}): Promise<string[]> {
 }
 
 /** A client that takes note of its reply. */
-function client(): { client: Client; reply: () => string } {
+function client(): { client: ClientApi; reply: () => string } {
   let text = '';
   let waits: BlockReason | undefined;
   const stub = {
@@ -98,7 +98,7 @@ function client(): { client: Client; reply: () => string } {
       write({ ok: () => (text = 'OK'), error: (e) => (text = e) });
     },
   };
-  return { client: stub as unknown as Client, reply: () => text };
+  return { client: stub as unknown as ClientApi, reply: () => text };
 }
 
 const turn = () => new Promise((next) => setImmediate(next));
@@ -198,7 +198,7 @@ describe('SHUTDOWN', () => {
   test('ABORT gives up what a signal has asked for, as long as it has not begun', async () => {
     isCronPaused = true;
     lifecycle.shutdownBySignal(['default']);
-    expect(lifecycle.isDue).toBe(true);
+    expect(lifecycle.isShutdownPending).toBe(true);
     const one = client();
     lifecycle.abortShutdown(one.client);
     await turn();
@@ -267,7 +267,7 @@ describe('Replicas that lag behind', () => {
       'Shutdown manually aborted.',
       '(shutdown: all go on)',
     ]);
-    expect(lifecycle.isDue).toBe(false);
+    expect(lifecycle.isShutdownPending).toBe(false);
   });
 });
 

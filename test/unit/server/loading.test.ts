@@ -60,7 +60,7 @@ function saveKeys(count: number): void {
 }
 
 /** Writes an append-only log: commands in words, as one incr file. */
-function writeLog(...commands: (string | Buffer)[]): string {
+function openAof(...commands: (string | Buffer)[]): string {
   const folder = join(dir, 'appendonlydir');
   mkdirSync(folder);
   const path = join(folder, 'appendonly.aof.1.incr.aof');
@@ -88,7 +88,7 @@ async function finish(load: Promise<boolean>): Promise<void> {
   await load;
 }
 
-async function loadLog(directives: DirectiveOptions = {}): Promise<RigClient> {
+async function loadAof(directives: DirectiveOptions = {}): Promise<RigClient> {
   start({ appendonly: true, appendfsync: 'no', ...directives });
   await rig.server.load();
   return rig.connect();
@@ -266,7 +266,7 @@ describe('An RDB file', () => {
 
 describe('An append-only log', () => {
   test('is carried out, transactions and all', async () => {
-    writeLog(
+    openAof(
       'SELECT 2',
       'SET a 1',
       'MULTI',
@@ -275,7 +275,7 @@ describe('An append-only log', () => {
       'EXEC',
       'XGROUP CREATE s g 0 MKSTREAM',
     );
-    const client = await loadLog();
+    const client = await loadAof();
     expect(await rig.ask(client, 'SELECT 2', 'GET a', 'TYPE s')).toBe('+OK $1 3 +stream');
     expect(lines.join('\n')).toMatch(
       /DB loaded from incr file .*\nDB loaded from append only file: /,
@@ -283,8 +283,8 @@ describe('An append-only log', () => {
   });
 
   test('does not count what a MULTI without EXEC has begun, and is cut back to there', async () => {
-    const path = writeLog('SET a 1', 'MULTI', 'SET a 2');
-    const client = await loadLog();
+    const path = openAof('SET a 1', 'MULTI', 'SET a 2');
+    const client = await loadAof();
     expect(await rig.ask(client, 'GET a')).toBe('$1 1');
     expect(readFileSync(path, 'latin1')).toBe(encode('SET a 1').toString('latin1'));
     expect(lines.join('\n')).toMatch(/Revert incomplete MULTI\/EXEC transaction in AOF file/);
@@ -292,7 +292,7 @@ describe('An append-only log', () => {
 
   test('keeps what is due until its own deletions come', async () => {
     const past = NOW - 1000;
-    writeLog(
+    openAof(
       'SET a 1',
       `PEXPIREAT a ${past}`,
       'INCR a',
@@ -305,14 +305,14 @@ describe('An append-only log', () => {
       'HINCRBY h f 1',
       'HPERSIST h FIELDS 1 f',
     );
-    const client = await loadLog();
+    const client = await loadAof();
     expect(rig.server.keyspace.databases[0]!.size).toBe(4);
     expect(await rig.ask(client, 'GET a', 'GET b', 'GET c', 'HGET h f')).toBe('$-1 $-1 $1 1 $1 2');
   });
 
   test('of a Redis before 7.0 is moved into the folder and loaded', async () => {
     writeFileSync(join(dir, 'appendonly.aof'), encode('SET a old'));
-    const client = await loadLog();
+    const client = await loadAof();
     expect(await rig.ask(client, 'GET a')).toBe('$3 old');
     expect(lines[0]).toBe(
       'Successfully migrated an old-style AOF file (appendonly.aof) into the AOF directory ' +
@@ -321,19 +321,19 @@ describe('An append-only log', () => {
   });
 
   test('with a command that is none ends the start', async () => {
-    writeLog('SET a 1', 'BLA b');
-    await expect(loadLog()).rejects.toThrow(/Unknown command 'BLA' reading the append only file/);
+    openAof('SET a 1', 'BLA b');
+    await expect(loadAof()).rejects.toThrow(/Unknown command 'BLA' reading the append only file/);
     expect(lines.at(-1)).toMatch(/^Unknown command 'BLA' reading the append only file appendonly/);
   });
 
   test('with a database that the server lacks ends the start', async () => {
-    writeLog('SET a 1', 'SELECT 99', 'FLUSHDB');
-    await expect(loadLog()).rejects.toThrow(/SELECT 99 fails .* 'databases'/);
+    openAof('SET a 1', 'SELECT 99', 'FLUSHDB');
+    await expect(loadAof()).rejects.toThrow(/SELECT 99 fails .* 'databases'/);
   });
 
   test('with a command that fails is reported, and gone on with', async () => {
-    writeLog('SET a x', 'INCR a', 'SET b y');
-    const client = await loadLog();
+    openAof('SET a x', 'INCR a', 'SET b y');
+    const client = await loadAof();
     expect(await rig.ask(client, 'GET b')).toBe('$1 y');
     expect(lines.join('\n')).toMatch(
       /== CRITICAL == This server is sending an error to its AOF-loading-client: 'ERR value is not an integer or out of range' after processing the command 'incr'/,
@@ -351,7 +351,7 @@ describe('An append-only log', () => {
   test('is left while one of its scripts takes its time, so that others are answered', async () => {
     const script = '#!toy\ncall SET k early\nhold\ncall SET k late';
     const words = ['EVAL', script, '0'].map((word) => `$${word.length}\r\n${word}\r\n`);
-    writeLog('SET a 1', Buffer.from(`*3\r\n${words.join('')}`), 'RENAME k after');
+    openAof('SET a 1', Buffer.from(`*3\r\n${words.join('')}`), 'RENAME k after');
     start({ appendonly: true, appendfsync: 'no' });
     const load = rig.server.load();
     const client = rig.connect();
@@ -362,15 +362,15 @@ describe('An append-only log', () => {
   });
 
   test('does not make anybody wait who waits for keys', async () => {
-    writeLog('BLPOP list 0', 'SET a 1');
-    const client = await loadLog();
+    openAof('BLPOP list 0', 'SET a 1');
+    const client = await loadAof();
     expect(await rig.ask(client, 'GET a')).toBe('$1 1');
     expect(rig.info('clients', 'blocked_clients')).toBe('0');
   });
 
   test('is loaded anew in the middle of a pipeline, and grows no longer by that', async () => {
-    const path = writeLog('SET a 1');
-    const client = await loadLog({ 'enable-debug-command': 'yes' });
+    const path = openAof('SET a 1');
+    const client = await loadAof({ 'enable-debug-command': 'yes' });
     const answers = await rig.ask(client, 'SET b 2', 'ECHO x', 'DEBUG LOADAOF', 'MGET a b', 'PING');
     expect(answers).toBe('+OK $1 x +OK *2 $1 1 $1 2 +PONG');
     expect(await rig.ask(client, 'SET c 3')).toBe('+OK');

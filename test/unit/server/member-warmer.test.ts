@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
-import { WARM_MAX } from '../../../src/datastructs/dict.js';
+import { PREFETCH_MAX } from '../../../src/datastructs/dict.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { Kind } from '../../../src/keyspace/kinds.js';
 import { DictSet } from '../../../src/keyspace/set/dict-set.js';
 import { RequestReader } from '../../../src/resp/request-reader.js';
-import { CommandTableImpl } from '../../../src/server/command-table/command-table.js';
-import { MemberWarmer } from '../../../src/server/execution/member-warmer.js';
+import { CommandTable } from '../../../src/server/command-table/command-table.js';
+import { MemberPrefetcher } from '../../../src/server/execution/member-warmer.js';
 
 const keyspace = new Keyspace({ databases: 1, random: () => 0.5, debugArena: true });
 const db = keyspace.databases[0]!;
-const commands = new CommandTableImpl(coreCommands);
-const warmer = new MemberWarmer();
+const commands = new CommandTable(coreCommands);
+const warmer = new MemberPrefetcher();
 
 /** Members 0 … 9 in a hashtable. */
 function addSet(name: string): void {
@@ -22,7 +22,7 @@ function addSet(name: string): void {
 }
 
 /** Parses requests, hashes their keys as the batch does, and warms. */
-function warm(text: string): RequestReader {
+function prefetch(text: string): RequestReader {
   const reader = new RequestReader();
   const bytes = Buffer.from(text);
   reader.parse(bytes, 0, bytes.length, true);
@@ -37,7 +37,7 @@ function warm(text: string): RequestReader {
     }
     return commands.find(reader.buf, reader.offs[at]!, reader.lens[at]!);
   });
-  warmer.warm(reader, batch, db);
+  warmer.prefetch(reader, batch, db);
   return reader;
 }
 
@@ -53,7 +53,7 @@ describe('Warming members', () => {
   addSet('t');
 
   it('hashes those that requests on hash tables name, and keeps the hashes', () => {
-    const reader = warm('SADD s 1 22 3\r\nSISMEMBER s 4\r\nSREM t 5 6\r\nSCARD s\r\nPING\r\n');
+    const reader = prefetch('SADD s 1 22 3\r\nSISMEMBER s 4\r\nSREM t 5 6\r\nSCARD s\r\nPING\r\n');
     expect([0, 1, 2, 3].map((i) => hashed(reader, i))).toEqual([3, 1, 2, 0]);
     const at = reader.first[0]! + 3;
     expect(reader.hashes[at]).toBe(db.hasher.hash(Buffer.from('22'), 0, 2));
@@ -62,14 +62,14 @@ describe('Warming members', () => {
   it('leaves other values, missing keys and requests too short alone', () => {
     const key = Buffer.from('str');
     db.addString(key, 0, 3, 0, key, 0, 3);
-    const reader = warm('SADD str 1 2\r\nSADD none 1 2\r\nSADD s\r\nSADD\r\nNONSENSE s 1\r\n');
+    const reader = prefetch('SADD str 1 2\r\nSADD none 1 2\r\nSADD s\r\nSADD\r\nNONSENSE s 1\r\n');
     expect([0, 1, 2, 3, 4].map((i) => hashed(reader, i))).toEqual([0, 0, 0, 0, 0]);
   });
 
   it('takes more members than fit its table at a time', () => {
-    const members = Array.from({ length: WARM_MAX + 100 }, (_, i) => i % 20);
+    const members = Array.from({ length: PREFETCH_MAX + 100 }, (_, i) => i % 20);
     const multibulk = ['SADD', 's', ...members].map((arg) => `$${`${arg}`.length}\r\n${arg}\r\n`);
-    const reader = warm(`*${multibulk.length}\r\n${multibulk.join('')}`);
-    expect(hashed(reader, 0)).toBe(WARM_MAX + 100);
+    const reader = prefetch(`*${multibulk.length}\r\n${multibulk.join('')}`);
+    expect(hashed(reader, 0)).toBe(PREFETCH_MAX + 100);
   });
 });

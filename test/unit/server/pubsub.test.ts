@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Args } from '../../../src/resp/args.js';
-import { type Client, ClientFlag, ClientGate } from '../../../src/server/api/client.js';
+import { type ClientApi, ClientFlag, ClientGate } from '../../../src/server/api/client.js';
 import type { TopicKind } from '../../../src/server/api/pubsub.js';
 import { MessageBuffer } from '../../../src/server/clients/message-buffer.js';
 import { Pubsub } from '../../../src/server/pubsub/pubsub.js';
 
 interface Sent {
-  readonly client: Client;
+  readonly client: ClientApi;
   readonly message: Buffer;
 }
 
@@ -19,7 +19,7 @@ function rig() {
     push: (client, buf, start, end) => sent.push({ client, message: buf.subarray(start, end) }),
   });
   const newClient = (resp = 2) =>
-    ({ flags: 0, gate: 0, resp, subscriptions: undefined }) as unknown as Client;
+    ({ flags: 0, gate: 0, resp, subscriptions: undefined }) as unknown as ClientApi;
   const take = () => sent.splice(0);
   return { pubsub, newClient, take };
 }

@@ -30,14 +30,14 @@ class Evaluation {
   ) {}
 
   *evaluate(expression: Expression, current: Json): Work<Values> {
-    if (this.budget.isDue(1)) yield;
+    if (this.budget.shouldYield(1)) yield;
     if (expression.kind === 'literal') return expression.values;
     if (expression.kind === 'query')
       return this.quickly(expression, current) ?? (yield* this.query(expression, current));
     const operands: Values[] = [];
     for (const operand of expression.operands) {
       const values = this.quickly(operand, current) ?? (yield* this.evaluate(operand, current));
-      if (this.budget.isDue(0)) yield;
+      if (this.budget.shouldYield(0)) yield;
       if (expression.kind === 'call') operands.push(values);
       else if (expression.kind === 'not') return passes(values) ? NO : YES;
       else if (passes(values) === (expression.kind === 'or')) return passes(values) ? YES : NO;
@@ -68,7 +68,7 @@ class Evaluation {
       const isDeep = selectors[i]!.kind === 'descend';
       const selector = selectors[isDeep ? ++i : i]!;
       for (const value of values) {
-        if (this.budget.isDue(1)) yield;
+        if (this.budget.shouldYield(1)) yield;
         if (value.isContainer)
           yield* isDeep
             ? this.descend(selector, value, found)
@@ -84,7 +84,7 @@ class Evaluation {
     const cursors = [new Cursor(container)];
     while (cursors.length > 0) {
       const child = cursors[cursors.length - 1]!.next();
-      if (this.budget.isDue(1)) yield;
+      if (this.budget.shouldYield(1)) yield;
       if (child === undefined) cursors.pop();
       else if (child.isContainer) {
         yield* this.select(selector, child, found);
@@ -100,7 +100,7 @@ class Evaluation {
       for (const key of selector.keys) {
         const child = container.child(key, budget);
         if (child !== undefined) addMatch(found, child);
-        if (budget.isDue(0)) yield;
+        if (budget.shouldYield(0)) yield;
       }
     } else if (selector.kind === 'children') {
       const { filter } = selector;
@@ -108,7 +108,7 @@ class Evaluation {
       for (let child = cursor.next(); child; child = cursor.next()) {
         if (filter === undefined || passes(yield* this.evaluate(filter, child)))
           addMatch(found, child);
-        if (budget.isDue(1)) yield;
+        if (budget.shouldYield(1)) yield;
       }
     } else if (selector.kind === 'slice' && container.type === ARRAY) {
       const count = container.count();
@@ -119,7 +119,7 @@ class Evaluation {
       for (let i = start; i < end; i += selector.step) {
         addMatch(found, cursor.next()!);
         cursor.skip(selector.step - 1);
-        if (budget.isDue(skipSteps(selector.step))) yield;
+        if (budget.shouldYield(skipSteps(selector.step))) yield;
       }
     }
   }

@@ -28,12 +28,12 @@ const length: Operation = function* ([values = []], budget) {
 const keys: Operation = function* ([values = []], budget) {
   let names: Values | undefined;
   for (const value of values) {
-    if (budget.isDue(1)) yield;
+    if (budget.shouldYield(1)) yield;
     if (value.type !== OBJECT) continue;
     names ??= newList();
     for (const cursor = new Cursor(value); cursor.next(); ) {
       addMatch(names, cursor.name);
-      if (budget.isDue(1)) yield;
+      if (budget.shouldYield(1)) yield;
     }
   }
   return names ?? [];
@@ -45,7 +45,7 @@ const concat: Operation = function* (operands, budget) {
     if (value?.type !== STRING) return [];
     for (const part of value.parts()) {
       out.addPiece(part);
-      if (budget.isDue(1, part.count)) yield;
+      if (budget.shouldYield(1, part.count)) yield;
     }
   }
   return [out.finish()];
@@ -57,12 +57,12 @@ const append: Operation = function* ([values = [], more = []], budget) {
   const all = newList();
   for (const value of single(values)?.type === ARRAY ? elementsOf(values) : values) {
     addMatch(all, value);
-    if (budget.isDue(1)) yield;
+    if (budget.shouldYield(1)) yield;
   }
   const array = new Rewriter(Json.empty(ARRAY), budget);
   for (const value of isSeveral(more) ? more : []) {
     array.add(detach(value));
-    if (budget.isDue(1, value.size)) yield;
+    if (budget.shouldYield(1, value.size)) yield;
   }
   addMatch(all, single(more) ?? array.finish());
   return all;
@@ -99,7 +99,7 @@ function* fold(
     if (!isNumber(value)) return undefined;
     result = step(result, doubleOf(value));
     count++;
-    if (budget.isDue(1)) yield;
+    if (budget.shouldYield(1)) yield;
   }
   return count === 0 ? undefined : { result, mean: result / count };
 }

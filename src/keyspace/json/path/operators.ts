@@ -17,7 +17,7 @@ function anyPair(holds: (a: Json, b: Json, budget: Budget) => Work<boolean>): Re
   return function* (operands, budget) {
     for (const a of operands[0]!) {
       for (const b of operands[1]!) {
-        if (budget.isDue(1)) yield;
+        if (budget.shouldYield(1)) yield;
         if (yield* holds(a, b, budget)) return YES;
       }
     }
@@ -38,7 +38,7 @@ function ordered(holds: (order: number) => boolean): Relation {
 }
 
 function* isAmong(value: Json, others: Values, budget: Budget): Work<boolean> {
-  if (budget.isDue(2)) yield;
+  if (budget.shouldYield(2)) yield;
   for (const other of elementsOf(others)) if (yield* isEqual(value, other, budget)) return true;
   return false;
 }
@@ -53,7 +53,7 @@ function ofSets(holds: (inside: number, outside: number) => boolean): Relation {
   return function* ([left, right], budget) {
     for (const set of setsOf(left!)) {
       const counts: [number, number] = [0, 0];
-      if (budget.isDue(2)) yield;
+      if (budget.shouldYield(2)) yield;
       for (const value of elementsOf(set))
         counts[(yield* isAmong(value, right!, budget)) ? 0 : 1]++;
       if (holds(...counts)) return YES;

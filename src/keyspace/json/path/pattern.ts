@@ -39,7 +39,7 @@ export function* matchesPattern(
     throw new JsonError(
       `ERR the size of the regular expression times the length of the string exceeds the limit of ${MAX_MATCH_COST}`,
     );
-  if (budget.isDue(10 + Math.floor(cost / COST_OF_A_STEP))) yield;
+  if (budget.shouldYield(10 + Math.floor(cost / COST_OF_A_STEP))) yield;
   const matcher = regex.matcher(stringBytes(text).toString());
   return reach === 'whole' ? matcher.matches() : matcher.find();
 }

@@ -65,7 +65,7 @@ export function* lengthOf(value: Json, budget: Budget): Work<number | undefined>
   if (value.isContainer) return length;
   for (const { bytes, start, end } of value.parts()) {
     for (let at = start; at < end; at++) if (bytes[at]! >> 6 === 2) length--;
-    if (budget.isDue(1, end - start)) yield;
+    if (budget.shouldYield(1, end - start)) yield;
   }
   return length;
 }

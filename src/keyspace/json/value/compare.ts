@@ -7,7 +7,7 @@ import { doubleOf, isNumber, isTrue, numberOf, unescaped } from './scalars.js';
 
 /** Members may be in any order. An integer is never a double. */
 export function* isSame(a: Json, b: Json, budget: Budget): Work<boolean> {
-  if (budget.isDue(1, a.end - a.start + b.end - b.start)) yield;
+  if (budget.shouldYield(1, a.end - a.start + b.end - b.start)) yield;
   if (a.type !== b.type) return false;
   if (!a.isContainer && a.big === undefined && b.big === undefined)
     return a.size === b.size && sameBytes(a.bytes, a.start, b.bytes, b.start, a.size);
@@ -25,7 +25,7 @@ export function* isSame(a: Json, b: Json, budget: Budget): Work<boolean> {
 /** As `isSame`, but 1 is 1.0. */
 export function* isEqual(a: Json, b: Json, budget: Budget): Work<boolean> {
   if (!isNumber(a) || !isNumber(b)) return yield* isSame(a, b, budget);
-  if (budget.isDue(1)) yield;
+  if (budget.shouldYield(1)) yield;
   return orderOfNumbers(a, b) === 0;
 }
 
@@ -51,7 +51,7 @@ function* orderOfStrings(a: Json, b: Json, budget: Budget): Work<number> {
   for (let i = 0, k = 0; ; ) {
     if (x.length === 0 && i < ours.length) x = unescaped(ours[i++]!);
     if (y.length === 0 && k < theirs.length) y = unescaped(theirs[k++]!);
-    if (budget.isDue(5, x.length + y.length)) yield;
+    if (budget.shouldYield(5, x.length + y.length)) yield;
     const length = Math.min(x.length, y.length);
     if (length === 0) return x.length - y.length;
     const order = compareBytes(x, 0, length, y, 0, length);

@@ -11,7 +11,7 @@
  * equal scalars have equal bytes. The body of an array is items. That of an object is items too: name, value, name …
  */
 import { sameBytes } from '../../../datastructs/move-bytes.js';
-import { readWord, writeWord } from '../../../datastructs/words.js';
+import { readUint32, writeUint32 } from '../../../datastructs/words.js';
 
 export const NULL = 0;
 export const BOOLEAN = 1;
@@ -45,7 +45,7 @@ export function endAt(bytes: Uint8Array, at: number): number {
   const length = bytes[at]! & 31;
   if (length < TWO_BYTES) return at + 1 + length;
   if (length === TWO_BYTES) return at + 3 + (bytes[at + 1]! | (bytes[at + 2]! << 8));
-  return at + 5 + readWord(bytes, at + 1);
+  return at + 5 + readUint32(bytes, at + 1);
 }
 
 /** @returns the place behind so many items */
@@ -70,7 +70,7 @@ export function writeHead(bytes: Uint8Array, at: number, type: number, length: n
     bytes[at + 2] = length >> 8;
   } else {
     bytes[at] = (type << 5) | FOUR_BYTES;
-    writeWord(bytes, at + 1, length);
+    writeUint32(bytes, at + 1, length);
   }
   return at + size;
 }

@@ -10,7 +10,7 @@ export const MAX_DOCUMENT_BYTES = 512 * 1024 * 1024;
 const STEP_BYTES = 64;
 const STEPS_AT_ONCE = 1000;
 
-/** Work that yields when its budget `isDue`. */
+/** Work that yields when its budget `shouldYield`. */
 export type Work<Result = void> = Generator<void, Result, void>;
 
 /** Counts steps. One is a look at one value: about 0.1 microseconds. */
@@ -31,7 +31,7 @@ export class Budget {
   }
 
   /** Spends. @returns whether it is time to yield */
-  isDue(steps: number, bytes = 0): boolean {
+  shouldYield(steps: number, bytes = 0): boolean {
     this.spend(steps, bytes);
     if (this.steps < this.pauseAt) return false;
     this.pauseAt = this.steps + STEPS_AT_ONCE;

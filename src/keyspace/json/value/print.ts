@@ -101,7 +101,7 @@ export class Output {
     for (const chunk of chunks) {
       whole.set(chunk, at);
       at += chunk.length;
-      if (this.budget.isDue(1, chunk.length >> 2)) yield;
+      if (this.budget.shouldYield(1, chunk.length >> 2)) yield;
     }
     return whole;
   }
@@ -147,7 +147,7 @@ export class Printer extends Output {
       if (i > 0 && type !== STRING) this.byte(COMMA);
       this.reserve(maxTextBytes(end - start));
       this.at = printBody(type, bytes, start, end, this.bytes, this.at);
-      if (this.budget.isDue(1, end - start)) yield;
+      if (this.budget.shouldYield(1, end - start)) yield;
       if (big === undefined) continue;
       if (type === OBJECT) this.byte(COLON);
       yield* this.compact(big.type, big.parts);
@@ -180,7 +180,7 @@ export class Printer extends Output {
   private *newLine({ indent, newline }: Layout, depth: number): Work {
     for (let i = 0; i <= depth; i++) {
       this.append(i === 0 ? newline : indent);
-      if (this.budget.isDue(1)) yield;
+      if (this.budget.shouldYield(1)) yield;
     }
   }
 

@@ -2,7 +2,7 @@
  * Tokens to a tree (tree.ts): the grammar of Lua 5.1, by recursive descent.
  *
  * Besides errors, what takes care are lines. PUC makes the instruction for `a.b` only when it learns
- * what is done with it, and gives it the line of the token that was read last by then. `settle` is
+ * what is done with it, and gives it the line of the token that was read last by then. `assignLine` is
  * called where PUC does that.
  */
 import type { LuaError } from '../value.js';
@@ -179,7 +179,7 @@ class Parser {
   }
 
   private parseCondition(): Expression {
-    return this.settle(this.parseExpression());
+    return this.assignLine(this.parseExpression());
   }
 
   private parseIf(line: number): Statement {
@@ -268,7 +268,7 @@ class Parser {
     this.expect('in');
     const { line } = this.lexer;
     const values = this.parseExpressions();
-    this.settleLast(values);
+    this.assignLastLine(values);
     this.expect('do');
     this.scopes.open();
     const variables = names.map((each) => this.scopes.declare(each));
@@ -283,7 +283,7 @@ class Parser {
     let isMethod = false;
     while (this.type === '.' || this.type === ':') {
       isMethod = this.type === ':';
-      this.settle(target);
+      this.assignLine(target);
       this.lexer.next();
       const key: Expression = { kind: 'string', value: this.expectName() };
       target = { kind: 'index', object: target, key, line: 0 };
@@ -311,7 +311,7 @@ class Parser {
     let values: Expression[] = [];
     if (this.accept('=')) {
       values = this.parseExpressions();
-      this.settleLast(values);
+      this.assignLastLine(values);
     }
     const variables: Variable[] = names.map((name) => this.scopes.declare(name));
     return { kind: 'local', variables, values, line };
@@ -321,7 +321,7 @@ class Parser {
     this.lexer.next();
     if (this.isBlockEnd() || this.type === ';') return { kind: 'return', values: [], line };
     const values = this.parseExpressions();
-    this.settleLast(values);
+    this.assignLastLine(values);
     return { kind: 'return', values, line: this.lexer.lastLine };
   }
 
@@ -342,7 +342,7 @@ class Parser {
     }
     this.expect('=');
     const values = this.parseExpressions();
-    this.settleLast(values);
+    this.assignLastLine(values);
     for (const target of targets) this.markAssigned(target);
     return { kind: 'assign', targets, values, line: this.lexer.lastLine };
   }
@@ -354,7 +354,7 @@ class Parser {
   // --- expressions ---------------------------------------------------------------------------------
 
   /** Gives an expression that is a constant, a variable or a field its line, if it has none yet. */
-  private settle(expression: Expression): Expression {
+  private assignLine(expression: Expression): Expression {
     let e = expression;
     while (e.kind === 'and' || e.kind === 'or') e = e.right;
     if (isLoaded(e)) e.line ??= this.lexer.lastLine;
@@ -364,14 +364,14 @@ class Parser {
     return expression;
   }
 
-  private settleLast(values: Expression[]): void {
-    this.settle(values[values.length - 1]);
+  private assignLastLine(values: Expression[]): void {
+    this.assignLine(values[values.length - 1]);
   }
 
   private parseExpressions(): Expression[] {
     const values = [this.parseExpression()];
     while (this.accept(',')) {
-      this.settleLast(values);
+      this.assignLastLine(values);
       values.push(this.parseExpression());
     }
     return values;
@@ -390,8 +390,8 @@ class Parser {
       const priority = PRIORITY[operator];
       if (priority === undefined || priority[0] <= limit) break;
       this.lexer.next();
-      this.settle(left);
-      const right = this.settle(this.parseOperation(priority[1]));
+      this.assignLine(left);
+      const right = this.assignLine(this.parseOperation(priority[1]));
       left = this.combine(operator, left, right);
     }
     this.levels--;
@@ -408,7 +408,7 @@ class Parser {
     const { type } = this;
     if (type === 'not' || type === '-' || type === '#') {
       this.lexer.next();
-      const operand = this.settle(this.parseOperation(UNARY_PRIORITY));
+      const operand = this.assignLine(this.parseOperation(UNARY_PRIORITY));
       if (type === '-' && operand.kind === 'number' && operand.value !== 0) {
         return { kind: 'number', value: -operand.value };
       }
@@ -465,7 +465,7 @@ class Parser {
       this.lexer.next();
       const inner = this.parseExpression();
       this.expectMatch(')', '(', line);
-      return { kind: 'paren', inner: this.settle(inner) };
+      return { kind: 'paren', inner: this.assignLine(inner) };
     }
     if (this.type !== 'name') throw this.syntaxError('unexpected symbol');
     return this.variable(this.expectName());
@@ -476,16 +476,16 @@ class Parser {
     for (;;) {
       switch (this.type) {
         case '.': {
-          this.settle(e);
+          this.assignLine(e);
           this.lexer.next();
           const key: Expression = { kind: 'string', value: this.expectName() };
           e = { kind: 'index', object: e, key, line: 0 };
           break;
         }
         case '[': {
-          this.settle(e);
+          this.assignLine(e);
           this.lexer.next();
-          const key = this.settle(this.parseExpression());
+          const key = this.assignLine(this.parseExpression());
           this.expect(']');
           e = { kind: 'index', object: e, key, line: 0 };
           break;
@@ -493,14 +493,14 @@ class Parser {
         case ':': {
           this.lexer.next();
           const method = this.expectName();
-          this.settle(e);
+          this.assignLine(e);
           e = this.parseCall(e, method, this.lexer.lastLine);
           break;
         }
         case '(':
         case 'string':
         case '{':
-          this.settle(e);
+          this.assignLine(e);
           e = this.parseCall(e, undefined, 0);
           break;
         default:
@@ -520,7 +520,7 @@ class Parser {
         this.lexer.next();
         if (this.lexer.token.type !== ')') args = this.parseExpressions();
         this.expectMatch(')', '(', line);
-        if (args.length > 0) this.settleLast(args);
+        if (args.length > 0) this.assignLastLine(args);
         break;
       case '{':
         args = [this.parseTable()];
@@ -543,10 +543,10 @@ class Parser {
     while (this.type !== '}') {
       items.push(this.parseTableItem());
       if (!this.accept(',') && !this.accept(';')) break;
-      this.settle(items[items.length - 1].value);
+      this.assignLine(items[items.length - 1].value);
     }
     this.expectMatch('}', '{', line);
-    if (items.length > 0) this.settle(items[items.length - 1].value);
+    if (items.length > 0) this.assignLine(items[items.length - 1].value);
     return { kind: 'table', items, line };
   }
 
@@ -554,14 +554,14 @@ class Parser {
     let key: Expression | undefined;
     if (this.type === '[') {
       this.lexer.next();
-      key = this.settle(this.parseExpression());
+      key = this.assignLine(this.parseExpression());
       this.expect(']');
     } else if (this.type === 'name' && this.lexer.peek() === '=') {
       key = { kind: 'string', value: this.expectName() };
     }
     if (key === undefined) return { key, value: this.parseExpression(), line: this.lexer.lastLine };
     this.expect('=');
-    const value = this.settle(this.parseExpression());
+    const value = this.assignLine(this.parseExpression());
     return { key, value, line: this.lexer.lastLine };
   }
 

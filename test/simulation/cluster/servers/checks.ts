@@ -45,7 +45,7 @@ export class DataChecks {
   }
 
   private noteFailover(replica: ClusterServer): void {
-    const { head } = replica.view;
+    const { shardMaster: head } = replica.view;
     const master = this.servers.find(({ view }) => view.myself.id === head.id)!;
     const affected = this.writers.filter(({ key, slot }) => {
       return replica.view.slots.ownerOf(slot) === head || master.text(key) !== '';

@@ -148,7 +148,7 @@ class ServersRun {
 
   private act(server: ClusterServer, fault: Fault): void {
     const { servers, writers } = this;
-    const { head, slots } = server.view;
+    const { shardMaster: head, slots } = server.view;
     if (fault.kind === 'torn') server.tear = fault;
     else if (fault.kind === 'fill') server.staysFull = true;
     else if (fault.kind === 'reuse') this.reuse(server, servers[fault.b]!, fault.forMs);
@@ -167,10 +167,10 @@ class ServersRun {
     }
   }
 
-  private reuse(dead: ClusterServer, heir: ClusterServer, forMs: number): void {
-    for (const server of [dead, heir]) server.dies(false);
-    [dead.host.address, heir.host.address] = [heir.host.address, dead.host.address];
-    heir.startsAfter(0);
+  private reuse(dead: ClusterServer, successor: ClusterServer, forMs: number): void {
+    for (const server of [dead, successor]) server.dies(false);
+    [dead.host.address, successor.host.address] = [successor.host.address, dead.host.address];
+    successor.startsAfter(0);
     dead.startsAfter(forMs);
     this.reuses++;
   }
@@ -216,7 +216,7 @@ class ServersRun {
         if (owners.length !== 1 || owners[0]!.view.myself.id !== view.slots.ownerOf(slot)?.id) {
           return `C9: ${host.name} and others differ on slot ${slot}`;
         }
-        const text = view.slots.ownerOf(slot) === view.head ? owners[0]!.text(key) : '';
+        const text = view.slots.ownerOf(slot) === view.shardMaster ? owners[0]!.text(key) : '';
         if (server.text(key) !== text && !view.slots.importing.has(slot)) {
           return `C7: ${host.name} keeps wrong data of slot ${slot}`;
         }

@@ -31,7 +31,7 @@ export function canServe(group: Group, live: readonly Machine[]): boolean {
   const hasHeir = (id: string | undefined) =>
     live.some(
       ({ hasMastersData, settings, view }) =>
-        view.head.id === id && (hasMastersData || settings.validityFactor === 0),
+        view.shardMaster.id === id && (hasMastersData || settings.validityFactor === 0),
     );
   return 2 * dead.length < masters.size && dead.every(hasHeir);
 }
@@ -52,7 +52,7 @@ export function disorder(group: Group): string | undefined {
   for (const machine of live) {
     const { host, masterIp, view } = machine;
     if (view.nodes.size !== live.length) return `C10: ${host.name} knows ${view.nodes.size} nodes`;
-    if (!view.head.isMaster) return `C10: ${host.name} follows no master`;
+    if (!view.shardMaster.isMaster) return `C10: ${host.name} follows no master`;
     if (masterIp !== view.myself.master?.ip) return `C10: ${host.name} replicates ${masterIp}`;
     for (const other of live) {
       const [rule, what] = disagreement(machine, other) ?? [];

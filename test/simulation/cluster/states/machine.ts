@@ -152,7 +152,7 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
     const master = network.machines.find(({ ip }) => ip === masterIp);
     if (!master?.isAwake || !network.isSound(host, master.host)) return;
     // As the handshake does, with CLUSTER MYID.
-    if (master.id !== this.view.head.id) return;
+    if (master.id !== this.view.shardMaster.id) return;
     this.offset = master.offset;
     this.hasMastersData = true;
     this.masterSeenMs = this.nowMs;

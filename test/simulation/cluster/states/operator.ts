@@ -53,10 +53,10 @@ export class Operator {
   }
 
   private reuse(dead: Machine, { b, forMs }: Fault): void {
-    const heir = this.group.machines[b]!;
-    [dead.ip, heir.ip] = [heir.ip, dead.ip];
-    for (const machine of [dead, heir]) machine.dies(false);
-    heir.start();
+    const successor = this.group.machines[b]!;
+    [dead.ip, successor.ip] = [successor.ip, dead.ip];
+    for (const machine of [dead, successor]) machine.dies(false);
+    successor.start();
     dead.startsAfter(forMs);
     this.counts.reuses++;
   }
@@ -112,7 +112,7 @@ export class Operator {
   /** One node in a run, which all know as a replica. Only one is told: the ban has to spread. */
   private remove(machine: Machine, told: Machine): void {
     const isSpare = this.group.machines.every(({ view }) => {
-      return view.nodes.get(machine.id)?.isMaster === false && view.head.id !== machine.id;
+      return view.nodes.get(machine.id)?.isMaster === false && view.shardMaster.id !== machine.id;
     });
     if (!isSpare || this.removed.size > 0 || !this.forget(machine, told)) return;
     this.removed.add(machine);
@@ -138,8 +138,8 @@ export class Operator {
     const { live } = this.group;
     for (const slot of this.opened) {
       if (live.some((machine) => machine.owns(slot))) continue;
-      const heir = live.find(({ view }) => view.myself.isVoter);
-      heir?.command(`takes ${slot}`, (admin) => admin.takeSlots([slot], 0));
+      const successor = live.find(({ view }) => view.myself.isVoter);
+      successor?.command(`takes ${slot}`, (admin) => admin.takeSlots([slot], 0));
     }
   }
 }

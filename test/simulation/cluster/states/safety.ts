@@ -80,7 +80,7 @@ export class Safety implements Watcher {
     if (text.includes('already voted')) this.counts.splitVotes++;
     if (text.startsWith('Migrating to')) this.counts.migrations++;
     if (text.startsWith('Starting a failover'))
-      this.pasts[machine.host.index]!.master = machine.view.head.id;
+      this.pasts[machine.host.index]!.master = machine.view.shardMaster.id;
     const epoch = WON.exec(text)?.[1];
     if (epoch === undefined) return;
     const election = `${epoch} ${this.electorateOf(machine)}`;

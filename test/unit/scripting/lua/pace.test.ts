@@ -35,7 +35,7 @@ test('the time for which a script was left does not count', () => {
   pace.begin();
   pace.next();
   now += 1_000_000;
-  pace.goOn();
+  pace.resume();
   now += 300;
   expect(pace.next()).toBe(FIRST_STEPS);
 });

@@ -9,10 +9,10 @@ import { Pattern, Permission } from '../../../../src/server/acl/patterns.js';
 import { Permissions } from '../../../../src/server/acl/permissions.js';
 import { applyRule, joinSelectors, newSelector } from '../../../../src/server/acl/rules.js';
 import { User } from '../../../../src/server/acl/user.js';
-import { CommandTableImpl } from '../../../../src/server/command-table/command-table.js';
+import { CommandTable } from '../../../../src/server/command-table/command-table.js';
 import { globMatchText } from '../../../../src/text/glob.js';
 
-const table = new CommandTableImpl(coreCommands);
+const table = new CommandTable(coreCommands);
 const context = {
   commands: new CommandIndex(table),
   channelsByDefault: () => false,
@@ -25,7 +25,7 @@ function userOf(rules: string): User {
   for (const rule of joinSelectors(rules.split(' ')) as string[]) {
     expect(applyRule(context, user, rule), rule).toBeUndefined();
   }
-  user.settle();
+  user.derivePermissions();
   return user;
 }
 

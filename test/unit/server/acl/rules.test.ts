@@ -13,10 +13,10 @@ import {
 import { mayLogIn, User } from '../../../../src/server/acl/user.js';
 import {
   ACL_CATEGORIES,
-  CommandTableImpl,
+  CommandTable,
 } from '../../../../src/server/command-table/command-table.js';
 
-const commands = new CommandIndex(new CommandTableImpl(coreCommands));
+const commands = new CommandIndex(new CommandTable(coreCommands));
 const warnings: string[] = [];
 const context = {
   commands,
@@ -27,7 +27,7 @@ const context = {
 function userOf(...rules: string[]): User {
   const user = new User('u', newSelector(context));
   for (const rule of rules) expect(applyRule(context, user, rule), rule).toBeUndefined();
-  user.settle();
+  user.derivePermissions();
   return user;
 }
 
@@ -143,11 +143,11 @@ describe('a user as it is shown', () => {
       fc.property(rules, (words) => {
         const user = new User('u', newSelector(context));
         for (const word of words) applyRule(context, user, word);
-        user.settle();
+        user.derivePermissions();
         const read = readAclFile(`user u ${user.toRules()}\n`, 'f', context);
         if (typeof read === 'string') throw new Error(read);
         const again = read.get('u')!;
-        again.settle();
+        again.derivePermissions();
         expect(again.toRules()).toBe(user.toRules());
         expect(again.isUnlimited).toBe(user.isUnlimited);
         again.selectors.forEach((selector, i) => {

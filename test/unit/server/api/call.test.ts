@@ -4,7 +4,7 @@ import { Keyspace } from '../../../../src/keyspace/keyspace.js';
 import { Args } from '../../../../src/resp/args.js';
 import { ReplyWriter } from '../../../../src/resp/reply-writer.js';
 import { Call } from '../../../../src/server/api/call.js';
-import type { Client } from '../../../../src/server/api/client.js';
+import type { ClientApi } from '../../../../src/server/api/client.js';
 import type { Command } from '../../../../src/server/api/command-table.js';
 import type { ServerApi } from '../../../../src/server/api/server.js';
 
@@ -16,7 +16,7 @@ test.each(['is done', 'fails'])('whatever a nested command sets is as before whe
   const call = new Call({} as ServerApi, keyspace, new ReplyWriter());
   Object.assign(call, {
     args: Args.from(['outer']),
-    client: {} as Client,
+    client: {} as ClientApi,
     command: {} as Command,
     db: keyspace.databases[0],
     rewritten: undefined,

@@ -1,7 +1,7 @@
 /** Pauses: several at once, and what holds then. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.js';
-import type { BlockReason, Client } from '../../../../src/server/api/client.js';
+import type { BlockReason, ClientApi } from '../../../../src/server/api/client.js';
 import { CommandBit } from '../../../../src/server/api/command-table.js';
 import type { Pause } from '../../../../src/server/api/pauses.js';
 import { Pauses } from '../../../../src/server/blocking/pauses.js';
@@ -74,7 +74,7 @@ test('of two pauses for one purpose the later end and the stronger kind hold', (
 
 describe('a client whose command has to wait', () => {
   /** Keeps why it waits. */
-  function makeClient(): Client & { blockedBy: BlockReason | undefined } {
+  function makeClient(): ClientApi & { blockedBy: BlockReason | undefined } {
     const client = {
       blockedBy: undefined as BlockReason | undefined,
       block(reason: BlockReason) {

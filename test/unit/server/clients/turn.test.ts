@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ReplyWriter } from '../../../../src/resp/reply-writer.js';
-import type { ClientImpl } from '../../../../src/server/clients/client.js';
+import type { Client } from '../../../../src/server/clients/client.js';
 import { Due } from '../../../../src/server/clients/client.js';
 import { MessageBuffer } from '../../../../src/server/clients/message-buffer.js';
 import { Turn } from '../../../../src/server/clients/turn.js';
@@ -26,7 +26,7 @@ function rig() {
         return 1;
       },
     };
-    return stub as unknown as ClientImpl;
+    return stub as unknown as Client;
   };
   return { turn, order, client };
 }

@@ -3,13 +3,13 @@ import { expect, test } from 'vitest';
 import { Args } from '../../../../src/resp/args.js';
 import { ReplyWriter } from '../../../../src/resp/reply-writer.js';
 import { ClientFlag, ClientGate } from '../../../../src/server/api/client.js';
-import type { ClientImpl } from '../../../../src/server/clients/client.js';
+import type { Client } from '../../../../src/server/clients/client.js';
 import { Transaction } from '../../../../src/server/clients/transaction.js';
-import { CommandTableImpl } from '../../../../src/server/command-table/command-table.js';
+import { CommandTable } from '../../../../src/server/command-table/command-table.js';
 import { type GateParts, passGate, ServerGate } from '../../../../src/server/execution/gate.js';
 
 /** A write that may stand in no transaction, so that every check has a reason to refuse it. */
-const [command] = new CommandTableImpl([
+const [command] = new CommandTable([
   {
     name: 'add',
     summary: 'For tests.',
@@ -28,7 +28,7 @@ function makeScene() {
   const client = { flags: 0, gate: 0, resp: 2, transaction: undefined as Transaction | undefined };
   const parts = {
     acl: { refusal: () => 'NOPERM no' },
-    memory: { relieve() {}, isOutOfMemory: true },
+    memory: { evictIfNeeded() {}, isOutOfMemory: true },
     heap: { refusal: () => 'OOM heap', nestedRefusal: () => undefined, writeRefusal: undefined },
     disk: { refusal: 'MISCONF full' },
     scripts: { isSuspended: true, isAnswering: true, busyError: 'BUSY script', bitsOf: () => 0 },
@@ -82,7 +82,7 @@ function pass({ bits, client, parts }: Scene): string {
   const reply = new ReplyWriter();
   reply.open(false);
   const args = Args.from(['add', 'k']);
-  const verdict = passGate(parts, bits, client as ClientImpl, command!, args, reply);
+  const verdict = passGate(parts, bits, client as Client, command!, args, reply);
   if (verdict !== 'rejected') return verdict;
   return Buffer.concat(reply.take()).toString().slice(1);
 }

@@ -3,11 +3,11 @@ import { stringCommands } from '../../../../src/commands/string/index.js';
 import { SipHasher } from '../../../../src/datastructs/siphash.js';
 import { Args } from '../../../../src/resp/args.js';
 import { ManualClock } from '../../../../src/server/clock.js';
-import { CommandTableImpl } from '../../../../src/server/command-table/command-table.js';
+import { CommandTable } from '../../../../src/server/command-table/command-table.js';
 import { HotKeys } from '../../../../src/server/observability/hot-keys.js';
 import { Stats } from '../../../../src/server/stats.js';
 
-const commands = new CommandTableImpl(stringCommands);
+const commands = new CommandTable(stringCommands);
 
 function session(sampleRatio = 1): HotKeys {
   const hotKeys = new HotKeys({

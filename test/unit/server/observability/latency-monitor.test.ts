@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { diagnoseLatency } from '../../../../src/commands/server/latency-doctor.js';
 import { latencyGraph } from '../../../../src/commands/server/latency-graph.js';
-import { LatencyHistogramImpl } from '../../../../src/server/command-table/latency-histogram.js';
+import { LatencyHistogram } from '../../../../src/server/command-table/latency-histogram.js';
 import { LatencyMonitor } from '../../../../src/server/observability/latency-monitor.js';
 
 const START = 1_700_000_000;
@@ -163,7 +163,7 @@ describe('the doctor', () => {
 
 describe("a histogram's cumulative form", () => {
   const cumulative = (...usecs: number[]) => {
-    const histogram = new LatencyHistogramImpl();
+    const histogram = new LatencyHistogram();
     for (const usec of usecs) histogram.record(usec, 1);
     return histogram.cumulative().map(({ usec, count }) => [usec, count]);
   };

@@ -1,12 +1,12 @@
 /** The slow log as a list: what it keeps of a request, and how many. */
 import { describe, expect, test } from 'vitest';
 import { Args } from '../../../../src/resp/args.js';
-import type { Client } from '../../../../src/server/api/client.js';
+import type { ClientApi } from '../../../../src/server/api/client.js';
 import type { CommandSpec } from '../../../../src/server/api/command.js';
 import { RegisteredCommand } from '../../../../src/server/command-table/command-table.js';
 import { SlowLog } from '../../../../src/server/observability/slowlog.js';
 
-const CLIENT = { addr: '127.0.0.1:1234', name: 'me' } as Client;
+const CLIENT = { addr: '127.0.0.1:1234', name: 'me' } as ClientApi;
 const SPEC: CommandSpec = {
   name: 'sadd',
   summary: '',

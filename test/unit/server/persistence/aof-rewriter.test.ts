@@ -79,7 +79,7 @@ function make(directives: DirectiveOptions = {}): void {
       feed: (_sink: unknown, isFed: boolean) => {
         unit.isFed = isFed;
       },
-      settle() {},
+      finishPendingWrites() {},
     } as unknown as Propagation,
     base,
     saveBase: (path) => {
@@ -107,8 +107,8 @@ async function rewrite(): Promise<RewriteRequest> {
   return await answer;
 }
 
-function tend(): void {
-  appendOnly.tend(false);
+function cron(): void {
+  appendOnly.cron(false);
   disk.finishSyncs();
 }
 
@@ -253,7 +253,7 @@ describe('a rewrite', () => {
     expect(appendOnly.rewriter).toMatchObject({ isRunning: false, isScheduled: true });
     append('meanwhile');
     base.isBusy = false;
-    tend();
+    cron();
     base.end(WRITTEN);
     expect(manifest()).toEqual([
       'file appendonly.aof.2.base.rdb seq 2 type b',
@@ -289,20 +289,20 @@ describe('a rewrite', () => {
     base.end(WRITTEN);
     base.isBusy = true;
     expect(await rewrite()).toBe('scheduled');
-    tend();
+    cron();
     expect(appendOnly.rewriter.isRunning).toBe(false);
     base.isBusy = false;
-    tend();
+    cron();
     expect(appendOnly.rewriter).toMatchObject({ isRunning: true, isScheduled: false });
   });
 
   it('waits for the end of a transaction', async () => {
     unit.isInUnit = true;
     expect(await rewrite()).toBe('scheduled');
-    tend();
+    cron();
     expect(appendOnly.rewriter.isRunning).toBe(false);
     unit.isInUnit = false;
-    tend();
+    cron();
     expect(appendOnly.rewriter.isRunning).toBe(true);
   });
 
@@ -324,10 +324,10 @@ describe('a log that grows', async () => {
     make({ appendonly: true, 'auto-aof-rewrite-min-size': 240 });
     begin();
     for (let i = 0; i < 4; i++) append('x'.repeat(20));
-    tend();
+    cron();
     expect(appendOnly.rewriter.isRunning).toBe(false);
     append('x'.repeat(20));
-    tend();
+    cron();
     expect(appendOnly.rewriter.isRunning).toBe(true);
     expect(log[0]).toMatch(/^Starting automatic rewriting of AOF on \d+% growth$/);
   });
@@ -337,7 +337,7 @@ describe('a log that grows', async () => {
     begin();
     append('x'.repeat(2000));
     const fail = () => {
-      tend();
+      cron();
       const hasBegun = appendOnly.rewriter.isRunning;
       if (hasBegun) base.end({ kind: 'failed' });
       return hasBegun;
@@ -389,7 +389,7 @@ describe('appendonly at run time', () => {
     base.end({ kind: 'killed', signal: 9 });
     expect(files()).toEqual([]);
     expect(unit.isFed).toBe(false);
-    tend();
+    cron();
     expect(unit.isFed).toBe(true);
     append('kept');
     base.end(WRITTEN);
@@ -417,7 +417,7 @@ describe('appendonly at run time', () => {
     expect(appendOnly.file.state).toBe('waiting');
     expect(unit.isFed).toBe(false);
     base.isBusy = false;
-    tend();
+    cron();
     expect(unit.isFed).toBe(true);
   });
 
@@ -425,7 +425,7 @@ describe('appendonly at run time', () => {
     await rewrite();
     set('yes');
     expect(appendOnly.rewriter.isRunning).toBe(false);
-    tend();
+    cron();
     expect(appendOnly.rewriter.isRunning).toBe(true);
     base.end(WRITTEN);
     expect(appendOnly.file.state).toBe('on');

@@ -39,7 +39,7 @@ function ask(...requests: (string | Buffer)[][]): Promise<string> {
 async function payloadOf(type: string): Promise<Buffer> {
   await ask(...FILLINGS[type]!);
   const db = rig.server.keyspace.databases[0]!;
-  return Buffer.from(rig.server.persistence.serialize(db, db.find(Buffer.from('from'), 0, 4, 0)));
+  return Buffer.from(rig.server.payloads.serialize(db, db.find(Buffer.from('from'), 0, 4, 0)));
 }
 
 /** Restores the key `to`, and has the other client send requests while that is under way. */
@@ -102,7 +102,7 @@ describe('RESTORE of a long payload', () => {
       Buffer.concat([whole.subarray(0, -500), whole.subarray(-10)]),
     ];
     expect(await ask(request)).toBe('-ERR DUMP payload version or checksum are wrong');
-    rig.server.persistence.skipsChecksums = true;
+    rig.server.payloads.skipsChecksums = true;
     expect(await ask(request, ['EXISTS', 'to'])).toBe('-ERR Bad data format :0');
   });
 });
