@@ -51,7 +51,7 @@ import { SlowCommands } from '../server/observability/slow-commands.js';
 import { SlowLog } from '../server/observability/slowlog.js';
 import { Traffic } from '../server/observability/traffic.js';
 import type { ServerPart } from '../server/part.js';
-import type { Persistence } from '../server/persistence/storage.js';
+import type { Persistence } from '../server/persistence/persistence.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import { Notifications } from '../server/pubsub/notifications.js';
 import { Pubsub } from '../server/pubsub/pubsub.js';
@@ -64,6 +64,7 @@ import { Transactions } from '../server/transactions/transactions.js';
 import { Watches } from '../server/transactions/watches.js';
 import { beforeSleep } from './before-sleep.js';
 import { ConfigAdvice } from './config-advice.js';
+import type { DatabasesCron } from './databases-cron.js';
 import { ServerDebug } from './debug.js';
 import { Fork } from './fork.js';
 import { ClientPeaks } from './info/client-peaks.js';
@@ -71,7 +72,6 @@ import type { Info } from './info/info.js';
 import { commandsOf, modeOf } from './mode.js';
 import { SearchPart } from './search-part.js';
 import type { ServerOptions } from './server-options.js';
-import type { DatabasesCron } from './upkeep.js';
 import {
   makeClients,
   makeDatabasesCron,

@@ -37,7 +37,7 @@ import type { LatencyMonitor } from '../server/observability/latency-monitor.js'
 import type { Monitors } from '../server/observability/monitors.js';
 import type { SlowCommands } from '../server/observability/slow-commands.js';
 import type { Traffic } from '../server/observability/traffic.js';
-import { Persistence } from '../server/persistence/storage.js';
+import { Persistence } from '../server/persistence/persistence.js';
 import { Propagation } from '../server/propagation/propagation.js';
 import type { Pubsub } from '../server/pubsub/pubsub.js';
 import type { DebugForks } from '../server/scripting/debug-forks.js';
@@ -48,12 +48,12 @@ import type { Stats } from '../server/stats.js';
 import type { Tracking } from '../server/tracking/tracking.js';
 import type { Transactions } from '../server/transactions/transactions.js';
 import type { Watches } from '../server/transactions/watches.js';
+import { DatabasesCron } from './databases-cron.js';
 import type { ServerDebug } from './debug.js';
 import type { ClientPeaks } from './info/client-peaks.js';
 import { Info } from './info/info.js';
 import type { SearchPart } from './search-part.js';
 import type { ServerOptions } from './server-options.js';
-import { DatabasesCron } from './upkeep.js';
 
 /** What these parts are given of their server. */
 interface WiredServer {

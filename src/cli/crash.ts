@@ -11,7 +11,7 @@
 import type { CrashSignal } from '../app/debug.js';
 import type { Server } from '../app/server.js';
 import type { OpenLog } from '../server/log.js';
-import { LogThrottle } from '../server/rare-line.js';
+import { LogThrottle } from '../server/log-throttle.js';
 
 export class Failures {
   /** Whether clients are served: until then, nothing is lost by an end, and all is said by it. */

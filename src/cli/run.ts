@@ -29,7 +29,7 @@ import { TlsConfigError } from '../server/network/tls/pem-files.js';
 import { LoadError } from '../server/persistence/loading-data.js';
 import { lowerAscii } from '../text/ascii-case.js';
 import { fileErrorText, systemErrorText } from '../text/system-error.js';
-import { HttpPort } from '../web/web-face.js';
+import { HttpPort } from '../web/http-port.js';
 import { logFirstSteps, logStart } from './banner.js';
 import { collectAlone } from './collector.js';
 import { forgetFlushedCode, inlineMore } from './compiler.js';

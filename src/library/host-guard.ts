@@ -10,8 +10,8 @@ import { type Disk, nodeDisk } from '../persistence/disk.js';
 import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { guarded } from '../platform/guarded.js';
 import type { ServerLog } from '../server/log.js';
+import { LogThrottle } from '../server/log-throttle.js';
 import type { Dial } from '../server/network/dial.js';
-import { LogThrottle } from '../server/rare-line.js';
 
 const WARNING_CODE = 'RESPD_BACKGROUND_ERROR';
 

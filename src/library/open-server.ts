@@ -9,7 +9,7 @@ import type { DirectiveName, DirectiveOptions } from '../server/config/directive
 import { nodeFiles } from '../server/config/node-files.js';
 import { DateClock } from '../server/date-clock.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
-import { HttpPort } from '../web/web-face.js';
+import { HttpPort } from '../web/http-port.js';
 import { logOfCaller } from './caller-log.js';
 import { HostGuard } from './host-guard.js';
 import { idleDirectives, type OwnOptions, readOptions, type StartOptions } from './own-options.js';

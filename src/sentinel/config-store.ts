@@ -11,7 +11,7 @@ import type { Config } from '../server/config/config.js';
 import { fileText } from '../server/config/config-lines.js';
 import { bytesFromText } from '../server/config/config-text.js';
 import { rewriteConfigText } from '../server/config/rewrite.js';
-import { LogThrottle } from '../server/rare-line.js';
+import { LogThrottle } from '../server/log-throttle.js';
 import { quoteBytes } from '../text/quote.js';
 import { systemErrorText } from '../text/system-error.js';
 import { DIRECTIVE_NAMES, writeDirectives } from './directives.js';

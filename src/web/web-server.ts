@@ -21,9 +21,9 @@ import xxhash from 'xxhashjs';
 import type { Server } from '../app/server.js';
 import { setTimeout } from '../platform/timers.js';
 import { descriptorOf } from '../server/clients/transport.js';
+import { LogThrottle } from '../server/log-throttle.js';
 import { CommandError } from '../server/network/link.js';
 import { addressOf, tellAcceptErrors } from '../server/network/listeners.js';
-import { LogThrottle } from '../server/rare-line.js';
 import { ENDPOINTS } from './api.js';
 import { History } from './history.js';
 import {

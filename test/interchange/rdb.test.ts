@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import { valueDigest } from '../../src/commands/server/debug-digest.js';
-import { DetachedValue } from '../../src/keyspace/loose-value.js';
+import { DetachedValue } from '../../src/keyspace/detached-value.js';
 import { LoadContext } from '../../src/persistence/rdb/load-context.js';
 import { isPayload, PayloadWriter, readPayload } from '../../src/persistence/rdb/payload.js';
 import { HandlerRig } from '../support/handler-rig.js';

@@ -12,8 +12,8 @@ import { IN_PROCESS, networkPeer, type Peer } from '../../server/clients/peers.j
 import { StreamTransport, type Transport } from '../../server/clients/transport.js';
 import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
+import { LogThrottle } from '../../server/log-throttle.js';
 import type { Dial } from '../../server/network/dial.js';
-import { LogThrottle } from '../../server/rare-line.js';
 import type { ClusterNode } from '../state/cluster-node.js';
 import { BusConnection, type ConnectionEvents } from './bus-connection.js';
 import { decodePacket, encodePacket, packetType } from './codec.js';

@@ -26,7 +26,7 @@ import { Pings } from './pings.js';
 import { Receiver } from './receive.js';
 import { ReplicaMigration } from './replica-migration.js';
 import { Roles } from './roles.js';
-import { SenderRole } from './standing.js';
+import { SenderRole } from './sender-role.js';
 import { Ties } from './ties.js';
 import { ClusterView } from './view.js';
 import { Votes } from './votes.js';

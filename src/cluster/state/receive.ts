@@ -19,7 +19,7 @@ import type { MasterProbe } from './master-probe.js';
 import type { Messages } from './messages.js';
 import { mirrorOpenSlots } from './open-slots.js';
 import type { Roles } from './roles.js';
-import type { SenderRole } from './standing.js';
+import type { SenderRole } from './sender-role.js';
 import type { Ties } from './ties.js';
 import type { ClusterView } from './view.js';
 import type { Votes } from './votes.js';

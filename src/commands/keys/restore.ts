@@ -5,9 +5,9 @@
 
 import { scratch } from '../../datastructs/scratch.js';
 import { isLfuPolicy, restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
+import { DetachedValue } from '../../keyspace/detached-value.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { DetachedValue } from '../../keyspace/loose-value.js';
 import { typeOf } from '../../keyspace/type-of.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';

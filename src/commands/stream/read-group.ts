@@ -38,6 +38,7 @@ import {
   propagatePoll,
   propagateTimes,
 } from './propagate.js';
+import { ReadLimit } from './read-limit.js';
 import {
   BLOCK_ARG,
   CAP_ARGS,
@@ -49,7 +50,6 @@ import {
   streamKeys,
   waitOrNull,
 } from './read-options.js';
-import { ReadLimit } from './read-room.js';
 import { replyCounter, replyEntry, replyId } from './reply.js';
 
 const DOLLAR = new ReplyError(

@@ -11,6 +11,7 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { parseId } from './ids.js';
 import { readStream, streamAt } from './lookup.js';
+import { ReadLimit } from './read-limit.js';
 import {
   BLOCK_ARG,
   CAP_ARGS,
@@ -23,7 +24,6 @@ import {
   waitOrNull,
   withoutDollars,
 } from './read-options.js';
-import { ReadLimit } from './read-room.js';
 import { replyEntry, replyRange } from './reply.js';
 
 const NEW_ONLY_IN_GROUP = new ReplyError(

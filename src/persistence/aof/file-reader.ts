@@ -12,7 +12,7 @@
 
 import type { Disk } from '../disk.js';
 import { parseRdbHeader, RDB_HEADER_BYTES } from '../rdb/format.js';
-import { AofExecLookahead } from './exec-scout.js';
+import { AofExecLookahead } from './exec-lookahead.js';
 import { hidesCommands } from './hidden-commands.js';
 import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
 

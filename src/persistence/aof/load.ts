@@ -21,7 +21,7 @@ import { AofFileReader, type FileStep, type PreambleReader } from './file-reader
 import { cutBack, judgeLoad, type LogMessage, type PartSizes, partSizes } from './load-outcome.js';
 import type { AofFile, Manifest } from './manifest.js';
 import type { ManifestStore } from './manifest-store.js';
-import { type AofPosition, PlaceReader } from './place-notes.js';
+import { type AofPosition, PlaceReader } from './position-annotations.js';
 import type { AofReader } from './reader.js';
 
 export interface AofLoadParts {

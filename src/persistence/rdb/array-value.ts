@@ -5,8 +5,8 @@
  */
 
 import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { formatDouble } from '../../text/double.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import type { RdbInput } from './input.js';

@@ -1,7 +1,8 @@
 /** Reads hashes that are kept field by field, with the fields' deadlines or without. */
+
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { NO_EXPIRY, RdbType } from './format.js';
 import type { RdbInput } from './input.js';
 import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';

@@ -1,6 +1,7 @@
 /** Reads a value of a module's type: gathers its parts as they come, and gives them to who knows the type. */
+
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { MODULE_TYPES } from '../../keyspace/module/module-types.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { UnreadValue } from '../../keyspace/module/unread-value.js';

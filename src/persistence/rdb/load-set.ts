@@ -1,6 +1,7 @@
 /** Reads sets that are kept member by member. */
+
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { DictSet } from '../../keyspace/set/dict-set.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
 import { maxIntset } from '../../keyspace/set/set-value.js';

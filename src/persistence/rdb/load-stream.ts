@@ -3,8 +3,8 @@
  * says which stage comes next, so that reading may stop for more bytes between any two items.
  */
 import { NOT_FOUND } from '../../datastructs/rax.js';
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { counter } from '../../keyspace/stream/counter.js';
 import { updateFirstId } from '../../keyspace/stream/edges.js';

@@ -1,5 +1,5 @@
 /** Reads values of any type: chooses who does. */
-import type { DetachedValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { ArrayLoader } from './array-value.js';
 import { RdbType } from './format.js';

@@ -1,6 +1,7 @@
 /** Reads sorted sets that are kept member by member, with scores as text (version 1) or doubles. */
+
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { ZsetWriter } from '../../keyspace/zset/open.js';
 import { parseDouble } from '../../text/double.js';
 import { RdbType } from './format.js';

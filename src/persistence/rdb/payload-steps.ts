@@ -8,8 +8,8 @@
  * string) is read in one step, however long it is.
  */
 import { type Database, INLINE_MAX } from '../../keyspace/database.js';
+import { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { DetachedValue } from '../../keyspace/loose-value.js';
 import { LargeString } from '../../keyspace/object-table.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { RdbFault, SHORT } from './fault.js';

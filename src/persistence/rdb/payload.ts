@@ -5,8 +5,8 @@
  */
 
 import type { Database } from '../../keyspace/database.js';
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { type EncoderSettings, EntryEncoder } from './entry-encoder.js';

@@ -16,9 +16,9 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import type { Database } from '../../keyspace/database.js';
+import { DetachedValue } from '../../keyspace/detached-value.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { DetachedValue } from '../../keyspace/loose-value.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { BATCHED_MAX_BYTES, EntryBatch, FRESH_CLOCK } from './entry-batch.js';

@@ -2,7 +2,7 @@
  * What reads a value of many items. Reading may be cut short between any two of them by SHORT (see
  * input.ts); `read` is then called again and goes on.
  */
-import type { DetachedValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import type { RdbInput } from './input.js';
 
 export interface ValueLoader {

@@ -20,7 +20,7 @@ import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
 import type { PausesApi } from '../../server/api/pauses.js';
 import type { OutputLimit } from '../../server/clients/output-limits.js';
-import { LogThrottle } from '../../server/rare-line.js';
+import { LogThrottle } from '../../server/log-throttle.js';
 import type { History } from '../history.js';
 import type { Replica } from './replica.js';
 

@@ -31,7 +31,7 @@ import type { Config } from '../../server/config/config.js';
 import { type DiskGate, type Gate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import type { Divergence } from './divergence.js';
-import { StreamExecLookahead } from './exec-scout.js';
+import { StreamExecLookahead } from './exec-lookahead.js';
 import type { StreamCommands } from './stream-commands.js';
 import type { SyncedOffset } from './synced-offset.js';
 

@@ -12,7 +12,7 @@ import type { CommandTable } from '../../server/command-table/command-table.js';
 import type { Config } from '../../server/config/config.js';
 import type { Execution } from '../../server/execution/execution.js';
 import type { Gate, MemoryGate } from '../../server/execution/gate.js';
-import type { Persistence } from '../../server/persistence/storage.js';
+import type { Persistence } from '../../server/persistence/persistence.js';
 import type { Propagation } from '../../server/propagation/propagation.js';
 import type { Stats } from '../../server/stats.js';
 import type { ReplicationStream } from '../stream/stream.js';

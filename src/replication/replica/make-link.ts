@@ -8,7 +8,7 @@ import type { ServerClock } from '../../server/clock.js';
 import type { Config } from '../../server/config/config.js';
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { Dial } from '../../server/network/dial.js';
-import type { Persistence } from '../../server/persistence/storage.js';
+import type { Persistence } from '../../server/persistence/persistence.js';
 import type { StreamApplier } from './apply.js';
 import type { ReplicaFacts } from './handshake.js';
 import { MasterLink } from './link.js';

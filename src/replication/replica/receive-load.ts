@@ -24,7 +24,7 @@ import type { Log } from '../../server/api/log.js';
 import type { Clients } from '../../server/clients/clients.js';
 import type { LoadOutcome, LoadSource } from '../../server/persistence/loading.js';
 import { openRdbFile } from '../../server/persistence/loading-rdb.js';
-import type { Persistence } from '../../server/persistence/storage.js';
+import type { Persistence } from '../../server/persistence/persistence.js';
 import type { ReceivedFile } from './receive-file.js';
 import { StreamedSnapshot, type StreamedSnapshotOptions } from './receive-stream.js';
 

@@ -1,6 +1,6 @@
 /** How data leaves the server and comes back: what commands may ask of src/persistence. */
 import type { Database } from '../../keyspace/database.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import type { Clock } from './clock.js';
 
 /** What becomes of a DUMP payload. */

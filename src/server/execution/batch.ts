@@ -19,7 +19,7 @@ import { Args } from '../../resp/args.js';
 import type { ParsedRequests } from '../../resp/parsed-requests.js';
 import type { RequestReader } from '../../resp/request-reader.js';
 import type { CommandTable, RegisteredCommand } from '../command-table/command-table.js';
-import { MemberPrefetcher } from './member-warmer.js';
+import { MemberPrefetcher } from './member-prefetcher.js';
 
 export class Batch<Reader extends ParsedRequests = RequestReader> {
   /** The arguments of the request that runs. */

@@ -8,7 +8,7 @@ import type { Args } from '../../resp/args.js';
 import { type ClientApi, ClientFlag } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
 import type { Log } from '../api/log.js';
-import { LogThrottle } from '../rare-line.js';
+import { LogThrottle } from '../log-throttle.js';
 
 /** First words of the lines that no client of ours sends. */
 const HTTP_WORDS = ['post', 'host:'];

@@ -21,7 +21,7 @@ import { type Command, CommandBit } from '../api/command-table.js';
 import type { Log } from '../api/log.js';
 import type { Config } from '../config/config.js';
 import { type Gate, type HeapGate, ServerGate } from '../execution/gate.js';
-import { LogThrottle } from '../rare-line.js';
+import { LogThrottle } from '../log-throttle.js';
 import { HeapEviction } from './heap-eviction.js';
 
 export interface HeapGuardParts {

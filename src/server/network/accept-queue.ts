@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import type { Log } from '../api/log.js';
 import type { DirectiveValues } from '../config/directives.js';
-import { LogThrottle } from '../rare-line.js';
+import { LogThrottle } from '../log-throttle.js';
 
 export const SOMAXCONN = '/proc/sys/net/core/somaxconn';
 /** Each system cuts it down to its own limit. */

@@ -9,7 +9,7 @@ import { type AddressInfo, createServer, isIPv4, type Server, type Socket } from
 import { setImmediate } from '../../platform/timers.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Log } from '../api/log.js';
-import { LogThrottle } from '../rare-line.js';
+import { LogThrottle } from '../log-throttle.js';
 import { LONGEST_BACKLOG } from './accept-queue.js';
 import { type TcpHandle, takeHandles } from './tcp-handles.js';
 

@@ -1,85 +1,352 @@
-/** Writes and reads the payloads of DUMP, RESTORE and MIGRATE, as the configuration asks. */
-import type { Database } from '../../keyspace/database.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
-import { LoadContext } from '../../persistence/rdb/load-context.js';
-import { isPayload, PayloadWriter, readPayload } from '../../persistence/rdb/payload.js';
-import { type PayloadFlaw, PayloadSteps } from '../../persistence/rdb/payload-steps.js';
-import type { Clock } from '../api/clock.js';
-import type { Config } from '../api/config.js';
-import type { Log } from '../api/log.js';
-import type { DumpPayloadsApi, PayloadOutcome, PayloadReading } from '../api/persistence.js';
+/**
+ * All that keeps a server's data on the disk and brings them back, put together.
+ *
+ *     Snapshots ──┬── RdbSaves   dump.rdb: save points, SAVE, BGSAVE      FinalSave   … at the end
+ *                 └── AofBase ── AppendOnly   the log of changes, and its rewriting
+ *     Loading ── DataLoader      at the start, and for DEBUG: dump.rdb, or the log (AofReplay)
+ *     DiskErrors                 no writes while none of that works
+ */
 
-/** A slice of reading ends after so long, or so many steps: a clock may stand still. */
-const SLICE_US = 1000;
-const SLICE_STEPS = 64;
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { Disk } from '../../persistence/disk.js';
+import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.js';
+import { onDemand } from '../../platform/on-demand.js';
+import type { ReplyWriter } from '../../resp/reply-writer.js';
+import type { Call } from '../api/call.js';
+import type { PausesApi } from '../api/pauses.js';
+import type { BackgroundSave, PersistenceApi } from '../api/persistence.js';
+import type { StreamPosition } from '../api/replication.js';
+import type { SpareFunctions } from '../api/scripting.js';
+import type { Client } from '../clients/client.js';
+import type { Turn } from '../clients/turn.js';
+import type { ServerClock } from '../clock.js';
+import type { CommandTable } from '../command-table/command-table.js';
+import type { Config } from '../config/config.js';
+import type { Cron } from '../cron.js';
+import type { CommandRunner } from '../execution/command-runner.js';
+import { type Gate, ServerGate } from '../execution/gate.js';
+import type { DataKeeper } from '../lifecycle.js';
+import type { ServerLog } from '../log.js';
+import type { LatencyMonitor } from '../observability/latency-monitor.js';
+import type { Propagation } from '../propagation/propagation.js';
+import { AofBase } from './aof-base.js';
+import { AppendOnly } from './append-only.js';
+import { Backup } from './backup.js';
+import { ServerDataKeeper } from './data-keeper.js';
+import { DiskErrors } from './disk-errors.js';
+import { DumpPayloads } from './dump-payloads.js';
+import { FinalSave } from './final-save.js';
+import { Loading } from './loading.js';
+import type { ReplayedScripts } from './loading-aof.js';
+import { DataLoader, type DataLoaderParts } from './loading-data.js';
+import type { RdbLoadParts } from './loading-rdb.js';
+import { type ModuleDataOwner, ModuleKeep } from './module-keep.js';
+import { RdbSaves } from './rdb-saves.js';
+import { AofReplay } from './replay.js';
+import { Snapshots } from './snapshots.js';
 
-export interface DumpPayloadsParts {
-  readonly config: Config;
-  readonly log: Log;
+/** Scripts and functions, as far as what is saved and loaded is concerned. */
+interface StoredScripts extends ReplayedScripts {
+  /** Whether one was left in the middle: what it has changed so far is not to be saved. */
+  readonly isSuspended: boolean;
+  readonly functions: StoredFunctions;
 }
 
-export class DumpPayloads implements DumpPayloadsApi {
-  skipsChecksums = false;
-  private readonly context = new LoadContext();
-  /** Held weakly: its cursors would keep the memory of a value that is long gone. */
-  private payloads: WeakRef<PayloadWriter> | undefined = undefined;
+interface StoredFunctions {
+  codes(): readonly Uint8Array[];
+  loadFrom(code: Buffer, replaces: boolean): string | undefined;
+  flush(): void;
+  makeSpare(): SpareFunctions;
+}
 
-  constructor(private readonly parts: DumpPayloadsParts) {}
+export interface PersistenceParts {
+  readonly call: Call;
+  readonly clock: ServerClock;
+  readonly commands: CommandTable;
+  readonly config: Config;
+  readonly disk: Disk;
+  readonly gate: Gate;
+  readonly runner: CommandRunner;
+  readonly keyspace: Keyspace;
+  readonly latency: LatencyMonitor;
+  readonly launcher: WorkerLauncher;
+  readonly log: ServerLog;
+  readonly pauses: PausesApi;
+  readonly search: ModuleDataOwner;
+  readonly propagation: Propagation;
+  readonly reply: ReplyWriter;
+  readonly turn: Turn;
+  scripts(): StoredScripts;
+  /** See DataLoaderParts. */
+  history: DataLoaderParts['history'];
+  /** See RdbSettingsParts. */
+  position(): StreamPosition | undefined;
+  /** Memory in use, in bytes; and has it looked at. */
+  usedBytes(): number;
+  sampleMemory(): void;
+  /** As in LoadingParts. */
+  heapFailure(): string | undefined;
+  /** A client without a connection. */
+  makeClient(): Client;
+  /** Has a client forget the transaction that it is in. */
+  dropTransaction(client: Client): void;
+  /** A command of the log has answered with an error. */
+  onUnexpectedError(command: string): void;
+  /** A worker has started. */
+  onWorker(pid: number): void;
+  /** Blocks the event loop. */
+  sleep(ms: number): void;
+  /** What has happened allows no going on. */
+  onFatal(): void;
+}
 
-  serialize(db: Database, e: number): Buffer {
-    let writer = this.payloads?.deref();
-    if (writer === undefined) {
-      writer = new PayloadWriter();
-      this.payloads = new WeakRef(writer);
-    }
-    return writer.write(db, e, this.parts.config.values.rdbcompression);
+const SHUTTING_DOWN = 'the server is shutting down';
+
+export class Persistence implements PersistenceApi {
+  readonly snapshots: Snapshots;
+  readonly moduleKeep: ModuleKeep;
+  readonly rdbSaves: RdbSaves;
+  readonly finalSave: FinalSave;
+  readonly appendOnly: AppendOnly;
+  readonly dataLoading: Loading;
+  readonly loading: DataLoader;
+  /** What all that loads RDB data needs. */
+  readonly rdbLoading: RdbLoadParts;
+  /** Why writes are refused: what writes to disk says when that may have changed. */
+  readonly diskErrors: DiskErrors;
+  readonly payloads: DumpPayloads;
+  /** What becomes of the data when the server ends. */
+  readonly keeper: DataKeeper;
+  /** Undefined until somebody asks for it. */
+  private usedBackup: Backup | undefined = undefined;
+
+  constructor(private readonly parts: PersistenceParts) {
+    const { config, gate, log } = parts;
+    this.snapshots = this.makeSnapshots();
+    this.moduleKeep = new ModuleKeep(log, parts.search);
+    const onSaved = () => this.appendOnly.touch();
+    this.rdbSaves = new RdbSaves({
+      ...this.rdbParts(),
+      dirty: () => parts.call.dirty,
+      onStatus: () => this.diskErrors.update(),
+      onSaved,
+    });
+    this.finalSave = new FinalSave({ ...this.rdbParts(), onSaved });
+    this.appendOnly = this.makeAppendOnly(new AofBase(this.rdbParts()));
+    this.dataLoading = this.makeLoading();
+    this.rdbLoading = this.makeRdbLoading();
+    this.loading = this.makeLoader();
+    this.diskErrors = new DiskErrors({
+      gate,
+      snapshotFailed: () => this.rdbSaves.refusesWrites,
+      appendFailure: () => this.appendOnly.file.failure,
+    });
+    this.payloads = new DumpPayloads({ config, log });
+    const { appendOnly, finalSave, snapshots } = this;
+    this.keeper = new ServerDataKeeper({
+      endBackup: () => this.endBackup(SHUTTING_DOWN),
+      appendOnly,
+      config,
+      disk: parts.disk,
+      finalSave,
+      snapshots,
+    });
   }
 
-  deserialize(
-    db: Database,
-    payload: Uint8Array,
-    off: number,
-    len: number,
-    value: DetachedValue,
-    isTrusted: boolean,
-  ): PayloadOutcome {
-    if (!isPayload(payload, off, len, !this.skipsChecksums)) return 'wrong footer';
-    const { context } = this;
-    context.db = db;
-    context.isDeep = this.sanitizes(isTrusted);
-    return this.outcomeOf(readPayload(payload, off, len, context, value));
+  get lastSaveMs(): number {
+    return this.rdbSaves.lastSaveMs;
   }
 
-  beginReading(db: Database, isTrusted: boolean, clock: Clock): PayloadReading {
-    const checks = { isDeep: this.sanitizes(isTrusted), checksSum: !this.skipsChecksums };
-    const steps = new PayloadSteps(db, checks);
-    return {
-      readSome(payload) {
-        const endUs = clock.micros() + SLICE_US;
-        for (let i = 0; i < SLICE_STEPS; i++) {
-          if (steps.step(payload)) return true;
-          if (clock.micros() > endUs) break;
+  get isSaving(): boolean {
+    return this.rdbSaves.isActive;
+  }
+
+  save(): boolean {
+    return this.rdbSaves.save();
+  }
+
+  saveInBackground(waits: boolean, isInExec: boolean): BackgroundSave {
+    return this.rdbSaves.saveInBackground(waits, isInExec);
+  }
+
+  flushed(): void {
+    // First: the file follows at once.
+    this.moduleKeep.flushed();
+    this.rdbSaves.flushed();
+  }
+
+  /** Has done what is to be done now and then. */
+  schedule(cron: Cron): void {
+    const { appendOnly, rdbSaves, snapshots } = this;
+    cron.every(0, () => snapshots.cron());
+    cron.every(0, () => {
+      if (this.isWhole) rdbSaves.cron();
+    });
+    cron.every(0, () => appendOnly.cron(false));
+    cron.every(0, () => this.usedBackup?.cron());
+    cron.every(1000, () => appendOnly.cron(true));
+  }
+
+  applyConfig(config: Config): void {
+    config.follow(['save', 'stop-writes-on-bgsave-error'], () => this.diskErrors.update());
+  }
+
+  resetStats(): void {
+    this.appendOnly.resetCounters();
+  }
+
+  get backup(): Backup {
+    this.usedBackup ??= new (onDemand(Backup))({
+      ...this.parts,
+      // Writes follow its base, so it is of no place in the history that replicas share.
+      base: new AofBase({ ...this.rdbParts(), position: () => undefined }),
+      lastAofFile: () => this.appendOnly.file.lastFile,
+    });
+    return this.usedBackup;
+  }
+
+  /** Gives up a backup that is in progress. */
+  endBackup(why: string): void {
+    this.usedBackup?.fail(why);
+  }
+
+  get isBackingUp(): boolean {
+    return this.usedBackup?.isInProgress ?? false;
+  }
+
+  /** The libraries of functions, which are data too. */
+  get functions(): StoredFunctions {
+    return this.parts.scripts().functions;
+  }
+
+  /** Whether a script was left in the middle: its data are not to be touched. */
+  get isScripting(): boolean {
+    return this.parts.scripts().isSuspended;
+  }
+
+  /** Whether what is in memory is worth to be saved: no script is halfway through, nor is a load. */
+  get isWhole(): boolean {
+    const { isActive, isBeside } = this.dataLoading;
+    return !this.isScripting && (!isActive || isBeside);
+  }
+
+  /** The server stops: nothing is begun any more. What the log is due is written by `finish`. */
+  stop(): void {
+    this.dataLoading.stop();
+    this.endBackup(SHUTTING_DOWN);
+    this.appendOnly.rewriter.stop();
+    this.snapshots.stop();
+  }
+
+  finish(): void {
+    this.appendOnly.file.finish();
+  }
+
+  private makeSnapshots(): Snapshots {
+    const { clock, config, disk, gate, keyspace, latency, launcher, onWorker } = this.parts;
+    return new Snapshots({
+      clock,
+      config,
+      disk,
+      keyspace,
+      launcher,
+      onWalking: (isWalking) => gate.set(ServerGate.Saving, isWalking),
+      defer: (go) => clock.defer(go),
+      onSlice: (micros) => latency.add('snapshot-slice', micros / 1000),
+      onWorker,
+    });
+  }
+
+  /** What all that writes keys in RDB's format needs. */
+  rdbParts() {
+    const { clock, config, disk, keyspace, log, position, scripts, usedBytes } = this.parts;
+    const { snapshots } = this;
+    const functions = () => scripts().functions.codes();
+    const moduleData = () => this.moduleKeep.all;
+    const saved = { functions, moduleData, position, usedBytes };
+    return { clock, config, disk, keyspace, log, snapshots, ...saved };
+  }
+
+  private makeAppendOnly(base: AofBase): AppendOnly {
+    const { clock, config, disk, latency, log, onFatal, propagation, sleep, turn } = this.parts;
+    return new AppendOnly({
+      clock,
+      config,
+      files: disk,
+      log,
+      propagation,
+      base,
+      saveBase: (path, format) => base.save(path, format),
+      needsRdb: () =>
+        !this.moduleKeep.isEmpty ||
+        this.parts.keyspace.databases.some((db) => db.hasHadModuleValues && db.size > 0),
+      position: () => this.parts.position(),
+      timesWrites: () => latency.threshold > 0,
+      onLatency: (event, micros) => latency.add(event, micros / 1000),
+      sleep,
+      onFatal,
+      onHealth: () => this.diskErrors.update(),
+      scheduleTurn: () => turn.schedule(),
+    });
+  }
+
+  private makeLoading(): Loading {
+    const { clock, config, gate, pauses, sampleMemory, turn } = this.parts;
+    return new Loading({
+      clock,
+      config,
+      onActive: (isActive, isBeside) => {
+        gate.set(isBeside ? ServerGate.LoadingBeside : ServerGate.Loading, isActive);
+        if (!isActive) {
+          pauses.lift('loading');
+          return;
         }
-        return false;
+        this.endBackup('other data are being loaded');
+        pauses.set('loading', { waits: 'eviction' });
+        this.snapshots.expect(this.dataLoading.totalBytes);
       },
-      finish: (target, value) => {
-        Object.assign(value, steps.take(target));
-        return this.outcomeOf(steps.flaw);
-      },
+      sendPending: () => turn.end(),
+      sample: sampleMemory,
+      heapFailure: this.parts.heapFailure,
+    });
+  }
+
+  private makeRdbLoading(): RdbLoadParts {
+    const { clock, config, disk, keyspace, log, scripts } = this.parts;
+    return {
+      clock,
+      config,
+      disk,
+      keyspace,
+      log,
+      moduleKeep: this.moduleKeep,
+      skipsChecksums: () => this.payloads.skipsChecksums,
+      loadFunctions: (code, replaces) => scripts().functions.loadFrom(code, replaces),
     };
   }
 
-  private sanitizes(isTrusted: boolean): boolean {
-    const whose = this.parts.config.values['sanitize-dump-payload'];
-    return whose === 'yes' || (whose === 'clients' && !isTrusted);
-  }
-
-  private outcomeOf(flaw: PayloadFlaw): PayloadOutcome {
-    if (flaw === undefined) return 'read';
-    if (flaw === 'wrong footer') return flaw;
-    this.parts.log.verbose(
-      `Internal error in RESTORE payload offset ${flaw.offset} -> ${flaw.reason}`,
-    );
-    return 'wrong data';
+  private makeLoader(): DataLoader {
+    const { call, clock, commands, disk, runner } = this.parts;
+    const { dropTransaction, makeClient, onUnexpectedError, reply, scripts } = this.parts;
+    return new DataLoader({
+      commands,
+      replay: new AofReplay({ call, clock, runner, reply }),
+      loading: this.dataLoading,
+      rdb: this.rdbLoading,
+      aof: {
+        files: disk,
+        flush: () => this.appendOnly.file.flushAll(),
+        begin: (manifest, sizes) => this.appendOnly.file.begin(manifest, sizes),
+      },
+      history: this.parts.history,
+      scripts,
+      makeClient,
+      dropTransaction,
+      onUnexpectedError,
+      countChanges(changes) {
+        call.dirty += changes;
+      },
+      forgetChanges: () => this.rdbSaves.forgetChanges(),
+    });
   }
 }

@@ -17,8 +17,8 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { DetachedValue } from '../../keyspace/detached-value.js';
 import { Keyspace } from '../../keyspace/keyspace.js';
-import { DetachedValue } from '../../keyspace/loose-value.js';
 import { RdbFault } from '../../persistence/rdb/fault.js';
 import {
   EXTRA_STATE_AUX,

@@ -2,10 +2,10 @@
 
 import type { SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { Database } from '../../keyspace/database.js';
+import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { Kind, typeName } from '../../keyspace/kinds.js';
 import { List } from '../../keyspace/list/list.js';
-import type { DetachedValue } from '../../keyspace/loose-value.js';
 import { KeySet } from '../../keyspace/set/key-set.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
 import { ZsetReader } from '../../keyspace/zset/open.js';

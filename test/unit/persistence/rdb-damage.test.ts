@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { DetachedValue } from '../../../src/keyspace/loose-value.js';
+import { DetachedValue } from '../../../src/keyspace/detached-value.js';
 import { LoadContext } from '../../../src/persistence/rdb/load-context.js';
 import { PayloadWriter, readPayload } from '../../../src/persistence/rdb/payload.js';
 import type { HandlerRig } from '../../support/handler-rig.js';

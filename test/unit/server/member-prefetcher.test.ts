@@ -6,7 +6,7 @@ import { Kind } from '../../../src/keyspace/kinds.js';
 import { DictSet } from '../../../src/keyspace/set/dict-set.js';
 import { RequestReader } from '../../../src/resp/request-reader.js';
 import { CommandTable } from '../../../src/server/command-table/command-table.js';
-import { MemberPrefetcher } from '../../../src/server/execution/member-warmer.js';
+import { MemberPrefetcher } from '../../../src/server/execution/member-prefetcher.js';
 
 const keyspace = new Keyspace({ databases: 1, random: () => 0.5, debugArena: true });
 const db = keyspace.databases[0]!;

@@ -1,0 +1,85 @@
+/** Writes and reads the payloads of DUMP, RESTORE and MIGRATE, as the configuration asks. */
+import type { Database } from '../../keyspace/database.js';
+import type { DetachedValue } from '../../keyspace/detached-value.js';
+import { LoadContext } from '../../persistence/rdb/load-context.js';
+import { isPayload, PayloadWriter, readPayload } from '../../persistence/rdb/payload.js';
+import { type PayloadFlaw, PayloadSteps } from '../../persistence/rdb/payload-steps.js';
+import type { Clock } from '../api/clock.js';
+import type { Config } from '../api/config.js';
+import type { Log } from '../api/log.js';
+import type { DumpPayloadsApi, PayloadOutcome, PayloadReading } from '../api/persistence.js';
+
+/** A slice of reading ends after so long, or so many steps: a clock may stand still. */
+const SLICE_US = 1000;
+const SLICE_STEPS = 64;
+
+export interface DumpPayloadsParts {
+  readonly config: Config;
+  readonly log: Log;
+}
+
+export class DumpPayloads implements DumpPayloadsApi {
+  skipsChecksums = false;
+  private readonly context = new LoadContext();
+  /** Held weakly: its cursors would keep the memory of a value that is long gone. */
+  private payloads: WeakRef<PayloadWriter> | undefined = undefined;
+
+  constructor(private readonly parts: DumpPayloadsParts) {}
+
+  serialize(db: Database, e: number): Buffer {
+    let writer = this.payloads?.deref();
+    if (writer === undefined) {
+      writer = new PayloadWriter();
+      this.payloads = new WeakRef(writer);
+    }
+    return writer.write(db, e, this.parts.config.values.rdbcompression);
+  }
+
+  deserialize(
+    db: Database,
+    payload: Uint8Array,
+    off: number,
+    len: number,
+    value: DetachedValue,
+    isTrusted: boolean,
+  ): PayloadOutcome {
+    if (!isPayload(payload, off, len, !this.skipsChecksums)) return 'wrong footer';
+    const { context } = this;
+    context.db = db;
+    context.isDeep = this.sanitizes(isTrusted);
+    return this.outcomeOf(readPayload(payload, off, len, context, value));
+  }
+
+  beginReading(db: Database, isTrusted: boolean, clock: Clock): PayloadReading {
+    const checks = { isDeep: this.sanitizes(isTrusted), checksSum: !this.skipsChecksums };
+    const steps = new PayloadSteps(db, checks);
+    return {
+      readSome(payload) {
+        const endUs = clock.micros() + SLICE_US;
+        for (let i = 0; i < SLICE_STEPS; i++) {
+          if (steps.step(payload)) return true;
+          if (clock.micros() > endUs) break;
+        }
+        return false;
+      },
+      finish: (target, value) => {
+        Object.assign(value, steps.take(target));
+        return this.outcomeOf(steps.flaw);
+      },
+    };
+  }
+
+  private sanitizes(isTrusted: boolean): boolean {
+    const whose = this.parts.config.values['sanitize-dump-payload'];
+    return whose === 'yes' || (whose === 'clients' && !isTrusted);
+  }
+
+  private outcomeOf(flaw: PayloadFlaw): PayloadOutcome {
+    if (flaw === undefined) return 'read';
+    if (flaw === 'wrong footer') return flaw;
+    this.parts.log.verbose(
+      `Internal error in RESTORE payload offset ${flaw.offset} -> ${flaw.reason}`,
+    );
+    return 'wrong data';
+  }
+}
