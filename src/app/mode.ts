@@ -1,7 +1,7 @@
 /** What a server is (alone, a node of a cluster, a Sentinel), and the commands that it has as such. */
 
 import { coreCommands } from '../commands/index.js';
-import { moduleCommands } from '../commands/modules/index.js';
+import { moduleCommands } from '../modules/index.js';
 import { onDemand } from '../platform/on-demand.js';
 import { sentinelCommands } from '../sentinel/commands/index.js';
 import type { CommandSpec } from '../server/api/command.js';

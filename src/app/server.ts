@@ -10,6 +10,7 @@ import type { Duplex } from 'node:stream';
 import { Cluster } from '../cluster/cluster.js';
 import { Routes } from '../cluster/routes.js';
 import { Keyspace } from '../keyspace/keyspace.js';
+import { SearchPart } from '../modules/search/part.js';
 import { nodeDisk } from '../persistence/disk.js';
 import { onDemand } from '../platform/on-demand.js';
 import { Replication } from '../replication/replication.js';
@@ -70,7 +71,6 @@ import { Fork } from './fork.js';
 import { ClientPeaks } from './info/client-peaks.js';
 import type { Info } from './info/info.js';
 import { commandsOf, modeOf } from './mode.js';
-import { SearchPart } from './search-part.js';
 import type { ServerOptions } from './server-options.js';
 import {
   makeClients,

@@ -1,6 +1,7 @@
 import type { Cluster } from '../cluster/cluster.js';
 import type { Routes } from '../cluster/routes.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
+import type { SearchPart } from '../modules/search/part.js';
 import { nodeDisk } from '../persistence/disk.js';
 import { ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { processHeap } from '../platform/heap-gauge.js';
@@ -52,7 +53,6 @@ import { DatabasesCron } from './databases-cron.js';
 import type { ServerDebug } from './debug.js';
 import type { ClientPeaks } from './info/client-peaks.js';
 import { Info } from './info/info.js';
-import type { SearchPart } from './search-part.js';
 import type { ServerOptions } from './server-options.js';
 
 /** What these parts are given of their server. */

@@ -5,7 +5,7 @@
  */
 import { describe, expect, it, vi } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
-import { moduleCommands } from '../../src/commands/modules/index.js';
+import { moduleCommands } from '../../src/modules/index.js';
 import { Opened } from '../support/opened.js';
 import { optionRequests } from '../support/option-requests.js';
 import { startRealRedis } from '../support/real-redis.js';

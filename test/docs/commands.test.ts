@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
-import { moduleCommands } from '../../src/commands/modules/index.js';
+import { moduleCommands } from '../../src/modules/index.js';
 import { RESPD_VERSION } from '../../src/platform/version.js';
 import { sentinelCommands } from '../../src/sentinel/commands/index.js';
 import type { CommandSpec } from '../../src/server/api/command.js';

@@ -5,8 +5,8 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
-import { moduleCommands } from '../../src/commands/modules/index.js';
 import { createServer, type RespdServer } from '../../src/index.js';
+import { moduleCommands } from '../../src/modules/index.js';
 import type { CommandSpec } from '../../src/server/api/command.js';
 import { Random } from '../differential/random.js';
 import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';

@@ -4,8 +4,8 @@
  */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
-import { moduleCommands } from '../../src/commands/modules/index.js';
 import type { RespdServer } from '../../src/index.js';
+import { moduleCommands } from '../../src/modules/index.js';
 import { type Form, formsOf } from '../differential/forms.js';
 import { Opened } from '../support/opened.js';
 import { optionRequests, TEXT } from '../support/option-requests.js';

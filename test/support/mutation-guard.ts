@@ -16,7 +16,7 @@ import { valueDigest } from '../../src/commands/server/debug-digest.js';
 import type { Database } from '../../src/keyspace/database.js';
 import { isObject, Kind } from '../../src/keyspace/kinds.js';
 import type { ModuleValue } from '../../src/keyspace/module/module-value.js';
-import { TDigest } from '../../src/keyspace/sketches/t-digest.js';
+import { TDigest } from '../../src/modules/sketches/t-digest.js';
 import { RDB_VERSION_MAX } from '../../src/persistence/rdb/format.js';
 import { PayloadWriter } from '../../src/persistence/rdb/payload.js';
 import type { Args } from '../../src/resp/args.js';

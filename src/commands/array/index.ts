@@ -1,9 +1,9 @@
 /** The commands of arrays. */
 
 import { onDemand } from '../../platform/on-demand.js';
+import type { Family } from '../declare/declare.js';
+import { declareCommands } from '../declare/declare.js';
 import { oneKey } from '../key-specs.js';
-import type { Family } from '../modules/declare.js';
-import { declareCommands } from '../modules/declare.js';
 import { arrayHandlers } from './handlers.js';
 
 const since = '8.8.0';

@@ -8,7 +8,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
 import { INT64_MAX, parseInteger } from '../../text/int64.js';
 import { parseUint64 } from '../../text/uint64.js';
-import { valueAt } from '../modules/lookup.js';
+import { valueAt } from '../declare/lookup.js';
 
 const BAD_INDEX = new ReplyError('ERR invalid array index');
 const BAD_LIMIT = new ReplyError('ERR LIMIT must be positive');

@@ -6,7 +6,7 @@ import { INDEX_MAX } from '../../keyspace/array/sparse-array.js';
 import { NO_SUCH_KEY, SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import type { Handler } from '../modules/declare.js';
+import type { Handler } from '../declare/declare.js';
 import {
   parseEnds,
   parseIndex,

@@ -6,8 +6,8 @@ import { Kind } from '../../keyspace/kinds.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { Handler } from '../modules/declare.js';
-import { valueAt } from '../modules/lookup.js';
+import type { Handler } from '../declare/declare.js';
+import { valueAt } from '../declare/lookup.js';
 import { parseIndex, parseIndexes, replyIndex } from './lookup.js';
 
 const OVERFLOW = new ReplyError('ERR array index overflow');

@@ -1,8 +1,8 @@
 /** Commands that look through the slots. Their work is read when it is first asked for. */
 import { onDemand } from '../../platform/on-demand.js';
 import type { CommandSpec } from '../../server/api/command.js';
+import { parseSyntax } from '../declare/syntax.js';
 import { oneKey } from '../key-specs.js';
-import { parseSyntax } from '../modules/syntax.js';
 import { SCAN_ARGS } from '../scan-options.js';
 import { scanCluster } from './cluster-scan.js';
 import { replySlotStats } from './slot-stats.js';

@@ -6,8 +6,8 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
-import { replyModules } from '../modules/list.js';
 import { argumentsFrom } from '../redacted-args.js';
+import { replyModules } from '../reply-modules.js';
 import { checkName } from './names.js';
 
 const DEFAULT_USER = 'default';

@@ -6,7 +6,7 @@
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandFlag, CommandSpec } from '../../server/api/command.js';
-import { replyModules } from '../modules/list.js';
+import { replyModules } from '../reply-modules.js';
 import { helpCommand } from './help.js';
 import { requireAllowed } from './protected-action.js';
 

@@ -2,9 +2,9 @@
 
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
-import { MODULE_TYPES } from '../../keyspace/module/module-types.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { UnreadValue } from '../../keyspace/module/unread-value.js';
+import { MODULE_TYPES } from '../../modules/loaders.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { ModuleOpcode, moduleName, moduleVersion } from './format.js';
 import type { RdbInput } from './input.js';

@@ -4,7 +4,7 @@
  */
 
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import type { Search } from '../../search/search.js';
+import type { Search } from '../../modules/search/search.js';
 import type { AclApi } from './acl.js';
 import type { AppendOnlyApi } from './append-only.js';
 import type { BackupApi } from './backup.js';

@@ -1,11 +1,12 @@
 /** What a new time series gets, unless its command says otherwise. */
+
+import { integer, oneOf, text } from './kinds-scalar.js';
 import {
   CHUNK_BYTES,
   DUPLICATE_POLICIES,
   ENCODINGS,
   parseCompactions,
-} from '../../keyspace/series/words.js';
-import { integer, oneOf, text } from './kinds-scalar.js';
+} from './types/timeseries.js';
 
 const ANY_TIME = { min: 0, max: Number.MAX_SAFE_INTEGER };
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
-import { moduleCommands } from '../../../src/commands/modules/index.js';
+import { moduleCommands } from '../../../src/modules/index.js';
 import { Args } from '../../../src/resp/args.js';
 import type { Call } from '../../../src/server/api/call.js';
 import type { CommandSpec, KeySpec } from '../../../src/server/api/command.js';

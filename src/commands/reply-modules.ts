@@ -1,0 +1,10 @@
+/** The modules of a server, as MODULE LIST and HELLO tell them. */
+import type { Call } from '../server/api/call.js';
+import { replyFields } from './reply-fields.js';
+
+export function replyModules({ reply, server }: Pick<Call, 'reply' | 'server'>): void {
+  const { modules } = server.commands;
+  reply.array(modules.length);
+  for (const { name, version } of modules)
+    replyFields(reply, { name, ver: version, path: '', args: [] });
+}

@@ -1,0 +1,71 @@
+/** Documents, paths and values among the arguments. */
+import { isUtf8 } from 'node:buffer';
+import { valueAt } from '../../../commands/declare/lookup.js';
+import { sameBytes } from '../../../datastructs/move-bytes.js';
+import type { Args } from '../../../resp/args.js';
+import { wrongArity } from '../../../resp/errors.js';
+import type { Call } from '../../../server/api/call.js';
+import { JsonDocument } from '../document.js';
+import { compileJsonPath, MAX_PATH_LENGTH } from '../path/compile.js';
+import type { JsonPath } from '../path/tree.js';
+import { quickHash } from '../value/item.js';
+import { JsonParser } from '../value/parse.js';
+import { BAD_FORMAT, COMPUTED, FORMAT_IN_RESP2, NOT_JSON, NOT_UTF8 } from './errors.js';
+
+const ROOT = compileJsonPath('.');
+const MAX_KEPT_PATHS = 1024;
+const MAX_KEPT_BYTES = 256;
+/** Paths that were compiled, by the hash of their text. They are the same for any server. */
+const KEPT = new Map<number, { text: Uint8Array; path: JsonPath }>();
+
+export function documentAt(call: Call, e: number): JsonDocument | undefined {
+  return valueAt(call, e, JsonDocument, NOT_JSON);
+}
+
+/** The root, if the arguments end before `i`. */
+export function anyPathAt(args: Args, i: number): JsonPath {
+  if (i >= args.count) return ROOT;
+  const off = args.off(i);
+  const len = args.len(i);
+  if (len > MAX_KEPT_BYTES) return compile(args.view(i));
+  const hash = quickHash(args.buf, off, off + len);
+  const kept = KEPT.get(hash);
+  if (kept?.text.length === len && sameBytes(kept.text, 0, args.buf, off, len)) return kept.path;
+  const path = compile(args.view(i));
+  if (KEPT.size === MAX_KEPT_PATHS) KEPT.clear();
+  KEPT.set(hash, { text: new Uint8Array(args.view(i)), path });
+  return path;
+}
+
+function compile(text: Buffer): JsonPath {
+  if (!isUtf8(text)) throw NOT_UTF8;
+  // Of a huge one, so much is enough to have it refused.
+  return compileJsonPath(text.toString('utf8', 0, 4 * MAX_PATH_LENGTH));
+}
+
+/** One that names places in the document. */
+export function pathAt(args: Args, i: number): JsonPath {
+  const path = anyPathAt(args, i);
+  if (path.isComputed) throw COMPUTED;
+  return path;
+}
+
+export function parserAt(args: Args, i: number): JsonParser {
+  return new JsonParser(args.buf, args.off(i), args.off(i) + args.len(i));
+}
+
+const FORMATS = ['STRING', 'STRINGS', 'EXPAND1', 'EXPAND'] as const;
+export type Format = (typeof FORMATS)[number];
+
+/** The word behind FORMAT. @param unfit the one that this command lacks */
+export function formatAt(call: Call, i: number, unfit: Format): Format {
+  checkCount(call, i + 1);
+  const format = FORMATS.find((word) => word === call.args.text(i));
+  if (format === undefined || format === unfit) throw BAD_FORMAT;
+  if (!call.reply.resp3) throw FORMAT_IN_RESP2;
+  return format;
+}
+
+export function checkCount({ args, command }: Call, least: number, most = args.count): void {
+  if (args.count < least || args.count > most) throw wrongArity(command.fullName);
+}

@@ -1,0 +1,86 @@
+/** The writes to arrays. */
+import { atOnce } from '../../../datastructs/at-once.js';
+import type { Call } from '../../../server/api/call.js';
+import { isInt64 } from '../../../text/int64.js';
+import { clampIndex } from '../path/evaluate.js';
+import { ARRAY } from '../value/item.js';
+import type { Json } from '../value/json.js';
+import { Budget, MAX_DEPTH } from '../value/limits.js';
+import { detach, Rewriter } from '../value/rewriter.js';
+import { checkCount, formatAt, parserAt, pathAt } from './arguments.js';
+import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from './errors.js';
+import { LongReply } from './long-reply.js';
+import { replyEach, resize, update } from './write.js';
+
+/** Inserts the arguments from `first` on. @param index undefined: at the end */
+function insert(call: Call, first: number, index?: number): void {
+  const { args } = call;
+  const values: Json[] = [];
+  let height = 0;
+  for (let i = first; i < args.count; i++) {
+    const parser = parserAt(args, i);
+    values.push(detach(parser.parse()));
+    height = Math.max(height, parser.height);
+  }
+  resize(call, pathAt(args, 2), ARRAY, (array, budget, match) => {
+    if (index !== undefined && Math.abs(index) > array.count()) throw OUT_OF_BOUNDS;
+    if (match.depth + 1 + height > MAX_DEPTH) throw TOO_DEEP;
+    const out = new Rewriter(array, budget).keepUntil(index && clampIndex(index, array.count()));
+    for (const value of values) out.add(value);
+    return out.finish();
+  });
+}
+
+export function arrappend(call: Call): void {
+  insert(call, 3);
+}
+
+export function arrinsert(call: Call): void {
+  insert(call, 4, call.args.int(3, NOT_INTEGER));
+}
+
+export function arrtrim(call: Call): void {
+  const { args } = call;
+  const start = args.int(3, NOT_INTEGER);
+  const stop = args.int(4, NOT_INTEGER);
+  resize(call, pathAt(args, 2), ARRAY, (array, budget) => {
+    const count = array.count();
+    const first = clampIndex(start, count);
+    const end = clampIndex(stop, count) + 1;
+    if (first === 0 && end >= count) return array;
+    return new Rewriter(array, budget).dropUntil(first).keepUntil(end).dropUntil().finish();
+  });
+}
+
+export function arrpop(call: Call): void {
+  const { args } = call;
+  const hasFormat = args.count > 3 && args.is(2, 'FORMAT');
+  const format = hasFormat ? formatAt(call, 3, 'STRING') : 'STRINGS';
+  const first = hasFormat ? 4 : 2;
+  checkCount(call, first, first + 2);
+  const path = pathAt(args, first);
+  if (path.isLegacy && format !== 'STRINGS') throw FORMAT_OF_LEGACY;
+  const last = args.count - 1;
+  // Redis takes an index that is no integer for the default.
+  const wanted =
+    last > first && isInt64(args.buf, args.off(last), args.len(last)) ? args.int(last) : -1;
+  const popped = update<Json | null>(call, path, {
+    fits: (value) => value.type === ARRAY,
+    noMatch: NO_ARRAY,
+    change(array, budget) {
+      const count = array.count();
+      if (count === 0) return [array, null];
+      const index = Math.min(clampIndex(wanted, count), count - 1);
+      return [
+        new Rewriter(array, budget).replace(index, undefined).finish(),
+        detach(array.child(index, budget)!),
+      ];
+    },
+  });
+  const out = new LongReply(call, new Budget());
+  replyEach(call, path, popped, (value) => {
+    if (value === null) out.nil();
+    else atOnce(out.value(value, format));
+    atOnce(out.send());
+  });
+}

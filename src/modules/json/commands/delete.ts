@@ -1,0 +1,48 @@
+/** JSON.DEL and JSON.CLEAR. What lies inside another match is not counted. */
+import { atOnce } from '../../../datastructs/at-once.js';
+import { EventClass } from '../../../keyspace/events.js';
+import type { Call } from '../../../server/api/call.js';
+import type { JsonDocument } from '../document.js';
+import { type Edit, editMatches, outermost } from '../edit.js';
+import { findMatches } from '../path/evaluate.js';
+import { Json } from '../value/json.js';
+import { doubleOf, isNumber, jsonNumber } from '../value/scalars.js';
+import { checkCount, documentAt, pathAt } from './arguments.js';
+import { NO_KEY } from './errors.js';
+import { store, writeBudget } from './write.js';
+
+const ZERO = jsonNumber(0n);
+
+function editOutermost(call: Call, { root }: JsonDocument, edit: Edit) {
+  const path = pathAt(call.args, 2);
+  const budget = writeBudget(call, path);
+  const matches = outermost(root, atOnce(findMatches(root, path, budget)), budget);
+  const count = matches.filter((match, i) => edit(match, i) !== match).length;
+  return { count, root: editMatches(root, matches, edit, budget) };
+}
+
+export function del(call: Call): void {
+  const e = call.write(1);
+  const document = documentAt(call, e);
+  const { count = 0, root } =
+    document === undefined ? {} : editOutermost(call, document, () => undefined);
+  call.reply.int(count);
+  if (count === 0) return;
+  if (root !== undefined && root.size > 0) store(call, 1, document, root, 'json.del');
+  else {
+    call.db.remove(e);
+    call.changed(1, EventClass.Module, 'json.del');
+  }
+}
+
+export function clear(call: Call): void {
+  checkCount(call, 2, 3);
+  const document = documentAt(call, call.write(1));
+  if (document === undefined) throw NO_KEY;
+  const { count, root } = editOutermost(call, document, (value) => {
+    if (value.isContainer && value.size > 0) return Json.empty(value.type);
+    return isNumber(value) && doubleOf(value) !== 0 ? ZERO : value;
+  });
+  if (count > 0) store(call, 1, document, root!);
+  call.reply.int(count);
+}

@@ -1,0 +1,157 @@
+/** JSON.GET and JSON.MGET. */
+
+import { Kind } from '../../../keyspace/kinds.js';
+import type { Args } from '../../../resp/args.js';
+import type { Call } from '../../../server/api/call.js';
+import { JsonDocument } from '../document.js';
+import { findMatches, follow } from '../path/evaluate.js';
+import type { JsonPath } from '../path/tree.js';
+import { checkMatches } from '../path/values.js';
+import { type Json, NO_BYTES, PART_BYTES } from '../value/json.js';
+import { Budget, type Work } from '../value/limits.js';
+import { type Layout, maxTextBytes, type Printable, printSmall } from '../value/print.js';
+import { detach } from '../value/rewriter.js';
+import { jsonString } from '../value/scalars.js';
+import { anyPathAt, checkCount, documentAt, type Format, formatAt } from './arguments.js';
+import { NO_PATH } from './errors.js';
+import { type LongReply, readInSlices } from './long-reply.js';
+
+const OPTIONS = ['INDENT', 'NEWLINE', 'SPACE', 'FORMAT', 'NOESCAPE'] as const;
+/** For the text of one small value. It means nothing between calls. */
+const TEXT = Buffer.allocUnsafeSlow(maxTextBytes(PART_BYTES) + 2);
+
+interface GetOptions {
+  /** Numbers of arguments. */
+  readonly paths: number[];
+  layout: Layout | undefined;
+  format: Format;
+}
+
+export function get(call: Call): void {
+  const { args, reply } = call;
+  const isPlain = args.count === 2 || (args.count === 3 && optionAt(args, 2) === undefined);
+  const options = isPlain ? undefined : parseOptions(call);
+  const root = documentAt(call, call.read(1))?.root;
+  if (root === undefined) reply.nil();
+  else if (!isPlain || !replySmall(call, root, anyPathAt(args, 2)))
+    getSlowly(call, detach(root), options ?? parseOptions(call));
+}
+
+/** The common case, without generators (bench: json). @returns whether it is that */
+function replySmall({ reply }: Call, root: Json, { isLegacy, keys }: JsonPath): boolean {
+  const value = keys && follow(root, keys, new Budget());
+  if (value === undefined || value.big !== undefined) return false;
+  const end = printSmall(value.type, value.bytes, value.start, value.end, TEXT, 1);
+  TEXT[0] = 0x5b;
+  TEXT[end] = 0x5d;
+  if (isLegacy) reply.bulk(TEXT, 1, end - 1);
+  else reply.bulk(TEXT, 0, end + 1);
+  return true;
+}
+
+function optionAt(args: Args, i: number): (typeof OPTIONS)[number] | undefined {
+  // Most paths begin with `$` or a dot, which come before the letters.
+  if (args.buf[args.off(i)]! < 0x41) return undefined;
+  for (const option of OPTIONS) if (args.is(i, option)) return option;
+  return undefined;
+}
+
+function parseOptions(call: Call): GetOptions {
+  const { args, reply } = call;
+  const options: GetOptions = { paths: [], layout: undefined, format: 'STRING' };
+  for (let i = 2; i < args.count; i++) {
+    const option = optionAt(args, i);
+    if (option === undefined) options.paths.push(i);
+    else if (option === 'FORMAT') {
+      i++;
+      if (reply.resp3 || options.paths.length === 0) options.format = formatAt(call, i, 'STRINGS');
+    } else if (option !== 'NOESCAPE') {
+      checkCount(call, ++i + 1);
+      options.layout ??= { indent: NO_BYTES, newline: NO_BYTES, space: NO_BYTES };
+      options.layout[option.toLowerCase() as keyof Layout] = args.bytes(i);
+    }
+  }
+  if (options.paths.length === 0) options.paths.push(args.count);
+  return options;
+}
+
+function getSlowly(call: Call, root: Json, options: GetOptions): void {
+  readInSlices(call, (out) => {
+    out.printer.layout = options.layout;
+    return (options.format === 'STRING' ? getText : getExpanded)(call, root, options, out);
+  });
+}
+
+function* getText(
+  call: Call,
+  root: Json,
+  { paths }: GetOptions,
+  { budget, printer }: LongReply,
+): Work {
+  const value =
+    paths.length === 1
+      ? yield* found(root, anyPathAt(call.args, paths[0]!), budget)
+      : yield* foundByPath(call, root, paths, budget);
+  if (value === undefined) throw NO_PATH;
+  const text = yield* printer.text(value);
+  call.reply.bulk(text, 0, text.length);
+}
+
+function* found(root: Json, path: JsonPath, budget: Budget): Work<Json | Json[] | undefined> {
+  const matches = yield* findMatches(root, path, budget);
+  return path.isLegacy ? matches[0] : matches;
+}
+
+function* foundByPath(call: Call, root: Json, paths: number[], budget: Budget): Work<Printable> {
+  const all = new Map<string, Json[]>();
+  let isLegacy = true;
+  let count = 0;
+  for (const i of paths) {
+    const path = anyPathAt(call.args, i);
+    budget.spend(call.args.len(i));
+    const matches = yield* findMatches(root, path, budget);
+    isLegacy &&= path.isLegacy;
+    count += matches.length;
+    checkMatches(count);
+    all.set(call.args.utf8(i), matches);
+  }
+  const object = new Map<Json, Printable>();
+  for (const [text, matches] of all) {
+    if (isLegacy && matches.length === 0) throw NO_PATH;
+    object.set(jsonString(text), isLegacy ? matches[0]! : matches);
+  }
+  return object;
+}
+
+function* getExpanded(call: Call, root: Json, { format, paths }: GetOptions, out: LongReply): Work {
+  out.array(paths.length);
+  for (const i of paths) {
+    if (i < call.args.count) out.budget.spend(call.args.len(i));
+    const matches = yield* findMatches(root, anyPathAt(call.args, i), out.budget);
+    out.array(matches.length);
+    for (const match of matches) yield* out.value(match, format);
+  }
+}
+
+export function mget(call: Call): void {
+  const { args, db } = call;
+  const path = anyPathAt(args, args.count - 1);
+  const copies = new Map<JsonDocument, Json>();
+  const roots = Array.from({ length: args.count - 2 }, (_, i) => {
+    const e = call.read(i + 1);
+    const value = e !== 0 && db.kind(e) === Kind.Module ? db.objectOf(e) : undefined;
+    if (!(value instanceof JsonDocument)) return undefined;
+    if (!copies.has(value)) copies.set(value, detach(value.root));
+    return copies.get(value);
+  });
+  readInSlices(call, (out) => getEach(roots, path, out));
+}
+
+function* getEach(roots: (Json | undefined)[], path: JsonPath, out: LongReply): Work {
+  out.array(roots.length);
+  for (const root of roots) {
+    const value = root && (yield* found(root, path, out.budget));
+    if (value === undefined) out.nil();
+    else yield* out.text(value);
+  }
+}

@@ -1,0 +1,163 @@
+/** The reads that tell something of each match; for a legacy path, of the first. */
+
+import type { ReplyError } from '../../../resp/reply-error.js';
+import type { Call } from '../../../server/api/call.js';
+import { clampIndex, findMatches } from '../path/evaluate.js';
+import type { JsonPath } from '../path/tree.js';
+import { isSame } from '../value/compare.js';
+import { ARRAY, OBJECT, STRING, TYPE_NAMES } from '../value/item.js';
+import { Cursor, type Json } from '../value/json.js';
+import type { Work } from '../value/limits.js';
+import { detach, itemBytes } from '../value/rewriter.js';
+import { anyPathAt, checkCount, documentAt, parserAt, pathAt } from './arguments.js';
+import {
+  BAD_SUBCOMMAND,
+  NO_ARRAY,
+  NO_KEY,
+  NO_OBJECT,
+  NO_PATH,
+  NOT_INTEGER,
+  wrongValue,
+} from './errors.js';
+import { type LongReply, readInSlices } from './long-reply.js';
+
+/** Where an error is not given, the answer is nil. */
+interface Question {
+  /** The type of values that it is for, and the error of a legacy path for another. */
+  readonly only?: readonly [type: number, error: ReplyError];
+  /** For a missing key and a JSONPath. */
+  readonly noKey?: ReplyError;
+  /** For a legacy path without a match. */
+  readonly noMatch?: ReplyError;
+  /** Whether RESP3 has one more array around the reply. */
+  readonly isWrapped?: boolean;
+  /** A number or a word; or work that writes the answer itself. */
+  answer(value: Json, out: LongReply): number | string | Work;
+}
+
+function ask(
+  call: Call,
+  question: Question,
+  path = pathAt(call.args, 2),
+  document = documentAt(call, call.read(1)),
+): void {
+  if (document === undefined && !path.isLegacy && question.noKey) throw question.noKey;
+  readInSlices(call, (out) => answerAll(document && detach(document.root), path, question, out));
+}
+
+function* answerAll(
+  root: Json | undefined,
+  path: JsonPath,
+  question: Question,
+  out: LongReply,
+): Work {
+  const { isWrapped, noMatch, only } = question;
+  if (isWrapped && out.resp3) out.array(1);
+  if (root === undefined) return out.nil();
+  const matches = yield* findMatches(root, path, out.budget);
+  if (!path.isLegacy) out.array(matches.length);
+  else if (matches.length === 0) {
+    if (noMatch) throw noMatch;
+    out.nil();
+  }
+  for (const match of path.isLegacy ? matches.slice(0, 1) : matches) {
+    if (only === undefined || match.type === only[0]) {
+      const answer = question.answer(match, out);
+      if (typeof answer === 'number') out.int(answer);
+      else if (typeof answer === 'string') out.bulkText(answer);
+      else yield* answer;
+    } else if (path.isLegacy) throw only[1];
+    else out.nil();
+    if (out.budget.shouldYield(2, match.end - match.start)) yield;
+  }
+}
+
+const asking = (question: Question) => (call: Call) => ask(call, question);
+const length: Question['answer'] = (value) => value.count();
+
+export const type = asking({
+  isWrapped: true,
+  answer: (value) => TYPE_NAMES[value.type]!,
+});
+export const strlen = asking({
+  only: [STRING, wrongValue(STRING)],
+  noKey: NO_KEY,
+  noMatch: NO_PATH,
+  answer: length,
+});
+export const arrlen = asking({
+  only: [ARRAY, NO_ARRAY],
+  noKey: NO_KEY,
+  noMatch: NO_PATH,
+  answer: length,
+});
+export const objlen = asking({
+  only: [OBJECT, wrongValue(OBJECT)],
+  noKey: NO_OBJECT,
+  answer: length,
+});
+export const objkeys = asking({
+  only: [OBJECT, NO_OBJECT],
+  noKey: NO_KEY,
+  *answer(object, out) {
+    out.array(object.count());
+    for (const cursor = new Cursor(object); cursor.next(); ) yield* out.string(cursor.name);
+  },
+});
+
+export function resp(call: Call): void {
+  ask(
+    call,
+    { noMatch: NO_PATH, answer: (value, out) => out.value(value, 'RESP') },
+    anyPathAt(call.args, 2),
+  );
+}
+
+export function arrindex(call: Call): void {
+  const { args } = call;
+  checkCount(call, 4, 6);
+  const start = args.count > 4 ? args.int(4, NOT_INTEGER) : 0;
+  const stop = args.count > 5 ? args.int(5, NOT_INTEGER) : 0;
+  const wanted = detach(parserAt(args, 3).parse());
+  const document = documentAt(call, call.read(1));
+  if (document === undefined) throw NO_PATH;
+  const answer = (array: Json, out: LongReply) => indexIn(array, wanted, start, stop, out);
+  ask(
+    call,
+    { only: [ARRAY, wrongValue(ARRAY)], noMatch: NO_PATH, answer },
+    pathAt(args, 2),
+    document,
+  );
+}
+
+function* indexIn(array: Json, wanted: Json, start: number, stop: number, out: LongReply): Work {
+  const count = array.count();
+  const end = stop === 0 ? count : clampIndex(stop, count);
+  const cursor = new Cursor(array).skip(Math.min(clampIndex(start, count), count - 1));
+  for (let child = cursor.next(); child && child.index < end; child = cursor.next())
+    if (yield* isSame(child, wanted, out.budget)) return out.int(child.index);
+  out.int(-1);
+}
+
+const MEMORY: Question = {
+  noMatch: NO_PATH,
+  answer: (value) => value.big?.memoryBytes ?? itemBytes(value),
+};
+
+export function debug(call: Call): void {
+  const { args, reply } = call;
+  if (args.is(1, 'HELP')) {
+    reply.bulkTexts([
+      'MEMORY <key> [path] - the bytes that a value takes',
+      'HELP                - these lines',
+    ]);
+    return;
+  }
+  if (!args.is(1, 'MEMORY')) throw BAD_SUBCOMMAND;
+  checkCount(call, 3);
+  const path = pathAt(args, 3);
+  const document = documentAt(call, call.read(2));
+  if (document !== undefined) ask(call, MEMORY, path, document);
+  else if (path.isLegacy) reply.int(0);
+  else reply.array(0);
+}

@@ -1,0 +1,129 @@
+/** The writes to numbers, strings and booleans. */
+
+import type { Call } from '../../../server/api/call.js';
+import { UINT64_MAX } from '../../../text/uint64.js';
+import { ARRAY, BOOLEAN, INTEGER, STRING } from '../value/item.js';
+import { Cursor, type Json } from '../value/json.js';
+import type { Budget } from '../value/limits.js';
+import { detach, joinStrings } from '../value/rewriter.js';
+import {
+  doubleOf,
+  doubleText,
+  fitsInt64,
+  isNumber,
+  isTrue,
+  jsonBoolean,
+  jsonNumber,
+  numberOf,
+} from '../value/scalars.js';
+import { checkCount, parserAt, pathAt } from './arguments.js';
+import { BAD_NUMBER, NO_BOOLEAN, NO_NUMBER, NOT_FINITE, OVERFLOW, wrongValue } from './errors.js';
+import { replyEach, resize, update } from './write.js';
+
+type Numeric = number | bigint;
+
+interface Arithmetic {
+  ofDoubles(a: number, b: number): number;
+  ofIntegers(a: bigint, b: bigint): bigint;
+}
+
+function compute(
+  arithmetic: Arithmetic,
+  a: Numeric,
+  b: Numeric,
+  isUnsigned: () => boolean,
+): Numeric {
+  if (
+    typeof a === 'bigint' &&
+    typeof b === 'bigint' &&
+    ((fitsInt64(a) && fitsInt64(b)) || isUnsigned())
+  ) {
+    const exact = arithmetic.ofIntegers(a, b);
+    if (fitsInt64(exact) || (exact > 0n && exact <= UINT64_MAX && isUnsigned())) return exact;
+    throw OVERFLOW;
+  }
+  const result = arithmetic.ofDoubles(Number(a), Number(b));
+  if (!Number.isFinite(result)) throw NOT_FINITE;
+  return result;
+}
+
+/** In an array of nothing but integers from 0 up, Redis computes with all 64 bits. */
+function isAmongUnsigned({ parent }: Json, budget: Budget): boolean {
+  if (parent?.type !== ARRAY) return false;
+  const cursor = new Cursor(parent);
+  for (let child = cursor.next(); child; child = cursor.next()) {
+    budget.spend(1);
+    if (child.type !== INTEGER || doubleOf(child) < 0) return false;
+  }
+  return true;
+}
+
+function computing(arithmetic: Arithmetic): (call: Call) => void {
+  return (call) => {
+    const { args, reply } = call;
+    const path = pathAt(args, 2);
+    let operand: Numeric | undefined;
+    const results = update(call, path, {
+      fits: isNumber,
+      noMatch: reply.resp3 ? undefined : NO_NUMBER,
+      change(value, budget, match) {
+        operand ??= operandOf(call);
+        const result = compute(arithmetic, numberOf(value), operand, () =>
+          isAmongUnsigned(match, budget),
+        );
+        return [jsonNumber(result), result];
+      },
+    });
+    if (reply.resp3)
+      replyEach(call, { isLegacy: false }, results, (n) =>
+        typeof n === 'bigint' && fitsInt64(n) ? reply.int64(n) : reply.double(Number(n)),
+      );
+    else if (path.isLegacy) replyEach(call, path, results, (n) => reply.bulkText(textOf(n)));
+    else reply.bulkText(`[${results.map(textOf).join()}]`);
+  };
+}
+
+function operandOf({ args }: Call): Numeric {
+  const value = parserAt(args, 3).parse();
+  if (!isNumber(value)) throw BAD_NUMBER;
+  return numberOf(value);
+}
+
+function textOf(n: Numeric | undefined): string {
+  return typeof n === 'number' ? doubleText(n) : String(n ?? null);
+}
+
+export const numincrby = computing({ ofDoubles: (a, b) => a + b, ofIntegers: (a, b) => a + b });
+export const nummultby = computing({ ofDoubles: (a, b) => a * b, ofIntegers: (a, b) => a * b });
+export const numpowby = computing({
+  ofDoubles: (a, b) => a ** b,
+  ofIntegers(a, b) {
+    if (b < 0n) throw OVERFLOW;
+    // Beyond 64 only the powers of -1, 0 and 1 fit, and they repeat.
+    return a ** (b > 64n ? 64n + (b % 2n) : b);
+  },
+});
+
+export function strappend(call: Call): void {
+  const { args } = call;
+  checkCount(call, 3, 4);
+  let tail: Json | undefined;
+  resize(call, pathAt(args, args.count === 4 ? 2 : args.count), STRING, (value, budget) => {
+    tail ??= detach(parserAt(args, args.count - 1).parse());
+    if (tail.type !== STRING) throw wrongValue(STRING);
+    return joinStrings(value, tail, budget);
+  });
+}
+
+export function toggle(call: Call): void {
+  const { args, reply } = call;
+  const path = pathAt(args, 2);
+  const results = update(call, path, {
+    fits: (value) => value.type === BOOLEAN,
+    noMatch: NO_BOOLEAN,
+    change: (value) => [jsonBoolean(!isTrue(value)), !isTrue(value)],
+  });
+  replyEach(call, path, results, (now) =>
+    path.isLegacy ? reply.bulkText(String(now)) : reply.int(Number(now)),
+  );
+}

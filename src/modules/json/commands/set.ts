@@ -1,0 +1,208 @@
+/** JSON.SET, JSON.MSET and JSON.MERGE: the writes that can make a key or a member. */
+
+import { valueChanged } from '../../../commands/declare/lookup.js';
+import { atOnce } from '../../../datastructs/at-once.js';
+import { SYNTAX_ERROR } from '../../../resp/errors.js';
+import type { Call } from '../../../server/api/call.js';
+import type { JsonDocument } from '../document.js';
+import { editMatches, mergeMatches, outermost } from '../edit.js';
+import { findMatches, follow } from '../path/evaluate.js';
+import type { JsonPath } from '../path/tree.js';
+import { OBJECT } from '../value/item.js';
+import type { Json } from '../value/json.js';
+import { Budget, MAX_DEPTH } from '../value/limits.js';
+import { detach, Rewriter } from '../value/rewriter.js';
+import { FLOAT_KINDS, type FloatKind, withShortFloats } from '../value/short-floats.js';
+import { checkCount, documentAt, parserAt, pathAt } from './arguments.js';
+import { BAD_FPHA, NOT_AT_ROOT, NOT_STATIC, OUT_OF_RANGE } from './errors.js';
+import { checkSize, store, writeBudget } from './write.js';
+
+interface SetOptions {
+  condition: 'NX' | 'XX' | undefined;
+  floats: FloatKind | undefined;
+}
+const NO_OPTIONS: SetOptions = { condition: undefined, floats: undefined };
+
+/** A value, and where it shall go. Methods that return a root return undefined if it cannot go there. */
+class Assignment {
+  /** False once a match was left out, because the value would lie too deep there. */
+  isComplete = true;
+
+  constructor(
+    readonly path: JsonPath,
+    private readonly value: Json,
+    private readonly height: number,
+    private readonly budget: Budget,
+  ) {}
+
+  /** From a path at argument `i` and the value behind it. */
+  static at({ args }: Call, i: number, budgetFor: (path: JsonPath) => Budget): Assignment {
+    const path = pathAt(args, i);
+    const parser = parserAt(args, i + 1);
+    return new Assignment(path, detach(parser.parse()), parser.height, budgetFor(path));
+  }
+
+  matchesIn(root: Json): Json[] {
+    return atOnce(findMatches(root, this.path, this.budget));
+  }
+
+  /** As the content of a new key. */
+  create(): Json {
+    if (this.path.keys?.length !== 0) throw NOT_AT_ROOT;
+    return this.value;
+  }
+
+  /** Throws unless the path is one that can name a new member. */
+  checkNew(): this {
+    if (this.path.keys === undefined) throw NOT_STATIC;
+    if (typeof this.path.keys.at(-1) === 'number') throw OUT_OF_RANGE;
+    return this;
+  }
+
+  add(root: Json): Json | undefined {
+    const { budget, height, value } = this;
+    const { keys = [] } = this.path;
+    const name = keys.at(-1);
+    const parent = follow(root, keys.slice(0, -1), budget);
+    if (typeof name !== 'object' || parent?.type !== OBJECT || keys.length + height > MAX_DEPTH)
+      return undefined;
+    const object = new Rewriter(parent, budget).keepUntil().add(value, name).finish();
+    return editMatches(root, [parent], () => object, budget);
+  }
+
+  replace(root: Json, matches: Json[]): Json | undefined {
+    const places = this.withRoom(outermost(root, matches, this.budget));
+    return places && editMatches(root, places, () => this.value, this.budget);
+  }
+
+  merge(root: Json, matches: Json[]): Json | undefined {
+    const places = this.withRoom(matches);
+    return places && mergeMatches(root, places, this.value, this.budget);
+  }
+
+  private withRoom(matches: Json[]): Json[] | undefined {
+    const places = matches.filter((match) => match.depth + this.height <= MAX_DEPTH);
+    this.isComplete = places.length === matches.length;
+    return places.length === 0 ? undefined : places;
+  }
+}
+
+export function set(call: Call): void {
+  const { args, reply } = call;
+  const { condition, floats } = args.count === 4 ? NO_OPTIONS : parseOptions(call);
+  const document = documentAt(call, call.write(1));
+  const path = pathAt(args, 2);
+  const parser = parserAt(args, 3);
+  const value = floats === undefined ? parser.parse() : withShortFloats(parser.parse(), floats);
+  if (path.keys?.length === 0) {
+    const isWanted = condition !== (document === undefined ? 'XX' : 'NX');
+    conclude(call, document, isWanted ? value : undefined);
+  } else if (
+    document !== undefined &&
+    condition !== 'NX' &&
+    overwrites(document, path, value, parser.height)
+  ) {
+    valueChanged(call, 1, document, 'json.set');
+    reply.ok();
+  } else {
+    const assignment = new Assignment(path, detach(value), parser.height, writeBudget(call, path));
+    conclude(call, document, assigned(document?.root, assignment, condition), assignment);
+  }
+}
+
+/** The common case, in place (bench: json). @returns whether it is that */
+function overwrites(
+  document: JsonDocument,
+  { keys }: JsonPath,
+  value: Json,
+  height: number,
+): boolean {
+  const { root } = document;
+  if (keys === undefined || keys.length + height > MAX_DEPTH || root.big !== undefined)
+    return false;
+  const old = follow(root, keys, new Budget());
+  return old !== undefined && document.overwrite(old, value);
+}
+
+function assigned(
+  root: Json | undefined,
+  assignment: Assignment,
+  condition: SetOptions['condition'],
+): Json | undefined {
+  if (root === undefined) return condition === 'XX' ? undefined : assignment.create();
+  if (condition === 'NX' && !assignment.path.isSingle) throw NOT_STATIC;
+  const matches = assignment.matchesIn(root);
+  if (matches.length > 0) return condition === 'NX' ? undefined : assignment.replace(root, matches);
+  return condition === 'XX' ? undefined : assignment.checkNew().add(root);
+}
+
+function parseOptions(call: Call): SetOptions {
+  const { args } = call;
+  const options = { ...NO_OPTIONS };
+  for (let i = 4; i < args.count; i++) {
+    const word = args.text(i).toUpperCase();
+    if ((word === 'NX' || word === 'XX') && options.condition === undefined)
+      options.condition = word;
+    else if (word === 'FPHA') {
+      checkCount(call, ++i + 1);
+      options.floats = FLOAT_KINDS.get(args.text(i).toUpperCase());
+      if (options.floats === undefined) throw BAD_FPHA;
+    } else throw SYNTAX_ERROR;
+  }
+  return options;
+}
+
+function conclude(
+  call: Call,
+  document: JsonDocument | undefined,
+  root: Json | undefined,
+  assignment?: Assignment,
+): void {
+  if (root !== undefined) store(call, 1, document, root);
+  if (root === undefined || assignment?.isComplete === false) call.reply.nil();
+  else call.reply.ok();
+}
+
+export function merge(call: Call): void {
+  if (call.args.count > 4) throw SYNTAX_ERROR;
+  const document = documentAt(call, call.write(1));
+  const patch = Assignment.at(call, 2, (path) => writeBudget(call, path));
+  conclude(
+    call,
+    document,
+    document === undefined ? patch.create() : patched(document.root, patch),
+    patch,
+  );
+}
+
+function patched(root: Json, patch: Assignment): Json | undefined {
+  const matches = patch.matchesIn(root);
+  return matches.length > 0 ? patch.merge(root, matches) : patch.checkNew().add(root);
+}
+
+/** Each triplet is checked against its document as it was before the command, and applied to it as it is by then. */
+export function mset(call: Call): void {
+  const { args, reply } = call;
+  checkCount(call, 1 + 3 * Math.ceil((args.count - 1) / 3));
+  const shared = writeBudget(call, { isSingle: false });
+  const changes = new Map<string, { i: number; document: JsonDocument | undefined; root: Json }>();
+  let isComplete = true;
+  for (let i = 1; i < args.count; i += 3) {
+    const document = documentAt(call, call.write(i));
+    const assignment = Assignment.at(call, i + 1, (path) =>
+      path.isSingle ? new Budget() : shared,
+    );
+    const first = document?.root ?? assignment.create();
+    let matches = assignment.matchesIn(first);
+    if (matches.length === 0) assignment.checkNew();
+    const now = changes.get(args.text(i))?.root ?? first;
+    if (now !== first) matches = assignment.matchesIn(now);
+    const root = matches.length > 0 ? assignment.replace(now, matches) : assignment.add(now);
+    isComplete &&= root !== undefined && assignment.isComplete;
+    if (root !== undefined) changes.set(args.text(i), { i, document, root });
+  }
+  for (const { document, root } of changes.values()) checkSize(call, root, document);
+  for (const { i, document, root } of changes.values()) store(call, i, document, root);
+  if (isComplete) reply.ok();
+  else reply.nil();
+}

@@ -1,0 +1,123 @@
+/** What all writes share. A write makes a new root first, and stores it only if no limit was passed. */
+
+import { valueChanged } from '../../../commands/declare/lookup.js';
+import { atOnce } from '../../../datastructs/at-once.js';
+import { Kind } from '../../../keyspace/kinds.js';
+import type { ReplyError } from '../../../resp/reply-error.js';
+import type { Call } from '../../../server/api/call.js';
+import { JsonDocument } from '../document.js';
+import { editMatches } from '../edit.js';
+import { findMatches } from '../path/evaluate.js';
+import type { JsonPath } from '../path/tree.js';
+import { ARRAY } from '../value/item.js';
+import type { Json } from '../value/json.js';
+import { Budget, MAX_DOCUMENT_BYTES } from '../value/limits.js';
+import { documentAt } from './arguments.js';
+import { NO_ARRAY, NO_KEY, NO_STRING, TOO_BIG } from './errors.js';
+
+/**
+ * The work for a path to one value is bounded by the request. What a master or the log sends has happened
+ * already, and must not be refused.
+ */
+export function writeBudget(
+  { isReplayed, server }: Call,
+  { isSingle }: Pick<JsonPath, 'isSingle'>,
+): Budget {
+  const limit = isSingle || isReplayed ? 0 : server.config.values['json-max-write-steps'];
+  return limit === 0 ? new Budget() : new Budget(limit, 'json-max-write-steps');
+}
+
+export function checkSize(call: Call, root: Json, document: JsonDocument | undefined): void {
+  if (root.size <= MAX_DOCUMENT_BYTES || call.isReplayed) return;
+  if (document === undefined || root.size > document.root.size) throw TOO_BIG;
+}
+
+/** Gives the key at argument `i` this content, and tells. */
+export function store(
+  call: Call,
+  i: number,
+  old: JsonDocument | undefined,
+  root: Json,
+  event = call.command.fullName,
+): void {
+  checkSize(call, root, old);
+  const document = old ?? new JsonDocument(call.db.arena, root);
+  if (old === undefined) call.addObject(i, Kind.Module, document);
+  else old.store(root);
+  valueChanged(call, i, document, event);
+}
+
+export interface Update<Result> {
+  fits(value: Json): boolean;
+  /** For a legacy path that matches no such value. */
+  readonly noMatch: ReplyError | undefined;
+  /** @param match where the value is @returns the new value, and what to tell of it, which is no view of the old one */
+  change(value: Json, budget: Budget, match: Json): [Json, Result];
+}
+
+/**
+ * Changes each fitting match in the document of argument 1.
+ * @returns the result of each match; undefined for one that does not fit
+ */
+export function update<Result>(
+  call: Call,
+  path: JsonPath,
+  { change, fits, noMatch }: Update<Result>,
+): (Result | undefined)[] {
+  const document = documentAt(call, call.write(1));
+  if (document === undefined) throw NO_KEY;
+  const { root } = document;
+  const budget = writeBudget(call, path);
+  const matches = atOnce(findMatches(root, path, budget));
+  if (path.isLegacy && noMatch !== undefined && !matches.some(fits)) throw noMatch;
+  const results: (Result | undefined)[] = matches.map(() => undefined);
+  const edit = (value: Json, i: number) => {
+    if (!fits(value)) return value;
+    const [changed, result] = change(value, budget, matches[i]!);
+    results[i] = result;
+    return changed;
+  };
+  if (matches.length === 1) {
+    const value = edit(matches[0]!, 0);
+    if (value === matches[0]) return results;
+    if (document.overwrite(matches[0]!, value))
+      valueChanged(call, 1, document, call.command.fullName);
+    else store(call, 1, document, editMatches(root, matches, () => value, budget)!);
+  } else {
+    const changed = editMatches(root, matches, edit, budget)!;
+    if (changed !== root) store(call, 1, document, changed);
+  }
+  return results;
+}
+
+/** Replies for each result; for a legacy path, for the last that there is. */
+export function replyEach<Result>(
+  { reply }: Call,
+  { isLegacy }: Pick<JsonPath, 'isLegacy'>,
+  results: (Result | undefined)[],
+  replyOne: (result: Result) => void,
+): void {
+  if (!isLegacy) reply.array(results.length);
+  for (const result of isLegacy ? [results.findLast((one) => one !== undefined)] : results) {
+    if (result === undefined) reply.nil();
+    else replyOne(result);
+  }
+}
+
+/** An update of strings or arrays that replies with their new lengths. */
+export function resize(
+  call: Call,
+  path: JsonPath,
+  type: number,
+  change: (value: Json, budget: Budget, match: Json) => Json,
+): void {
+  const lengths = update(call, path, {
+    fits: (value) => value.type === type,
+    noMatch: type === ARRAY ? NO_ARRAY : NO_STRING,
+    change(value, budget, match) {
+      const changed = change(value, budget, match);
+      return [changed, changed.count()];
+    },
+  });
+  replyEach(call, path, lengths, (length) => call.reply.int(length));
+}

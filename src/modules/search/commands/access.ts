@@ -1,0 +1,47 @@
+/**
+ * From a name to an index. An index shows keys, so a query needs read access to all of its prefixes. A write
+ * command changes what others find there, or deletes the keys, and needs write access as well.
+ */
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { Call } from '../../../server/api/call.js';
+import { CommandBit } from '../../../server/api/command-table.js';
+import type { SearchIndex } from '../indexing/search-index.js';
+import type { Work } from '../pace.js';
+import type { Definition } from '../schema.js';
+
+const NO_PERMISSION = new ReplyError(
+  'NOPERM User does not have the required permissions to query the index',
+);
+
+export function checkAccess(
+  { server, client, command, args }: Call,
+  { prefixes }: Definition,
+): void {
+  const access = (command.bits & CommandBit.Write) === 0 ? 'read' : 'change';
+  if (!server.acl.mayUsePrefixes(client, command, args, prefixes, access)) throw NO_PERMISSION;
+}
+
+/** @param missing the error: clients know each command's by its text */
+export function indexAt(
+  call: Call,
+  i = 1,
+  missing = (name: string) => `${name}: no such index`,
+): SearchIndex {
+  const name = call.args.text(i);
+  const index = call.server.search.find(name);
+  if (index === undefined) throw new ReplyError(missing(name));
+  checkAccess(call, index.definition);
+  index.uses++;
+  index.usedMs = call.server.clock.monotonicMs;
+  return index;
+}
+
+/** The index of argument 1, with all writes so far in it. */
+export function* currentIndex(call: Call, missing?: (name: string) => string): Work<SearchIndex> {
+  const { search } = call.server;
+  for (;;) {
+    const index = indexAt(call, 1, missing);
+    yield* search.catchUp(index);
+    if (search.indexes.get(index.definition.name) === index) return index;
+  }
+}

@@ -1,0 +1,127 @@
+/** Replies as trees of plain values. Objects and Maps are maps; what is undefined in an object is left out. */
+import { ReplyWriter } from '../../../resp/reply-writer.js';
+import type { Call } from '../../../server/api/call.js';
+import type { Pace, Work } from '../pace.js';
+import { textOf, type Value } from '../value.js';
+
+export class Double {
+  constructor(readonly value: number) {}
+}
+
+/** A list that is a set in RESP3. */
+export class Unordered {
+  constructor(readonly items: Answer[]) {}
+}
+
+/** Properties of a result, whose numbers are sent as text. */
+export class Shown {
+  constructor(readonly value: Value) {}
+}
+
+export type Answer =
+  | string
+  | number
+  | null
+  | Double
+  | Unordered
+  | Shown
+  | Answer[]
+  | Map<string, Answer>
+  | { [name: string]: Answer | undefined };
+
+/** Parts of a reply that are written without a pause. */
+const PARTS_AT_ONCE = 1000;
+const BYTES_PER_PART = 512;
+
+/** Writes a tree, some parts at a time. */
+class Writing {
+  /** The lists that are open, the innermost last. */
+  private readonly open: { items: Answer[]; at: number; isShown: boolean }[];
+
+  constructor(
+    private readonly reply: ReplyWriter,
+    answer: Answer,
+  ) {
+    this.open = [{ items: [answer], at: 0, isShown: false }];
+  }
+
+  /** @returns whether all is written */
+  some(parts: number): boolean {
+    const { open, reply } = this;
+    for (let left = parts; left > 0 && open.length > 0; left--) {
+      const list = open[open.length - 1];
+      const item = list.items[list.at++];
+      if (item === undefined) open.pop();
+      else if (typeof item === 'string') {
+        reply.bulkText(item);
+        left -= item.length / BYTES_PER_PART;
+      } else if (item === null) reply.nil();
+      else if (item instanceof Double) reply.double(item.value);
+      else if (typeof item === 'object')
+        open.push({
+          items: this.begin(item),
+          at: 0,
+          isShown: list.isShown || item instanceof Shown,
+        });
+      else if (list.isShown) reply.bulkText(textOf(item));
+      else reply.int(item);
+    }
+    return open.length === 0;
+  }
+
+  private begin(item: object): Answer[] {
+    if (item instanceof Shown) return [item.value];
+    if (item instanceof Unordered) {
+      this.reply.set(item.items.length);
+      return item.items;
+    }
+    if (Array.isArray(item)) {
+      this.reply.array(item.length);
+      return item;
+    }
+    const items = flattened(item);
+    this.reply.map(items.length / 2);
+    return items;
+  }
+}
+
+/** Names and values in turn. */
+export function flattened(map: object): Answer[] {
+  const items: Answer[] = [];
+  for (const [name, value] of map instanceof Map ? map : Object.entries(map))
+    if (value !== undefined) items.push(name, value);
+  return items;
+}
+
+export function send({ reply }: Call, answer: Answer): void {
+  new Writing(reply, answer).some(Infinity);
+}
+
+function* reply(call: Call, work: Work<Answer>): Work {
+  const answer = yield* work;
+  const mark = call.reply.size;
+  if (new Writing(call.reply, answer).some(PARTS_AT_ONCE)) return;
+  // A long reply is made aside: others use the writer during a pause.
+  call.reply.truncate(mark);
+  if (!call.canBlock) return send(call, answer);
+  const aside = new ReplyWriter();
+  aside.open(call.reply.resp3);
+  for (const writing = new Writing(aside, answer); !writing.some(PARTS_AT_ONCE); ) yield;
+  for (const chunk of aside.take()) call.reply.raw(chunk, 0, chunk.length);
+}
+
+/** The handler of a command that may take long. */
+export function inSlices(work: (call: Call) => Work<Answer>): (call: Call) => void {
+  return (call) => call.server.longReads.run(reply(call, work(call)));
+}
+
+/** What FT.SEARCH and FT.AGGREGATE answer in RESP3. */
+export function resultMap(total: number, results: Answer[], { warnings }: Pace): Answer {
+  return {
+    attributes: [],
+    warning: [...warnings],
+    total_results: total,
+    format: 'STRING',
+    results,
+  };
+}

@@ -1,0 +1,69 @@
+/** The handlers of all FT.* commands. */
+import type { Handler } from '../../../commands/declare/declare.js';
+import { indexAt } from './access.js';
+import { deleteCursor, readCursor } from './aggregate.js';
+import { inSlices, send, Unordered } from './answers.js';
+import { getConfig, setConfig } from './config.js';
+import { info } from './info.js';
+import {
+  alter,
+  create,
+  deleteAlias,
+  dropIndex,
+  onlyIf,
+  setAlias,
+  updateSynonyms,
+} from './manage.js';
+import { explained, profile, QUERIES, querying } from './queries.js';
+import { addSuggestion, countSuggestions, deleteSuggestion, suggest } from './suggest.js';
+import { changeDictionary, dumpDictionary, spellcheck, tagValues } from './vocabulary.js';
+
+const handlers: Record<string, Handler> = {
+  'ft.create': create,
+  'ft._createifnx': onlyIf('new', create),
+  'ft.alter': (call) => alter(call, 'refused'),
+  'ft._alterifnx': (call) => alter(call, 'skipped'),
+  'ft.dropindex': dropIndex,
+  'ft._dropindexifx': onlyIf('known', dropIndex),
+  'ft.aliasadd': (call) => setAlias(call, 'refused'),
+  'ft._aliasaddifnx': onlyIf('new', (call) => setAlias(call, 'refused')),
+  'ft.aliasupdate': (call) => setAlias(call, 'moved'),
+  'ft.aliasdel': deleteAlias,
+  'ft._aliasdelifx': onlyIf('known', deleteAlias),
+  'ft.aliaslist': (call) => send(call, new Unordered([...indexAt(call).definition.aliases])),
+  'ft._list': (call) => send(call, new Unordered([...call.server.search.indexes.keys()])),
+  'ft.info': inSlices(info),
+  'ft.search': querying(QUERIES.SEARCH),
+  'ft.aggregate': querying(QUERIES.AGGREGATE),
+  'ft.hybrid': querying(QUERIES.HYBRID),
+  'ft.profile': querying(profile),
+  'ft.explain': (call) => send(call, explained(call).join('\n')),
+  'ft.explaincli': (call) => send(call, explained(call)),
+  'ft.cursor|read': inSlices(readCursor),
+  'ft.cursor|del': deleteCursor,
+  'ft.tagvals': inSlices(tagValues),
+  'ft.spellcheck': inSlices(spellcheck),
+  'ft.dictadd': (call) => changeDictionary(call, 'add'),
+  'ft.dictdel': (call) => changeDictionary(call, 'delete'),
+  'ft.dictdump': inSlices(dumpDictionary),
+  'ft.synupdate': updateSynonyms,
+  'ft.syndump': (call) =>
+    send(
+      call,
+      new Map([...indexAt(call).definition.synonyms].map(([word, groups]) => [word, [...groups]])),
+    ),
+  'ft.sugadd': addSuggestion,
+  'ft.sugdel': deleteSuggestion,
+  'ft.suglen': countSuggestions,
+  'ft.sugget': inSlices(suggest),
+  'ft.config|get': getConfig,
+  'ft.config|set': setConfig,
+};
+
+/** Also under the names that a Redis sends its replicas. */
+export const searchHandlers = Object.fromEntries(
+  Object.entries(handlers).flatMap(([name, run]) => [
+    [name, run],
+    [`_${name}`, run],
+  ]),
+);

@@ -1,0 +1,194 @@
+/** FT.HYBRID: a search by text and one by vector, whose best results are ranked together. */
+import { ReplyError } from '../../../resp/reply-error.js';
+import { Row, type Rows, takeRows } from '../aggregate/rows.js';
+import { VectorField } from '../indexing/vector-field.js';
+import { best, type Work } from '../pace.js';
+import { setVectorOption, vectorClause } from '../query/clauses.js';
+import { byScore, type Hit } from '../query/find.js';
+import type { Node } from '../query/tree.js';
+import { type Answer, Double, Shown } from './answers.js';
+import { Pipeline } from './pipeline.js';
+import type { Request } from './request.js';
+import type { Options, Tokens } from './tokens.js';
+
+/** From a distance to a score, of which more is better. */
+const SIMILARITY = {
+  L2: (distance: number) => 1 / (1 + distance),
+  IP: (distance: number) => 1 - distance / 2,
+  COSINE: (distance: number) => 1 - distance / 2,
+};
+const DISTANCE = '__hybrid_distance';
+const OWN_PROPERTIES = ['__key', '__score'];
+
+export class HybridCommand {
+  private readonly pipeline: Pipeline;
+  private readonly text: string;
+  private readonly vector = {
+    field: '',
+    param: '',
+    filter: '*',
+    k: 10,
+    radius: -1,
+    options: new Map<string, string>(),
+  };
+  private readonly fusion = { method: 'RRF', constant: 60, window: 20, text: 0.3, vector: 0.7 };
+  /** What YIELD_SCORE_AS says. */
+  private readonly names: { text?: string; vector?: string; both?: string } = {};
+  private sorts = true;
+
+  constructor(private readonly request: Request) {
+    const { tokens, commonOptions } = request;
+    const { SCORER, PARAMS, TIMEOUT } = commonOptions;
+    request.options.dialect = 2;
+    this.pipeline = new Pipeline(request);
+    tokens.expect('SEARCH');
+    this.text = tokens.text();
+    tokens.options({ SCORER }, this.naming('text', tokens)).expect('VSIM');
+    this.parseVector(tokens);
+    tokens
+      .options(this.pipeline.options, {
+        PARAMS,
+        TIMEOUT,
+        COMBINE: () => this.parseFusion(tokens),
+        NOSORT: () => (this.sorts = false),
+      })
+      .end();
+    if (!this.pipeline.hasLimit) this.pipeline.limit({ offset: 0, count: 10 });
+    this.pipeline.countsAll = true;
+  }
+
+  *run(): Work<Answer> {
+    const { request, pipeline } = this;
+    const { clock } = request.call.server;
+    const begin = clock.micros();
+    const flow = pipeline.build(this.fused(), [...OWN_PROPERTIES, ...Object.values(this.names)]);
+    const rows = yield* takeRows(flow, Infinity, request.pace);
+    const hidden = pipeline.hasLoad
+      ? OWN_PROPERTIES.filter((name) => !request.tokens.all.includes(`@${name}`))
+      : [];
+    for (const row of rows) for (const name of hidden) row.delete(name);
+    return {
+      total_results: pipeline.total?.rows ?? rows.length,
+      results: new Shown(rows),
+      warnings: [...request.pace.warnings],
+      execution_time: new Double(Math.round(clock.micros() - begin) / 1000),
+    };
+  }
+
+  private naming(score: keyof HybridCommand['names'], tokens: Tokens): Options {
+    return { YIELD_SCORE_AS: () => (this.names[score] = tokens.text()) };
+  }
+
+  private parseVector(tokens: Tokens): void {
+    const { vector } = this;
+    vector.field = tokens.property();
+    vector.param = tokens.text();
+    if (tokens.take('KNN')) {
+      const list = tokens.list();
+      list
+        .options(
+          {
+            K: () => (vector.k = list.integer(1)),
+            EF_RUNTIME: () => vector.options.set('EF_RUNTIME', list.text()),
+          },
+          this.naming('vector', list),
+        )
+        .end();
+    } else if (tokens.take('RANGE')) {
+      const list = tokens.list();
+      list
+        .options(
+          {
+            RADIUS: () => (vector.radius = list.number()),
+            EPSILON: () => vector.options.set('EPSILON', list.text()),
+          },
+          this.naming('vector', list),
+        )
+        .end();
+      if (vector.radius < 0) throw tokens.bad('Expected RADIUS');
+    }
+    if (tokens.take('FILTER')) vector.filter = tokens.text();
+    tokens.options(this.naming('vector', tokens));
+  }
+
+  private parseFusion(tokens: Tokens): void {
+    const { fusion } = this;
+    fusion.method = tokens.oneOf(['RRF', 'LINEAR']);
+    const list = tokens.list();
+    const own: Options =
+      fusion.method === 'RRF'
+        ? { CONSTANT: () => (fusion.constant = list.number()) }
+        : {
+            ALPHA: () => (fusion.text = list.number()),
+            BETA: () => (fusion.vector = list.number()),
+          };
+    list
+      .options(own, { WINDOW: () => (fusion.window = list.integer(1)) }, this.naming('both', list))
+      .end();
+    tokens.options(this.naming('both', tokens));
+  }
+
+  private plainQuery(text: string): Node {
+    const { root, knn } = this.request.parse(text);
+    if (knn !== undefined)
+      throw new ReplyError('Vector expressions are not allowed in the queries of FT.HYBRID');
+    return root;
+  }
+
+  private *nearest(): Work<Hit[]> {
+    const { request } = this;
+    const { param, filter, k, radius, options } = this.vector;
+    const field = request.index.field(this.vector.field);
+    if (!(field instanceof VectorField))
+      throw new ReplyError(`Expected a VECTOR field \`${this.vector.field}\``);
+    if (param[0] !== '$')
+      throw new ReplyError('Invalid vector argument, expected a parameter name starting with $');
+    const blob = request.options.params.get(param.slice(1));
+    if (blob === undefined) throw new ReplyError(`No such parameter \`${param.slice(1)}\``);
+    const clause = { ...vectorClause(field, blob), name: DISTANCE };
+    for (const [name, value] of options) setVectorOption(clause, name, value);
+    const root = this.plainQuery(filter);
+    const { plan, hits } = yield* request.find(
+      radius < 0
+        ? { root, knn: { clause, k } }
+        : { root: { kind: 'and', children: [root, { kind: 'near', clause, radius }] } },
+    );
+    for (const hit of hits) {
+      hit.score = SIMILARITY[field.spec.vector!.metric](
+        plan.distances.get(DISTANCE)!.get(hit.doc.key)!,
+      );
+      if (request.pace.spend(2)) yield;
+    }
+    return hits;
+  }
+
+  private *fused(): Rows {
+    const { request, fusion, names } = this;
+    const { pace } = request;
+    const { plan, hits } = yield* request.find({ root: this.plainQuery(this.text) });
+    const found = { text: hits, vector: yield* this.nearest() };
+    const rows = new Map<string, Row>();
+    const scoreOf = (row: Row) => Number(row.at('__score'));
+    for (const side of ['text', 'vector'] as const) {
+      for (const [i, { doc, score }] of (yield* best(
+        found[side],
+        fusion.window,
+        byScore,
+        pace,
+      )).entries()) {
+        const row = rows.get(doc.key) ?? new Row(doc.order, doc, plan).set('__key', doc.key);
+        const sum =
+          scoreOf(row) +
+          (fusion.method === 'RRF' ? 1 / (fusion.constant + i + 1) : fusion[side] * score);
+        rows.set(doc.key, row.set('__score', sum));
+        if (names[side] !== undefined) row.set(names[side], score);
+        if (names.both !== undefined) row.set(names.both, sum);
+        if (pace.hold(row.bytes)) yield;
+      }
+    }
+    const all = [...rows.values()];
+    yield* this.sorts
+      ? yield* best(all, Infinity, (a, b) => scoreOf(b) - scoreOf(a) || a.order - b.order, pace)
+      : all;
+  }
+}

@@ -1,0 +1,215 @@
+/** The commands of search: FT.*. The name of an index is no key. */
+
+import { declareCommands, type ShortDeclaration } from '../../../commands/declare/declare.js';
+import { onDemand } from '../../../platform/on-demand.js';
+import { searchHandlers } from './handlers.js';
+
+type Kind = Omit<ShortDeclaration, 'syntax' | 'arity' | 'summary'>;
+
+const complexity = 'O(N) where N is the number of arguments, or of items returned.';
+const ADDS: Kind = { flags: ['write', 'denyoom'], reply: 'OK', complexity };
+const REMOVES: Kind = { ...ADDS, flags: ['write'] };
+const READS: Kind = { flags: ['readonly'], reply: 'any', complexity };
+const SEARCHES: Kind = {
+  ...READS,
+  complexity: 'O(N) where N is the number of documents or words that may match.',
+};
+const CONFIGURES: Kind = { ...READS, flags: ['admin', 'noscript'] };
+const COMMON = '[TIMEOUT timeout:int] [PARAMS count:int (name value)...]';
+const DIALECT = '[DIALECT dialect:int]';
+const LIMIT = '[LIMIT offset:int num:int]';
+const FIELDS = '(field [AS alias] (TEXT|TAG|NUMERIC|GEO|GEOSHAPE|VECTOR) [option]...)...';
+const STEPS =
+  '[LOAD count field...] [GROUPBY count:int property... [REDUCE function count:int [arg]... [AS name]]...]... ' +
+  `[SORTBY count:int (property [ASC|DESC])... [MAX num:int]] [APPLY expression AS name]... [FILTER filter]... ${LIMIT}`;
+
+function command(kind: Kind, arity: number, syntax: string, summary: string): ShortDeclaration {
+  return { ...kind, arity, syntax, summary };
+}
+
+/** It, and the same with `_` in front: so a Redis sends it to its replicas and its log. */
+function replicated(plain: ShortDeclaration): ShortDeclaration[] {
+  return [plain, { ...plain, syntax: `_${plain.syntax}` }];
+}
+
+/** It, and the form that does not mind if its work is done already. */
+function repeatable(suffix: string, plain: ShortDeclaration): ShortDeclaration[] {
+  const syntax = `FT._${plain.syntax.slice('FT.'.length).replace(' ', `${suffix} `)}`;
+  return [
+    plain,
+    ...replicated({
+      ...plain,
+      syntax,
+      summary: `${plain.summary} It is no error if that is done already.`,
+    }),
+  ];
+}
+
+export const searchCommands = declareCommands(
+  {
+    module: { name: 'search', version: 80400 },
+    category: 'search',
+    handlers: () => onDemand(searchHandlers),
+  },
+  [
+    ...repeatable(
+      'IFNX',
+      command(
+        ADDS,
+        -5,
+        'FT.CREATE index [ON (HASH|JSON)] [PREFIX count:int prefix...] [FILTER filter] [LANGUAGE language] ' +
+          '[LANGUAGE_FIELD language_field] [SCORE score:double] [SCORE_FIELD score_field] [PAYLOAD_FIELD payload_field] ' +
+          '[MAXTEXTFIELDS] [TEMPORARY seconds:int] [NOOFFSETS] [NOHL] [NOFIELDS] [NOFREQS] ' +
+          `[STOPWORDS count:int [word]...] [SKIPINITIALSCAN] [INDEXALL (ENABLE|DISABLE)] SCHEMA ${FIELDS}`,
+        'Creates an index over hashes or JSON documents.',
+      ),
+    ),
+    ...repeatable(
+      'IFNX',
+      command(
+        ADDS,
+        -5,
+        `FT.ALTER index [SKIPINITIALSCAN] SCHEMA ADD ${FIELDS}`,
+        'Adds fields to an index.',
+      ),
+    ),
+    ...repeatable(
+      'IFX',
+      command(
+        {
+          ...REMOVES,
+          categories: ['dangerous'],
+          complexity: 'O(1); with DD, O(N) for N documents.',
+        },
+        -2,
+        'FT.DROPINDEX index [DD]',
+        'Removes an index, and with DD its documents.',
+      ),
+    ),
+    ...repeatable(
+      'IFNX',
+      command(ADDS, 3, 'FT.ALIASADD alias index', 'Gives an index another name.'),
+    ),
+    ...repeatable('IFX', command(REMOVES, 2, 'FT.ALIASDEL alias', 'Removes an alias.')),
+    ...[
+      command(ADDS, 3, 'FT.ALIASUPDATE alias index', 'Adds an alias, or moves it to this index.'),
+      command(
+        ADDS,
+        -4,
+        'FT.SYNUPDATE index group [SKIPINITIALSCAN] term...',
+        'Adds words to a group of synonyms.',
+      ),
+      command(
+        { ...ADDS, reply: 'integer' },
+        -3,
+        'FT.DICTADD dict term...',
+        'Adds words to a dictionary.',
+      ),
+      command(
+        { ...REMOVES, reply: 'integer' },
+        -3,
+        'FT.DICTDEL dict term...',
+        'Removes words from a dictionary.',
+      ),
+    ].flatMap(replicated),
+    command(READS, 2, 'FT.ALIASLIST index', 'Returns the aliases of an index.'),
+    command(
+      { ...READS, categories: ['admin'] },
+      1,
+      'FT._LIST',
+      'Returns the names of all indexes.',
+    ),
+    command(READS, 2, 'FT.INFO index', 'Returns the definition and the sizes of an index.'),
+    command(READS, 2, 'FT.SYNDUMP index', 'Returns all synonyms with their groups.'),
+    command(READS, 2, 'FT.DICTDUMP dict', 'Returns the words of a dictionary.'),
+    command(
+      { ...READS, categories: ['dangerous'] },
+      3,
+      'FT.TAGVALS index field',
+      'Returns all tags of a field.',
+    ),
+    command(
+      SEARCHES,
+      -3,
+      'FT.SEARCH index query [NOCONTENT] [VERBATIM] [NOSTOPWORDS] [WITHSCORES] [EXPLAINSCORE] [WITHPAYLOADS] ' +
+        '[WITHSORTKEYS] [FILTER field min max]... [GEOFILTER field lon lat radius unit]... [INKEYS count:int id...] ' +
+        '[INFIELDS count:int field...] [RETURN count:int (field [AS name])...] ' +
+        '[SUMMARIZE [FIELDS count:int field...] [FRAGS num:int] [LEN size:int] [SEPARATOR separator]] ' +
+        '[HIGHLIGHT [FIELDS count:int field...] [TAGS open close]] [SLOP slop:int] [INORDER] [LANGUAGE language] ' +
+        `[EXPANDER expander] [SCORER scorer] [PAYLOAD payload] [SORTBY field [ASC|DESC]] ${LIMIT} ${COMMON} ${DIALECT}`,
+      'Returns the documents that match a query.',
+    ),
+    command(
+      SEARCHES,
+      -3,
+      `FT.AGGREGATE index query [VERBATIM] [ADDSCORES] [WITHCOUNT] ${STEPS} ` +
+        `[WITHCURSOR [COUNT size:int] [MAXIDLE ms:int]] [SCORER scorer] ${COMMON} ${DIALECT}`,
+      'Groups, computes and sorts over the documents that match a query.',
+    ),
+    command(
+      SEARCHES,
+      -7,
+      'FT.HYBRID index (SEARCH query [SCORER scorer] [YIELD_SCORE_AS name]) ' +
+        '(VSIM field vector [(KNN|RANGE) count:int arg...] [FILTER filter] [YIELD_SCORE_AS name]) ' +
+        `[COMBINE (RRF|LINEAR) count:int [arg]...] ${STEPS} [NOSORT] ${COMMON}`,
+      'Ranks documents by text and by vector together.',
+    ),
+    command(
+      SEARCHES,
+      -5,
+      'FT.PROFILE index (SEARCH|AGGREGATE|HYBRID) [LIMITED] QUERY arg...',
+      'Runs a query and tells how long it took.',
+    ),
+    command(READS, -3, `FT.EXPLAIN index query ${DIALECT}`, 'Shows how a query is understood.'),
+    command(
+      READS,
+      -3,
+      `FT.EXPLAINCLI index query ${DIALECT}`,
+      'Shows how a query is understood, as lines.',
+    ),
+    command(
+      SEARCHES,
+      -3,
+      `FT.SPELLCHECK index query [DISTANCE distance:int] [TERMS (INCLUDE|EXCLUDE) dict]... ${DIALECT}`,
+      'Proposes corrections for the unknown words of a query.',
+    ),
+    command(
+      { ...ADDS, reply: 'integer' },
+      -4,
+      'FT.SUGADD key string score:double [INCR] [PAYLOAD payload]',
+      'Adds a suggestion.',
+    ),
+    command({ ...REMOVES, reply: 'integer' }, 3, 'FT.SUGDEL key string', 'Removes a suggestion.'),
+    command(
+      { ...READS, reply: 'integer', complexity: 'O(1)' },
+      2,
+      'FT.SUGLEN key',
+      'Returns the number of suggestions.',
+    ),
+    command(
+      SEARCHES,
+      -3,
+      'FT.SUGGET key prefix [FUZZY] [WITHSCORES] [WITHPAYLOADS] [MAX max:int]',
+      'Returns the best suggestions for a prefix.',
+    ),
+    {
+      ...command(
+        { ...READS, flags: [] },
+        -2,
+        'FT.CURSOR',
+        'Commands for the cursors of FT.AGGREGATE.',
+      ),
+      subcommands: [
+        command(READS, -4, 'READ index cursor:int [COUNT size:int]', 'Returns the next rows.'),
+        command(READS, 4, 'DEL index cursor:int', 'Ends a cursor.'),
+      ],
+    },
+    {
+      ...command({ ...READS, flags: [] }, -2, 'FT.CONFIG', 'Commands for the settings of search.'),
+      subcommands: [
+        command(CONFIGURES, 3, 'GET option', 'Returns settings of search.'),
+        command(CONFIGURES, 4, 'SET option value', 'Changes a setting of search.'),
+      ],
+    },
+  ],
+);

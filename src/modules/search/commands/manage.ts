@@ -1,0 +1,111 @@
+/** Commands that make, change and drop indexes, their aliases and their synonyms. */
+
+import type { Handler } from '../../../commands/declare/declare.js';
+import { atOnce } from '../../../datastructs/at-once.js';
+import { EventClass } from '../../../keyspace/events.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { Call } from '../../../server/api/call.js';
+import type { SearchIndex } from '../indexing/search-index.js';
+import { entryOf } from '../indexing/source.js';
+import { folded } from '../text/words.js';
+import { checkAccess, indexAt } from './access.js';
+import { parseDefinition, parseFields } from './schema.js';
+import { Tokens } from './tokens.js';
+
+function changed(call: Call): void {
+  call.dirty++;
+  call.server.search.account();
+  call.reply.ok();
+}
+
+/** A command that answers OK, and does nothing, unless the name of argument 1 is in this state. */
+export function onlyIf(state: 'known' | 'new', run: Handler): Handler {
+  return (call) => {
+    const isKnown = call.server.search.find(call.args.text(1)) !== undefined;
+    if (isKnown === (state === 'known')) run(call);
+    else call.reply.ok();
+  };
+}
+
+export function create(call: Call): void {
+  const { search } = call.server;
+  if (call.db.index !== 0) throw new ReplyError('Cannot create index on db != 0');
+  if (search.find(call.args.text(1)) !== undefined) throw new ReplyError('Index already exists');
+  const { definition, scans } = parseDefinition(Tokens.of(call.args, 1));
+  checkAccess(call, definition);
+  const index = search.create(definition);
+  if (scans && search.db.size > 0) search.rescan(index);
+  changed(call);
+}
+
+export function alter(call: Call, knownFields: 'refused' | 'skipped'): void {
+  const index = indexAt(call);
+  const tokens = Tokens.of(call.args, 2);
+  const scans = !tokens.take('SKIPINITIALSCAN');
+  tokens.expect('SCHEMA');
+  tokens.expect('ADD');
+  const fields = parseFields(tokens, index.definition);
+  index.addFields(fields.filter(({ name }) => knownFields === 'refused' || !index.field(name)));
+  if (scans) call.server.search.rescan(index);
+  changed(call);
+}
+
+export function dropIndex(call: Call): void {
+  const index = indexAt(call, 1, () => 'Unknown Index name');
+  const { definition } = index;
+  let deletes = definition.temporaryMs > 0;
+  Tokens.of(call.args, 2)
+    .options({ DD: () => (deletes = true), _FORCEKEEPDOCS: () => (deletes = false) })
+    .end();
+  const keys = deletes ? documentsOf(call, index) : [];
+  call.server.search.drop(index);
+  // A replica's index may have other documents: it is told which keys go.
+  call.propagateAs('FT._DROPINDEXIFX', Buffer.from(definition.name, 'latin1'), '_FORCEKEEPDOCS');
+  for (const name of keys) {
+    const e = entryOf(call.db, name);
+    if (e === 0) continue;
+    const key = call.db.keyName(e);
+    call.db.remove(e);
+    call.dirty++;
+    call.changedKey(call.db, key, EventClass.Generic, 'del');
+    call.propagateAs('DEL', key);
+  }
+  changed(call);
+}
+
+function documentsOf(call: Call, index: SearchIndex): Iterable<string> {
+  if (call.db.index !== 0) throw new ReplyError('Cannot delete documents from db != 0');
+  atOnce(call.server.search.catchUp(index));
+  return index.docs.keys();
+}
+
+export function setAlias(call: Call, knownAlias: 'refused' | 'moved'): void {
+  const { search } = call.server;
+  const alias = call.args.text(1);
+  const index = indexAt(call, 2, () => 'Unknown index name (or name is an alias itself)');
+  if (search.indexes.has(alias))
+    throw new ReplyError('Alias conflicts with an existing index name');
+  if (search.find(alias) !== undefined) {
+    if (knownAlias === 'refused') throw new ReplyError('Alias already exists');
+    indexAt(call).definition.aliases.delete(alias);
+  }
+  index.definition.aliases.add(alias);
+  changed(call);
+}
+
+export function deleteAlias(call: Call): void {
+  const missing = 'Alias does not exist';
+  if (!indexAt(call, 1, () => missing).definition.aliases.delete(call.args.text(1)))
+    throw new ReplyError(missing);
+  changed(call);
+}
+
+export function updateSynonyms(call: Call): void {
+  const { synonyms } = indexAt(call).definition;
+  const tokens = Tokens.of(call.args, 2);
+  const group = tokens.text();
+  // Queries look synonyms up, so there never is a scan.
+  tokens.take('SKIPINITIALSCAN');
+  for (const word of tokens.each(() => folded(tokens.text()))) synonyms.join(word, [group]);
+  changed(call);
+}

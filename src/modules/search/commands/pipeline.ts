@@ -1,0 +1,251 @@
+/**
+ * The steps of FT.AGGREGATE and FT.HYBRID. They are read first, and put together when the query has run: only then
+ * are parameters and the names of distances known.
+ */
+import { ReplyError } from '../../../resp/reply-error.js';
+import { Expression } from '../aggregate/expression.js';
+import { isTrue } from '../aggregate/functions.js';
+import {
+  collect,
+  counter,
+  firstValue,
+  grouped,
+  PLAIN_REDUCERS,
+  quantile,
+  type Reducer,
+  randomSample,
+} from '../aggregate/reducers.js';
+import { paged, type Row, type Rows, type SortKeys, sorted, visited } from '../aggregate/rows.js';
+import { NumericField } from '../indexing/fields.js';
+import { checkLimit } from '../limits.js';
+import { bytesOf, numberOf } from '../value.js';
+import { notLoaded, type Page, type Request, type Wanted } from './request.js';
+import type { Options, Tokens } from './tokens.js';
+
+/** SORTBY and LIMIT without another step between them are one step. */
+interface Arrangement {
+  keys?: Tokens;
+  page?: Page;
+}
+
+const SORTED_ROWS = 10;
+const SAMPLE_MAX = 1000;
+const LOAD_COST = 8;
+
+export class Pipeline {
+  hasLimit = false;
+  hasLoad = false;
+  /** Whether `total` must be right even where a page ends early. */
+  countsAll = false;
+  /** Rows that have reached the last arrangement, if that is the last step that drops any. */
+  total: { rows: number } | undefined = undefined;
+  private readonly steps: (() => void)[] = [];
+  private arrangement: Arrangement | undefined = undefined;
+  // While it is put together.
+  private rows: Rows = undefined!;
+  private known = new Set<string>();
+  private isGrouped = false;
+  private hasAllFields = false;
+
+  constructor(private readonly request: Request) {}
+
+  get options(): Options {
+    const { request } = this;
+    const { tokens } = request;
+    return {
+      LOAD: () => {
+        const wanted = tokens.take('*') ? undefined : request.wanted();
+        this.hasLoad = true;
+        this.add(() => this.load(wanted));
+      },
+      GROUPBY: () => this.parseGroup(tokens),
+      APPLY: () => {
+        const text = tokens.text();
+        const name = tokens.take('AS') ? tokens.text() : text;
+        this.add(() => this.apply(text, name));
+      },
+      FILTER: () => {
+        const text = tokens.text();
+        this.add(() => this.filter(text));
+        this.arrangement = undefined;
+      },
+      SORTBY: () => {
+        if (this.arrangement?.keys) this.arrangement = undefined;
+        const arrangement = this.arranged();
+        arrangement.keys = tokens.list();
+        const count = tokens.take('MAX') ? tokens.integer() : 0;
+        if (count > 0) arrangement.page = { offset: 0, count };
+      },
+      LIMIT: () => this.limit(request.page('search-max-aggregate-results')),
+    };
+  }
+
+  limit(page: Page): void {
+    this.arranged().page = page;
+    this.hasLimit = true;
+  }
+
+  /** @param properties those that the rows have */
+  build(rows: Rows, properties: Iterable<string>): Rows {
+    this.rows = rows;
+    this.known = new Set(properties);
+    for (const step of this.steps) step();
+    return this.rows;
+  }
+
+  private add(step: () => void): void {
+    checkLimit('steps in a pipeline', this.steps.push(step));
+    // A later LIMIT still says how many rows a sort keeps.
+    if (!this.arrangement?.keys) this.arrangement = undefined;
+  }
+
+  private arranged(): Arrangement {
+    if (this.arrangement === undefined) {
+      const arrangement = {};
+      this.add(() => this.arrange(arrangement));
+      this.arrangement = arrangement;
+    }
+    return this.arrangement;
+  }
+
+  private visit(cost: number, visit: (row: Row) => boolean): void {
+    this.rows = visited(this.rows, visit, cost, this.request.pace);
+  }
+
+  /** Sees to it that the rows have a property. @param from schema: any field may be loaded for that */
+  private need(name: string, from: 'schema' | 'pipeline' = 'schema'): string {
+    if (this.known.has(name)) return name;
+    if (this.isGrouped) throw notLoaded(name, from);
+    const field = this.request.index.field(name);
+    if (field?.spec.options.has('SORTABLE') && !this.hasAllFields) {
+      this.visit(1, (row) => {
+        const value = row.doc!.sortKeys?.[field.number] ?? null;
+        if (value !== null) row.set(name, value);
+        return true;
+      });
+    } else if (name === '__key' || this.hasAllFields || (field && from === 'schema'))
+      this.load([{ path: name, name }]);
+    else throw notLoaded(name, from);
+    checkLimit('fields', this.known.add(name).size);
+    return name;
+  }
+
+  /** @param wanted undefined: all */
+  private load(wanted: Wanted[] | undefined): void {
+    if (this.isGrouped) throw new ReplyError('LOAD cannot be applied after projectors or reducers');
+    const { request } = this;
+    const { index, options } = request;
+    this.hasAllFields ||= wanted === undefined;
+    for (const { name } of wanted ?? []) this.known.add(name);
+    this.visit(LOAD_COST + (wanted?.length ?? 0), (row) => {
+      const { key } = row.doc!;
+      if (!request.open(key)) return false;
+      for (const [name, text] of wanted ? [] : index.source.whole(options.dialect)) {
+        row.set(name, index.field(name) instanceof NumericField ? numberOf(text) : text);
+      }
+      let bytes = row.bytes;
+      for (const { path, name } of wanted ?? []) {
+        const value =
+          path === '__key' ? key : (index.property(path, options.dialect) ?? row.get(path));
+        if (value !== undefined) row.set(name, value);
+        checkLimit('bytes in a result', (bytes += bytesOf(value)));
+      }
+      return true;
+    });
+  }
+
+  private expression(text: string): Expression {
+    const expression = new Expression(text, this.request.options.params);
+    for (const name of expression.properties) this.need(name, 'pipeline');
+    return expression;
+  }
+
+  private apply(text: string, name: string): void {
+    const { evaluate, parts } = this.expression(text);
+    this.known.add(name);
+    this.visit(parts, (row) => {
+      row.set(name, evaluate(row));
+      return true;
+    });
+  }
+
+  private filter(text: string): void {
+    const { evaluate, parts } = this.expression(text);
+    this.visit(parts, (row) => isTrue(evaluate(row)));
+    this.total = undefined;
+  }
+
+  private sortKeys(list: Tokens): SortKeys {
+    return list.each(() => ({ name: this.need(list.property()), direction: list.direction() }));
+  }
+
+  private arrange({
+    keys,
+    page: { offset, count } = { offset: 0, count: SORTED_ROWS },
+  }: Arrangement): void {
+    const by = keys && this.sortKeys(keys);
+    const total = { rows: 0 };
+    this.total = total;
+    this.visit(1, () => ++total.rows > 0);
+    if (by !== undefined) this.rows = sorted(this.rows, by, offset + count, this.request.pace);
+    const readsOn = this.countsAll || this.isGrouped || count === 0;
+    this.rows = paged(this.rows, offset, offset + count, readsOn ? Infinity : offset + count);
+  }
+
+  private parseGroup(tokens: Tokens): void {
+    const names = tokens.list().each((list) => list.property());
+    const reducers = new Map<string, () => Reducer>();
+    while (tokens.take('REDUCE')) {
+      const kind = tokens.text().toUpperCase();
+      const list = tokens.list();
+      const name = tokens.take('AS')
+        ? tokens.text()
+        : `__generated_alias${kind}${list.all.join(',').replaceAll('@', '')}`.toLowerCase();
+      if (reducers.has(name) || names.includes(name))
+        throw new ReplyError(`Property \`${name}\` specified more than once`);
+      reducers.set(name, () => {
+        const reducer = this.reducer(kind, list);
+        list.end();
+        return reducer;
+      });
+    }
+    checkLimit('fields', names.length + reducers.size);
+    this.arrangement = undefined;
+    this.add(() => {
+      for (const name of names) this.need(name);
+      const made = new Map([...reducers].map(([name, make]) => [name, make()]));
+      this.rows = grouped(this.rows, names, made, this.request.pace);
+      this.known = new Set([...names, ...made.keys()]);
+      this.isGrouped = true;
+      this.total = undefined;
+    });
+  }
+
+  private reducer(kind: string, list: Tokens): Reducer {
+    const property = (from = list) => this.need(from.property());
+    if (kind in PLAIN_REDUCERS) return PLAIN_REDUCERS[kind](property());
+    switch (kind) {
+      case 'COUNT':
+        return counter;
+      case 'QUANTILE':
+        return quantile(property(), list.number(0, 1));
+      case 'FIRST_VALUE':
+        return firstValue(property(), list.take('BY') ? this.sortKeys(list) : []);
+      case 'RANDOM_SAMPLE':
+        return randomSample(
+          property(),
+          list.integer(0, SAMPLE_MAX),
+          this.request.call.server.random,
+        );
+      case 'COLLECT': {
+        list.expect('FIELDS');
+        const names = list.take('*') ? undefined : list.list().each(property);
+        const by = list.take('SORTBY') ? this.sortKeys(list.list()) : [];
+        if (list.take('LIMIT')) return collect(names, by, list.integer(), list.integer());
+        return collect(names, by, 0, by.length > 0 ? SORTED_ROWS : Infinity);
+      }
+      default:
+        throw list.bad(`No such reducer: ${kind}`);
+    }
+  }
+}

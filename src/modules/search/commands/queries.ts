@@ -1,0 +1,61 @@
+/** The ways to send a query: to have it run, explained, or timed. */
+
+import type { Handler } from '../../../commands/declare/declare.js';
+import type { Call } from '../../../server/api/call.js';
+import type { Work } from '../pace.js';
+import { explain } from '../query/explain.js';
+import { currentIndex, indexAt } from './access.js';
+import { aggregate } from './aggregate.js';
+import { type Answer, Double, inSlices } from './answers.js';
+import { HybridCommand } from './hybrid.js';
+import { Request } from './request.js';
+import { SearchCommand } from './search.js';
+import { Tokens } from './tokens.js';
+
+type Run = (request: Request) => Work<Answer>;
+
+export const QUERIES = {
+  SEARCH: (request) => new SearchCommand(request).run(),
+  AGGREGATE: aggregate,
+  HYBRID: (request) => new HybridCommand(request).run(),
+} satisfies Record<string, Run>;
+
+export function querying(run: Run): Handler {
+  return inSlices(function* (call) {
+    const index = yield* currentIndex(call, (name) => `No such index ${name}`);
+    return yield* run(new Request(call, index, Tokens.of(call.args, 2)));
+  });
+}
+
+/** The last line is empty. */
+export function explained(call: Call): string[] {
+  const request = new Request(call, indexAt(call), Tokens.of(call.args, 2));
+  return [...explain(new SearchCommand(request).query), ''];
+}
+
+export function* profile(request: Request): Work<Answer> {
+  const { call, tokens, pace } = request;
+  const { clock } = call.server;
+  const run = QUERIES[tokens.oneOf(['SEARCH', 'AGGREGATE', 'HYBRID'])];
+  const isLimited = tokens.take('LIMITED');
+  tokens.expect('QUERY');
+  const begin = clock.micros();
+  const Results = yield* run(request);
+  const inMs = (micros: number) => new Double(Math.round(micros) / 1000);
+  const searches = request.searches.map(({ query, found, micros }) => {
+    const lines = explain(query);
+    return {
+      Type: /\w+/.exec(lines[0])?.[0],
+      Time: inMs(micros),
+      Counter: found,
+      Query: isLimited ? undefined : lines,
+    };
+  });
+  const shard = {
+    'Total profile time': inMs(clock.micros() - begin),
+    Warning: [...pace.warnings][0] ?? 'None',
+    'Iterators profile': searches.length === 1 ? searches[0] : searches,
+  };
+  const Profile = { Shards: [shard], Coordinator: {} };
+  return call.reply.resp3 ? { Results, Profile } : [Results, Profile];
+}

@@ -1,0 +1,232 @@
+/** FT.SEARCH: a page of the documents that match. */
+import { ReplyError } from '../../../resp/reply-error.js';
+import { formatDouble17g } from '../../../text/double.js';
+import type { Doc } from '../indexing/doc.js';
+import { type Field, GeoField, NumericField, TextField } from '../indexing/fields.js';
+import { checkLimit } from '../limits.js';
+import { best, type Work } from '../pace.js';
+import { boundOf, circleOf } from '../query/clauses.js';
+import { byScore, type Hit } from '../query/find.js';
+import type { Plan } from '../query/plan.js';
+import type { Node, Query } from '../query/tree.js';
+import { excerpt, type Summary } from '../text/excerpts.js';
+import { bytesOf, sortOrder, textOf, type Value } from '../value.js';
+import { type Answer, Double, resultMap } from './answers.js';
+import { notLoaded, type Page, type Request, type Wanted } from './request.js';
+
+export class SearchCommand {
+  readonly query: Query;
+  private page: Page = { offset: 0, count: 10 };
+  private readonly shows = {
+    content: true,
+    scores: false,
+    reasons: false,
+    payloads: false,
+    sortKeys: false,
+  };
+  private wanted: Wanted[] | undefined = undefined;
+  private sortBy: { name: string; direction: number } | undefined = undefined;
+  private highlight: { fields?: string[]; tags: string[] } | undefined = undefined;
+  private summary: (Summary & { fields?: string[] }) | undefined = undefined;
+
+  constructor(private readonly request: Request) {
+    const { tokens, index } = request;
+    const { shows } = this;
+    const text = tokens.text();
+    const filters: Node[] = [];
+    let inFields: string[] = [];
+    tokens
+      .options(request.commonOptions, {
+        NOCONTENT: () => (shows.content = false),
+        WITHSCORES: () => (shows.scores = true),
+        EXPLAINSCORE: () => (shows.reasons = true),
+        WITHPAYLOADS: () => (shows.payloads = true),
+        WITHSORTKEYS: () => (shows.sortKeys = true),
+        FILTER: () =>
+          filters.push({
+            kind: 'range',
+            field: this.field(NumericField),
+            min: boundOf(tokens.text()),
+            max: boundOf(tokens.text()),
+          }),
+        GEOFILTER: () => filters.push(circleOf(this.field(GeoField), tokens.texts(4))),
+        INKEYS: () => filters.push({ kind: 'keys', keys: tokens.texts() }),
+        INFIELDS: () => (inFields = tokens.texts()),
+        RETURN: () => (this.wanted = request.wanted()),
+        SUMMARIZE: () => this.parseSummary(),
+        HIGHLIGHT: () => this.parseHighlight(),
+        SORTBY: () => (this.sortBy = { name: tokens.property(), direction: tokens.direction() }),
+        LIMIT: () => (this.page = request.page('search-max-search-results')),
+      })
+      .end();
+    if (this.wanted?.length === 0) shows.content = false;
+    if (shows.reasons && !shows.scores)
+      throw new ReplyError('EXPLAINSCORE must be accompanied with WITHSCORES');
+    if ((this.highlight || this.summary) && index.definition.options.has('NOHL')) {
+      throw new ReplyError(
+        'Cannot use highlight/summarize because NOOFFSETS was specified at index level',
+      );
+    }
+    const query = request.parse(text);
+    if (inFields.length > 0)
+      query.root = {
+        kind: 'in',
+        fields: inFields.flatMap((name) => index.field(name) ?? []),
+        child: query.root,
+      };
+    if (filters.length > 0) query.root = { kind: 'and', children: [query.root, ...filters] };
+    this.query = query;
+  }
+
+  *run(): Work<Answer> {
+    const { call, pace } = this.request;
+    const { shows } = this;
+    const { plan, hits, total } = yield* this.request.find(this.query, (...some) =>
+      this.first(...some),
+    );
+    const rows: Answer[] = call.reply.resp3 ? [] : [total];
+    for (const hit of (yield* this.first(plan, hits)).slice(this.page.offset)) {
+      const content = shows.content ? this.content(plan, hit.doc) : undefined;
+      if (content && (this.highlight || this.summary)) yield* this.mark(plan, content);
+      const row = {
+        id: hit.doc.key,
+        score: shows.scores ? this.score(plan, hit) : undefined,
+        payload: shows.payloads ? (hit.doc.payload ?? null) : undefined,
+        sortkey: shows.sortKeys ? sortKeyText(hit.sortKey) : undefined,
+        extra_attributes: content,
+      };
+      if (call.reply.resp3) rows.push({ ...row, values: [] });
+      else for (const part of Object.values(row)) if (part !== undefined) rows.push(part);
+      if (pace.hold(bytesOf(content))) yield;
+    }
+    return call.reply.resp3 ? resultMap(total, rows, pace) : rows;
+  }
+
+  private field<T extends Field>(type: new (...parts: never[]) => T): T {
+    const { index, tokens } = this.request;
+    const field = index.field(tokens.property());
+    if (field instanceof type) return field;
+    throw tokens.bad('Unknown field, or one of another type');
+  }
+
+  private parseHighlight(): void {
+    const { tokens } = this.request;
+    this.highlight = { tags: ['<b>', '</b>'] };
+    const { highlight } = this;
+    tokens.options({
+      FIELDS: () => (highlight.fields = tokens.texts()),
+      TAGS: () => (highlight.tags = tokens.texts(2)),
+    });
+  }
+
+  private parseSummary(): void {
+    const { tokens } = this.request;
+    this.summary = { fragments: 3, words: 20, separator: '... ' };
+    const { summary } = this;
+    tokens.options({
+      FIELDS: () => (summary.fields = tokens.texts()),
+      FRAGS: () => (summary.fragments = tokens.integer(1)),
+      LEN: () => (summary.words = tokens.integer(1)),
+      SEPARATOR: () => (summary.separator = tokens.text()),
+    });
+  }
+
+  /** The hits up to the end of the page, in their order. */
+  private *first(plan: Plan, hits: Hit[]): Work<Hit[]> {
+    const { index, pace } = this.request;
+    const count = this.page.offset + this.page.count;
+    if (this.sortBy === undefined)
+      return this.query.knn ? hits.slice(0, count) : yield* best(hits, count, byScore, pace);
+    const { name, direction } = this.sortBy;
+    const distances = plan.distances.get(name);
+    const field = index.field(name);
+    if (!distances && !field) throw notLoaded(name, 'schema');
+    for (const hit of hits) {
+      hit.sortKey ??= (field ? this.sortKey(field, hit.doc) : distances!.get(hit.doc.key)) ?? null;
+      if (pace.hold(bytesOf(hit.sortKey))) yield;
+    }
+    pace.release();
+    return yield* best(
+      hits,
+      count,
+      (a, b) =>
+        sortOrder(a.sortKey, b.sortKey, direction) || (a.doc.order - b.doc.order) * direction,
+      pace,
+    );
+  }
+
+  private sortKey(field: Field, doc: Doc): Value | undefined {
+    const { request } = this;
+    if (field.spec.options.has('SORTABLE')) return doc.sortKeys?.[field.number];
+    if (field instanceof NumericField && field.of(doc).length > 0) return field.of(doc)[0];
+    return request.open(doc.key) ? request.index.property(field.spec.name) : null;
+  }
+
+  private content({ distances }: Plan, { key }: Doc): Map<string, string> | null {
+    const { request, wanted } = this;
+    const { index, options } = request;
+    if (!request.open(key)) return null;
+    const content = new Map<string, string>();
+    for (const [path, byKey] of distances) {
+      const name = wanted === undefined ? path : wanted.find((each) => each.path === path)?.name;
+      if (name !== undefined && byKey.has(key)) content.set(name, textOf(byKey.get(key)!));
+    }
+    if (wanted === undefined) {
+      const { payloadField, scoreField, languageField } = index.definition;
+      for (const [name, text] of index.source.whole(options.dialect)) {
+        const isHidden = name === payloadField || name === scoreField || name === languageField;
+        if (!content.has(name) && (!isHidden || index.field(name))) content.set(name, text);
+      }
+    }
+    let bytes = 0;
+    for (const { path, name } of wanted ?? []) {
+      const text = distances.has(path) ? undefined : index.text(path, options.dialect);
+      if (text !== undefined) content.set(name, text);
+      checkLimit('bytes in a result', (bytes += bytesOf(text)));
+    }
+    return content;
+  }
+
+  private *mark({ index, words, pace }: Plan, content: Map<string, string>): Work {
+    for (const [name, text] of content) {
+      if (
+        !index.fields.some(
+          (field) =>
+            field instanceof TextField && [field.spec.name, field.spec.path].includes(name),
+        )
+      )
+        continue;
+      const applying = <T extends { fields?: string[] }>(style?: T) =>
+        style?.fields?.includes(name) === false ? undefined : style;
+      content.set(
+        name,
+        yield* excerpt(
+          text,
+          words,
+          { tags: applying(this.highlight)?.tags, summary: applying(this.summary) },
+          pace,
+        ),
+      );
+    }
+  }
+
+  private score(plan: Plan, { doc, score }: Hit): Answer {
+    if (!this.shows.reasons) return new Double(score);
+    const { docs, terms } = plan.index;
+    const words = plan
+      .matchedWords(doc)
+      .map((word) => `${word}: in ${terms.all.get(word)?.size ?? 0} of ${docs.size} documents`);
+    return [
+      new Double(score),
+      [
+        `Final ${plan.options.scorer}: ${score.toFixed(2)}, with document score ${doc.score} and length ${doc.length}`,
+        words,
+      ],
+    ];
+  }
+}
+
+function sortKeyText(key: Value): string | null {
+  if (key === null) return null;
+  return typeof key === 'number' ? `#${formatDouble17g(key)}` : `$${key}`;
+}

@@ -1,0 +1,114 @@
+/** Commands about the words of an index, and dictionaries: FT.TAGVALS, FT.SPELLCHECK, FT.DICT*. */
+
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { Call } from '../../../server/api/call.js';
+import { TagField } from '../indexing/fields.js';
+import { checkLimit } from '../limits.js';
+import { best, Pace, type Work } from '../pace.js';
+import { childrenOf, type Node } from '../query/tree.js';
+import { nearTo } from '../text/words.js';
+import { compareValues } from '../value.js';
+import { WordSet } from '../words.js';
+import { currentIndex } from './access.js';
+import { type Answer, Double, Unordered } from './answers.js';
+import { Request } from './request.js';
+import { Tokens } from './tokens.js';
+
+function* inOrder({ server }: Call, words: Iterable<string>): Work<Answer> {
+  const pace = new Pace(server.clock);
+  const all: string[] = [];
+  for (const word of words) {
+    all.push(word);
+    if (pace.spend(1)) yield;
+  }
+  return new Unordered(yield* best(all, Infinity, compareValues, pace));
+}
+
+export function* tagValues(call: Call): Work<Answer> {
+  const field = (yield* currentIndex(call)).field(call.args.text(2));
+  if (!(field instanceof TagField))
+    throw new ReplyError(field ? 'Not a tag field' : 'No such field');
+  return yield* inOrder(call, field.terms.all.keys());
+}
+
+export function dumpDictionary(call: Call): Work<Answer> {
+  return inOrder(call, call.server.search.dictionaries.get(call.args.text(1)) ?? []);
+}
+
+export function changeDictionary(call: Call, change: 'add' | 'delete'): void {
+  const { search } = call.server;
+  const [name, ...given] = Tokens.of(call.args, 1).all;
+  for (const { length } of given) checkLimit('bytes in a suggestion', length);
+  const words = search.dictionaries.get(name) ?? new WordSet();
+  const before = words.size;
+  for (const word of given) words[change](word);
+  if (words.size === 0) search.dictionaries.delete(name);
+  else search.dictionaries.set(name, words);
+  search.account();
+  const count = Math.abs(words.size - before);
+  call.dirty += count;
+  call.reply.int(count);
+}
+
+function wordsIn(node: Node): string[] {
+  if (node.kind === 'word') return [node.text];
+  return node.kind === 'tags' ? [] : childrenOf(node).flatMap(wordsIn);
+}
+
+export function* spellcheck(call: Call): Work<Answer> {
+  const request = new Request(call, yield* currentIndex(call), Tokens.of(call.args, 2));
+  const { index, tokens } = request;
+  const text = tokens.text();
+  const lists = { INCLUDE: [] as Set<string>[], EXCLUDE: [] as Set<string>[] };
+  let edits = 1;
+  tokens
+    .options({
+      DIALECT: request.commonOptions.DIALECT,
+      DISTANCE: () => (edits = tokens.integer(1, 4)),
+      TERMS() {
+        const list = lists[tokens.oneOf(['INCLUDE', 'EXCLUDE'])];
+        const name = tokens.text();
+        const words = call.server.search.dictionaries.get(name);
+        if (words === undefined) throw new ReplyError(`Dict does not exist: ${name}`);
+        list.push(words);
+      },
+    })
+    .end();
+  const { resp3 } = call.reply;
+  const results = new Map<string, Answer>();
+  for (const word of wordsIn(request.parse(text).root)) {
+    if (index.terms.all.has(word) || lists.EXCLUDE.some((words) => words.has(word))) continue;
+    const found = yield* corrections(request, word, edits, lists.INCLUDE);
+    results.set(
+      word,
+      found.map(([other, score]) => (resp3 ? new Map([[other, score]]) : [score, other])),
+    );
+  }
+  return resp3 ? { results } : [...results].map((entry) => ['TERM', ...entry]);
+}
+
+/** Each with the part of all documents that have it. */
+function* corrections(
+  { index: { terms, docs }, pace }: Request,
+  word: string,
+  edits: number,
+  included: Set<string>[],
+): Work<[string, Double][]> {
+  checkLimit('bytes in a pattern', word.length);
+  const isNear = nearTo(word, edits);
+  const scores = new Map<string, Double>();
+  for (const words of [terms.all, ...included]) {
+    for (const other of words.keys()) {
+      if (pace.isLate) break;
+      if (isNear(other))
+        scores.set(other, new Double((terms.all.get(other)?.size ?? 0) / (docs.size || 1)));
+      if (pace.spend(1 + (word.length * other.length) / 16)) yield;
+    }
+  }
+  return yield* best(
+    [...scores],
+    Infinity,
+    (a, b) => b[1].value - a[1].value || compareValues(a[0], b[0]),
+    pace,
+  );
+}

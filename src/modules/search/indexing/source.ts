@@ -1,0 +1,125 @@
+/** Reads the keys of an index, hashes or JSON documents: a window that is opened on one key at a time. */
+import type { Database } from '../../../keyspace/database.js';
+import { HashFields } from '../../../keyspace/hash/hash-fields.js';
+import { Kind, KindSet } from '../../../keyspace/kinds.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import { JsonDocument } from '../../json/document.js';
+import { compileJsonPath, type JsonPath, selectJson } from '../../json/select.js';
+import { decoded, encoded } from '../text/words.js';
+
+export interface Source {
+  /** It stays open until the keyspace changes. @returns whether the entry is of its type */
+  open(db: Database, e: number, now: number): boolean;
+  /** For indexing: strings, and whatever else JSON has. Empty: it is missing. */
+  values(path: string): unknown[];
+  /** For a reply. */
+  text(path: string, dialect?: number): string | undefined;
+  whole(dialect: number): Map<string, string>;
+}
+
+const PATHS_KEPT = 2048;
+
+export function entryOf(db: Database, key: string): number {
+  return db.find(Buffer.from(key, 'latin1'), 0, key.length, 0);
+}
+
+export function textAt(bytes: Uint8Array, off: number, len: number): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset + off, len).toString('latin1');
+}
+
+/** Remembers what `make` has made of a path. */
+function remembered<T>(make: (path: string) => T): (path: string) => T {
+  const known = new Map<string, T>();
+  return (path) => {
+    if (known.size > PATHS_KEPT) known.clear();
+    if (!known.has(path)) known.set(path, make(path));
+    return known.get(path)!;
+  };
+}
+
+export class HashSource implements Source {
+  private readonly fields = new HashFields();
+  private readonly bytesOf = remembered((path) => Buffer.from(path, 'latin1'));
+  private now = 0;
+
+  open(db: Database, e: number, now: number): boolean {
+    if (((KindSet.Hash >>> db.kind(e)) & 1) === 0) return false;
+    this.fields.open(db, e);
+    this.now = now;
+    return true;
+  }
+
+  values(path: string): string[] {
+    const text = this.text(path);
+    return text === undefined ? [] : [text];
+  }
+
+  text(path: string): string | undefined {
+    const { fields } = this;
+    if (!fields.find(this.bytesOf(path), 0, path.length) || fields.isExpired(this.now))
+      return undefined;
+    return textAt(fields.value, fields.valueOff, fields.valueLen);
+  }
+
+  whole(): Map<string, string> {
+    const { fields } = this;
+    const all = new Map<string, string>();
+    for (fields.rewind(); fields.next(); ) {
+      if (fields.isExpired(this.now)) continue;
+      all.set(
+        textAt(fields.field, fields.fieldOff, fields.fieldLen),
+        textAt(fields.value, fields.valueOff, fields.valueLen),
+      );
+    }
+    return all;
+  }
+}
+
+/** Undefined: it is none. */
+export function jsonPathOf(path: string): JsonPath | undefined {
+  try {
+    return compileJsonPath(decoded(path));
+  } catch {
+    return undefined;
+  }
+}
+
+export class JsonSource implements Source {
+  private readonly pathOf = remembered(jsonPathOf);
+  private document: JsonDocument = undefined!;
+
+  open(db: Database, e: number): boolean {
+    const value = db.kind(e) === Kind.Module ? db.objectOf(e) : undefined;
+    if (!(value instanceof JsonDocument)) return false;
+    this.document = value;
+    return true;
+  }
+
+  values(path: string): unknown[] {
+    return this.select(path).map((text) => JSON.parse(text));
+  }
+
+  text(path: string, dialect = 2): string | undefined {
+    const matches = this.select(path);
+    if (matches.length === 0) return undefined;
+    if (dialect >= 3) return `[${matches.join(',')}]`;
+    const [first] = matches;
+    if (first === 'true' || first === 'false') return first === 'true' ? '1' : '0';
+    if (first === 'null') return undefined;
+    return first[0] === '"' ? JSON.parse(first) : first;
+  }
+
+  whole(dialect: number): Map<string, string> {
+    const [text] = this.select('$');
+    return new Map([['$', dialect >= 3 ? `[${text}]` : text]]);
+  }
+
+  private select(text: string): string[] {
+    const path = this.pathOf(text);
+    try {
+      return path === undefined ? [] : selectJson(this.document, path).map(encoded);
+    } catch (error) {
+      throw error instanceof Error ? new ReplyError(error.message) : error;
+    }
+  }
+}

@@ -1,0 +1,107 @@
+/** The vectors of a field. Whatever their type, they are kept as 32-bit floats. */
+import { VectorIndex } from '../../../datastructs/vectors/vector-index.js';
+import { checkLimit } from '../limits.js';
+import type { FieldSpec, VectorSpec } from '../schema.js';
+import type { Doc } from './doc.js';
+import { Field } from './fields.js';
+
+const METRIC_NAMES = { L2: 'l2', IP: 'ip', COSINE: 'cosine' } as const;
+const WIDTHS = { FLOAT32: 4, FLOAT64: 8, BFLOAT16: 2, FLOAT16: 2, INT8: 1, UINT8: 1 };
+const READERS: Record<VectorSpec['type'], (bytes: ArrayBuffer) => Float32Array> = {
+  FLOAT32: (bytes) => new Float32Array(bytes),
+  FLOAT64: (bytes) => new Float32Array(new Float64Array(bytes)),
+  BFLOAT16: (bytes) =>
+    new Float32Array(new Uint32Array(new Uint16Array(bytes)).map((n) => n << 16).buffer),
+  FLOAT16: (bytes) => new Float32Array(new Uint16Array(bytes)).map(halfFloat),
+  INT8: (bytes) => new Float32Array(new Int8Array(bytes)),
+  UINT8: (bytes) => new Float32Array(new Uint8Array(bytes)),
+};
+const OWNER_BYTES = 8;
+/** A graph is built with no more than this, so that linking one vector is a short step. */
+const EF_CONSTRUCTION_MAX = 1024;
+
+function halfFloat(bits: number): number {
+  const exponent = (bits >> 10) & 31;
+  if (exponent === 31) return Number.NaN;
+  const size = ((bits & 1023) + (exponent === 0 ? 0 : 1024)) * 2 ** (Math.max(exponent, 1) - 25);
+  return bits >> 15 ? -size : size;
+}
+
+export function blobBytes({ dimensions, type }: VectorSpec): number {
+  return dimensions * WIDTHS[type];
+}
+
+export function isFiniteVector(vector: Float32Array): boolean {
+  let sum = 0;
+  for (let i = 0; i < vector.length; i++) sum += vector[i];
+  return Number.isFinite(sum);
+}
+
+export class VectorField extends Field<Float32Array, number> {
+  readonly vectors: VectorIndex;
+  /** By the id of a vector. */
+  readonly owners: (Doc | undefined)[] = [];
+  mostPerDoc = 1;
+  private readonly freeIds: number[] = [];
+
+  constructor(spec: FieldSpec, number: number) {
+    super(spec, number);
+    const { algorithm, dimensions, metric, m, efConstruction } = spec.vector!;
+    checkLimit('dimensions', dimensions);
+    const graph = { m, efConstruction: Math.min(efConstruction, EF_CONSTRUCTION_MAX) };
+    this.vectors = new VectorIndex({
+      dimensions,
+      metric: METRIC_NAMES[metric],
+      graph: algorithm === 'FLAT' ? undefined : graph,
+    });
+  }
+
+  override get bytes(): number {
+    return this.vectors.memoryBytes + this.vectors.size * OWNER_BYTES;
+  }
+
+  /** Undefined: it has the wrong size. */
+  fromBlob(blob: string): Float32Array | undefined {
+    if (blob.length !== blobBytes(this.spec.vector!)) return undefined;
+    const bytes = new ArrayBuffer(blob.length);
+    Buffer.from(bytes).write(blob, 'latin1');
+    return READERS[this.spec.vector!.type](bytes);
+  }
+
+  private fromJson(value: unknown): Float32Array | undefined {
+    const fits = Array.isArray(value) && value.length === this.spec.vector!.dimensions;
+    return fits && value.every((n) => typeof n === 'number') ? new Float32Array(value) : undefined;
+  }
+
+  parse(values: unknown[], isJson: boolean) {
+    const all = typeof values[0] === 'number' ? [values] : values.filter((value) => value !== null);
+    return all.map((value) => {
+      const vector = isJson ? this.fromJson(value) : this.fromBlob(value as string);
+      if (vector === undefined || !isFiniteVector(vector)) throw this.unusable();
+      return vector;
+    });
+  }
+
+  add(doc: Doc, vectors: Float32Array[], _language: string, old: Doc | undefined) {
+    this.mostPerDoc = Math.max(this.mostPerDoc, vectors.length);
+    return vectors.map((vector, i) => {
+      // A vector that a write has left as it was keeps its id: linking it anew would cost far more.
+      let id = old && this.of(old)[i];
+      if (id === undefined || !this.vectors.holds(id, vector)) {
+        id = this.freeIds.pop() ?? this.owners.length;
+        this.vectors.set(id, vector);
+      }
+      this.owners[id] = doc;
+      return id;
+    });
+  }
+
+  delete(doc: Doc): void {
+    for (const id of this.of(doc)) {
+      if (this.owners[id] !== doc) continue;
+      this.vectors.delete(id);
+      this.owners[id] = undefined;
+      this.freeIds.push(id);
+    }
+  }
+}

@@ -1,0 +1,97 @@
+/** Long work is a generator. It counts its steps, and yields when its Pace says so. */
+import { ReplyError } from '../../resp/reply-error.js';
+import { checkLimit } from './limits.js';
+
+export type Work<Result = void> = Generator<void, Result, void>;
+
+export const TIMED_OUT = 'Timeout limit was reached';
+/** A step takes about 100 ns. */
+const STEPS_AT_ONCE = 1000;
+
+export class Pace {
+  /** Whether the time is over: no more documents are looked for. */
+  isLate = false;
+  readonly warnings = new Set<string>();
+  private steps = 0;
+  private heldBytes = 0;
+
+  private beginMicros: number;
+
+  /** @param timeoutMs 0: none */
+  constructor(
+    private readonly clock: { micros(): number },
+    public timeoutMs = 0,
+    private readonly onTimeout: 'return' | 'fail' = 'return',
+  ) {
+    this.beginMicros = clock.micros();
+  }
+
+  /** For the next read of a cursor. */
+  restart(): void {
+    this.beginMicros = this.clock.micros();
+    this.isLate = false;
+    this.release();
+  }
+
+  /** @returns whether it is time to yield */
+  spend(steps: number): boolean {
+    this.steps += steps;
+    if (this.steps < STEPS_AT_ONCE) return false;
+    this.steps = 0;
+    this.isLate ||=
+      this.timeoutMs > 0 && this.clock.micros() - this.beginMicros > this.timeoutMs * 1000;
+    if (this.isLate && this.onTimeout === 'fail') throw new ReplyError(TIMED_OUT);
+    return true;
+  }
+
+  /** Counts what stays in memory for the reply. */
+  keep(bytes: number): void {
+    this.heldBytes += bytes;
+    checkLimit('bytes in a result', this.heldBytes);
+  }
+
+  /** `keep`, and `spend` for making it. */
+  hold(bytes: number): boolean {
+    this.keep(bytes);
+    return this.spend(bytes / 16);
+  }
+
+  /** What was kept is passed on, or thrown away. */
+  release(): void {
+    this.heldBytes = 0;
+  }
+}
+
+/** The first `count` items, in order. A heap holds the best so far, the worst of them on top. */
+export function* best<T>(
+  items: readonly T[],
+  count: number,
+  compare: (a: T, b: T) => number,
+  pace: Pace,
+): Work<T[]> {
+  const heap = items.slice(0, count);
+  const size = heap.length;
+  if (size === 0) return heap;
+  const sink = (item: T, from: number, end: number): number => {
+    let at = from;
+    let steps = 1;
+    for (let child = 2 * at + 1; child < end; child = 2 * at + 1, steps += 2) {
+      if (child + 1 < end && compare(heap[child + 1], heap[child]) > 0) child++;
+      if (compare(heap[child], item) <= 0) break;
+      heap[at] = heap[child];
+      at = child;
+    }
+    heap[at] = item;
+    return steps;
+  };
+  for (let i = size >> 1; i >= 0; i--) if (pace.spend(sink(heap[i], i, size))) yield;
+  for (let i = size; i < items.length; i++) {
+    if (pace.spend(compare(items[i], heap[0]) < 0 ? sink(items[i], 0, size) : 1)) yield;
+  }
+  for (let end = size - 1; end > 0; end--) {
+    const item = heap[end];
+    heap[end] = heap[0];
+    if (pace.spend(sink(item, 0, end))) yield;
+  }
+  return heap;
+}

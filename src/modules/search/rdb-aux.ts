@@ -1,0 +1,336 @@
+/**
+ * Definitions and dictionaries in dumps, as RediSearch has them: data of the modules `ft_index0` and `scdtype00`.
+ * Documents are not saved: they are indexed again.
+ *
+ *     index   name, bits, fields, rule, [stop words], [synonyms], idle ms, aliases
+ *     field   name, path?, type, options, place among the sortable ones, what its type has
+ *     rule    key type, prefixes, filter?, language field?, score field?, payload field?, score, language, all
+ *
+ * A list begins with its length, and `x?` is a list of at most one. Most strings end with a zero byte.
+ */
+
+import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
+import { ModuleOpcode, moduleId, moduleVersion, RdbOpcode } from '../../persistence/rdb/format.js';
+import { type ModuleData, ModuleDataWhen } from '../../persistence/rdb/module-data.js';
+import { PartReader, PartWriter } from '../../persistence/rdb/module-parts.js';
+import { jsonPathOf } from './indexing/source.js';
+import { blobBytes } from './indexing/vector-field.js';
+import {
+  Definition,
+  FIELD_OPTIONS,
+  FIELD_TYPES,
+  FieldSpec,
+  INDEX_OPTIONS,
+  METRICS,
+  NUMBER_TYPES,
+  VectorSpec,
+} from './schema.js';
+import { LANGUAGES } from './text/languages.js';
+import { WordSet } from './words.js';
+
+/** Versions of the layout, by what came with them. respd writes that of Vamana: Redis 8.2's. */
+const Since = {
+  Rules: 17,
+  Paths: 18,
+  BlobSize: 20,
+  Multi: 21,
+  Shapes: 23,
+  IndexAll: 24,
+  Vamana: 25,
+  Rerank: 27,
+};
+const Has = {
+  StopWords: 0x8,
+  Synonyms: 0x100,
+  IdleTime: 0x200,
+  Sounds: 0x400,
+  Paths: 0x4000,
+  Vectors: 0x8000,
+  Suffixes: 0x10000,
+  Shapes: 0x40000,
+  NonEmpty: 0x80000,
+};
+const Algorithm = { Flat: 0, Hnsw: 1, Tiered: 2, Vamana: 3 };
+const TagBit = { CaseSensitive: 1, Usual: 6 };
+const INVERTED =
+  INDEX_OPTIONS.NOFREQS | INDEX_OPTIONS.NOFIELDS | INDEX_OPTIONS.NOOFFSETS | INDEX_OPTIONS.NOHL;
+const RULE_TEXTS = ['filter', 'languageField', 'scoreField', 'payloadField'] as const;
+/** With more TEXT fields Redis needs MAXTEXTFIELDS. */
+const NARROW_FIELDS = 32;
+/** Redis's default for how many vectors wait in front of a graph. */
+const TIER_THRESHOLD = 1024;
+/** The opcode, the module's id, and when it is read. */
+const HEAD_BYTES = 12;
+
+type Dictionaries = Map<string, WordSet>;
+
+class Writer extends PartWriter {
+  numbers(...all: (number | boolean)[]): void {
+    for (const n of all) this.unsigned(Number(n));
+  }
+
+  text(text: string, end = '\0'): void {
+    this.string(Buffer.from(text + end, 'latin1'));
+  }
+
+  list<T>(items: Iterable<T>, write = (item: T) => this.text(String(item))): void {
+    const all = [...items];
+    this.unsigned(all.length);
+    for (const item of all) write(item);
+  }
+}
+
+class Reader extends PartReader {
+  readonly version: number;
+
+  constructor({ bytes, id }: ModuleData, oldest: number, newest: number) {
+    super(bytes.subarray(HEAD_BYTES, -1), (reason) => new Error(reason));
+    this.version = moduleVersion(id);
+    if (this.version < oldest || this.version > newest)
+      throw this.fault(`version ${this.version} is not known`);
+  }
+
+  text(): string {
+    return this.string().toString('latin1').replace(/\0$/, '');
+  }
+
+  list<T>(read: () => T): T[] {
+    const all: T[] = [];
+    for (let left = this.unsigned(); left > 0; left--) all.push(read());
+    return all;
+  }
+
+  texts(): string[] {
+    return this.list(() => this.text());
+  }
+
+  oneOf<T>(all: readonly T[], place = this.unsigned()): T {
+    if (all[place] === undefined) throw this.fault(`expected one of ${all.join(', ')}`);
+    return all[place];
+  }
+
+  /** A list that goes to the end. */
+  rest<T>(read: () => T): T[] {
+    const all = this.remaining === 0 ? [] : this.list(read);
+    if (this.remaining > 0) throw this.fault('there is more behind its end');
+    return all;
+  }
+}
+
+function bitsOf<Name extends string>(names: Set<Name>, table: Record<Name, number>): number {
+  return [...names].reduce((bits, name) => bits | table[name], 0);
+}
+
+function namesOf<Name extends string>(bits: number, table: Record<Name, number>): Set<Name> {
+  return new Set((Object.keys(table) as Name[]).filter((name) => bits & table[name]));
+}
+
+export function saveAll(definitions: Definition[], dictionaries: Dictionaries): ModuleData[] {
+  const { BeforeKeys, BehindKeys } = ModuleDataWhen;
+  return [
+    ...saveList('ft_index0', Since.Vamana, BeforeKeys, definitions, saveDefinition),
+    ...saveList('scdtype00', 1, BehindKeys, [...dictionaries], (out, [name, words]) => {
+      out.text(name);
+      out.list(words, (word) => {
+        out.text(word);
+        out.double(1);
+      });
+    }),
+  ];
+}
+
+function saveList<T>(
+  module: string,
+  version: number,
+  when: number,
+  items: T[],
+  save: (out: Writer, item: T) => void,
+): ModuleData[] {
+  if (items.length === 0) return [];
+  const id = moduleId(module, version);
+  const chunk = new ChunkWriter(false);
+  const out = new Writer(chunk, { at: Infinity });
+  chunk.byte(RdbOpcode.ModuleAux);
+  chunk.countSigned(id);
+  out.unsigned(when);
+  out.list(items, (item) => save(out, item));
+  chunk.count(ModuleOpcode.Eof);
+  return [{ module, id, isBehindKeys: when === ModuleDataWhen.BehindKeys, bytes: chunk.take() }];
+}
+
+export function loadDictionaries(data: ModuleData): Dictionaries {
+  const input = new Reader(data, 0, 1);
+  const word = () => {
+    const text = input.text();
+    input.double();
+    return text;
+  };
+  const all = input.rest(() => [input.text(), new WordSet(input.list(word))] as const);
+  return new Map(all.filter(([, words]) => words.size > 0));
+}
+
+function indexBits({ options, fields, stopWords, synonyms, temporaryMs }: Definition): number {
+  let bits = bitsOf(options, INDEX_OPTIONS) ^ INVERTED;
+  if (stopWords !== undefined) bits |= Has.StopWords;
+  if (synonyms.size > 0) bits |= Has.Synonyms;
+  if (temporaryMs > 0) bits |= Has.IdleTime;
+  if (fields.filter(({ type }) => type === 'TEXT').length > NARROW_FIELDS)
+    bits |= INDEX_OPTIONS.MAXTEXTFIELDS;
+  for (const { name, path, type, options } of fields) {
+    if (name !== path) bits |= Has.Paths;
+    if (type === 'VECTOR') bits |= Has.Vectors;
+    if (type === 'GEOSHAPE') bits |= Has.Shapes;
+    if (options.has('PHONETIC')) bits |= Has.Sounds;
+    if (options.has('WITHSUFFIXTRIE')) bits |= Has.Suffixes;
+    if ((type === 'TEXT' || type === 'TAG') && !options.has('INDEXEMPTY')) bits |= Has.NonEmpty;
+  }
+  return bits;
+}
+
+function saveDefinition(out: Writer, definition: Definition): void {
+  const { stopWords, synonyms } = definition;
+  out.text(definition.name);
+  out.unsigned(indexBits(definition));
+  saveFields(out, definition);
+  out.text(definition.on);
+  out.list(definition.prefixes);
+  for (const name of RULE_TEXTS) out.list(definition[name] === undefined ? [] : [definition[name]]);
+  out.double(definition.score);
+  out.numbers(LANGUAGES.indexOf(definition.language), definition.indexesAll);
+  if (stopWords !== undefined) out.list(stopWords, (word) => out.text(word, ''));
+  if (synonyms.size > 0) {
+    out.list(synonyms, ([word, groups]) => {
+      out.text(word);
+      out.list(groups);
+    });
+  }
+  out.unsigned(definition.temporaryMs);
+  out.list(definition.aliases);
+}
+
+export function loadDefinitions(data: ModuleData): Definition[] {
+  const input = new Reader(data, Since.Rules, Since.Rerank);
+  return input.rest(() => {
+    const definition = new Definition(input.text());
+    const bits = input.unsigned();
+    definition.options = namesOf(bits ^ INVERTED, INDEX_OPTIONS);
+    definition.fields = input.list(() => loadField(input));
+    definition.on = input.text() === 'JSON' ? 'JSON' : 'HASH';
+    definition.prefixes = input.texts();
+    for (const name of RULE_TEXTS) definition[name] = input.texts()[0];
+    definition.score = input.double();
+    definition.language = input.oneOf(LANGUAGES);
+    definition.indexesAll = input.version >= Since.IndexAll && input.unsigned() === 1;
+    if (bits & Has.StopWords) definition.stopWords = new Set(input.texts());
+    if (bits & Has.Synonyms)
+      input.list(() => definition.synonyms.join(input.text(), input.texts()));
+    const idleMs = input.unsigned();
+    if (bits & Has.IdleTime) definition.temporaryMs = idleMs;
+    definition.aliases = new WordSet(input.texts());
+    return definition;
+  });
+}
+
+function saveFields(out: Writer, { fields, on }: Definition): void {
+  let sortables = 0;
+  let texts = 0;
+  out.list(fields, (field) => {
+    const { name, path, type, options, vector } = field;
+    out.text(name);
+    out.list(path === name ? [] : [path]);
+    out.numbers(1 << FIELD_TYPES.indexOf(type), bitsOf(options, FIELD_OPTIONS));
+    out.signed(options.has('SORTABLE') ? sortables++ : -1);
+    if (type === 'TEXT') {
+      out.unsigned(texts++);
+      out.double(field.weight);
+    } else if (type === 'TAG') {
+      out.unsigned(TagBit.Usual | (field.isCaseSensitive ? TagBit.CaseSensitive : 0));
+      out.text(field.separator || '\0', '');
+    } else if (type === 'GEOSHAPE') out.numbers(field.isSpherical);
+    else if (vector !== undefined)
+      saveVector(out, vector, on === 'JSON' && !jsonPathOf(path)?.isSingle);
+  });
+}
+
+function loadField(input: Reader): FieldSpec {
+  const name = input.text();
+  const [path = name] = input.version >= Since.Paths ? input.texts() : [];
+  const type = input.oneOf(FIELD_TYPES, Math.log2(input.unsigned()));
+  const field = new FieldSpec(name, path, type);
+  field.options = namesOf(input.unsigned(), FIELD_OPTIONS);
+  input.signedExact();
+  if (type === 'TEXT') {
+    input.unsigned();
+    field.weight = input.double();
+  } else if (type === 'TAG') {
+    field.isCaseSensitive = (input.unsigned() & TagBit.CaseSensitive) !== 0;
+    field.separator = input.text();
+  } else if (type === 'GEOSHAPE')
+    field.isSpherical = input.version >= Since.Shapes && input.unsigned() === 1;
+  else if (type === 'VECTOR') field.vector = loadVector(input);
+  return field;
+}
+
+function saveVector(out: Writer, spec: VectorSpec, isMulti: boolean): void {
+  const { algorithm, m, efConstruction, efRuntime } = spec;
+  const common = [
+    NUMBER_TYPES.indexOf(spec.type),
+    spec.dimensions,
+    METRICS.indexOf(spec.metric),
+    isMulti,
+  ];
+  out.unsigned(blobBytes(spec));
+  if (algorithm === 'FLAT') {
+    out.numbers(Algorithm.Flat, ...common);
+    return;
+  }
+  out.unsigned(Algorithm.Tiered);
+  if (algorithm === 'HNSW')
+    out.numbers(Algorithm.Hnsw, TIER_THRESHOLD, ...common, m, efConstruction, efRuntime);
+  else
+    out.numbers(
+      Algorithm.Vamana,
+      TIER_THRESHOLD,
+      ...common,
+      0,
+      2 * m,
+      efConstruction,
+      0,
+      efRuntime,
+    );
+  out.double(spec.epsilon);
+}
+
+function loadVector(input: Reader): VectorSpec {
+  const { version } = input;
+  const spec = new VectorSpec();
+  /** Sizes of blocks, compression and the like. */
+  const skipIf = (isThere: boolean) => isThere && input.unsigned();
+  skipIf(version >= Since.BlobSize);
+  const outer = input.unsigned();
+  const isTiered = outer === Algorithm.Tiered;
+  spec.algorithm = input.oneOf(
+    ['FLAT', 'HNSW', undefined, 'SVS-VAMANA'] as const,
+    isTiered ? input.unsigned() : outer,
+  )!;
+  skipIf(isTiered);
+  spec.type = input.oneOf(NUMBER_TYPES);
+  spec.dimensions = input.unsigned();
+  if (spec.dimensions === 0) throw input.fault('a vector has no dimensions');
+  spec.metric = input.oneOf(METRICS);
+  skipIf(version >= Since.Multi);
+  skipIf(version < Since.Vamana);
+  if (spec.algorithm === 'FLAT') {
+    skipIf(version < Since.Vamana);
+    return spec;
+  }
+  const isVamana = spec.algorithm === 'SVS-VAMANA';
+  skipIf(isVamana);
+  spec.m = Math.ceil(input.unsigned() / (isVamana ? 2 : 1)) || spec.m;
+  spec.efConstruction = input.unsigned() || spec.efConstruction;
+  skipIf(isVamana);
+  spec.efRuntime = input.unsigned() || spec.efRuntime;
+  if (version >= Since.Vamana) spec.epsilon = input.double();
+  skipIf(version >= Since.Rerank && !isVamana);
+  return spec;
+}

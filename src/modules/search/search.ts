@@ -1,0 +1,288 @@
+/**
+ * All that a server has for search: indexes, dictionaries and cursors.
+ *
+ * A write only notes its key. Noted keys are indexed in slices between turns, and a query first waits for those
+ * that were noted before it: so it sees every write that was answered. Indexes are of database 0, whichever keys
+ * SWAPDB puts there.
+ */
+
+import Denque from 'denque';
+import type { Database } from '../../keyspace/database.js';
+import type { KeyspaceObserver } from '../../keyspace/events.js';
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { ModuleData } from '../../persistence/rdb/module-data.js';
+import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
+import { Cursors } from './aggregate/cursors.js';
+import { SearchIndex } from './indexing/search-index.js';
+import { entryOf, textAt } from './indexing/source.js';
+import { SpreadMap } from './indexing/spread-map.js';
+import { checkLimit } from './limits.js';
+import type { Work } from './pace.js';
+import { loadDefinitions, loadDictionaries, saveAll } from './rdb-aux.js';
+import type { Definition } from './schema.js';
+import type { WordSet } from './words.js';
+
+export interface SearchParts {
+  readonly keyspace: Keyspace;
+  readonly clock: { micros(): number; monotonicNow(): number; defer(callback: () => void): void };
+  /** Whether the keys must not be looked at between turns. */
+  mustWait(): boolean;
+  /** Tells the log and replicas that a temporary index is gone. */
+  expired(name: string): void;
+}
+
+const SLICE_MICROS = 1500;
+/** With more noted keys than this a slice goes on: writers are slowed to the pace of indexing. */
+const NOTED_MAX = 250_000;
+const EXPIRED_AT_ONCE = 1000;
+
+export class Search implements KeyspaceObserver {
+  readonly indexes = new Map<string, SearchIndex>();
+  readonly dictionaries = new Map<string, WordSet>();
+  readonly cursors = new Cursors();
+  private readonly noted = new Denque<string>();
+  /** Of the last write to each noted key. */
+  private orders = new SpreadMap<number>();
+  private lastOrder = 0;
+  /** Keys that have left `noted`. */
+  private taken = 0;
+  private accountedBytes = 0;
+  private accountedMicros = 0;
+  private isScheduled = false;
+
+  constructor(private readonly parts: SearchParts) {}
+
+  get db(): Database {
+    return this.parts.keyspace.databases[0];
+  }
+
+  get isEmpty(): boolean {
+    return this.indexes.size + this.dictionaries.size === 0;
+  }
+
+  /** By its name or an alias. */
+  find(name: string): SearchIndex | undefined {
+    return (
+      this.indexes.get(name) ??
+      [...this.indexes.values()].find(({ definition }) => definition.aliases.has(name))
+    );
+  }
+
+  create(definition: Definition): SearchIndex {
+    checkLimit('indexes', this.indexes.size + 1);
+    const index = this.make(definition);
+    this.indexes.set(definition.name, index);
+    return index;
+  }
+
+  drop(index: SearchIndex): void {
+    this.indexes.delete(index.definition.name);
+    this.cursors.dropIf(({ definition }) => definition === index.definition);
+  }
+
+  rescan(index: SearchIndex): void {
+    index.scan = { cursor: 0, seen: 0 };
+    this.schedule();
+  }
+
+  /** To be called after a change of indexes or dictionaries. */
+  account(): void {
+    const { keyspace } = this.parts;
+    let bytes = this.cursors.bytes;
+    for (const index of this.indexes.values()) bytes += index.bytes;
+    for (const words of this.dictionaries.values()) bytes += words.bytes;
+    keyspace.meter.add(bytes - this.accountedBytes);
+    this.accountedBytes = bytes;
+    this.accountedMicros = this.parts.clock.micros();
+    if (this.isEmpty) keyspace.removeObserver(this);
+    else keyspace.addObserver(this);
+  }
+
+  /** Brings an index up to this instant. @param scanSteps how far at most its scan is taken */
+  *catchUp(index: SearchIndex, scanSteps = Infinity): Work {
+    if (this.noted.isEmpty() && index.scan === undefined) return;
+    for (let i = 0; i < scanSteps && this.scanSome(index); i++) yield;
+    const until = this.taken + this.noted.length;
+    while (this.taken < until && this.indexNoted()) yield;
+    this.account();
+  }
+
+  cron(): void {
+    const { clock, keyspace, mustWait } = this.parts;
+    if (this.isEmpty || mustWait()) return;
+    const now = clock.monotonicNow();
+    this.cursors.dropIf(({ usedMs, idleMs }) => now - usedMs > idleMs);
+    for (const index of keyspace.expiryHeld ? [] : this.indexes.values()) {
+      const { temporaryMs } = index.definition;
+      if (temporaryMs > 0 && now - index.usedMs > temporaryMs) this.expire(index);
+    }
+    this.schedule();
+  }
+
+  /** After a promotion: the queries that kept TEMPORARY indexes alive went to the old master. */
+  restartIdleTimers(): void {
+    const now = this.parts.clock.monotonicNow();
+    for (const index of this.indexes.values()) index.usedMs = now;
+  }
+
+  // ---- dumps
+
+  save(): ModuleData[] {
+    return saveAll(
+      [...this.indexes.values()].map(({ definition }) => definition),
+      this.dictionaries,
+    );
+  }
+
+  /** @throws if it is not understood; nothing has changed then */
+  load(data: ModuleData): void {
+    if (data.module === 'ft_index0') this.build(loadDefinitions(data));
+    else for (const [name, words] of loadDictionaries(data)) this.dictionaries.set(name, words);
+    this.account();
+  }
+
+  /** Keys have come or gone without notice. */
+  rebuild(): void {
+    this.build([...this.indexes.values()].map(({ definition }) => definition));
+  }
+
+  // ---- KeyspaceObserver
+
+  keyChanged(db: Database, bytes: Uint8Array, by: 'command' | 'server'): void {
+    if (db.index !== 0) return;
+    const key = textAt(bytes, 0, bytes.length);
+    if (!this.covers(key)) return;
+    if (by === 'server' && entryOf(db, key) === 0) {
+      // Who evicts must see at once what that has freed.
+      this.update(key, ++this.lastOrder);
+      this.account();
+      return;
+    }
+    if (!this.orders.has(key)) this.noted.push(key);
+    this.orders.set(key, ++this.lastOrder);
+    this.schedule();
+  }
+
+  keyEvent(): void {}
+
+  flushed(db: Database | undefined): void {
+    if (db !== undefined && db.index !== 0) return;
+    for (const index of this.indexes.values()) this.drop(index);
+    this.dictionaries.clear();
+    this.noted.clear();
+    this.orders = new SpreadMap();
+    this.account();
+  }
+
+  swapped(a: Database, b: Database): void {
+    if (a.index === 0 || b.index === 0) this.rebuild();
+  }
+
+  // ---- indexing
+
+  private make(definition: Definition): SearchIndex {
+    return new SearchIndex(definition, this.parts.clock.monotonicNow(), heapHasRoom);
+  }
+
+  private build(definitions: Definition[]): void {
+    for (const index of definitions.map((definition) => this.make(definition))) {
+      this.indexes.set(index.definition.name, index);
+      this.rescan(index);
+    }
+  }
+
+  private covers(key: string): boolean {
+    for (const index of this.indexes.values()) if (index.covers(key)) return true;
+    return false;
+  }
+
+  private update(
+    key: string,
+    order: number,
+    indexes: Iterable<SearchIndex> = this.indexes.values(),
+  ): void {
+    const { clock } = this.parts;
+    for (const index of indexes) {
+      if (!index.covers(key)) continue;
+      const begin = clock.micros();
+      try {
+        index.update(this.db, key, order);
+      } catch (error) {
+        // No memory for a vector, say. No command runs that could fail, and the process must go on.
+        index.failures++;
+        index.lastFailure = { reason: String(error), key };
+      }
+      // A transaction indexes without slices.
+      if (begin - this.accountedMicros > SLICE_MICROS) this.account();
+      index.indexingMicros += clock.micros() - begin;
+      if (index.definition.temporaryMs > 0 && index.docs.has(key))
+        index.usedMs = clock.monotonicNow();
+    }
+  }
+
+  /** @returns whether there was a key */
+  private indexNoted(): boolean {
+    const key = this.noted.shift();
+    if (key === undefined) return false;
+    this.update(key, this.orders.get(key)!);
+    this.orders.delete(key);
+    this.taken++;
+    return true;
+  }
+
+  /** @returns whether there was something to do */
+  private scanSome(index: SearchIndex): boolean {
+    const { scan } = index;
+    if (scan === undefined) return false;
+    const keys: string[] = [];
+    scan.cursor = this.db.dict.scan(scan.cursor, (e) =>
+      keys.push(this.db.keyName(e).toString('latin1')),
+    );
+    scan.seen += keys.length;
+    for (const key of keys) this.update(key, ++this.lastOrder, [index]);
+    if (scan.cursor === 0) index.scan = undefined;
+    return true;
+  }
+
+  private schedule(): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    this.parts.clock.defer(() => {
+      this.isScheduled = false;
+      if (this.parts.mustWait()) return;
+      if (!this.slice()) this.schedule();
+      this.account();
+    });
+  }
+
+  /** @returns whether all is done */
+  private slice(): boolean {
+    const { clock } = this.parts;
+    const end = clock.micros() + SLICE_MICROS;
+    while (this.indexNoted())
+      if (this.noted.length <= NOTED_MAX && clock.micros() > end) return false;
+    for (const index of this.indexes.values()) {
+      while (this.scanSome(index) || index.linkSome()) if (clock.micros() > end) return false;
+    }
+    return true;
+  }
+
+  /** Removes some of its documents, and it after the last. */
+  private expire(index: SearchIndex): void {
+    let left = EXPIRED_AT_ONCE;
+    for (const key of index.docs.keys()) {
+      // A noted key may be no document any more.
+      if (left-- === 0 || this.orders.has(key)) return;
+      const e = entryOf(this.db, key);
+      if (e !== 0) this.parts.keyspace.expire(this.db, e);
+    }
+    this.drop(index);
+    this.parts.expired(index.definition.name);
+  }
+}
+
+/** Writes are refused long before; this stops a scan or a backlog of keys, which no command carries. */
+function heapHasRoom(): boolean {
+  processHeap.look();
+  return !processHeap.isAbove(HeapMark.Exhausted);
+}

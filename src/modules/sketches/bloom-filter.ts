@@ -1,0 +1,231 @@
+/**
+ * A scalable Bloom filter (Almeida and others, 2007). An item sets some bits in the newest layer. When that has
+ * taken its capacity, a bigger one with half the error rate follows, so all rates add up to the one asked for.
+ *
+ * Two hashes a and b give all bits of an item: the i-th is (a + i·b mod 2^64) mod the layer's bits.
+ * Sizes and hashes are RedisBloom's, so the false positives are the same.
+ */
+import { murmur32 } from '../../datastructs/murmur32.js';
+import { HASH_64, murmur64 } from '../../datastructs/murmur64.js';
+import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
+import { LayeredFilter, Outcome } from './layered-filter.js';
+import { allocate, isCount, MAX_ARRAY_BYTES, sumOf } from './sizes.js';
+
+/** Bits of `options`. Filters of RedisBloom's first releases have none of them. */
+export const BloomOption = { ExactSize: 1, WideHash: 4, NonScaling: 8 } as const;
+
+/** Cut after 15 digits: stored filters depend on it. */
+const LN2 = Number(Math.LN2.toFixed(15));
+const LN2_SQUARED = 0.480453013918201;
+/** What the smallest error rate leads to. */
+const MAX_HASHES = 1075;
+const SEED_HIGH = 0xc6a4a793 | 0;
+const SEED_LOW = 0x5bd1e995;
+const NARROW_SEED = 0x9747b28c | 0;
+
+const SHAPE_BYTES = 450;
+
+/** What there is to know of a layer. */
+export interface BloomShape {
+  readonly capacity: number;
+  readonly errorRate: number;
+  readonly hashes: number;
+  readonly bitsPerItem: number;
+  readonly bits: number;
+  /** Of `bits`, where they were rounded to a power of two; else 0. */
+  readonly log2: number;
+  items: number;
+}
+
+export class BloomFilter extends LayeredFilter {
+  readonly shapes: BloomShape[] = [];
+  /** Four numbers for each layer: the bytes in use, 1 by them, and 2^29 and 2^45 modulo them. */
+  private readonly divisors: number[] = [];
+  /** The hashes of the item asked for last. */
+  private aHigh = 0;
+  private aLow = 0;
+  private bHigh = 0;
+  private bLow = 0;
+
+  constructor(
+    readonly options: number,
+    readonly expansion: number,
+  ) {
+    super();
+  }
+
+  get typeName(): string {
+    return 'MBbloom--';
+  }
+
+  /** With each layer's shape and divisors. */
+  override get memoryBytes(): number {
+    return super.memoryBytes + SHAPE_BYTES * this.shapes.length;
+  }
+
+  get isScaling(): boolean {
+    return (this.options & BloomOption.NonScaling) === 0;
+  }
+
+  /** Whether numbers that came from outside fit together. */
+  get isSound(): boolean {
+    const { layers, shapes } = this;
+    return (
+      shapes.length > 0 &&
+      isCount(this.options, 0, 15) &&
+      isCount(this.expansion, this.isScaling ? 1 : 0, 0xffffffff) &&
+      isCount(this.items) &&
+      this.items === sumOf(shapes, (shape) => shape.items) &&
+      shapes.every((shape, i) => fits(shape, layers[i]!.length))
+    );
+  }
+
+  /** Adds an empty layer. @returns false if it would be too big */
+  grow(asked: number, errorRate: number, limitBytes: number): boolean {
+    const bitsPerItem = -Math.log(errorRate) / LN2_SQUARED;
+    const needed = Math.max(1, Math.floor(asked * bitsPerItem));
+    const isExact = (this.options & BloomOption.ExactSize) !== 0;
+    const log2 = isExact ? 0 : Math.max(6, Math.floor(Math.log2(needed)) + 1);
+    const bits = isExact ? 64 * Math.ceil(needed / 64) : 2 ** log2;
+    const capacity = isExact ? asked : Math.floor(bits / bitsPerItem);
+    const layer = allocate(bits / 8, limitBytes);
+    if (layer === undefined) return false;
+    const hashes = Math.ceil(LN2 * bitsPerItem);
+    this.shapes.push({ capacity, errorRate, hashes, bitsPerItem, bits, log2, items: 0 });
+    this.addLayer(layer);
+    return true;
+  }
+
+  /** Its shape must be there. */
+  override addLayer(layer: Uint8Array): void {
+    const { log2 } = this.shapes[this.layers.length]!;
+    const bytes = log2 === 0 ? layer.length : 2 ** (log2 - 3);
+    this.divisors.push(bytes, 1 / bytes, 2 ** 29 % bytes, 2 ** 45 % bytes);
+    super.addLayer(layer);
+  }
+
+  has(src: Uint8Array, off: number, len: number): boolean {
+    this.hash(src, off, len);
+    for (let i = this.layers.length - 1; i >= 0; i--) if (this.visit(i, 0)) return true;
+    return false;
+  }
+
+  /** Allocates nothing but layers; bench/bloom.mjs guards it. */
+  add(src: Uint8Array, off: number, len: number, limitBytes: number): Outcome {
+    if (this.has(src, off, len)) return Outcome.Seen;
+    const { shapes } = this;
+    const { capacity, errorRate, items } = shapes[shapes.length - 1]!;
+    if (items >= capacity) {
+      if (!this.isScaling) return Outcome.Full;
+      if (!this.grow(capacity * this.expansion, errorRate / 2, limitBytes)) return Outcome.TooBig;
+    }
+    this.visit(shapes.length - 1, 1);
+    shapes[shapes.length - 1]!.items++;
+    this.items++;
+    return Outcome.Added;
+  }
+
+  copy(): BloomFilter {
+    const copy = new BloomFilter(this.options, this.expansion);
+    copy.items = this.items;
+    for (const shape of this.shapes) copy.shapes.push({ ...shape });
+    for (const layer of this.layers) copy.addLayer(layer.slice());
+    return copy;
+  }
+
+  *save(out: ModuleWriter): Generator<void> {
+    for (const n of [this.items, this.layers.length, this.options, this.expansion]) out.unsigned(n);
+    for (const [i, shape] of this.shapes.entries()) {
+      out.unsigned(shape.capacity);
+      out.double(shape.errorRate);
+      out.unsigned(shape.hashes);
+      out.double(shape.bitsPerItem);
+      out.unsigned(shape.bits);
+      out.unsigned(shape.log2);
+      yield* out.longString(this.layers[i]!);
+      out.unsigned(shape.items);
+      if (out.isFull) yield;
+    }
+  }
+
+  private hash(src: Uint8Array, off: number, len: number): void {
+    if ((this.options & BloomOption.WideHash) === 0) {
+      this.aLow = murmur32(src, off, len, NARROW_SEED);
+      this.bLow = murmur32(src, off, len, this.aLow);
+      return;
+    }
+    murmur64(src, off, len, SEED_HIGH, SEED_LOW);
+    this.aHigh = HASH_64[0]!;
+    this.aLow = HASH_64[1]!;
+    murmur64(src, off, len, this.aHigh, this.aLow);
+    this.bHigh = HASH_64[0]!;
+    this.bLow = HASH_64[1]!;
+  }
+
+  /** ORs `mark` into the item's bits in a layer. @returns whether all are set then */
+  private visit(index: number, mark: 0 | 1): boolean {
+    const layer = this.layers[index]!;
+    const { hashes } = this.shapes[index]!;
+    const { bHigh, bLow, divisors } = this;
+    const bytes = divisors[4 * index]!;
+    const inverse = divisors[4 * index + 1]!;
+    const at29 = divisors[4 * index + 2]!;
+    const at45 = divisors[4 * index + 3]!;
+    let high = this.aHigh;
+    let low = this.aLow;
+    let all = 1;
+    for (let i = 1; i <= hashes; i++) {
+      // The lowest 3 bits name the bit. The other 61 are folded to 49 with the same remainder: exact in a double.
+      const folded = (high >>> 16) * at45 + (high & 0xffff) * at29 + (low >>> 3);
+      const at = (folded - Math.floor((folded + 0.5) * inverse) * bytes) | 0;
+      if (mark === 1) layer[at]! |= 1 << (low & 7);
+      else all &= layer[at]! >> (low & 7);
+      // One bit is a toss of a coin, which the processor cannot predict. Three are seldom all set.
+      if (i >= 3 && all === 0) return false;
+      const sum = (low + bLow) | 0;
+      const carry = ((low & bLow) | ((low | bLow) & ~sum)) >>> 31;
+      high = (high + bHigh + carry) | 0;
+      low = sum;
+    }
+    return all === 1;
+  }
+}
+
+function fits(shape: BloomShape, bytes: number): boolean {
+  const { bits, errorRate, hashes, log2 } = shape;
+  return (
+    isCount(bytes, 1, MAX_ARRAY_BYTES) &&
+    bits === 8 * bytes &&
+    (log2 === 0 || (log2 >= 3 && 2 ** log2 <= bits)) &&
+    errorRate > 0 &&
+    errorRate < 1 &&
+    isCount(hashes, 1, MAX_HASHES) &&
+    hashes === Math.ceil(LN2 * shape.bitsPerItem) &&
+    isCount(shape.capacity, 1)
+  );
+}
+
+export const loadBloomFilter: ModuleLoad = (input, version) => {
+  if (version < 1 || version > 4) return undefined;
+  const items = input.unsigned();
+  const layers = input.unsigned();
+  const options = version >= 2 ? input.unsigned() : 0;
+  const filter = new BloomFilter(options, version >= 4 ? input.unsigned() : 2);
+  filter.items = items;
+  for (let i = 0; i < layers; i++) {
+    const shape = {
+      capacity: input.unsigned(),
+      errorRate: input.double(),
+      hashes: input.unsigned(),
+      bitsPerItem: input.double(),
+      bits: input.unsigned(),
+      log2: input.unsigned(),
+      items: 0,
+    };
+    filter.shapes.push(shape);
+    filter.addLayer(new Uint8Array(input.string().buffer));
+    shape.items = input.unsigned();
+  }
+  if (!filter.isSound) throw input.fault('its sizes do not fit together');
+  return filter;
+};

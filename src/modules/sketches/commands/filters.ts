@@ -1,0 +1,52 @@
+/** What the commands of Bloom and cuckoo filters share. */
+import { Kind } from '../../../keyspace/kinds.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { ReplyWriter } from '../../../resp/reply-writer.js';
+import type { Call } from '../../../server/api/call.js';
+import type { LayeredFilter } from '../layered-filter.js';
+import { type ClassOf, checkSteps } from './shared.js';
+
+export const MAX_CAPACITY = 2 ** 30;
+export const MAX_EXPANSION = 32768;
+const MAX_CHUNK_BYTES = 16 * 1024 * 1024;
+
+export const NOT_FOUND = new ReplyError('ERR not found');
+export const EXISTS = new ReplyError('ERR item exists');
+export const BAD_CAPACITY = new ReplyError('Bad capacity');
+export const UNKNOWN_ARGUMENT = new ReplyError('Unknown argument received');
+export const NO_MEMORY = new ReplyError('ERR Insufficient memory to create filter');
+export const CANNOT_GROW = new ReplyError(
+  'ERR the filter cannot grow: its next layer is too big (proto-max-bulk-len)',
+);
+
+/** The filter at argument 1. A key of another type counts as none. */
+export function readFilter<Filter>(call: Call, type: ClassOf<Filter>): Filter | undefined {
+  const e = call.read(1);
+  const value = e !== 0 && call.db.kind(e) === Kind.Module ? call.db.objectOf(e) : undefined;
+  return value instanceof type ? value : undefined;
+}
+
+export function replyHas({ args, reply }: Call, filter: LayeredFilter | undefined, i = 2): void {
+  reply.bool(filter?.has(args.buf, args.off(i), args.len(i)) ?? false);
+}
+
+export function replyHasEach(call: Call, filter: LayeredFilter | undefined): void {
+  const { count } = call.args;
+  checkSteps(call, count * (filter?.layers.length ?? 0));
+  call.reply.array(count - 2);
+  for (let i = 2; i < count; i++) replyHas(call, filter, i);
+}
+
+/** SCANDUMP's answer. An iterator is 1 more than the bytes of layers given so far; 0 begins and ends. */
+export function replyChunk(
+  reply: ReplyWriter,
+  iterator: number,
+  bytes: Uint8Array | undefined,
+): void {
+  const length = Math.min(bytes?.length ?? 0, MAX_CHUNK_BYTES);
+  reply.array(2);
+  if (length === 0) reply.int(0);
+  else reply.int(iterator === 0 ? 1 : iterator + length);
+  if (bytes === undefined) reply.nil();
+  else reply.bulk(bytes, 0, length);
+}

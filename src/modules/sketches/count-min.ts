@@ -1,0 +1,103 @@
+/**
+ * A count-min sketch (Cormode and Muthukrishnan, 2005). An item has one counter in each row, and shares it with
+ * others. The smallest of them is its estimate, which is never too low.
+ */
+import { murmur32 } from '../../datastructs/murmur32.js';
+import {
+  type ModuleLoad,
+  ModuleValue,
+  type ModuleWriter,
+} from '../../keyspace/module/module-value.js';
+import { OBJECT_BYTES } from './sizes.js';
+
+/** A counter stops here. */
+export const MAX_COUNTER = 0xffffffff;
+
+export interface Weighted {
+  readonly sketch: CountMin;
+  readonly weight: bigint;
+}
+
+export class CountMin extends ModuleValue {
+  private readonly counters: Uint32Array;
+
+  /** @param bytes four for each counter @param total of all increments, mod 2^64 */
+  constructor(
+    readonly width: number,
+    readonly depth: number,
+    private readonly bytes: Uint8Array,
+    public total = 0n,
+  ) {
+    super();
+    this.counters = new Uint32Array(bytes.buffer);
+  }
+
+  get typeName(): string {
+    return 'CMSk-TYPE';
+  }
+
+  get version(): number {
+    return 0;
+  }
+
+  get memoryBytes(): number {
+    return OBJECT_BYTES + this.bytes.length;
+  }
+
+  /** Adds to an item's counters, not to `total`. @returns its estimate; with 0 that is all it does */
+  raise(src: Uint8Array, off: number, len: number, amount: number): number {
+    const { counters, depth, width } = this;
+    let estimate = MAX_COUNTER;
+    for (let row = 0; row < depth; row++) {
+      const at = row * width + ((murmur32(src, off, len, row) >>> 0) % width);
+      if (amount > 0) counters[at] = Math.min(counters[at]! + amount, MAX_COUNTER);
+      estimate = Math.min(estimate, counters[at]!);
+    }
+    return estimate;
+  }
+
+  /** Becomes the sum of sketches of its size. @returns false, unchanged, if a number would not fit */
+  merge(sources: readonly Weighted[]): boolean {
+    const total = sources.reduce((sum, { sketch, weight }) => sum + sketch.total * weight, 0n);
+    if (total < 0n || total >= 2n ** 63n) return false;
+    const weights = Float64Array.from(sources, ({ weight }) => Number(weight));
+    const merged = new Uint32Array(this.counters.length);
+    for (let at = 0; at < merged.length; at++) {
+      let sum = 0;
+      for (let i = 0; i < sources.length; i++) {
+        sum += sources[i]!.sketch.counters[at]! * weights[i]!;
+        // Beyond that the next term might not be exact.
+        if (Math.abs(sum) > 2 ** 52) return false;
+      }
+      if (sum < 0 || sum > MAX_COUNTER) return false;
+      merged[at] = sum;
+    }
+    this.counters.set(merged);
+    this.total = total;
+    return true;
+  }
+
+  copy(): CountMin {
+    return new CountMin(this.width, this.depth, new Uint8Array(this.bytes), this.total);
+  }
+
+  *save(out: ModuleWriter): Generator<void> {
+    for (const n of [this.width, this.depth, BigInt.asIntN(64, this.total)]) out.unsigned(n);
+    yield* out.longString(this.bytes);
+  }
+
+  override dispose(): readonly Uint8Array[] {
+    return [this.bytes];
+  }
+}
+
+export const loadCountMin: ModuleLoad = (input, version) => {
+  if (version !== 0) return undefined;
+  const width = input.unsigned();
+  const depth = input.unsigned();
+  const total = input.unsignedExact();
+  const bytes = input.string();
+  if (bytes.length === 0 || bytes.length !== 4 * width * depth)
+    throw input.fault('its counters do not fit its width and depth');
+  return new CountMin(width, depth, bytes, total);
+};

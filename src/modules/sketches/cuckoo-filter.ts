@@ -1,0 +1,244 @@
+/**
+ * A cuckoo filter (Fan and others, 2014). Of an item it keeps one byte, the fingerprint, in one of two buckets.
+ * Each of the two follows from the other and the fingerprint, so fingerprints can move to make room. When that
+ * fails, a layer is added. A slot with 0 is free.
+ *
+ * A layer's buckets are a power of two, so the low half of a hash is enough to find one.
+ * Slots are tried in RedisBloom's order: the same commands leave the same bytes.
+ */
+import { MURMUR_FACTOR } from '../../datastructs/murmur32.js';
+import { HASH_64, murmur64 } from '../../datastructs/murmur64.js';
+import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
+import { LayeredFilter, Outcome } from './layered-filter.js';
+import { allocate, isCount, MAX_ARRAY_BYTES } from './sizes.js';
+
+export const MAX_CUCKOO_LAYERS = 65536;
+const FREE = 0;
+
+export interface CuckooShape {
+  /** Of the first layer. */
+  readonly buckets: number;
+  readonly bucketSize: number;
+  readonly maxIterations: number;
+  /** 0: it does not grow. */
+  readonly expansion: number;
+}
+
+export class CuckooFilter extends LayeredFilter {
+  /** Since it was compacted. */
+  deletions = 0;
+
+  constructor(readonly shape: CuckooShape) {
+    super();
+  }
+
+  get typeName(): string {
+    return 'MBbloomCF';
+  }
+
+  /** Whether numbers that came from outside fit together. */
+  get isSound(): boolean {
+    const { buckets, bucketSize, expansion, maxIterations } = this.shape;
+    return (
+      isCount(this.layers.length, 1, MAX_CUCKOO_LAYERS) &&
+      isCount(this.items) &&
+      isCount(this.deletions) &&
+      isCount(bucketSize, 1, 255) &&
+      isCount(maxIterations, 1, 65535) &&
+      isCount(expansion, 0, 32768) &&
+      [buckets, expansion].every((n) => (n & (n - 1)) === 0) &&
+      this.layers.every(
+        ({ length }, i) => isCount(length, 1, MAX_ARRAY_BYTES) && length === this.bytesOfLayer(i),
+      )
+    );
+  }
+
+  /** Adds an empty layer. @returns false if it would be too big */
+  grow(limitBytes: number): boolean {
+    const index = this.layers.length;
+    const layer =
+      index < MAX_CUCKOO_LAYERS ? allocate(this.bytesOfLayer(index), limitBytes) : undefined;
+    if (layer !== undefined) this.addLayer(layer);
+    return layer !== undefined;
+  }
+
+  has(src: Uint8Array, off: number, len: number): boolean {
+    const print = fingerprint(src, off, len);
+    return this.replace(HASH_64[1]!, print, print, print);
+  }
+
+  /** As in Redis, a bucket that is both of an item's buckets counts twice. */
+  count(src: Uint8Array, off: number, len: number): number {
+    const print = fingerprint(src, off, len);
+    const hash = HASH_64[1]!;
+    let count = 0;
+    for (const layer of this.layers) {
+      const first = this.bucketAt(layer, hash);
+      const second = this.bucketAt(layer, otherHash(hash, print));
+      for (let i = 0; i < this.shape.bucketSize; i++) {
+        if (layer[first + i] === print) count++;
+        if (layer[second + i] === print) count++;
+      }
+    }
+    return count;
+  }
+
+  add(src: Uint8Array, off: number, len: number, limitBytes: number): Outcome {
+    const print = fingerprint(src, off, len);
+    const hash = HASH_64[1]!;
+    while (!this.replace(hash, print, FREE, print) && !this.displace(hash, print)) {
+      if (this.shape.expansion === 0) return Outcome.Full;
+      if (!this.grow(limitBytes)) return Outcome.TooBig;
+    }
+    this.items++;
+    return Outcome.Added;
+  }
+
+  delete(src: Uint8Array, off: number, len: number): boolean {
+    const print = fingerprint(src, off, len);
+    if (!this.replace(HASH_64[1]!, print, print, FREE)) return false;
+    // A loaded filter may hold more than it says.
+    this.items = Math.max(0, this.items - 1);
+    this.deletions++;
+    if (this.layers.length > 1 && this.deletions > this.items * 0.1) this.compact('while-emptied');
+    return true;
+  }
+
+  /** Moves fingerprints to older layers, beginning with the newest, and drops empty layers at the end. */
+  compact(reach: 'all' | 'while-emptied'): void {
+    const { layers } = this;
+    for (let i = layers.length - 1; i > 0; i--) {
+      if (this.drain(i) && i === layers.length - 1) this.layerBytes -= layers.pop()!.length;
+      else if (reach === 'while-emptied') break;
+    }
+    this.deletions = 0;
+  }
+
+  copy(): CuckooFilter {
+    const copy = new CuckooFilter(this.shape);
+    copy.items = this.items;
+    copy.deletions = this.deletions;
+    for (const layer of this.layers) copy.addLayer(layer.slice());
+    return copy;
+  }
+
+  *save(out: ModuleWriter): Generator<void> {
+    const { buckets, bucketSize, expansion, maxIterations } = this.shape;
+    for (const n of [this.layers.length, buckets, this.items, this.deletions]) out.unsigned(n);
+    for (const n of [bucketSize, maxIterations, expansion]) out.unsigned(n);
+    for (const layer of this.layers) {
+      out.unsigned(layer.length / bucketSize);
+      yield* out.longString(layer);
+      if (out.isFull) yield;
+    }
+  }
+
+  private bytesOfLayer(index: number): number {
+    const { buckets, bucketSize, expansion } = this.shape;
+    return buckets * bucketSize * expansion ** index;
+  }
+
+  private bucketAt(layer: Uint8Array, hash: number): number {
+    const { bucketSize } = this.shape;
+    return (hash & (layer.length / bucketSize - 1)) * bucketSize;
+  }
+
+  /** Turns the first `from` in an item's buckets into `to`, newest layer first. @returns whether there is one */
+  private replace(hash: number, print: number, from: number, to: number): boolean {
+    const other = otherHash(hash, print);
+    for (let i = this.layers.length - 1; i >= 0; i--) {
+      const layer = this.layers[i]!;
+      if (this.replaceIn(layer, hash, from, to) || this.replaceIn(layer, other, from, to))
+        return true;
+    }
+    return false;
+  }
+
+  private replaceIn(layer: Uint8Array, hash: number, from: number, to: number): boolean {
+    const start = this.bucketAt(layer, hash);
+    for (let at = start; at < start + this.shape.bucketSize; at++) {
+      if (layer[at] !== from) continue;
+      layer[at] = to;
+      return true;
+    }
+    return false;
+  }
+
+  /** Takes another's slot in the newest layer, who does the same. If none finds room, all go back. */
+  private displace(firstHash: number, print: number): boolean {
+    const { bucketSize, maxIterations } = this.shape;
+    const layer = this.layers.at(-1)!;
+    const taken: number[] = [];
+    let hash = firstHash;
+    let homeless = print;
+    while (taken.length < maxIterations) {
+      const at = this.bucketAt(layer, hash) + (taken.length % bucketSize);
+      taken.push(at);
+      homeless = exchange(layer, at, homeless);
+      hash = otherHash(hash, homeless);
+      if (this.replaceIn(layer, hash, FREE, homeless)) return true;
+    }
+    for (const at of taken.reverse()) homeless = exchange(layer, at, homeless);
+    return false;
+  }
+
+  /** @returns whether all of a layer has found room in older ones */
+  private drain(index: number): boolean {
+    const layer = this.layers[index]!;
+    let isEmpty = true;
+    for (let at = 0; at < layer.length; at++) {
+      const print = layer[at]!;
+      if (print === FREE) continue;
+      const hash = Math.floor(at / this.shape.bucketSize);
+      const other = otherHash(hash, print);
+      for (let i = 0; i < index && layer[at] !== FREE; i++) {
+        const older = this.layers[i]!;
+        if (this.replaceIn(older, hash, FREE, print) || this.replaceIn(older, other, FREE, print))
+          layer[at] = FREE;
+      }
+      isEmpty &&= layer[at] === FREE;
+    }
+    return isEmpty;
+  }
+}
+
+/** The hash mod 255, plus 1; 2^32 mod 255 is 1. Leaves the hash in HASH_64. */
+function fingerprint(src: Uint8Array, off: number, len: number): number {
+  murmur64(src, off, len, 0, 0);
+  return ((((HASH_64[0]! >>> 0) % 255) + ((HASH_64[1]! >>> 0) % 255)) % 255) + 1;
+}
+
+function otherHash(hash: number, print: number): number {
+  return hash ^ Math.imul(print, MURMUR_FACTOR);
+}
+
+function exchange(layer: Uint8Array, at: number, print: number): number {
+  const before = layer[at]!;
+  layer[at] = print;
+  return before;
+}
+
+export const loadCuckooFilter: ModuleLoad = (input, version) => {
+  if (version !== 4) return undefined;
+  const layers = input.unsigned();
+  const buckets = input.unsigned();
+  const items = input.unsigned();
+  const deletions = input.unsigned();
+  const bucketSize = input.unsigned();
+  const filter = new CuckooFilter({
+    buckets,
+    bucketSize,
+    maxIterations: input.unsigned(),
+    expansion: input.unsigned(),
+  });
+  filter.items = items;
+  filter.deletions = deletions;
+  for (let i = 0; i < layers; i++) {
+    const bytes = input.unsigned() * bucketSize;
+    const layer = new Uint8Array(input.string().buffer);
+    if (layer.length !== bytes) throw input.fault('a layer has not the size that it says');
+    filter.addLayer(layer);
+  }
+  if (!filter.isSound) throw input.fault('its sizes do not fit together');
+  return filter;
+};

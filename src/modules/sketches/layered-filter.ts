@@ -1,0 +1,44 @@
+/** A filter that grows by layers, each an array of bytes: what Bloom and cuckoo filters share. */
+import { ModuleValue } from '../../keyspace/module/module-value.js';
+import { OBJECT_BYTES } from './sizes.js';
+
+export const Outcome = { Added: 0, Seen: 1, Full: 2, TooBig: 3 } as const;
+export type Outcome = (typeof Outcome)[keyof typeof Outcome];
+
+export abstract class LayeredFilter extends ModuleValue {
+  /** The oldest first. */
+  readonly layers: Uint8Array[] = [];
+  layerBytes = 0;
+  items = 0;
+
+  /** Whether the item may have been added. */
+  abstract has(src: Uint8Array, off: number, len: number): boolean;
+
+  get version(): number {
+    return 4;
+  }
+
+  get memoryBytes(): number {
+    return this.layerBytes + OBJECT_BYTES * (this.layers.length + 1);
+  }
+
+  addLayer(layer: Uint8Array): void {
+    this.layers.push(layer);
+    this.layerBytes += layer.length;
+  }
+
+  /** The rest of a layer. @param offset counts through all layers */
+  bytesFrom(offset: number): Uint8Array | undefined {
+    if (offset < 0) return undefined;
+    let left = offset;
+    for (const layer of this.layers) {
+      if (left < layer.length) return layer.subarray(left);
+      left -= layer.length;
+    }
+    return undefined;
+  }
+
+  override dispose(): readonly Uint8Array[] {
+    return this.layers;
+  }
+}

@@ -1,0 +1,219 @@
+/** What is known of the samples in a bucket of time, and what each aggregator makes of it. */
+import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { Aggregator } from '../../server/config/types/timeseries.js';
+
+/** What is worked out besides the counts and both ends, as bits. */
+export const Need = { Sum: 1, Squares: 2, Extremes: 4, Area: 8, Wholeness: 16 } as const;
+
+export function needsOf(aggregator: Aggregator): number {
+  if (aggregator === 'sum' || aggregator === 'avg') return Need.Sum;
+  if (aggregator === 'min' || aggregator === 'max' || aggregator === 'range') return Need.Extremes;
+  if (aggregator === 'twa') return Need.Area;
+  return aggregator.includes('.') ? Need.Sum | Need.Squares : 0;
+}
+
+/** A sum of values that are scaled so does not overflow. */
+export const SCALE = 2 ** -64;
+/** Means nothing between calls. */
+const ONE_SAMPLE = new Float64Array(2);
+
+export interface Sample {
+  readonly time: number;
+  readonly value: number;
+}
+
+export interface Grid {
+  readonly bucketMs: number;
+  readonly alignMs: number;
+}
+
+/** Where the bucket of a time begins; that may be below 0. */
+export function bucketStart({ bucketMs, alignMs }: Grid, time: number): number {
+  const into = (time - alignMs) % bucketMs;
+  return time - (into < 0 ? into + bucketMs : into);
+}
+
+/** The value at `time` of the straight line through two samples. */
+export function interpolate(a: Sample, b: Sample, time: number): number {
+  return a.value + ((time - a.time) * (b.value - a.value)) / (b.time - a.time);
+}
+
+export class Aggregate {
+  /** Values that are numbers. All else but `nans` is about these. */
+  count = 0;
+  nans = 0;
+  sum = DOUBLE_FIELD;
+  scaledSum = DOUBLE_FIELD;
+  squares = DOUBLE_FIELD;
+  min = DOUBLE_FIELD;
+  max = DOUBLE_FIELD;
+  /** Under the line from the first sample to the last. */
+  area = DOUBLE_FIELD;
+  firstTime = DOUBLE_FIELD;
+  firstValue = DOUBLE_FIELD;
+  lastTime = DOUBLE_FIELD;
+  lastValue = DOUBLE_FIELD;
+  private areWhole = true;
+
+  constructor(private readonly needs: number) {
+    this.clear();
+  }
+
+  clear(): void {
+    this.count = this.nans = 0;
+    this.sum = this.scaledSum = this.squares = this.area = 0;
+    this.firstTime = this.firstValue = this.lastTime = this.lastValue = 0;
+    this.min = Number.MAX_VALUE;
+    this.max = -Number.MAX_VALUE;
+  }
+
+  get first(): Sample {
+    return { time: this.firstTime, value: this.firstValue };
+  }
+
+  get last(): Sample {
+    return { time: this.lastTime, value: this.lastValue };
+  }
+
+  add(time: number, value: number): void {
+    ONE_SAMPLE[0] = time;
+    ONE_SAMPLE[1] = value;
+    this.addRun(ONE_SAMPLE, 0, 2);
+  }
+
+  /** All samples of a bucket come forward in time, or all backward. */
+  addRun(samples: Float64Array, from: number, to: number): void {
+    let { sum } = this;
+    for (let i = from + 1; i < to; i += 2) sum += samples[i]!;
+    if (Number.isFinite(sum) && to > from) {
+      this.sum = sum;
+      this.scaledSum = sum * SCALE;
+      this.addNumbers(samples, from, to);
+    } else this.addOddRun(samples, from, to);
+  }
+
+  /** One with a NaN, or whose sum overflows. */
+  private addOddRun(samples: Float64Array, from: number, to: number): void {
+    let { sum, scaledSum } = this;
+    for (let begin = from; begin < to; ) {
+      let end = begin;
+      for (; end < to; end += 2) {
+        const value = samples[end + 1]!;
+        if (Number.isNaN(value)) break;
+        sum += value;
+        scaledSum += value * SCALE;
+      }
+      if (end > begin) this.addNumbers(samples, begin, end);
+      if (end < to) this.nans++;
+      begin = end + 2;
+    }
+    this.sum = sum;
+    this.scaledSum = scaledSum;
+  }
+
+  private addNumbers(samples: Float64Array, from: number, to: number): void {
+    const { needs } = this;
+    if (needs & Need.Squares)
+      for (let i = from + 1; i < to; i += 2) this.squares += samples[i]! * samples[i]!;
+    if (needs & Need.Wholeness)
+      for (let i = from + 1; i < to && this.areWhole; i += 2)
+        this.areWhole = Number.isInteger(samples[i]);
+    if (needs & Need.Extremes)
+      for (let i = from + 1; i < to; i += 2) {
+        if (samples[i]! < this.min) this.min = samples[i]!;
+        if (samples[i]! > this.max) this.max = samples[i]!;
+      }
+    if (this.count === 0) this.beginAt(samples[from]!, samples[from + 1]!);
+    for (let i = needs & Need.Area ? from : to - 2; i < to; i += 2)
+      this.lineTo(samples[i]!, samples[i + 1]!);
+    this.count += (to - from) >>> 1;
+  }
+
+  /** Adds a whole chunk by its summary, if that gives the same result to the last digit. @returns whether it does */
+  addSummary(other: Aggregate): boolean {
+    if (this.needs & (Need.Squares | Need.Area) || other.count === 0) return false;
+    if (this.needs & Need.Sum) {
+      const most = Math.abs(this.sum) + other.count * Math.max(other.max, -other.min);
+      if (!other.areWhole || !Number.isInteger(this.sum) || !Number.isSafeInteger(most))
+        return false;
+    }
+    if (this.count === 0) this.beginAt(other.firstTime, other.firstValue);
+    this.lineTo(other.firstTime, other.firstValue);
+    this.lineTo(other.lastTime, other.lastValue);
+    this.count += other.count;
+    this.nans += other.nans;
+    this.sum += other.sum;
+    this.scaledSum += other.scaledSum;
+    if (other.min < this.min) this.min = other.min;
+    if (other.max > this.max) this.max = other.max;
+    return true;
+  }
+
+  private beginAt(time: number, value: number): void {
+    this.firstTime = this.lastTime = time;
+    this.firstValue = this.lastValue = value;
+  }
+
+  private lineTo(time: number, value: number): void {
+    if (time > this.lastTime) {
+      this.area += ((this.lastValue + value) * (time - this.lastTime)) / 2;
+      this.lastTime = time;
+      this.lastValue = value;
+    } else if (time < this.firstTime) {
+      this.area += ((this.firstValue + value) * (this.firstTime - time)) / 2;
+      this.firstTime = time;
+      this.firstValue = value;
+    }
+  }
+
+  /** Draws the line toward a sample outside the bucket, as far as the bucket's edge. */
+  extend(outside: Sample | undefined, edge: number): void {
+    if (outside === undefined || this.count === 0) return;
+    const isBefore = outside.time < this.firstTime;
+    this.lineTo(
+      edge,
+      isBefore ? interpolate(outside, this.first, edge) : interpolate(this.last, outside, edge),
+    );
+  }
+
+  /** Whether there is a sample that this aggregator looks at. */
+  has(aggregator: Aggregator): boolean {
+    if (aggregator === 'countnan') return this.nans > 0;
+    return this.count > 0 || (aggregator === 'countall' && this.nans > 0);
+  }
+
+  result(aggregator: Aggregator): number {
+    const { count, sum } = this;
+    if (aggregator === 'sum') return sum;
+    if (aggregator === 'count') return count;
+    if (aggregator === 'countnan') return this.nans;
+    if (aggregator === 'countall') return count + this.nans;
+    if (count === 0) return Number.NaN;
+    switch (aggregator) {
+      case 'avg':
+        return Number.isFinite(sum) ? sum / count : this.scaledSum / count / SCALE;
+      case 'min':
+        return this.min;
+      case 'max':
+        return this.max;
+      case 'range':
+        return this.max - this.min;
+      case 'first':
+        return this.firstValue;
+      case 'last':
+        return this.lastValue;
+      case 'twa':
+        return this.lastTime === this.firstTime
+          ? this.lastValue
+          : this.area / (this.lastTime - this.firstTime);
+      case 'var.p':
+        return (this.squares - (2 * sum * sum) / count + (sum / count) ** 2 * count) / count;
+      case 'var.s':
+        return count === 1 ? 0 : (this.result('var.p') * count) / (count - 1);
+      case 'std.p':
+        return Math.sqrt(this.result('var.p'));
+      case 'std.s':
+        return Math.sqrt(this.result('var.s'));
+    }
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * A stretch of a time series, in the order of time. Only its end changes: for any other change a new chunk takes its
+ * place, so a long read can go on with the old one.
+ */
+import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { ModuleWriter } from '../../keyspace/module/module-value.js';
+import { Aggregate, Need } from './aggregate.js';
+
+/** Timestamps and values in turn. */
+export type Samples = Float64Array;
+
+export const MAX_TIMESTAMP = Number.MAX_SAFE_INTEGER;
+/** Whatever its size: a chunk is read and rewritten in one step. */
+export const MAX_CHUNK_SAMPLES = 32_768;
+export const SAMPLE_BYTES = 16;
+/** The objects around the data. */
+export const CHUNK_OVERHEAD_BYTES = 400;
+
+export abstract class Chunk {
+  count = 0;
+  firstTime = DOUBLE_FIELD;
+  lastTime = DOUBLE_FIELD;
+  lastValue = DOUBLE_FIELD;
+  protected known: Aggregate | undefined = undefined;
+
+  /** @param sizeBytes what its data may grow to */
+  constructor(public sizeBytes: number) {}
+
+  abstract get memoryBytes(): number;
+  /** @returns false if there is no room */
+  abstract append(time: number, value: number): boolean;
+  abstract replaceLast(value: number): void;
+  /** Not to be changed, and valid until any chunk is read again. */
+  abstract read(): Samples;
+  abstract copy(): Chunk;
+  abstract save(out: ModuleWriter): void;
+  protected abstract enlarge(): void;
+
+  /** Appends, beyond its size if need be. */
+  force(time: number, value: number): void {
+    while (!this.append(time, value)) this.enlarge();
+  }
+
+  /** Of all its samples. It is kept from the first read that asks for it. */
+  get summary(): Aggregate {
+    if (this.known === undefined) {
+      this.known = new Aggregate(Need.Sum | Need.Extremes | Need.Wholeness);
+      this.known.addRun(this.read(), 0, 2 * this.count);
+    }
+    return this.known;
+  }
+
+  protected appended(time: number, value: number): void {
+    if (this.count++ === 0) this.firstTime = time;
+    this.lastTime = time;
+    this.lastValue = value;
+    this.known = undefined;
+  }
+}
+
+export class PlainChunk extends Chunk {
+  private samples = new Float64Array(8);
+
+  get memoryBytes(): number {
+    return CHUNK_OVERHEAD_BYTES + 8 * this.samples.length;
+  }
+
+  append(time: number, value: number): boolean {
+    if ((this.count + 1) * SAMPLE_BYTES > this.sizeBytes) return false;
+    const at = 2 * this.count;
+    if (at === this.samples.length) {
+      const longer = new Float64Array(2 * at);
+      longer.set(this.samples);
+      this.samples = longer;
+    }
+    this.samples[at] = time;
+    this.samples[at + 1] = value;
+    this.appended(time, value);
+    return true;
+  }
+
+  replaceLast(value: number): void {
+    this.count--;
+    this.append(this.lastTime, value);
+  }
+
+  read(): Samples {
+    const { count, samples } = this;
+    return samples.length === 2 * count ? samples : samples.subarray(0, 2 * count);
+  }
+
+  copy(): Chunk {
+    return Object.assign(new PlainChunk(0), this, { samples: this.samples.slice() });
+  }
+
+  save(out: ModuleWriter): void {
+    const { count, samples, sizeBytes } = this;
+    const bytes = Buffer.alloc(sizeBytes);
+    for (let i = 0; i < 2 * count; i += 2) {
+      bytes.writeUInt32LE(samples[i]! >>> 0, 8 * i);
+      bytes.writeUInt32LE(Math.floor(samples[i]! / 2 ** 32), 8 * i + 4);
+      bytes.writeDoubleLE(samples[i + 1]!, 8 * i + 8);
+    }
+    for (const n of [count === 0 ? 0 : this.firstTime, count, sizeBytes]) out.unsigned(n);
+    out.string(bytes);
+  }
+
+  protected enlarge(): void {
+    this.sizeBytes += SAMPLE_BYTES;
+  }
+}
+
+/** The first of 0 … `length` - 1 that is reached, or else `length`. All behind it must be reached too. */
+export function firstReached(length: number, isReached: (i: number) => boolean): number {
+  let low = 0;
+  for (let high = length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (isReached(middle)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+/** Where the first sample stands that is not before `time`. */
+export function placeOf(samples: Samples, time: number): number {
+  return 2 * firstReached(samples.length >>> 1, (i) => samples[2 * i]! >= time);
+}

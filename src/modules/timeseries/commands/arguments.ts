@@ -1,0 +1,66 @@
+/** What the commands of time series read from their arguments alike. Options are found by their word, anywhere. */
+
+import type { Args } from '../../../resp/args.js';
+import { wrongArity } from '../../../resp/errors.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import { wordIn } from '../../../server/config/types/timeseries.js';
+import { parseDouble } from '../../../text/double.js';
+import { parseInteger } from '../../../text/int64.js';
+import { MAX_TIMESTAMP } from '../chunk.js';
+
+export function failure(text: string): ReplyError {
+  return new ReplyError(`ERR TSDB: ${text}`);
+}
+
+export function wrongCount(args: Args): ReplyError {
+  return wrongArity(args.text(0).toLowerCase());
+}
+
+/** @returns the number of the argument behind the word; 0 if the word is not there */
+export function behind(args: Args, word: string, first: number): number {
+  for (let i = first; i < args.count; i++) if (args.is(i, word)) return i + 1;
+  return 0;
+}
+
+/** NaN if there is none. */
+export function integerAt(args: Args, i: number): number {
+  return i < args.count ? parseInteger(args.buf, args.off(i), args.len(i)) : Number.NaN;
+}
+
+/** An integer from `least` on; one above 2^53 is as good as the greatest timestamp. */
+export function wholeAt(
+  args: Args,
+  i: number,
+  least: number,
+  wrong: string,
+  tooSmall = wrong,
+): number {
+  const n = integerAt(args, i);
+  if (!(n >= least)) throw failure(Number.isNaN(n) ? wrong : tooSmall);
+  return Math.min(n, MAX_TIMESTAMP);
+}
+
+export function doubleAt(args: Args, i: number, wrong: string): number {
+  const n = i < args.count ? parseDouble(args.buf, args.off(i), args.len(i)) : Number.NaN;
+  if (Number.isNaN(n)) throw failure(wrong);
+  return n;
+}
+
+export function wordAt<Word extends string>(
+  args: Args,
+  i: number,
+  words: readonly Word[],
+  wrong: string,
+): Word {
+  const word = i < args.count ? wordIn(words, args.text(i)) : undefined;
+  if (word === undefined) throw failure(wrong);
+  return word;
+}
+
+/** Arguments `i` and `i + 1`. */
+export function rangeAt(args: Args, i: number): [from: number, to: number] {
+  return [
+    args.is(i, '-') ? 0 : wholeAt(args, i, 0, 'wrong fromTimestamp'),
+    args.is(i + 1, '+') ? MAX_TIMESTAMP : wholeAt(args, i + 1, 0, 'wrong toTimestamp'),
+  ];
+}

@@ -1,0 +1,73 @@
+/** Makes one row of those that several series have for a timestamp. */
+
+import type { Aggregator } from '../../../server/config/types/timeseries.js';
+import { Aggregate, needsOf } from '../aggregate.js';
+import type { RangeQuery } from './range-options.js';
+import { Rows } from './rows.js';
+import { merge, type Steps } from './steps.js';
+
+interface Combiner {
+  readonly values: number;
+  take(part: number, row: number): void;
+  /** Pushes the values of a row, and forgets what it has taken. */
+  finish(result: Rows): void;
+}
+
+function* combine(
+  parts: readonly Rows[],
+  { count, direction }: RangeQuery,
+  combiner: Combiner,
+): Steps<Rows> {
+  const result = new Rows(1 + combiner.values, parts[0]!.budget);
+  let time = -1;
+  const finish = () => {
+    if (time < 0 || result.length >= count) return;
+    result.push(time);
+    combiner.finish(result);
+  };
+  yield* merge(
+    parts.map(({ length }) => length),
+    (part, row) => direction * parts[part]!.get(row, 0),
+    (part, row) => {
+      const next = parts[part]!.get(row, 0);
+      if (next !== time) finish();
+      time = next;
+      combiner.take(part, row);
+    },
+  );
+  finish();
+  return result;
+}
+
+/** Side by side, with NaN where a series has nothing. */
+export function joinRows(parts: readonly Rows[], query: RangeQuery): Steps<Rows> {
+  const taken = parts.map(() => -1);
+  return combine(parts, query, {
+    values: parts.reduce((sum, { width }) => sum + width - 1, 0),
+    take(part, row) {
+      taken[part] = row;
+    },
+    finish(result) {
+      for (const [i, rows] of parts.entries())
+        for (let column = 1; column < rows.width; column++)
+          result.push(taken[i]! < 0 ? Number.NaN : rows.get(taken[i]!, column));
+      taken.fill(-1);
+    },
+  });
+}
+
+export function reduceRows(
+  parts: readonly Rows[],
+  query: RangeQuery,
+  reducer: Aggregator,
+): Steps<Rows> {
+  const taken = new Aggregate(needsOf(reducer));
+  return combine(parts, query, {
+    values: 1,
+    take: (part, row) => taken.add(0, parts[part]!.get(row, 1)),
+    finish(result) {
+      result.push(reducer === 'sum' && taken.count === 0 ? Number.NaN : taken.result(reducer));
+      taken.clear();
+    },
+  });
+}

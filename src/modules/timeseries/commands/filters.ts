@@ -1,0 +1,78 @@
+/** Chooses series by their labels. The commands name no keys, so the user's key patterns are checked here. */
+
+import type { Args } from '../../../resp/args.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { Call } from '../../../server/api/call.js';
+import { type LabelFilter, passes } from '../label-index.js';
+import { labelIndexOf, type Series } from '../series.js';
+import { failure } from './arguments.js';
+import { liveEntry } from './lookup.js';
+import { STEP, type Steps } from './steps.js';
+
+const BAD_FILTER = failure('failed parsing labels');
+const UNREADABLE = new ReplyError(
+  "NOPERM TSDB: current user doesn't have read permission to one or more keys that match the specified filter",
+);
+const MAX_FILTER_BYTES = 1024 * 1024;
+
+/** Arguments `from` to `end` - 1. */
+export function parseFilters(args: Args, from: number, end: number): LabelFilter[] {
+  const filters: LabelFilter[] = [];
+  for (let i = from, bytes = 0; i < end; i++) {
+    bytes += args.len(i);
+    if (bytes > MAX_FILTER_BYTES)
+      throw failure(`filters can have ${MAX_FILTER_BYTES} bytes at most`);
+    filters.push(parseFilter(args.text(i)));
+  }
+  if (!filters.some(({ isWanted, values }) => isWanted && values !== undefined))
+    throw failure('please provide at least one matcher');
+  return filters;
+}
+
+function parseFilter(text: string): LabelFilter {
+  const at = text.indexOf('=');
+  const isWanted = text[at - 1] !== '!';
+  const name = text.slice(0, isWanted ? at : at - 1);
+  const value = text.slice(at + 1);
+  if (at < 0 || name === '') throw BAD_FILTER;
+  if (value === '') return { name, values: undefined, isWanted: !isWanted };
+  if (value[0] !== '(') return { name, values: new Set([value]), isWanted };
+  const values = new Set(value === '()' ? [] : value.slice(1, -1).split(','));
+  if (!value.endsWith(')') || values.has('')) throw BAD_FILTER;
+  return { name, values, isWanted };
+}
+
+/** By their keys. @param unreadable what becomes of a series that the user may not read */
+export function* findSeries(
+  call: Call,
+  filters: readonly LabelFilter[],
+  unreadable: 'fails' | 'is left out',
+): Steps<Map<string, Series>> {
+  const { client, command, server } = call;
+  const readsAll = server.acl.mayReadAllKeys(client, command, call.args);
+  const found = new Map<string, Series>();
+  let work = 0;
+  for (const candidates of labelIndexOf(call.db).candidates(filters)) {
+    for (const series of candidates) {
+      const { labels, name } = series;
+      let isMatch = call.db.expires.size === 0 || liveEntry(call, name) !== 0;
+      for (let i = 0; isMatch && i < filters.length; i++) {
+        isMatch = passes(series, filters[i]!);
+        if (labels.length * i > 16 * STEP) yield;
+      }
+      if (isMatch) {
+        if (
+          readsAll ||
+          server.acl.mayReadKey(client, command, call.args, Buffer.from(name, 'latin1'))
+        )
+          found.set(name, series);
+        else if (unreadable === 'fails') throw UNREADABLE;
+      }
+      work += 1 + labels.length * filters.length;
+      if (work < 4 * STEP) continue;
+      work = 0;
+      yield;
+    }
+  }
+  return found;
+}

@@ -1,0 +1,219 @@
+/** Time series: TS.*. Source: https://redis.io/docs/latest/develop/data-types/timeseries/ */
+
+import { declareCommands, type Family } from '../../../commands/declare/declare.js';
+import { allKeys, countedKeys, oneKey } from '../../../commands/key-specs.js';
+import { onDemand } from '../../../platform/on-demand.js';
+import { seriesHandlers } from './handlers.js';
+
+const FAMILY: Family = {
+  module: { name: 'timeseries', version: 81000 },
+  category: 'timeseries',
+  handlers: () => onDemand(seriesHandlers),
+};
+
+const SETTINGS =
+  '[RETENTION retention:int] [CHUNK_SIZE size:int] [DUPLICATE_POLICY duplicate-policy] [IGNORE time-difference:int value-difference:double] [LABELS (label value)...]';
+const CREATION = `[ENCODING (COMPRESSED|UNCOMPRESSED)] ${SETTINGS}`;
+const RANGE =
+  'from to [LATEST] [FILTER_BY_TS timestamp:int...] [FILTER_BY_VALUE min:double max:double] [COUNT count:int] [ALIGN align] [AGGREGATION aggregators bucket:int [BUCKETTIMESTAMP place] [EMPTY]]';
+const BY_LABELS = '[WITHLABELS|SELECTED_LABELS label...] (FILTER filter...)';
+const RANGE_BY_LABELS = `${RANGE} [EXCLUDEEMPTY] ${BY_LABELS} [GROUPBY label (REDUCE reducer)]`;
+
+const CHANGED = ['RW', 'access', 'update'] as const;
+const BOTH = [oneKey(CHANGED), oneKey(CHANGED, 2)];
+const COUNTED = [countedKeys(['RO', 'access'], 1)];
+
+const ADDING =
+  'O(1) for each sample at the end, and each rule. An older one rewrites its chunk and buckets.';
+const IN_RANGE =
+  'O(N+C) where N is the number of samples in the range and C is the size of a chunk.';
+const MATCHING = 'O(N*log(N)) where N is the number of series that pass the narrowest filter.';
+
+export const seriesCommands = declareCommands(FAMILY, [
+  {
+    syntax: `TS.CREATE key ${CREATION}`,
+    summary: 'Creates a time series.',
+    complexity: 'O(1)',
+    arity: -2,
+    flags: ['write', 'denyoom'],
+    reply: 'OK',
+    categories: ['fast'],
+  },
+  {
+    syntax: `TS.ALTER key ${SETTINGS}`,
+    summary: 'Changes the settings or labels of a time series.',
+    complexity: 'O(N) where N is the number of labels named.',
+    arity: -2,
+    flags: ['write', 'denyoom'],
+    reply: 'OK',
+  },
+  {
+    syntax: `TS.ADD key timestamp value:double [ON_DUPLICATE policy] ${CREATION}`,
+    summary: 'Adds a sample to a time series, which is created if need be.',
+    complexity: ADDING,
+    arity: -4,
+    flags: ['write', 'denyoom'],
+    reply: 'integer',
+  },
+  {
+    syntax: 'TS.MADD (key timestamp value:double)...',
+    summary: 'Adds samples to time series that exist.',
+    complexity: ADDING,
+    arity: -4,
+    flags: ['write', 'denyoom'],
+    reply: { arrayOf: 'any' },
+    keys: [allKeys(CHANGED, 1, 3)],
+  },
+  {
+    syntax: `TS.INCRBY key value:double [TIMESTAMP timestamp] ${CREATION}`,
+    summary: 'Adds a sample that is so much above the last one.',
+    complexity: ADDING,
+    arity: -3,
+    flags: ['write', 'denyoom'],
+    reply: 'integer',
+  },
+  {
+    syntax: `TS.DECRBY key value:double [TIMESTAMP timestamp] ${CREATION}`,
+    summary: 'Adds a sample that is so much below the last one.',
+    complexity: ADDING,
+    arity: -3,
+    flags: ['write', 'denyoom'],
+    reply: 'integer',
+  },
+  {
+    syntax: 'TS.DEL key from to',
+    summary: 'Deletes the samples between two timestamps.',
+    complexity: IN_RANGE,
+    arity: 4,
+    flags: ['write'],
+    reply: 'integer',
+    since: '1.6.0',
+  },
+  {
+    syntax:
+      'TS.CREATERULE source:key destination:key (AGGREGATION aggregator) bucket:int [align:int]',
+    summary: 'Has buckets of one time series written to another.',
+    complexity: 'O(1)',
+    arity: -6,
+    flags: ['write', 'denyoom'],
+    reply: 'OK',
+    keys: BOTH,
+    categories: ['fast'],
+  },
+  {
+    syntax: 'TS.DELETERULE source:key destination:key',
+    summary: 'Ends a compaction rule.',
+    complexity: 'O(1)',
+    arity: 3,
+    flags: ['write'],
+    reply: 'OK',
+    keys: BOTH,
+    categories: ['fast'],
+  },
+  {
+    syntax: 'TS.INFO key [DEBUG]',
+    summary: 'Returns the settings and sizes of a time series.',
+    complexity: 'O(N) where N is the number of chunks.',
+    arity: -2,
+    flags: ['readonly'],
+    reply: { mapOf: 'any' },
+    categories: ['fast'],
+  },
+  {
+    syntax: 'TS.GET key [LATEST]',
+    summary: 'Returns the last sample of a time series.',
+    complexity: 'O(1)',
+    arity: -2,
+    flags: ['readonly'],
+    reply: { arrayOf: 'any' },
+    categories: ['fast'],
+  },
+  {
+    syntax: 'TS.READ key from [BLOCK milliseconds:int min-count:int] [MAX_COUNT count:int]',
+    summary: 'Returns the samples from a timestamp on, or waits for them.',
+    complexity: IN_RANGE,
+    arity: -3,
+    flags: ['readonly', 'blocking'],
+    reply: { arrayOf: 'any' },
+    since: '8.10.0',
+  },
+  {
+    syntax: `TS.RANGE key ${RANGE}`,
+    summary: 'Returns a range of samples or buckets.',
+    complexity: IN_RANGE,
+    arity: -4,
+    flags: ['readonly'],
+    reply: { arrayOf: 'any' },
+  },
+  {
+    syntax: `TS.REVRANGE key ${RANGE}`,
+    summary: 'Returns a range of samples or buckets, the newest first.',
+    complexity: IN_RANGE,
+    arity: -4,
+    flags: ['readonly'],
+    reply: { arrayOf: 'any' },
+    since: '1.4.0',
+  },
+  {
+    syntax: `TS.NRANGE numkeys:int key... ${RANGE}`,
+    summary: 'Returns a range of several time series side by side.',
+    complexity: IN_RANGE,
+    arity: -5,
+    flags: ['readonly'],
+    reply: { arrayOf: 'any' },
+    since: '8.10.0',
+    keys: COUNTED,
+  },
+  {
+    syntax: `TS.NREVRANGE numkeys:int key... ${RANGE}`,
+    summary: 'Returns a range of several time series side by side, the newest first.',
+    complexity: IN_RANGE,
+    arity: -5,
+    flags: ['readonly'],
+    reply: { arrayOf: 'any' },
+    since: '8.10.0',
+    keys: COUNTED,
+  },
+  {
+    syntax: `TS.MRANGE ${RANGE_BY_LABELS}`,
+    summary: 'Returns a range of each time series with certain labels.',
+    complexity: IN_RANGE,
+    arity: -4,
+    flags: ['readonly'],
+    reply: 'any',
+  },
+  {
+    syntax: `TS.MREVRANGE ${RANGE_BY_LABELS}`,
+    summary: 'Returns a range of each time series with certain labels, the newest first.',
+    complexity: IN_RANGE,
+    arity: -4,
+    flags: ['readonly'],
+    reply: 'any',
+    since: '1.4.0',
+  },
+  {
+    syntax: `TS.MGET [LATEST] ${BY_LABELS}`,
+    summary: 'Returns the last sample of each time series with certain labels.',
+    complexity: MATCHING,
+    arity: -3,
+    flags: ['readonly'],
+    reply: 'any',
+  },
+  {
+    syntax: 'TS.QUERYINDEX filter...',
+    summary: 'Returns the keys of the time series with certain labels.',
+    complexity: MATCHING,
+    arity: -2,
+    flags: ['readonly'],
+    reply: { setOf: 'bulk' },
+  },
+  {
+    syntax: 'TS.QUERYLABELS (LABELS|VALUES label) [FILTER filter...]',
+    summary: 'Returns the names of labels, or the values of one.',
+    complexity: MATCHING,
+    arity: -2,
+    flags: ['readonly'],
+    reply: { setOf: 'bulk' },
+    since: '8.10.0',
+  },
+]);

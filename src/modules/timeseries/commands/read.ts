@@ -1,0 +1,150 @@
+/** Reads series that are named by their keys. */
+
+import { valueAt } from '../../../commands/declare/lookup.js';
+import { atOnce } from '../../../datastructs/at-once.js';
+import { Args } from '../../../resp/args.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { ReplyWriter } from '../../../resp/reply-writer.js';
+import type { Call } from '../../../server/api/call.js';
+import type { Sample } from '../aggregate.js';
+import { MAX_TIMESTAMP } from '../chunk.js';
+import { entryNamed, Series, seriesAt } from '../series.js';
+import { failure, integerAt, wholeAt, wrongCount } from './arguments.js';
+import { joinRows } from './combine.js';
+import { existing, openSample } from './lookup.js';
+import { queryRows } from './query.js';
+import { parseRange, type RangeQuery } from './range-options.js';
+import { replyInSteps, replyRows, replySample } from './reply.js';
+import { Budget, type Rows } from './rows.js';
+import { type Direction, Scan } from './scan.js';
+import type { Steps } from './steps.js';
+
+/** Samples in the answer to a timeout, which is made in one step. */
+const MAX_AWAITED = 1_000_000;
+const CANNOT_BLOCK = new ReplyError(
+  'TSDB: blocking TS.READ (with BLOCK) is not allowed inside MULTI, EVAL, or a deny-blocking context',
+);
+
+export function lastSample({ timeline }: Series): Sample | undefined {
+  return timeline.lastTime < 0 ? undefined : { time: timeline.lastTime, value: timeline.lastValue };
+}
+
+export function scanOf(call: Call, series: Series, query: RangeQuery): Scan {
+  return new Scan(series.timeline, query, query.withLatest ? openSample(call, series) : undefined);
+}
+
+export function get(call: Call): void {
+  const { args } = call;
+  if (args.count > 3) throw wrongCount(args);
+  const series = existing(call, call.read(1));
+  if (args.count === 3 && !args.is(2, 'LATEST')) throw failure('wrong 3rd argument');
+  const latest = args.count === 3 ? openSample(call, series) : undefined;
+  replySample(call.reply, latest ?? lastSample(series));
+}
+
+export function range(call: Call, direction: Direction): void {
+  const series = existing(call, call.read(1));
+  call.server.longReads.run(answer(call, series, parseRange(call.args, 2, direction)));
+}
+
+function* answer(call: Call, series: Series, query: RangeQuery): Steps {
+  const rows = yield* queryRows(scanOf(call, series, query), query, new Budget());
+  yield* replyInSteps(call, rows.budget.used, (reply) => replyRows(reply, rows));
+}
+
+export function* rangeOfKeys(call: Call, direction: Direction): Steps {
+  const { args } = call;
+  const keys = wholeAt(args, 1, 1, 'numkeys must be a positive integer');
+  if (keys + 4 > args.count) throw wrongCount(args);
+  const query = parseRange(args, 2 + keys, direction, keys);
+  const scans = Array.from({ length: keys }, (_, k) =>
+    scanOf(call, existing(call, call.read(2 + k)), query),
+  );
+  const budget = new Budget();
+  const parts: Rows[] = [];
+  for (const [k, scan] of scans.entries()) {
+    parts.push(yield* queryRows(scan, query, budget, k));
+    yield;
+  }
+  const rows = yield* joinRows(parts, query);
+  yield* replyInSteps(call, budget.used, (reply) => replyRows(reply, rows, 'nested'));
+}
+
+/** TS.READ. */
+export function follow(call: Call): void {
+  const { args, reply } = call;
+  const { count, least, timeoutMs } = parseFollow(args);
+  const series = valueAt(call, call.read(1), Series);
+  const from = parseCursor(args, series?.timeline.lastTime ?? -1);
+  const query: RangeQuery = { from, to: MAX_TIMESTAMP, direction: 1, count };
+  const hasWaited = call.canBlock && call.client.blockedBy !== undefined;
+  if (series === undefined) {
+    if (least === 0 || hasWaited) reply.array(0);
+    else wait(call, query, timeoutMs);
+  } else if (
+    least > 0 &&
+    series.timeline.count(Math.max(from, series.timeline.retainedFrom), query.to) < least
+  )
+    wait(call, query, timeoutMs);
+  else if (hasWaited) atOnce(answer(call, series, query));
+  else call.server.longReads.run(answer(call, series, query));
+}
+
+function wait(call: Call, query: RangeQuery, timeoutMs: number): void {
+  if (!call.canBlock) throw CANNOT_BLOCK;
+  const { args, client, command, keyspace, server } = call;
+  const { index } = call.db;
+  const words = Array.from({ length: args.count }, (_, i) =>
+    i === 2 ? `${query.from}` : args.text(i),
+  );
+  const request = Args.from(words);
+  const onTimeout = (reply: ReplyWriter) => {
+    const db = keyspace.databases[index]!;
+    const series = seriesAt(db, entryNamed(db, words[1]!));
+    // The user's rights may have changed meanwhile.
+    if (series === undefined || !server.acl.mayReadKey(client, command, request, request.view(1)))
+      return reply.array(0);
+    const few = { ...query, count: Math.min(query.count, MAX_AWAITED) };
+    atOnce(replyRows(reply, atOnce(queryRows(new Scan(series.timeline, few), few, new Budget()))));
+  };
+  call.blockOnKeys({
+    keys: [1],
+    deadlineMs: timeoutMs === 0 ? 0 : server.clock.monotonicMs + timeoutMs,
+    nullReply: 'array',
+    onTimeout,
+    onDeletion: true,
+    request,
+  });
+}
+
+/** TS.READ's errors have no `ERR`. */
+function numberAt(args: Args, i: number, least: number, wrong: string): number {
+  const n = integerAt(args, i);
+  if (!(n >= least)) throw new ReplyError(`TSDB: ${wrong}`);
+  return n;
+}
+
+function parseCursor(args: Args, lastTime: number): number {
+  if (args.is(2, '-')) return 0;
+  if (args.is(2, '+')) return Math.max(lastTime, 0);
+  return args.is(2, '$')
+    ? lastTime + 1
+    : Math.min(numberAt(args, 2, 0, 'invalid timestamp'), MAX_TIMESTAMP + 1);
+}
+
+/** `least` is 0 without BLOCK. */
+function parseFollow(args: Args): { count: number; least: number; timeoutMs: number } {
+  let count = Number.POSITIVE_INFINITY;
+  let least = 0;
+  let timeoutMs = 0;
+  for (let i = 3; i < args.count; i++) {
+    if (args.is(i, 'BLOCK') && least === 0 && i + 2 < args.count) {
+      timeoutMs = numberAt(args, ++i, 0, 'BLOCK milliseconds must be a non-negative integer');
+      least = numberAt(args, ++i, 1, 'BLOCK min_count must be a positive integer');
+    } else if (args.is(i, 'MAX_COUNT') && !Number.isFinite(count) && i + 1 < args.count)
+      count = numberAt(args, ++i, 1, 'MAX_COUNT must be a positive integer');
+    else throw wrongCount(args);
+  }
+  if (least > count) throw new ReplyError('TSDB: BLOCK min_count must be <= MAX_COUNT');
+  return { count, least, timeoutMs };
+}

@@ -1,0 +1,106 @@
+/** Samples and labels in replies. */
+import { atOnce } from '../../../datastructs/at-once.js';
+import { ReplyWriter } from '../../../resp/reply-writer.js';
+import type { Call } from '../../../server/api/call.js';
+import { DOUBLE_TEXT_BYTES, writeDouble } from '../../../text/double.js';
+import type { Sample } from '../aggregate.js';
+import type { Rows } from './rows.js';
+import { STEP, type Steps } from './steps.js';
+
+export type ShownLabel = readonly [name: string, value: string | undefined];
+
+/** A simple string; only its `+` means something between calls. */
+const STATUS = Buffer.alloc(DOUBLE_TEXT_BYTES + 3, '+');
+/** Below this, `writeDouble` spells numbers of up to four decimals as they are wanted here. */
+const SHORT_BELOW = 65_536;
+
+/** RESP2 has a spelling of its own here: 0.25 is `2.5E-1`. */
+function spell(value: number): string {
+  if (!Number.isFinite(value)) return String(value);
+  const [mantissa = '', power] = value.toExponential().split('e');
+  const exponent = Number(power);
+  const digits = mantissa.replace(/[-.]/g, '').length;
+  return exponent >= 0 && exponent < digits ? String(value) : `${mantissa}E${exponent}`;
+}
+
+function replyValue(reply: ReplyWriter, value: number): void {
+  const size = Math.abs(value);
+  if (reply.resp3) reply.double(value);
+  else if (size >= 2 ** 52 || !(size >= 1 || size === 0)) reply.status(spell(value));
+  else if (
+    Number.isInteger(size) ||
+    (size < SHORT_BELOW && Math.round(size * 1e4) / 1e4 === size)
+  ) {
+    const end = writeDouble(STATUS, 1, value);
+    STATUS[end] = 13;
+    STATUS[end + 1] = 10;
+    reply.raw(STATUS, 0, end + 2);
+  } else reply.status(String(value));
+}
+
+export function replySample(reply: ReplyWriter, sample: Sample | undefined): void {
+  reply.array(sample === undefined ? 0 : 2);
+  if (sample === undefined) return;
+  reply.int(sample.time);
+  replyValue(reply, sample.value);
+}
+
+/** @param shape `[time, a, b]` or `[time, [a, b]]` */
+export function* replyRows(
+  reply: ReplyWriter,
+  rows: Rows,
+  shape: 'flat' | 'nested' = 'flat',
+): Steps {
+  const { length, width } = rows;
+  const step = Math.ceil((4 * STEP) / width);
+  reply.array(length);
+  for (let from = 0; from < length; from += step) {
+    replySome(reply, rows, from, Math.min(from + step, length), shape);
+    yield;
+  }
+}
+
+function replySome(reply: ReplyWriter, rows: Rows, from: number, to: number, shape: string): void {
+  const { width } = rows;
+  for (let row = from; row < to; row++) {
+    reply.array(shape === 'flat' ? width : 2);
+    reply.int(rows.get(row, 0));
+    if (shape !== 'flat') reply.array(width - 1);
+    for (let column = 1; column < width; column++) replyValue(reply, rows.get(row, column));
+  }
+}
+
+/** Begins a map, which in RESP2 is an array of arrays that begin with their names. */
+export function beginNamed(reply: ReplyWriter, count: number): void {
+  if (reply.resp3) reply.map(count);
+  else reply.array(count);
+}
+
+/** Begins one of its entries, of so many parts. */
+export function beginEntry(reply: ReplyWriter, name: string, parts: number): void {
+  if (!reply.resp3) reply.array(1 + parts);
+  reply.bulkText(name);
+  if (reply.resp3 && parts > 1) reply.array(parts);
+}
+
+export function replyLabels(reply: ReplyWriter, labels: readonly ShownLabel[]): void {
+  beginNamed(reply, labels.length);
+  for (const [name, value] of labels) {
+    beginEntry(reply, name, 1);
+    if (value === undefined) reply.nil();
+    else reply.bulkText(value);
+  }
+}
+
+/** Ends a long read. A long reply is spelled aside, step by step, and copied at the end. @param items about how many */
+export function* replyInSteps(
+  call: Call,
+  items: number,
+  write: (reply: ReplyWriter) => Steps,
+): Steps {
+  if (items <= 16 * STEP) return atOnce(write(call.reply));
+  const aside = new ReplyWriter();
+  aside.open(call.reply.resp3);
+  yield* write(aside);
+  for (const piece of aside.take()) call.reply.raw(piece, 0, piece.length);
+}

@@ -1,0 +1,191 @@
+/** Adds and deletes samples. Hot: TS.ADD at the end of a series; guarded by `npm run bench -- series`. */
+
+import { valueChanged } from '../../../commands/declare/lookup.js';
+import { EventClass } from '../../../keyspace/events.js';
+import type { Args } from '../../../resp/args.js';
+import { ReplyError } from '../../../resp/reply-error.js';
+import type { Call } from '../../../server/api/call.js';
+import type { DuplicatePolicy } from '../../../server/config/types/timeseries.js';
+import { parseDouble } from '../../../text/double.js';
+import { bucketStart } from '../aggregate.js';
+import { MAX_TIMESTAMP } from '../chunk.js';
+import { type Series, seriesAt } from '../series.js';
+import { checkDestinations } from './access.js';
+import { behind, failure, integerAt, rangeAt, wrongCount } from './arguments.js';
+import { compactAppended, compactChanged } from './compaction.js';
+import { createForSample, parsePolicy } from './create.js';
+import { existing, liveRules } from './lookup.js';
+
+const NO_SERIES = failure('the key is not a TSDB key');
+const DUPLICATE = failure(
+  'Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode, or either current or new value is NaN and DUPLICATE_POLICY is MAX/MIN/SUM',
+);
+const BEFORE_LAST = new ReplyError(
+  'TSDB: timestamp must be equal to or higher than the maximum existing timestamp',
+);
+const BEYOND_RETENTION = failure(
+  'When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible',
+);
+/** Arguments in one TS.MADD that is written anew for replicas. */
+const PROPAGATED_AT_ONCE = 3000;
+
+export function add(call: Call): void {
+  const { args } = call;
+  const value = parseValue(args, 3, 'invalid value');
+  const time = parseTime(call, 2);
+  const e = call.write(1);
+  const series = e === 0 ? createForSample(call, 4) : seriesAt(call.db, e);
+  if (series === undefined) throw NO_SERIES;
+  const policy = e === 0 || args.count === 4 ? undefined : parsePolicy(args, 'ON_DUPLICATE', 4);
+  if (
+    store(call, 1, series, time, value, policy) &&
+    call.propagating &&
+    (e === 0 || args.is(2, '*') || usesDefaultPolicy(series))
+  )
+    propagateSample(call, series, time, args.text(3), policy);
+  call.notify(1, EventClass.Module, 'ts.add');
+}
+
+export function addMany(call: Call): void {
+  const { args, reply } = call;
+  if (args.count % 3 !== 1) throw wrongCount(args);
+  const stored: string[] = [];
+  reply.array((args.count - 1) / 3);
+  for (let i = 1; i < args.count; i += 3) {
+    try {
+      const value = parseValue(args, i + 2, 'invalid value');
+      const time = parseTime(call, i + 1);
+      const series = seriesAt(call.db, call.write(i));
+      if (series === undefined) throw NO_SERIES;
+      if (!store(call, i, series, time, value, undefined) || !call.propagating) continue;
+      if (usesDefaultPolicy(series)) {
+        propagateSamples(call, stored.splice(0));
+        propagateSample(call, series, time, args.text(i + 2), undefined);
+      } else stored.push(series.name, `${time}`, args.text(i + 2));
+    } catch (error) {
+      if (!(error instanceof ReplyError)) throw error;
+      reply.error(error);
+    }
+  }
+  propagateSamples(call, stored);
+  for (let i = 1; i < args.count; i += 3) call.notify(i, EventClass.Module, 'ts.add');
+}
+
+/** Only series from older RedisTimeSeries dumps have no policy. A replica's default may be another. */
+function usesDefaultPolicy({ timeline }: Series): boolean {
+  return timeline.settings.duplicatePolicy === undefined;
+}
+
+function propagateSample(
+  call: Call,
+  series: Series,
+  time: number,
+  value: string,
+  asked: DuplicatePolicy | undefined,
+): void {
+  const { values } = call.server.config;
+  const policy = asked ?? (usesDefaultPolicy(series) ? values['ts-duplicate-policy'] : undefined);
+  const option = policy === undefined ? [] : ['ON_DUPLICATE', policy];
+  call.propagateAs('TS.ADD', series.name, `${time}`, value, ...option);
+}
+
+/** @param samples key, timestamp and value of each */
+function propagateSamples(call: Call, samples: readonly string[]): void {
+  for (let i = 0; i < samples.length; i += PROPAGATED_AT_ONCE)
+    call.propagateAs('TS.MADD', ...samples.slice(i, i + PROPAGATED_AT_ONCE));
+}
+
+export function increment(call: Call, sign: 1 | -1): void {
+  const { args } = call;
+  const e = call.write(1);
+  const found = e === 0 ? undefined : existing(call, e);
+  const wrong = 'invalid increase/decrease value';
+  const amount = parseValue(args, 2, wrong);
+  if (Number.isNaN(amount)) throw failure(wrong);
+  const at = behind(args, 'TIMESTAMP', 3);
+  const time = at === 0 ? call.now : parseTime(call, at);
+  const series = found ?? createForSample(call, 3);
+  const { lastTime, lastValue } = series.timeline;
+  if (time < lastTime) throw BEFORE_LAST;
+  if (Number.isNaN(lastValue)) throw failure('cannot increment/decrement NaN value');
+  if (store(call, 1, series, time, lastValue + sign * amount, 'last') && call.propagating)
+    call.propagateAs(args.text(0), series.name, args.text(2), 'TIMESTAMP', `${time}`);
+  call.notify(1, EventClass.Generic, sign > 0 ? 'ts.incrby' : 'ts.decrby');
+}
+
+export function deleteRange(call: Call): void {
+  const [from, to] = rangeAt(call.args, 2);
+  const series = existing(call, call.write(1));
+  const { timeline } = series;
+  const rules = liveRules(call, series);
+  if (rules.some((rule) => Math.max(bucketStart(rule, from), 0) < timeline.retainedFrom))
+    throw BEYOND_RETENTION;
+  checkDestinations(call, series);
+  const count = timeline.delete(from, to);
+  if (count > 0) compactChanged(call, series, from, to);
+  valueChanged(call, 1, series, 'ts.del');
+  call.reply.int(count);
+}
+
+/** Gives a sample to the series at argument `i`, and replies. @returns false if it is ignored */
+function store(
+  call: Call,
+  i: number,
+  series: Series,
+  time: number,
+  value: number,
+  asked: DuplicatePolicy | undefined,
+): boolean {
+  if (series.rules.length > 0) checkDestinations(call, series);
+  const { timeline } = series;
+  const { lastTime, settings } = timeline;
+  const policy =
+    asked ?? settings.duplicatePolicy ?? call.server.config.values['ts-duplicate-policy'];
+  const isSoonAfter = lastTime >= 0 && time >= lastTime && time - lastTime <= settings.ignoreMs;
+  if (
+    isSoonAfter &&
+    policy === 'last' &&
+    Math.abs(value - timeline.lastValue) <= settings.ignoreDifference
+  ) {
+    call.reply.int(lastTime);
+    return false;
+  }
+  if (time > lastTime) {
+    timeline.set(time, value);
+    if (series.rules.length > 0) compactAppended(call, series, time, value);
+  } else {
+    if (time < timeline.retainedFrom) throw failure('Timestamp is older than retention');
+    const old = timeline.sampleFrom(time)!;
+    timeline.set(time, old.time === time ? merged(policy, old.value, value) : value);
+    compactChanged(call, series, time, time);
+  }
+  valueChanged(call, i, series);
+  call.signalReady(i);
+  call.reply.int(time);
+  return true;
+}
+
+function merged(policy: DuplicatePolicy, old: number, value: number): number {
+  if (policy === 'first') return Number.isNaN(old) ? value : old;
+  if (policy === 'last') return Number.isNaN(value) ? old : value;
+  if (policy === 'block' || Number.isNaN(old) !== Number.isNaN(value)) throw DUPLICATE;
+  return policy === 'sum' ? old + value : Math[policy](old, value);
+}
+
+function parseValue(args: Args, i: number, wrong: string): number {
+  const value = parseDouble(args.buf, args.off(i), args.len(i));
+  if (Number.isFinite(value)) return value;
+  if (args.len(i) <= 4 && /^[+-]?nan$/i.test(args.text(i))) return Number.NaN;
+  throw failure(wrong);
+}
+
+function parseTime(call: Call, i: number): number {
+  const { args } = call;
+  const time = integerAt(args, i);
+  if (time >= 0 && time <= MAX_TIMESTAMP) return time;
+  if (i < args.count && args.is(i, '*')) return call.now;
+  if (Number.isNaN(time)) throw failure('invalid timestamp');
+  throw failure(
+    `invalid timestamp, must be ${time < 0 ? 'a nonnegative integer' : `at most ${MAX_TIMESTAMP}`}`,
+  );
+}

@@ -1,0 +1,232 @@
+/**
+ * Samples as in "Gorilla" (Pelkonen et al., VLDB 2015), bit for bit as Redis's dumps have them. The first sample
+ * stands apart. Each further one is, from the lowest bit on:
+ *
+ *     time    by how much the step differs from the one before: n ones, a zero (none after six), STEP_BITS[n] bits
+ *     value   xor the one before:   0                                        the same
+ *                                   1 0  bits                                within the last window
+ *                                   1 1  lead (5)  length - 1 (6)  bits      a new window
+ *
+ * Hot: `append` and `decode` allocate nothing for a sample; guarded by `npm run bench -- series`.
+ */
+import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { ModuleWriter } from '../../keyspace/module/module-value.js';
+import { CHUNK_OVERHEAD_BYTES, Chunk, MAX_CHUNK_SAMPLES, type Samples } from './chunk.js';
+
+const STEP_BITS = Uint8Array.of(0, 5, 8, 11, 15, 32, 64);
+const WIDEST = 6;
+const WINDOW_HEAD_BITS = 11;
+const WORD = 2 ** 32;
+/** Behind the last bit: reading and writing touch the next word too. */
+export const SPARE_WORDS = 2;
+const ENLARGE_BYTES = 32;
+
+// These mean nothing between calls.
+const DOUBLES = new Float64Array(2);
+const HALVES = new Int32Array(DOUBLES.buffer);
+const DECODED = new Float64Array(2 * MAX_CHUNK_SAMPLES);
+
+export class CompressedChunk extends Chunk {
+  private words = new Int32Array(16);
+  private bits = 0;
+  private firstValue = DOUBLE_FIELD;
+  private step = DOUBLE_FIELD;
+  /** Zeros above and below the window. */
+  private lead = 32;
+  private trail = 32;
+  // As it was before the last value was written: a counter changes that again and again.
+  private formerBits = 0;
+  private formerLead = 32;
+  private formerTrail = 32;
+  private formerValue = DOUBLE_FIELD;
+
+  get memoryBytes(): number {
+    return CHUNK_OVERHEAD_BYTES + 4 * this.words.length;
+  }
+
+  append(time: number, value: number): boolean {
+    if (this.count === 0) {
+      this.firstValue = value;
+      this.step = 0;
+    } else {
+      const step = time - this.lastTime;
+      const change = step - this.step;
+      const ones = change === 0 ? 0 : widthClass(change);
+      const at = this.bits;
+      const numberAt = at + Math.min(ones + 1, WIDEST);
+      if (!this.putValue(numberAt + STEP_BITS[ones]!, value)) return false;
+      if (ones > 0) {
+        put(this.words, at, -1, ones);
+        put(this.words, numberAt, change | 0, Math.min(STEP_BITS[ones]!, 32));
+        if (ones === WIDEST) put(this.words, numberAt + 32, Math.floor(change / WORD), 32);
+      }
+      this.step = step;
+    }
+    this.appended(time, value);
+    return true;
+  }
+
+  replaceLast(value: number): void {
+    if (this.count === 1) this.firstValue = value;
+    else {
+      const at = this.formerBits;
+      this.words[at >>> 5]! &= ~(-1 << at);
+      this.words.fill(0, (at >>> 5) + 1, (this.bits >>> 5) + 1);
+      this.lead = this.formerLead;
+      this.trail = this.formerTrail;
+      this.lastValue = this.formerValue;
+      while (!this.putValue(at, value)) this.enlarge();
+    }
+    this.lastValue = value;
+    this.known = undefined;
+  }
+
+  /** @returns false, with nothing changed, if there is no room */
+  private putValue(at: number, value: number): boolean {
+    DOUBLES[0] = value;
+    DOUBLES[1] = this.lastValue;
+    const low = HALVES[0]! ^ HALVES[2]!;
+    const high = HALVES[1]! ^ HALVES[3]!;
+    if ((low | high) === 0) return this.take(at, 1);
+    let lead = Math.min(Math.clz32(high), 31);
+    let trail = low === 0 ? 63 - Math.clz32(high & -high) : 31 - Math.clz32(low & -low);
+    const wasted = lead - this.lead + trail - this.trail;
+    const staysInWindow = lead >= this.lead && trail >= this.trail && wasted < WINDOW_HEAD_BITS;
+    if (staysInWindow) ({ lead, trail } = this);
+    const length = 64 - lead - trail;
+    const head = staysInWindow ? 2 : 2 + WINDOW_HEAD_BITS;
+    if (!this.take(at, head + length)) return false;
+    const { words } = this;
+    put(words, at, staysInWindow ? 1 : 3 | (lead << 2) | ((length - 1) << 7), head);
+    if (trail >= 32) put(words, at + head, high >> trail, length);
+    else {
+      put(words, at + head, low >> trail, 32 - trail);
+      put(words, at + head + 32 - trail, high, 32 - lead);
+    }
+    this.lead = lead;
+    this.trail = trail;
+    return true;
+  }
+
+  /** Takes the room for a value, if there is any. */
+  private take(at: number, length: number): boolean {
+    const end = at + length;
+    if (end > 8 * this.sizeBytes) return false;
+    const needed = (end >>> 5) + SPARE_WORDS;
+    if (needed > this.words.length) {
+      const longer = new Int32Array(Math.min(2 * needed, this.sizeBytes / 4 + SPARE_WORDS));
+      longer.set(this.words);
+      this.words = longer;
+    }
+    this.bits = end;
+    this.formerBits = at;
+    this.formerLead = this.lead;
+    this.formerTrail = this.trail;
+    this.formerValue = this.lastValue;
+    return true;
+  }
+
+  read(): Samples {
+    const samples = DECODED.subarray(0, 2 * this.count);
+    samples[0] = this.firstTime;
+    samples[1] = this.firstValue;
+    decode(this.words, samples);
+    return samples;
+  }
+
+  copy(): Chunk {
+    return Object.assign(new CompressedChunk(0), this, { words: this.words.slice() });
+  }
+
+  save(out: ModuleWriter): void {
+    const { bits, count } = this;
+    // The room that it can never use is not saved.
+    const sizeBytes = count === MAX_CHUNK_SAMPLES ? 8 * Math.ceil(bits / 64) : this.sizeBytes;
+    const [first, last] = new BigInt64Array(
+      Float64Array.of(this.firstValue, this.lastValue).buffer,
+    );
+    const ends =
+      count === 0 ? [0, 0, 0, 0, 0] : [first!, this.firstTime, this.lastTime, this.step, last!];
+    for (const n of [sizeBytes, count, bits, ...ends, this.lead, this.trail]) out.unsigned(n);
+    const bytes = new Uint8Array(sizeBytes);
+    bytes.set(new Uint8Array(this.words.buffer, 0, (bits + 7) >>> 3));
+    out.string(bytes);
+  }
+
+  protected enlarge(): void {
+    this.sizeBytes += ENLARGE_BYTES;
+  }
+}
+
+/** Fills `samples`, which begin their buffer, behind the first one. @returns the bits that were read */
+export function decode(words: Int32Array, samples: Samples): number {
+  const halves = new Int32Array(samples.buffer);
+  const end = samples.length;
+  let time = samples[0]!;
+  let low = halves[2]!;
+  let high = halves[3]!;
+  let step = 0;
+  let at = 0;
+  // The window: its bits in the low half, then in the high half.
+  let lowBits = 0;
+  let length = 0;
+  let highShift = 0;
+  let highMask = 0;
+  for (let i = 2; i < end; i += 2) {
+    let head = peek(words, at);
+    if ((head & 1) === 0) {
+      at++;
+      head >>= 1;
+    } else {
+      const zeros = ~head | (1 << WIDEST);
+      const ones = 31 - Math.clz32(zeros & -zeros);
+      const width = STEP_BITS[ones]!;
+      at += Math.min(ones + 1, WIDEST);
+      const bits = peek(words, at);
+      if (ones === WIDEST) step += (bits >>> 0) + peek(words, at + 32) * WORD;
+      else step += (bits << (32 - width)) >> (32 - width);
+      at += width;
+      head = peek(words, at);
+    }
+    time += step;
+    if ((head & 1) === 0) at++;
+    else {
+      at += 2;
+      if ((head & 2) !== 0) {
+        const lead = (head >> 2) & 31;
+        length = ((head >> 7) & 63) + 1;
+        const beyond = lead + length - 32;
+        lowBits = beyond & ~(beyond >> 31);
+        highShift = lowBits - beyond;
+        highMask = (-1 >>> lead) | 0;
+        at += WINDOW_HEAD_BITS;
+      }
+      if (lowBits > 0) low ^= peek(words, at) << (32 - lowBits);
+      high ^= (peek(words, at + lowBits) << highShift) & highMask;
+      at += length;
+    }
+    samples[i] = time;
+    halves[2 * i + 2] = low;
+    halves[2 * i + 3] = high;
+  }
+  return at;
+}
+
+function widthClass(change: number): number {
+  if ((change | 0) !== change) return WIDEST;
+  const bits = 33 - Math.clz32(change ^ (change >> 31));
+  let ones = 1;
+  while (STEP_BITS[ones]! < bits) ones++;
+  return ones;
+}
+
+/** The 32 bits from bit `at` on. Shifts count modulo 32. */
+const peek = (words: Int32Array, at: number): number =>
+  (words[at >>> 5]! >>> at) | ((words[(at >>> 5) + 1]! << 1) << ~at);
+
+/** Writes the lowest 1 to 32 bits of `n` where all are zero. */
+function put(words: Int32Array, at: number, n: number, length: number): void {
+  const bits = n & (-1 >>> (32 - length));
+  words[at >>> 5]! |= bits << at;
+  words[(at >>> 5) + 1]! |= (bits >>> 1) >>> ~at;
+}

@@ -1,0 +1,100 @@
+/** Reads a time series from a dump. Its samples are unpacked, checked and packed anew: no header is trusted. */
+import type { ModuleLoad, ModuleReader } from '../../keyspace/module/module-value.js';
+import {
+  CHUNK_BYTES,
+  DUPLICATE_POLICIES,
+  ENCODINGS,
+} from '../../server/config/types/timeseries.js';
+import { MAX_TIMESTAMP, SAMPLE_BYTES, type Samples } from './chunk.js';
+import { decode, SPARE_WORDS } from './compressed-chunk.js';
+import type { Label } from './label-index.js';
+import { loadSpan, Rule } from './rule.js';
+import { SERIES_VERSION, Series } from './series.js';
+import { Timeline } from './timeline.js';
+
+const OLDEST_VERSION = 6;
+const VERSION_WITH_IGNORE = 8;
+/** Insertions make a chunk bigger than it was asked for. */
+const MAX_DATA_BYTES = 4 * CHUNK_BYTES.max;
+
+export const loadSeries: ModuleLoad = (input, version) => {
+  if (version < OLDEST_VERSION || version > SERIES_VERSION) return undefined;
+  const text = () => input.string().toString('latin1');
+  text(); // the key that it had
+  const retentionMs = loadSpan(input);
+  const chunkBytes = 8 * Math.ceil(input.unsigned() / 8);
+  const encoding = ENCODINGS[input.unsigned() & 1 ? 0 : 1];
+  if (chunkBytes === 0 || chunkBytes > CHUNK_BYTES.max)
+    throw input.fault('the size of chunks is wrong');
+  if (input.unsigned() > MAX_TIMESTAMP) return undefined;
+  input.double(); // the last value
+  input.unsigned(); // the number of samples
+  const duplicatePolicy = DUPLICATE_POLICIES[input.unsigned() - 1];
+  const source = input.unsigned() === 0 ? undefined : text();
+  const ignoreMs = version < VERSION_WITH_IGNORE ? 0 : loadSpan(input);
+  const ignoreDifference = version < VERSION_WITH_IGNORE ? 0 : input.double();
+  const labels: Label[] = [];
+  for (let n = input.unsigned(); n > 0; n--) labels.push([text(), text()]);
+  const settings = {
+    encoding,
+    retentionMs,
+    chunkBytes,
+    duplicatePolicy,
+    ignoreMs,
+    ignoreDifference,
+  };
+  const series = new Series(new Timeline(settings), labels);
+  series.source = source;
+  for (let n = input.unsigned(); n > 0; n--) series.rules.push(Rule.load(input, version));
+  for (let n = input.unsigned(); n > 0; n--) loadChunk(input, series.timeline);
+  return series;
+};
+
+function loadChunk(input: ModuleReader, timeline: Timeline): void {
+  const load = timeline.settings.encoding === 'compressed' ? loadCompressed : loadPlain;
+  const [samples, sizeBytes] = load(input);
+  let before = timeline.lastTime;
+  for (let i = 0; i < samples.length; i += 2) {
+    const time = samples[i]!;
+    if (time <= before || time > MAX_TIMESTAMP) throw input.fault('timestamps are out of order');
+    if (Number.isNaN(samples[i + 1])) samples[i + 1] = Number.NaN;
+    before = time;
+  }
+  timeline.push(samples, sizeBytes);
+}
+
+function loadData(input: ModuleReader, leastBytes: number): Buffer {
+  const data = input.string();
+  if (data.length < leastBytes || data.length > MAX_DATA_BYTES || data.length % 8 !== 0)
+    throw input.fault('a chunk has a wrong size');
+  return data;
+}
+
+function loadPlain(input: ModuleReader): [Samples, number] {
+  input.unsigned(); // the first timestamp
+  const count = input.unsigned();
+  input.unsigned(); // the size
+  const data = loadData(input, count * SAMPLE_BYTES);
+  const samples = new Float64Array(data.buffer, 0, 2 * count);
+  for (let i = 0; i < samples.length; i += 2)
+    samples[i] = data.readUInt32LE(8 * i) + data.readUInt32LE(8 * i + 4) * 2 ** 32;
+  return [samples, data.length];
+}
+
+function loadCompressed(input: ModuleReader): [Samples, number] {
+  input.unsigned(); // the size
+  const count = input.unsigned();
+  const bits = input.unsigned();
+  const firstValue = input.signedExact();
+  const firstTime = input.unsigned();
+  for (let i = 0; i < 5; i++) input.unsigned(); // where the writer stood
+  const data = loadData(input, Math.max(bits, 2 * (count - 1)) / 8);
+  const samples = new Float64Array(2 * count);
+  if (count === 0) return [samples, data.length];
+  const words = new Int32Array(data.length / 4 + SPARE_WORDS);
+  words.set(new Int32Array(data.buffer));
+  samples[0] = firstTime;
+  new BigInt64Array(samples.buffer)[1] = firstValue;
+  if (decode(words, samples) > bits) throw input.fault('a chunk ends too early');
+  return [samples, data.length];
+}

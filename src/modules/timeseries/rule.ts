@@ -1,0 +1,108 @@
+/** A compaction rule, as its source keeps it: where the buckets go, and the bucket that is still open. */
+import type { ModuleReader, ModuleWriter } from '../../keyspace/module/module-value.js';
+import { AGGREGATORS, type Aggregator } from '../../server/config/types/timeseries.js';
+import { Aggregate, bucketStart, type Grid, Need, needsOf, SCALE } from './aggregate.js';
+
+const VERSION_WITH_NAN = 9;
+const VERSION_WITHOUT_RESET_FLAGS = 7;
+
+export class Rule implements Grid {
+  /** Of the open bucket; undefined until the first sample. */
+  start: number | undefined = undefined;
+  open: Aggregate;
+
+  constructor(
+    public destination: string,
+    readonly aggregator: Aggregator,
+    readonly bucketMs: number,
+    readonly alignMs: number,
+  ) {
+    this.open = new Aggregate(needsOf(aggregator));
+  }
+
+  save(out: ModuleWriter): void {
+    const { aggregator, open, start } = this;
+    out.string(Buffer.from(this.destination, 'latin1'));
+    out.unsigned(this.bucketMs);
+    out.unsigned(this.alignMs);
+    out.unsigned(AGGREGATORS.indexOf(aggregator) + 1);
+    out.signed(start === undefined ? -1n : Math.max(start, 0));
+    out.unsigned(Number(open.has(aggregator)));
+    if (needsOf(aggregator) & Need.Extremes) {
+      out.double(open.max);
+      out.double(open.min);
+    } else if (needsOf(aggregator) & Need.Squares) {
+      out.double(open.sum);
+      out.double(open.squares);
+      out.unsigned(open.count);
+    } else if (aggregator === 'avg') {
+      const hasOverflown = !Number.isFinite(open.sum);
+      out.double(hasOverflown ? open.result('avg') : open.sum);
+      out.double(open.count);
+      out.unsigned(Number(hasOverflown));
+    } else if (aggregator === 'twa') this.saveLine(out);
+    else {
+      out.double(open.has(aggregator) ? open.result(aggregator) : 0);
+      if (aggregator === 'first') out.unsigned(Number(open.count === 0));
+    }
+  }
+
+  private saveLine(out: ModuleWriter): void {
+    const { area, count, firstTime, lastTime, lastValue } = this.open;
+    const start = Math.max(this.start ?? 0, 0);
+    const end = this.start === undefined ? 0 : this.start + this.bucketMs;
+    const beginsWithin = Number(count === 0 || firstTime > start);
+    out.double(area);
+    out.unsigned(lastTime);
+    out.double(lastValue);
+    for (const n of [start, end, firstTime, lastTime, beginsWithin, count, 0]) out.unsigned(n);
+  }
+
+  static load(input: ModuleReader, version: number): Rule {
+    const destination = input.string().toString('latin1');
+    const bucketMs = loadSpan(input);
+    const alignMs = loadSpan(input);
+    const aggregator = AGGREGATORS[input.unsigned() - 1];
+    if (aggregator === undefined || bucketMs === 0) throw input.fault('a rule is wrong');
+    const rule = new Rule(destination, aggregator, bucketMs, alignMs);
+    const start = Math.min(Number(input.signedExact()), Number.MAX_SAFE_INTEGER);
+    const hasSamples = version < VERSION_WITH_NAN || input.unsigned() !== 0;
+    rule.open.firstTime = rule.open.lastTime = start;
+    rule.loadOpen(input, version);
+    if (start >= 0) rule.start = bucketStart(rule, start);
+    if (start < 0 || !hasSamples) rule.open.clear();
+    return rule;
+  }
+
+  private loadOpen(input: ModuleReader, version: number): void {
+    const { aggregator, open } = this;
+    const first = input.double();
+    open.count = 1;
+    open.sum = open.max = open.area = open.firstValue = open.lastValue = first;
+    if (needsOf(aggregator) & Need.Extremes) open.min = input.double();
+    else if (needsOf(aggregator) & Need.Squares) {
+      open.squares = input.double();
+      open.count = loadSpan(input);
+    } else if (aggregator === 'avg') {
+      open.count = input.double();
+      const isMean = input.unsigned() !== 0;
+      open.scaledSum = first * SCALE * (isMean ? open.count : 1);
+      if (isMean) open.sum = Number.POSITIVE_INFINITY;
+    } else if (aggregator === 'twa') {
+      open.lastTime = loadSpan(input);
+      open.lastValue = input.double();
+      const [, , firstTime, , , count] = Array.from({ length: 7 }, () => loadSpan(input));
+      open.firstTime = firstTime!;
+      open.count = count!;
+    } else {
+      if (aggregator === 'countnan') open.nans = first;
+      if (aggregator === 'count' || aggregator === 'countall') open.count = first;
+      if (aggregator === 'first' || version < VERSION_WITHOUT_RESET_FLAGS) input.unsigned();
+    }
+  }
+}
+
+/** A number of milliseconds or samples. Beyond 2^53 it means "no end". */
+export function loadSpan(input: ModuleReader): number {
+  return Math.min(input.unsigned(), Number.MAX_SAFE_INTEGER);
+}

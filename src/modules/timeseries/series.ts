@@ -1,0 +1,169 @@
+/**
+ * A time series as the value of a key: samples, labels and compaction rules.
+ *
+ * Source and destination of a rule know each other by name, and the rule holds only while each names the other. So
+ * nothing has to be done when one of them is deleted, expires or is not loaded yet.
+ */
+import type { Database } from '../../keyspace/database.js';
+import { Kind } from '../../keyspace/kinds.js';
+import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
+import { DUPLICATE_POLICIES, ENCODINGS } from '../../server/config/types/timeseries.js';
+import { type Label, LabelIndex } from './label-index.js';
+import type { Rule } from './rule.js';
+import type { Timeline } from './timeline.js';
+
+export const SERIES_VERSION = 9;
+// What the objects take on the heap, about; a label with its place in the index.
+const SERIES_BYTES = 760;
+const LABEL_BYTES = 200;
+const RULE_BYTES = 400;
+
+export class Series extends ModuleValue {
+  /** Of its key, one character for each byte. */
+  name = '';
+  source: string | undefined = undefined;
+  rules: Rule[] = [];
+  private labelBytes: number;
+
+  constructor(
+    readonly timeline: Timeline,
+    public labels: readonly Label[],
+  ) {
+    super();
+    this.labelBytes = bytesOf(labels);
+  }
+
+  get typeName(): string {
+    return 'TSDB-TYPE';
+  }
+
+  get version(): number {
+    return SERIES_VERSION;
+  }
+
+  get memoryBytes(): number {
+    return (
+      SERIES_BYTES + this.labelBytes + RULE_BYTES * this.rules.length + this.timeline.memoryBytes
+    );
+  }
+
+  copy(): Series {
+    return new Series(this.timeline.copy(), this.labels);
+  }
+
+  relabel(db: Database, labels: readonly Label[]): void {
+    labelIndexOf(db).remove(this);
+    this.labels = labels;
+    this.labelBytes = bytesOf(labels);
+    labelIndexOf(db).add(this);
+  }
+
+  /** The rule by which it feeds that series, if it does. */
+  ruleFor(other: Series | undefined): Rule | undefined {
+    if (other?.source !== this.name || other === this) return undefined;
+    return this.rules.find(({ destination }) => destination === other.name);
+  }
+
+  override linkedKeys(db: Database): string[] {
+    const named = (name: string) => seriesAt(db, entryNamed(db, name));
+    const linked = this.rules
+      .filter((rule) => this.ruleFor(named(rule.destination)) === rule)
+      .map(({ destination }) => destination);
+    const { source } = this;
+    if (source !== undefined && named(source)?.ruleFor(this) !== undefined) linked.push(source);
+    return linked;
+  }
+
+  override stored(db: Database, e: number): void {
+    this.name = db.keyName(e).toString('latin1');
+    labelIndexOf(db).add(this);
+  }
+
+  override removed(db: Database): void {
+    labelIndexOf(db).remove(this);
+  }
+
+  /** Rules follow a new name, and end at the border of the database. */
+  override beforeMove(db: Database, target: Database, key: Uint8Array): void {
+    const name = Buffer.from(key).toString('latin1');
+    const partner = (other: string | undefined) =>
+      other === undefined || target !== db ? undefined : seriesToChange(db, entryNamed(db, other));
+    const feeding = partner(this.source)?.ruleFor(this);
+    if (feeding === undefined) this.source = undefined;
+    else {
+      const source = partner(this.source)!;
+      // A rule for a former key of that name must not come back to life.
+      source.rules = source.rules.filter(({ destination }) => destination !== name);
+      feeding.destination = name;
+      db.updateMemory(source);
+    }
+    this.rules = this.rules.filter((rule) => this.ruleFor(partner(rule.destination)) === rule);
+    for (const { destination } of this.rules) partner(destination)!.source = name;
+  }
+
+  *save(out: ModuleWriter): Generator<void> {
+    const { timeline } = this;
+    const { settings, shownChunks } = timeline;
+    const text = (latin1: string) => out.string(Buffer.from(latin1, 'latin1'));
+    const source = out.isAlone ? undefined : this.source;
+    const rules = out.isAlone ? [] : this.rules;
+    text(this.name);
+    out.unsigned(settings.retentionMs);
+    out.unsigned(settings.chunkBytes);
+    out.unsigned(ENCODINGS.indexOf(settings.encoding) + 1);
+    out.unsigned(Math.max(timeline.lastTime, 0));
+    out.double(timeline.lastValue);
+    out.unsigned(timeline.count(0, timeline.lastTime));
+    out.unsigned(
+      settings.duplicatePolicy ? DUPLICATE_POLICIES.indexOf(settings.duplicatePolicy) + 1 : 0,
+    );
+    out.unsigned(Number(source !== undefined));
+    if (source !== undefined) text(source);
+    out.unsigned(settings.ignoreMs);
+    out.double(settings.ignoreDifference);
+    out.unsigned(this.labels.length);
+    this.labels.flat().forEach(text);
+    out.unsigned(rules.length);
+    for (const rule of rules) rule.save(out);
+    out.unsigned(shownChunks.length);
+    for (const chunk of shownChunks) {
+      chunk.save(out);
+      if (out.isFull) yield;
+    }
+  }
+
+  override *digest(out: ModuleWriter): Generator<void> {
+    const { chunks, settings } = this.timeline;
+    out.string(Buffer.from(JSON.stringify([Object.entries(settings).sort(), this.labels])));
+    for (const chunk of chunks) {
+      for (const n of chunk.read()) out.double(n);
+      yield;
+    }
+  }
+}
+
+export function labelIndexOf(db: Database): LabelIndex<Series> {
+  return db.objects.common(LabelIndex<Series>);
+}
+
+/** Expired or not; 0 for none. */
+export function entryNamed(db: Database, name: string): number {
+  return db.find(Buffer.from(name, 'latin1'), 0, name.length, 0);
+}
+
+/** Undefined also for a value of another type. */
+export function seriesAt(db: Database, e: number): Series | undefined {
+  const value = e !== 0 && db.kind(e) === Kind.Module ? db.objectOf(e) : undefined;
+  return value instanceof Series ? value : undefined;
+}
+
+/** As `seriesAt`, of a key that the command does not name: a snapshot under way takes it first. */
+export function seriesToChange(db: Database, e: number): Series | undefined {
+  const series = seriesAt(db, e);
+  if (series !== undefined) db.beforeChange(e);
+  return series;
+}
+
+function bytesOf(labels: readonly Label[]): number {
+  return labels.reduce((sum, [name, value]) => sum + LABEL_BYTES + name.length + value.length, 0);
+}

@@ -1,0 +1,139 @@
+/** From a FILTER expression to its steps in postfix order: Dijkstra's shunting yard, so nesting takes no stack. */
+import { ReplyError } from '../../../resp/reply-error.js';
+import { OPERATORS, type Operator, type Value } from './filter-operators.js';
+
+export type Step = Operator | { readonly field: string } | { readonly value: Value };
+
+const MAX_EXPRESSION_BYTES = 64 * 1024;
+/** Values, operators and parentheses. */
+const MAX_TOKENS = 4096;
+const TOO_LONG = new ReplyError(
+  `ERR FILTER expression is longer than ${MAX_EXPRESSION_BYTES} bytes or ${MAX_TOKENS} tokens`,
+);
+
+const BLANKS = /[ \t-\r]*/y;
+const FIELD = /\.[\w-]*/y;
+const NUMBER = /-?\d(?:[\d.]|[eE][-+]?)*/y;
+const STRING = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/sy;
+const OPERATOR = /or|and|not|in|\|\||&&|\*\*|[<>!=]=|[-+*/%<>!]/y;
+/** Redis reports an unknown word or sign from its end on. */
+const UNKNOWN = /[a-z+\-*%/!()<>=|&]*/iy;
+
+/** @param text latin1 @throws ReplyError */
+export function parseFilter(text: string): Step[] {
+  if (text.length > MAX_EXPRESSION_BYTES) throw TOO_LONG;
+  return new Parser(text).parse();
+}
+
+class Parser {
+  private readonly steps: Step[] = [];
+  private readonly waiting: (Operator | '(')[] = [];
+  private at = 0;
+  private tokens = 0;
+  /** Values that the steps so far leave; NaN once something was missing. */
+  private depth = 0;
+  private isAfterValue = false;
+
+  constructor(private readonly text: string) {}
+
+  parse(): Step[] {
+    for (this.take(BLANKS); this.at < this.text.length; this.take(BLANKS))
+      this.isAfterValue = this.token();
+    this.release(0);
+    if (this.waiting.length > 0 || this.depth !== 1) throw this.error();
+    return this.steps;
+  }
+
+  /** @returns whether it ends a value */
+  private token(): boolean {
+    if (++this.tokens > MAX_TOKENS) throw TOO_LONG;
+    const operand = this.operand();
+    if (operand !== undefined) {
+      this.steps.push(operand);
+      this.depth++;
+      return true;
+    }
+    if (this.skip(')')) {
+      this.release(0);
+      if (this.waiting.pop() === undefined) this.depth = NaN;
+      return true;
+    }
+    this.waiting.push(this.skip('(') ? '(' : this.operator());
+    return false;
+  }
+
+  private operator(): Operator {
+    const sign = this.take(OPERATOR);
+    if (sign === undefined) {
+      this.take(UNKNOWN);
+      throw this.error();
+    }
+    const operator = OPERATORS[sign];
+    this.release(operator.isFromRight ? operator.rank + 1 : operator.rank);
+    return operator;
+  }
+
+  /** Makes steps of the waiting operators of at least this rank, back to a parenthesis. */
+  private release(rank: number): void {
+    for (;;) {
+      const top = this.waiting.at(-1);
+      if (top === undefined || top === '(' || top.rank < rank) return;
+      this.waiting.pop();
+      this.steps.push(top);
+      if (!top.isUnary) this.depth--;
+      if (this.depth < 1) this.depth = NaN;
+    }
+  }
+
+  private operand(): Step | undefined {
+    if (this.isAfterValue && this.text[this.at] === '-') return undefined;
+    const field = this.take(FIELD);
+    if (field !== undefined) return { field: field.slice(1) };
+    if (this.skip('null')) return { value: null };
+    const value = this.skip('[') ? this.tuple() : this.scalar();
+    return value === undefined ? undefined : { value };
+  }
+
+  private tuple(): Value[] {
+    const items: Value[] = [];
+    for (this.take(BLANKS); !this.skip(']'); this.take(BLANKS)) {
+      if (++this.tokens > MAX_TOKENS) throw TOO_LONG;
+      const item = this.scalar();
+      if (item === undefined) throw this.error();
+      items.push(item);
+      this.take(BLANKS);
+      if (!this.skip(',') && this.text[this.at] !== ']') throw this.error();
+    }
+    return items;
+  }
+
+  private scalar(): Value | undefined {
+    const digits = this.take(NUMBER);
+    if (digits !== undefined) {
+      if (Number.isNaN(Number(digits))) throw this.error();
+      return Number(digits);
+    }
+    if (this.text[this.at] !== '"' && this.text[this.at] !== "'") return undefined;
+    const quoted = this.take(STRING);
+    if (quoted === undefined) throw this.error(0);
+    return quoted.slice(1, -1).replace(/\\(.)/gs, '$1');
+  }
+
+  private skip(word: string): boolean {
+    const isThere = this.text.startsWith(word, this.at);
+    if (isThere) this.at += word.length;
+    return isThere;
+  }
+
+  private take(pattern: RegExp): string | undefined {
+    pattern.lastIndex = this.at;
+    const match = pattern.exec(this.text)?.[0];
+    this.at += match?.length ?? 0;
+    return match;
+  }
+
+  private error(at = this.at): ReplyError {
+    const rest = (this.text.slice(at) || this.text).replace(/[\r\n]/g, ' ');
+    return new ReplyError(`ERR syntax error in FILTER expression near: ${rest}`);
+  }
+}
