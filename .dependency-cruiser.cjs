@@ -34,7 +34,6 @@
  * can import anything.
  */
 const belowServer = [
-  'search',
   'persistence',
   'scripting',
   'keyspace',
@@ -54,20 +53,47 @@ const MAY_IMPORT = {
   datastructs: ['text', 'platform'],
   resp: ['datastructs', 'text'],
   keyspace: ['datastructs', 'text', 'platform'],
-  commands: ['search', 'keyspace', 'datastructs', 'resp', 'text', 'platform', 'server/api'],
+  commands: ['keyspace', 'datastructs', 'resp', 'text', 'platform', 'server/api'],
   persistence: ['keyspace', 'datastructs', 'resp', 'text', 'platform'],
-  tools: ['persistence', 'keyspace', 'datastructs', 'resp', 'text', 'platform'],
+  tools: [
+    'modules/loaders.ts',
+    'persistence',
+    'keyspace',
+    'datastructs',
+    'resp',
+    'text',
+    'platform',
+  ],
   scripting: ['resp', 'datastructs', 'text', 'platform'],
-  search: ['persistence', 'keyspace', 'datastructs', 'resp', 'text', 'platform'],
+  modules: [
+    'commands',
+    'server/api',
+    'server/config/types/timeseries.ts',
+    'persistence',
+    'keyspace',
+    'datastructs',
+    'resp',
+    'text',
+    'platform',
+  ],
   server: belowServer,
   replication: fromCommands,
   cluster: ['replication', ...fromCommands],
   sentinel: fromCommands,
-  app: ['replication', 'cluster', 'sentinel', ...fromApp],
+  app: ['modules/index.ts', 'modules/loaders.ts', 'replication', 'cluster', 'sentinel', ...fromApp],
   web: fromApp,
   library: ['web', 'cluster', 'sentinel', ...fromApp],
   cli: ['web', 'cluster', ...fromApp],
   runners: ['library'],
+};
+
+/** Each folder of src/modules, and the other modules that it may import. */
+const MODULE_MAY_IMPORT = {
+  json: [],
+  search: ['json'],
+  sketches: [],
+  timeseries: [],
+  vectorset: [],
 };
 
 /** What every room above them may import. */
@@ -88,7 +114,7 @@ const ROOM_MAY_IMPORT = {
   pubsub: ['clients', ...GROUND],
   transactions: ['clients', ...GROUND],
   execution: ['clients', 'acl', ...GROUND],
-  io: ['network', 'clients', ...GROUND],
+  'io-threads': ['network', 'clients', ...GROUND],
   blocking: ['execution', 'clients', ...GROUND],
   tracking: ['execution', 'clients', ...GROUND],
   migration: ['execution', 'clients', 'network', ...GROUND],
@@ -108,7 +134,17 @@ function folderRule([folder, others]) {
     comment: `src/${folder} may import ${others.map((o) => `src/${o}`).join(', ') || 'nothing of ours'}.`,
     severity: 'error',
     from: { path: `^src/${folder}/` },
-    to: { path: '^src/', pathNot: `^src/(${allowed})/` },
+    to: { path: '^src/', pathNot: `^src/(${allowed})(/|$)` },
+  };
+}
+
+function moduleRule([module, others]) {
+  return {
+    name: `module-${module}-is-independent`,
+    comment: `src/modules/${module} may import ${others.join(', ') || 'no other module'}.`,
+    severity: 'error',
+    from: { path: `^src/modules/${module}/` },
+    to: { path: '^src/modules/', pathNot: `^src/modules/(${[module, ...others].join('|')})/` },
   };
 }
 
@@ -127,6 +163,7 @@ function roomRule([room, others]) {
 module.exports = {
   forbidden: [
     ...Object.entries(MAY_IMPORT).map(folderRule),
+    ...Object.entries(MODULE_MAY_IMPORT).map(moduleRule),
     ...Object.entries(ROOM_MAY_IMPORT).map(roomRule),
     {
       name: 'server-loose-files-import-downward',

@@ -1,5 +1,5 @@
 /** What rolldown.config.js needs to have parts of the server read on demand (src/platform/on-demand.ts). */
-import { basename, dirname } from 'node:path';
+import { relative } from 'node:path';
 
 const NAMED_IMPORT = /^(import|export) \{([^}]*)\} from ['"](\.[^'"]*)['"];$/gm;
 /** By the names of their chunks. */
@@ -18,7 +18,9 @@ export const onDemand = {
         if (wanted.length === 0) continue;
         if (wanted.length < names.length) this.error(`Only some names are on demand: ${line}`);
         const { id } = await this.resolve(path, importer);
-        const name = `${basename(dirname(id))}-${basename(id, '.js')}`.replace(/-index$/, '');
+        const name = relative('build', id)
+          .replace(/[\\/]/g, '-')
+          .replace(/(-index)?\.js$/, '');
         // Rolldown would give both the same file.
         if ((sources.get(name) ?? id) !== id) this.error(`Two files on demand are called ${name}`);
         sources.set(name, id);

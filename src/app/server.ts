@@ -10,7 +10,8 @@ import type { Duplex } from 'node:stream';
 import { Cluster } from '../cluster/cluster.js';
 import { Routes } from '../cluster/routes.js';
 import { Keyspace } from '../keyspace/keyspace.js';
-import { SearchPart } from '../modules/search/part.js';
+import { moduleParts } from '../modules/index.js';
+import { moduleLoaders } from '../modules/loaders.js';
 import { nodeDisk } from '../persistence/disk.js';
 import { onDemand } from '../platform/on-demand.js';
 import { Replication } from '../replication/replication.js';
@@ -18,6 +19,7 @@ import { ReplyWriter } from '../resp/reply-writer.js';
 import { Sentinel } from '../sentinel/sentinel.js';
 import { Acl } from '../server/acl/acl.js';
 import { Call } from '../server/api/call.js';
+import { PropagateTo } from '../server/api/propagation.js';
 import type { ServerApi, ServerMode } from '../server/api/server.js';
 import { Blocking } from '../server/blocking/blocking.js';
 import { LongReads } from '../server/blocking/long-reads.js';
@@ -41,6 +43,7 @@ import { ServerLifecycle } from '../server/lifecycle.js';
 import type { ServerLog } from '../server/log.js';
 import { followAccessClock } from '../server/memory/access-clock.js';
 import { Migrations } from '../server/migration/migrations.js';
+import { ModuleParts } from '../server/module-parts.js';
 import { AcceptPolicy } from '../server/network/accept-policy.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
 import { Network } from '../server/network/network.js';
@@ -98,7 +101,7 @@ export class Server implements ServerApi {
   readonly pauses: Pauses;
   readonly transactions: Transactions;
   readonly longReads: LongReads;
-  readonly searchPart: SearchPart;
+  readonly modules: ModuleParts;
   readonly migration: Migrations;
   readonly scripting: Scripting;
   readonly slowLog: SlowLog;
@@ -246,7 +249,16 @@ export class Server implements ServerApi {
       run: (client, command, args) => nested.runQueued(client, command, args),
     });
     const mustWait = () => this.scripting.isSuspended || this.gate.has(ServerGate.Loading);
-    this.searchPart = new SearchPart(this, () => this.isStopped || mustWait());
+    this.modules = new ModuleParts(moduleParts, {
+      clock: this.clock,
+      keyspace: this.keyspace,
+      log: this.log,
+      mustWait: () => this.isStopped || mustWait(),
+      propagate: (command) => {
+        this.propagation.also(this.keyspace.databases[0]!, command, PropagateTo.All);
+        this.propagation.propagatePending();
+      },
+    });
     this.persistence = makePersistence(this, options);
     this.replication = new Replication({
       blocking: this.blocking,
@@ -273,7 +285,7 @@ export class Server implements ServerApi {
       scripts: () => this.scripting,
       panic: (message) => this.debug.crash({ kind: 'panic', message }),
       onRole: () => {
-        this.searchPart.roleChanged();
+        this.modules.roleChanged();
         options.onRole?.();
       },
     });
@@ -372,7 +384,7 @@ export class Server implements ServerApi {
       this.cluster ?? this.sentinel ?? {},
       this.scripting,
       this.migration,
-      this.searchPart,
+      this.modules,
       this.network,
       this.pauses,
       new Notifications(keyspace, this.pubsub),
@@ -412,10 +424,6 @@ export class Server implements ServerApi {
 
   get memory() {
     return this.databasesCron.memory;
-  }
-
-  get search() {
-    return this.searchPart.search;
   }
 
   get payloads() {
@@ -539,6 +547,7 @@ export class Server implements ServerApi {
   private makeForks({ commands }: ServerOptions): DebugForks {
     const { clock, config, log, random } = this;
     return new DebugForks({
+      moduleLoaders,
       clock,
       config,
       log,

@@ -1,7 +1,7 @@
 import type { Cluster } from '../cluster/cluster.js';
 import type { Routes } from '../cluster/routes.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import type { SearchPart } from '../modules/search/part.js';
+import { moduleLoaders } from '../modules/loaders.js';
 import { nodeDisk } from '../persistence/disk.js';
 import { ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { processHeap } from '../platform/heap-gauge.js';
@@ -31,6 +31,7 @@ import { type Gate, type GateParts, OUT_OF_MEMORY, ServerGate } from '../server/
 import type { ServerLifecycle } from '../server/lifecycle.js';
 import type { ServerLog } from '../server/log.js';
 import type { Migrations } from '../server/migration/migrations.js';
+import type { ModuleParts } from '../server/module-parts.js';
 import type { AcceptPolicy } from '../server/network/accept-policy.js';
 import type { Network } from '../server/network/network.js';
 import type { HotKeys } from '../server/observability/hot-keys.js';
@@ -89,7 +90,7 @@ interface WiredServer {
   readonly routes: Routes | undefined;
   readonly runId: string;
   readonly scripting: Scripting;
-  readonly searchPart: SearchPart;
+  readonly modules: ModuleParts;
   readonly sentinel: Sentinel | undefined;
   readonly slices: TimeSlices<Client>;
   readonly startedMs: number;
@@ -192,7 +193,8 @@ export function makePersistence(server: WiredServer, options: ServerOptions): Pe
     launcher: options.workers ?? new ProcessLauncher(),
     log: server.log,
     pauses: server.pauses,
-    search: server.searchPart,
+    modules: server.modules,
+    moduleLoaders,
     propagation: server.propagation,
     reply: server.replyWriter,
     turn: server.turn,

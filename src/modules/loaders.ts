@@ -1,6 +1,9 @@
-/** Who reads the values of each type, by its name in dumps. */
+/**
+ * The RDB loaders of all module types. The list is separate from index.ts so that the check tools can
+ * read module values without bundling the commands.
+ */
 
-import type { ModuleLoad } from '../keyspace/module/module-value.js';
+import type { ModuleLoad, ModuleLoaders } from '../keyspace/module/module-value.js';
 import { onDemand } from '../platform/on-demand.js';
 import { loadJson } from './json/load.js';
 import { loadSuggestions } from './search/suggestions.js';
@@ -12,7 +15,7 @@ import { loadTopK } from './sketches/top-k.js';
 import { loadSeries } from './timeseries/load.js';
 import { loadVectorSet } from './vectorset/load.js';
 
-export const MODULE_TYPES = new Map<string, () => ModuleLoad>([
+export const moduleLoaders: ModuleLoaders = new Map<string, () => ModuleLoad>([
   ['vectorset', () => onDemand(loadVectorSet)],
   ['trietype0', () => onDemand(loadSuggestions)],
   ['ReJSON-RL', () => onDemand(loadJson)],

@@ -10,6 +10,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import { valueDigest } from '../../src/commands/server/debug-digest.js';
 import { DetachedValue } from '../../src/keyspace/detached-value.js';
+import { moduleLoaders } from '../../src/modules/loaders.js';
 import { LoadContext } from '../../src/persistence/rdb/load-context.js';
 import { isPayload, PayloadWriter, readPayload } from '../../src/persistence/rdb/payload.js';
 import { HandlerRig } from '../support/handler-rig.js';
@@ -86,7 +87,7 @@ describeWithRedis('RDB between respd and redis-server', () => {
 
   it('payloads of DUMP go both ways', async () => {
     const db = rig.keyspace.databases[0]!;
-    const context = new LoadContext();
+    const context = new LoadContext(moduleLoaders);
     context.db = db;
     context.isDeep = true;
     const value = new DetachedValue();

@@ -1,5 +1,6 @@
 /** Whole RDB files for tests, written and read at one go. */
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
+import { moduleLoaders } from '../../src/modules/loaders.js';
 import { Crc64 } from '../../src/persistence/crc64.js';
 import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
 import { type EncoderSettings, EntryEncoder } from '../../src/persistence/rdb/entry-encoder.js';
@@ -56,6 +57,7 @@ export function readRdb(
   options: Partial<RdbReaderOptions> & { chunkBytes?: number } = {},
 ): RdbReader {
   const reader = new RdbReader({
+    moduleLoaders,
     keyspace,
     now: 1_700_000_000_000,
     totalBytes: bytes.length,

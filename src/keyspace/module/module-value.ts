@@ -51,6 +51,9 @@ export type ModuleLoad = (
   db: Database,
 ) => ModuleValue | undefined;
 
+/** The loader of each module type, by its name in RDB files. Calling an entry loads the module's code. */
+export type ModuleLoaders = ReadonlyMap<string, () => ModuleLoad>;
+
 /** As it is, for a value that has no blocks in an arena. After a change: `db.updateMemory(value)`. */
 export abstract class ModuleValue implements PlacedValue<Database> {
   accountedBytes = 0;

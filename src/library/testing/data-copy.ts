@@ -20,7 +20,7 @@ export class DataCopy {
   constructor(direct: DirectCommands) {
     this.takenMs = Math.floor(direct.server.clock.now());
     this.functions = direct.run(['FUNCTION', 'DUMP']) as Buffer;
-    this.indexes = direct.server.searchPart.save();
+    this.indexes = direct.server.modules.save();
     for (const db of usedDatabases(direct)) this.requests.set(db.index, this.copy(db));
   }
 
@@ -39,7 +39,7 @@ export class DataCopy {
   putBack(direct: DirectCommands, passedMs: number): void {
     flush(direct);
     direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
-    direct.server.searchPart.take(this.indexes);
+    direct.server.modules.take(this.indexes);
     for (const [db, requests] of this.requests) {
       direct.runAll(requests, db);
       for (const args of passedMs > 0 ? requests : []) {
@@ -58,6 +58,6 @@ export function flush(direct: DirectCommands): void {
 
 function usedDatabases({ server }: DirectCommands): Database[] {
   return server.keyspace.databases.filter(
-    ({ index, size }) => size > 0 || (index === 0 && !server.searchPart.isEmpty),
+    ({ index, size }) => size > 0 || (index === 0 && !server.modules.isEmpty),
   );
 }

@@ -1,73 +1,73 @@
-/** Search as a part of a server. Nothing of it is read or made before a command or a dump needs it. */
+/**
+ * Connects search to a server. The search engine is loaded and created only when a command or an
+ * RDB file needs it, so a server without indexes pays nothing.
+ */
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { Args } from '../../resp/args.js';
-import { PropagateTo } from '../../server/api/propagation.js';
-import type { ServerApi } from '../../server/api/server.js';
-import type { Cron } from '../../server/cron.js';
-import type { ServerPart } from '../../server/part.js';
-import type { ModuleDataOwner } from '../../server/persistence/module-keep.js';
-import type { Propagation } from '../../server/propagation/propagation.js';
+import type { Call } from '../../server/api/call.js';
+import type { ModuleHost, ModulePart } from '../../server/api/module.js';
 import { Search } from './search.js';
 
-type Parts = Pick<ServerApi, 'clock' | 'keyspace' | 'log'> & { readonly propagation: Propagation };
+/** The type names under which RediSearch stores index definitions and spell-check dictionaries. */
+const AUX_TYPES = ['ft_index0', 'scdtype00'];
 
-const MODULES = ['ft_index0', 'scdtype00'];
+export class SearchPart implements ModulePart {
+  private engine: Search | undefined = undefined;
 
-export class SearchPart implements ServerPart, ModuleDataOwner {
-  private made: Search | undefined = undefined;
-
-  constructor(
-    private readonly parts: Parts,
-    private readonly mustWait: () => boolean,
-  ) {}
+  constructor(private readonly host: ModuleHost) {}
 
   get search(): Search {
-    const { clock, keyspace } = this.parts;
-    this.made ??= new (onDemand(Search))({
+    const { clock, keyspace, mustWait } = this.host;
+    this.engine ??= new (onDemand(Search))({
       clock,
       keyspace,
-      mustWait: this.mustWait,
-      expired: (name) => this.expired(name),
+      mustWait,
+      expired: (name) => this.propagateDrop(name),
     });
-    return this.made;
+    return this.engine;
   }
 
   get isEmpty(): boolean {
-    return this.made?.isEmpty ?? true;
+    return this.engine?.isEmpty ?? true;
   }
 
-  schedule(cron: Cron): void {
-    cron.every(0, () => this.made?.cron());
+  cron(): void {
+    this.engine?.cron();
   }
 
   roleChanged(): void {
-    this.made?.restartIdleTimers();
+    this.engine?.restartIdleTimers();
   }
 
   save(): ModuleData[] {
-    return this.made?.save() ?? [];
+    return this.engine?.save() ?? [];
   }
 
   take(loaded: readonly ModuleData[]): ModuleData[] {
-    this.made?.rebuild();
+    this.engine?.rebuild();
     return loaded.filter((data) => {
-      if (!MODULES.includes(data.module)) return true;
+      if (!AUX_TYPES.includes(data.module)) return true;
       try {
         this.search.load(data);
         return false;
       } catch (error) {
         const reason = error instanceof Error ? error.message : JSON.stringify(error);
-        this.parts.log.warning(`Search can't read the data of '${data.module}': ${reason}`);
+        this.host.log.warning(`Search can't read the data of '${data.module}': ${reason}`);
         return true;
       }
     });
   }
 
-  private expired(name: string): void {
-    const { keyspace, propagation } = this.parts;
-    const request = Args.from(['FT._DROPINDEXIFX', Buffer.from(name, 'latin1'), '_FORCEKEEPDOCS']);
-    propagation.also(keyspace.databases[0]!, request, PropagateTo.All);
-    propagation.propagatePending();
+  /** A TEMPORARY index has expired. */
+  private propagateDrop(name: string): void {
+    this.host.propagate(
+      Args.from(['FT._DROPINDEXIFX', Buffer.from(name, 'latin1'), '_FORCEKEEPDOCS']),
+    );
   }
+}
+
+/** The search engine of the server that runs a command. */
+export function searchOf({ server }: Pick<Call, 'server'>): Search {
+  return server.modules.part(SearchPart).search;
 }

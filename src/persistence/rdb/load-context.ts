@@ -7,6 +7,7 @@ import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
+import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import { StreamNodeCheck } from './check-stream-node.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { StringSlot } from './input.js';
@@ -42,6 +43,8 @@ export class LoadContext {
   private nodeBytes = new HeapBytes();
   private readonly store = new HeapBytes();
   private readonly view = new Listpack(this.store);
+
+  constructor(readonly moduleLoaders: ModuleLoaders) {}
 
   /** An empty listpack to build; the one given before is no longer valid. */
   newListpack(): HeapBytes {

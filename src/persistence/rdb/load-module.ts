@@ -4,7 +4,6 @@ import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
 import { UnreadValue } from '../../keyspace/module/unread-value.js';
-import { MODULE_TYPES } from '../../modules/loaders.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { ModuleOpcode, moduleName, moduleVersion } from './format.js';
 import type { RdbInput } from './input.js';
@@ -34,7 +33,7 @@ export class ModuleLoader implements ValueLoader {
     const version = moduleVersion(this.id);
     const bytes = parts.buf.subarray(0, parts.length);
     const reader = new PartReader(bytes, (why) => input.fault(`bad value of type ${name}: ${why}`));
-    this.value = MODULE_TYPES.get(name)?.()(reader, version, context.db);
+    this.value = context.moduleLoaders.get(name)?.()(reader, version, context.db);
     if (this.value === undefined) {
       this.value = new UnreadValue(name, version, new Uint8Array(bytes));
       context.onUnread?.(name, version);

@@ -10,6 +10,7 @@
 import { type Database, INLINE_MAX } from '../../keyspace/database.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
+import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import { LargeString } from '../../keyspace/object-table.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { RdbFault, SHORT } from './fault.js';
@@ -31,11 +32,16 @@ export class PayloadSteps {
   /** Known after the last step. */
   flaw: PayloadFlaw = undefined;
   private payload: Uint8Array = new Uint8Array(0);
-  private readonly context = new LoadContext();
+  private readonly context: LoadContext;
   private readonly value = new DetachedValue();
   private readonly steps: Iterator<void>;
 
-  constructor(db: Database, checks: { readonly isDeep: boolean; readonly checksSum: boolean }) {
+  constructor(
+    db: Database,
+    moduleLoaders: ModuleLoaders,
+    checks: { readonly isDeep: boolean; readonly checksSum: boolean },
+  ) {
+    this.context = new LoadContext(moduleLoaders);
     this.context.db = db.twin();
     this.context.isDeep = checks.isDeep;
     this.steps = this.read(checks.checksSum);

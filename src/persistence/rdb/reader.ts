@@ -1,7 +1,7 @@
 /**
  * Reads an RDB file into a keyspace, as its bytes come in.
  *
- *     const reader = new RdbReader({ keyspace, now, totalBytes });
+ *     const reader = new RdbReader({ keyspace, moduleLoaders, now, totalBytes });
  *     for await (const chunk of file) if (reader.read(chunk) !== 'more') break;
  *     if (reader.fault !== undefined) …              // where, of which key, why
  *
@@ -19,7 +19,7 @@ import type { Database } from '../../keyspace/database.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { Kind } from '../../keyspace/kinds.js';
-import type { ModuleValue } from '../../keyspace/module/module-value.js';
+import type { ModuleLoaders, ModuleValue } from '../../keyspace/module/module-value.js';
 import { ChunkWriter } from './chunk-writer.js';
 import { BATCHED_MAX_BYTES, EntryBatch, FRESH_CLOCK } from './entry-batch.js';
 import { RdbFault, SHORT } from './fault.js';
@@ -45,6 +45,7 @@ import type { ValueLoader } from './value-loader.js';
 
 export interface RdbReaderOptions {
   readonly keyspace: Pick<Keyspace, 'databases'>;
+  readonly moduleLoaders: ModuleLoaders;
   /** Unix ms. */
   readonly now: number;
   /** Bytes of the file; undefined: not known. */
@@ -96,7 +97,7 @@ export class RdbReader extends ItemReader {
   readonly types = new Float64Array(256);
 
   private stage: number = Stage.Header;
-  private readonly context = new LoadContext();
+  private readonly context: LoadContext;
   private readonly value = new DetachedValue();
   /** What a module has written besides keys, and its bytes so far. */
   private moduleData: Omit<ModuleData, 'bytes'> | undefined = undefined;
@@ -120,6 +121,7 @@ export class RdbReader extends ItemReader {
 
   constructor(private readonly options: RdbReaderOptions) {
     super(new RdbInput(options.totalBytes, options.checksSum ?? true));
+    this.context = new LoadContext(options.moduleLoaders);
     this.expiry = 0;
     this.idle = NONE;
     this.db = options.keyspace.databases[0]!;

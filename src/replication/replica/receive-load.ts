@@ -109,9 +109,14 @@ export class Takeover {
   /** Reads a file up to its first key. What is wrong with it shows when it is loaded. */
   private holdsKeys(path: string): boolean {
     const { clock, keyspace, persistence } = this.parts;
-    const { disk } = persistence.rdbLoading;
+    const { disk, moduleLoaders } = persistence.rdbLoading;
     const databases = keyspace.makeSpares();
-    const reader = new RdbReader({ keyspace: { databases }, now: clock.now(), keepsExpired: true });
+    const reader = new RdbReader({
+      keyspace: { databases },
+      moduleLoaders,
+      now: clock.now(),
+      keepsExpired: true,
+    });
     const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
     const fd = disk.open(path, 'read');
     try {

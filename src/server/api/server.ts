@@ -4,7 +4,6 @@
  */
 
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import type { Search } from '../../modules/search/search.js';
 import type { AclApi } from './acl.js';
 import type { AppendOnlyApi } from './append-only.js';
 import type { BackupApi } from './backup.js';
@@ -20,6 +19,7 @@ import type { LoadingApi } from './loading.js';
 import type { Log } from './log.js';
 import type { LongReadsApi } from './long-reads.js';
 import type { MigrationApi } from './migration.js';
+import type { ModulesApi } from './module.js';
 import type { MonitorsApi } from './monitors.js';
 import type { PausesApi } from './pauses.js';
 import type { DumpPayloadsApi, PersistenceApi } from './persistence.js';
@@ -50,8 +50,7 @@ export interface ServerApi {
   readonly memory: MemoryApi;
   readonly blocking: BlockingApi;
   readonly longReads: LongReadsApi;
-  /** Made when it is first asked for. */
-  readonly search: Search;
+  readonly modules: ModulesApi;
   readonly pauses: PausesApi;
   readonly transactions: TransactionsApi;
   readonly scripting: ScriptingApi;

@@ -1,6 +1,7 @@
 /** Writes and reads the payloads of DUMP, RESTORE and MIGRATE, as the configuration asks. */
 import type { Database } from '../../keyspace/database.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
+import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import { LoadContext } from '../../persistence/rdb/load-context.js';
 import { isPayload, PayloadWriter, readPayload } from '../../persistence/rdb/payload.js';
 import { type PayloadFlaw, PayloadSteps } from '../../persistence/rdb/payload-steps.js';
@@ -16,15 +17,18 @@ const SLICE_STEPS = 64;
 export interface DumpPayloadsParts {
   readonly config: Config;
   readonly log: Log;
+  readonly moduleLoaders: ModuleLoaders;
 }
 
 export class DumpPayloads implements DumpPayloadsApi {
   skipsChecksums = false;
-  private readonly context = new LoadContext();
+  private readonly context: LoadContext;
   /** Held weakly: its cursors would keep the memory of a value that is long gone. */
   private payloads: WeakRef<PayloadWriter> | undefined = undefined;
 
-  constructor(private readonly parts: DumpPayloadsParts) {}
+  constructor(private readonly parts: DumpPayloadsParts) {
+    this.context = new LoadContext(parts.moduleLoaders);
+  }
 
   serialize(db: Database, e: number): Buffer {
     let writer = this.payloads?.deref();
@@ -52,7 +56,7 @@ export class DumpPayloads implements DumpPayloadsApi {
 
   beginReading(db: Database, isTrusted: boolean, clock: Clock): PayloadReading {
     const checks = { isDeep: this.sanitizes(isTrusted), checksSum: !this.skipsChecksums };
-    const steps = new PayloadSteps(db, checks);
+    const steps = new PayloadSteps(db, this.parts.moduleLoaders, checks);
     return {
       readSome(payload) {
         const endUs = clock.micros() + SLICE_US;

@@ -4,6 +4,7 @@
  */
 import { isLfuPolicy } from '../../keyspace/access-clock.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import { AofError } from '../../persistence/aof/aof-error.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { RdbFault } from '../../persistence/rdb/fault.js';
@@ -26,6 +27,7 @@ export interface RdbLoadParts {
   readonly disk: Disk;
   readonly keyspace: Pick<Keyspace, 'databases'>;
   readonly log: Log;
+  readonly moduleLoaders: ModuleLoaders;
   /** Whether checksums are looked at at all (DEBUG SET-SKIP-CHECKSUM-VALIDATION). */
   skipsChecksums(): boolean;
   /**
@@ -72,6 +74,7 @@ export class RdbIntake {
     const { values } = config;
     const readerOptions: RdbReaderOptions = {
       keyspace,
+      moduleLoaders: parts.moduleLoaders,
       now: clock.now(),
       totalBytes: options.totalBytes,
       keepsExpired: options.keepsExpired,

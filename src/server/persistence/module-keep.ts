@@ -7,13 +7,7 @@
  */
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import type { Log } from '../api/log.js';
-
-export interface ModuleDataOwner {
-  readonly isEmpty: boolean;
-  save(): ModuleData[];
-  /** Called after each load of keys. @returns what it has not taken */
-  take(loaded: readonly ModuleData[]): ModuleData[];
-}
+import type { ModuleDataOwner } from '../api/module.js';
 
 export class ModuleKeep {
   private unread: readonly ModuleData[] = [];

@@ -8,11 +8,13 @@
  */
 
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import type { Disk } from '../../persistence/disk.js';
 import type { WorkerLauncher } from '../../persistence/snapshot/worker-process.js';
 import { onDemand } from '../../platform/on-demand.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
+import type { ModuleDataOwner } from '../api/module.js';
 import type { PausesApi } from '../api/pauses.js';
 import type { BackgroundSave, PersistenceApi } from '../api/persistence.js';
 import type { StreamPosition } from '../api/replication.js';
@@ -40,7 +42,7 @@ import { Loading } from './loading.js';
 import type { ReplayedScripts } from './loading-aof.js';
 import { DataLoader, type DataLoaderParts } from './loading-data.js';
 import type { RdbLoadParts } from './loading-rdb.js';
-import { type ModuleDataOwner, ModuleKeep } from './module-keep.js';
+import { ModuleKeep } from './module-keep.js';
 import { RdbSaves } from './rdb-saves.js';
 import { AofReplay } from './replay.js';
 import { Snapshots } from './snapshots.js';
@@ -72,7 +74,8 @@ export interface PersistenceParts {
   readonly launcher: WorkerLauncher;
   readonly log: ServerLog;
   readonly pauses: PausesApi;
-  readonly search: ModuleDataOwner;
+  readonly modules: ModuleDataOwner;
+  readonly moduleLoaders: ModuleLoaders;
   readonly propagation: Propagation;
   readonly reply: ReplyWriter;
   readonly turn: Turn;
@@ -123,7 +126,7 @@ export class Persistence implements PersistenceApi {
   constructor(private readonly parts: PersistenceParts) {
     const { config, gate, log } = parts;
     this.snapshots = this.makeSnapshots();
-    this.moduleKeep = new ModuleKeep(log, parts.search);
+    this.moduleKeep = new ModuleKeep(log, parts.modules);
     const onSaved = () => this.appendOnly.touch();
     this.rdbSaves = new RdbSaves({
       ...this.rdbParts(),
@@ -141,7 +144,7 @@ export class Persistence implements PersistenceApi {
       snapshotFailed: () => this.rdbSaves.refusesWrites,
       appendFailure: () => this.appendOnly.file.failure,
     });
-    this.payloads = new DumpPayloads({ config, log });
+    this.payloads = new DumpPayloads({ config, log, moduleLoaders: parts.moduleLoaders });
     const { appendOnly, finalSave, snapshots } = this;
     this.keeper = new ServerDataKeeper({
       endBackup: () => this.endBackup(SHUTTING_DOWN),
@@ -320,6 +323,7 @@ export class Persistence implements PersistenceApi {
       keyspace,
       log,
       moduleKeep: this.moduleKeep,
+      moduleLoaders: this.parts.moduleLoaders,
       skipsChecksums: () => this.payloads.skipsChecksums,
       loadFunctions: (code, replaces) => scripts().functions.loadFrom(code, replaces),
     };

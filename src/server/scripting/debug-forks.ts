@@ -18,6 +18,7 @@
 import type { Duplex } from 'node:stream';
 import { isLfuPolicy } from '../../keyspace/access-clock.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
 import { UsageField } from '../../persistence/rdb/entry-encoder.js';
 import { KeyspaceSink } from '../../persistence/snapshot/keyspace-sink.js';
 import { RdbFormat } from '../../persistence/snapshot/rdb-format.js';
@@ -42,6 +43,7 @@ export interface DebugForksParts {
   readonly clock: Clock;
   readonly config: Config;
   readonly log: Log;
+  readonly moduleLoaders: ModuleLoaders;
   readonly snapshots: Snapshots;
   /** Makes a server without data. */
   fork(): ForkedServer;
@@ -115,7 +117,7 @@ class DebugFork implements BlockReason {
 
   /** @returns ends it before its time */
   private copy(): () => void {
-    const { clock, config, log, snapshots } = this.parts;
+    const { clock, config, log, moduleLoaders, snapshots } = this.parts;
     const { values } = config;
     const countsUses = isLfuPolicy(values['maxmemory-policy']);
     const format = new RdbFormat({
@@ -125,7 +127,12 @@ class DebugFork implements BlockReason {
       functions: [],
       notes: [],
     });
-    const sink = new KeyspaceSink(this.server.keyspace, clock.now(), countsUses);
+    const sink = new KeyspaceSink({
+      keyspace: this.server.keyspace,
+      moduleLoaders,
+      now: clock.now(),
+      countsUses,
+    });
     const onEnd = (isWhole: boolean) => {
       const { fault } = sink;
       if (isWhole && fault === undefined) {

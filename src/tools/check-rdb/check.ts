@@ -19,6 +19,7 @@
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
 import { Keyspace } from '../../keyspace/keyspace.js';
+import { moduleLoaders } from '../../modules/loaders.js';
 import { RdbFault } from '../../persistence/rdb/fault.js';
 import {
   EXTRA_STATE_AUX,
@@ -110,7 +111,7 @@ export class RdbCheck extends ItemReader {
   checksum: 'none' | 'right' | 'wrong' | undefined = undefined;
 
   private stage: number = Stage.Header;
-  private readonly context = new LoadContext();
+  private readonly context = new LoadContext(moduleLoaders);
   private readonly value = new DetachedValue();
   private readonly counter = new ElementCounter();
   private readonly name = new StringSlot();

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
+import { moduleLoaders } from '../../../src/modules/loaders.js';
 import { Crc64 } from '../../../src/persistence/crc64.js';
 import type { ServerApi } from '../../../src/server/api/server.js';
 import { DumpPayloads } from '../../../src/server/persistence/dump-payloads.js';
@@ -9,7 +10,7 @@ function makeRig(options: Record<string, string | number> = {}): HandlerRig {
   const rig = new HandlerRig(coreCommands, options as object);
   const server = rig.call.server as { -readonly [K in keyof ServerApi]: ServerApi[K] };
   const log = { verbose: () => {} } as unknown as ServerApi['log'];
-  server.payloads = new DumpPayloads({ config: server.config, log });
+  server.payloads = new DumpPayloads({ config: server.config, log, moduleLoaders });
   Object.assign(rig.call.client, { user: { name: 'default', skipsSanitizing: false } });
   return rig;
 }

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { DetachedValue } from '../../../src/keyspace/detached-value.js';
+import { moduleLoaders } from '../../../src/modules/loaders.js';
 import { LoadContext } from '../../../src/persistence/rdb/load-context.js';
 import { PayloadWriter, readPayload } from '../../../src/persistence/rdb/payload.js';
 import type { HandlerRig } from '../../support/handler-rig.js';
@@ -96,7 +97,7 @@ describe('a damaged DUMP payload', () => {
     const rig = smallRig();
     const db = rig.keyspace.databases[0]!;
     const random = seeded(3);
-    const context = new LoadContext();
+    const context = new LoadContext(moduleLoaders);
     const value = new DetachedValue();
     const writer = new PayloadWriter();
     context.isDeep = true;

@@ -7,6 +7,7 @@ import type { Call } from '../../../server/api/call.js';
 import { CommandBit } from '../../../server/api/command-table.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import type { Work } from '../pace.js';
+import { searchOf } from '../part.js';
 import type { Definition } from '../schema.js';
 
 const NO_PERMISSION = new ReplyError(
@@ -28,7 +29,7 @@ export function indexAt(
   missing = (name: string) => `${name}: no such index`,
 ): SearchIndex {
   const name = call.args.text(i);
-  const index = call.server.search.find(name);
+  const index = searchOf(call).find(name);
   if (index === undefined) throw new ReplyError(missing(name));
   checkAccess(call, index.definition);
   index.uses++;
@@ -38,7 +39,7 @@ export function indexAt(
 
 /** The index of argument 1, with all writes so far in it. */
 export function* currentIndex(call: Call, missing?: (name: string) => string): Work<SearchIndex> {
-  const { search } = call.server;
+  const search = searchOf(call);
   for (;;) {
     const index = indexAt(call, 1, missing);
     yield* search.catchUp(index);

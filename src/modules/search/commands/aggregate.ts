@@ -4,6 +4,7 @@ import type { Call } from '../../../server/api/call.js';
 import type { Cursor } from '../aggregate/cursors.js';
 import { Row, type Rows, takeRows } from '../aggregate/rows.js';
 import type { Work } from '../pace.js';
+import { searchOf } from '../part.js';
 import { indexAt } from './access.js';
 import { type Answer, resultMap, Shown } from './answers.js';
 import { Pipeline } from './pipeline.js';
@@ -79,12 +80,12 @@ function* read(call: Call, cursor: Cursor, id?: number): Work<Answer> {
   const answer = resp3 ? resultMap(total, results, pace) : results;
   if (count === Infinity) return answer;
   cursor.usedMs = call.server.clock.monotonicNow();
-  return [answer, rows.length < count ? 0 : call.server.search.cursors.put(cursor, id)];
+  return [answer, rows.length < count ? 0 : searchOf(call).cursors.put(cursor, id)];
 }
 
 function takeCursor(call: Call, id: number): Cursor {
   const missing = `Cursor not found, id: ${id}`;
-  const cursor = call.server.search.cursors.take(id, indexAt(call, 2, () => missing).definition);
+  const cursor = searchOf(call).cursors.take(id, indexAt(call, 2, () => missing).definition);
   if (cursor === undefined) throw new ReplyError(missing);
   return cursor;
 }

@@ -1,5 +1,6 @@
 /** The handlers of all FT.* commands. */
 import type { Handler } from '../../../commands/declare/declare.js';
+import { searchOf } from '../part.js';
 import { indexAt } from './access.js';
 import { deleteCursor, readCursor } from './aggregate.js';
 import { inSlices, send, Unordered } from './answers.js';
@@ -31,7 +32,7 @@ const handlers: Record<string, Handler> = {
   'ft.aliasdel': deleteAlias,
   'ft._aliasdelifx': onlyIf('known', deleteAlias),
   'ft.aliaslist': (call) => send(call, new Unordered([...indexAt(call).definition.aliases])),
-  'ft._list': (call) => send(call, new Unordered([...call.server.search.indexes.keys()])),
+  'ft._list': (call) => send(call, new Unordered([...searchOf(call).indexes.keys()])),
   'ft.info': inSlices(info),
   'ft.search': querying(QUERIES.SEARCH),
   'ft.aggregate': querying(QUERIES.AGGREGATE),

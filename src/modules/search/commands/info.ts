@@ -4,6 +4,7 @@ import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { LIMITS } from '../limits.js';
 import type { Work } from '../pace.js';
+import { searchOf } from '../part.js';
 import {
   type Definition,
   FIELD_OPTIONS,
@@ -22,7 +23,7 @@ const SCAN_STEPS = 2048;
 const NONE = new Double(0);
 
 export function* info(call: Call): Work<Answer> {
-  const { search } = call.server;
+  const search = searchOf(call);
   const index = indexAt(call);
   yield* search.catchUp(index, SCAN_STEPS);
   const { definition, scan } = index;

@@ -7,6 +7,7 @@ import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { entryOf } from '../indexing/source.js';
+import { searchOf } from '../part.js';
 import { folded } from '../text/words.js';
 import { checkAccess, indexAt } from './access.js';
 import { parseDefinition, parseFields } from './schema.js';
@@ -14,21 +15,21 @@ import { Tokens } from './tokens.js';
 
 function changed(call: Call): void {
   call.dirty++;
-  call.server.search.account();
+  searchOf(call).account();
   call.reply.ok();
 }
 
 /** A command that answers OK, and does nothing, unless the name of argument 1 is in this state. */
 export function onlyIf(state: 'known' | 'new', run: Handler): Handler {
   return (call) => {
-    const isKnown = call.server.search.find(call.args.text(1)) !== undefined;
+    const isKnown = searchOf(call).find(call.args.text(1)) !== undefined;
     if (isKnown === (state === 'known')) run(call);
     else call.reply.ok();
   };
 }
 
 export function create(call: Call): void {
-  const { search } = call.server;
+  const search = searchOf(call);
   if (call.db.index !== 0) throw new ReplyError('Cannot create index on db != 0');
   if (search.find(call.args.text(1)) !== undefined) throw new ReplyError('Index already exists');
   const { definition, scans } = parseDefinition(Tokens.of(call.args, 1));
@@ -46,7 +47,7 @@ export function alter(call: Call, knownFields: 'refused' | 'skipped'): void {
   tokens.expect('ADD');
   const fields = parseFields(tokens, index.definition);
   index.addFields(fields.filter(({ name }) => knownFields === 'refused' || !index.field(name)));
-  if (scans) call.server.search.rescan(index);
+  if (scans) searchOf(call).rescan(index);
   changed(call);
 }
 
@@ -58,7 +59,7 @@ export function dropIndex(call: Call): void {
     .options({ DD: () => (deletes = true), _FORCEKEEPDOCS: () => (deletes = false) })
     .end();
   const keys = deletes ? documentsOf(call, index) : [];
-  call.server.search.drop(index);
+  searchOf(call).drop(index);
   // A replica's index may have other documents: it is told which keys go.
   call.propagateAs('FT._DROPINDEXIFX', Buffer.from(definition.name, 'latin1'), '_FORCEKEEPDOCS');
   for (const name of keys) {
@@ -75,12 +76,12 @@ export function dropIndex(call: Call): void {
 
 function documentsOf(call: Call, index: SearchIndex): Iterable<string> {
   if (call.db.index !== 0) throw new ReplyError('Cannot delete documents from db != 0');
-  atOnce(call.server.search.catchUp(index));
+  atOnce(searchOf(call).catchUp(index));
   return index.docs.keys();
 }
 
 export function setAlias(call: Call, knownAlias: 'refused' | 'moved'): void {
-  const { search } = call.server;
+  const search = searchOf(call);
   const alias = call.args.text(1);
   const index = indexAt(call, 2, () => 'Unknown index name (or name is an alias itself)');
   if (search.indexes.has(alias))

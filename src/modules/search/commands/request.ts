@@ -4,6 +4,7 @@ import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { checkLimit } from '../limits.js';
 import { Pace, type Work } from '../pace.js';
+import { searchOf } from '../part.js';
 import { type Found, find, type Prune } from '../query/find.js';
 import { parseQuery } from '../query/parser.js';
 import { Plan } from '../query/plan.js';
@@ -107,7 +108,7 @@ export class Request {
 
   /** Opens the index's source on a key. @returns whether it is still there */
   open(key: string): boolean {
-    const { db } = this.call.server.search;
+    const { db } = searchOf(this.call);
     const e = this.index.open(db, key, this.call.now);
     return e !== 0 && !(db.isVolatile(e) && db.expiry(e) < this.call.now);
   }

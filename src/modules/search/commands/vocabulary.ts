@@ -5,6 +5,7 @@ import type { Call } from '../../../server/api/call.js';
 import { TagField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
 import { best, Pace, type Work } from '../pace.js';
+import { searchOf } from '../part.js';
 import { childrenOf, type Node } from '../query/tree.js';
 import { nearTo } from '../text/words.js';
 import { compareValues } from '../value.js';
@@ -32,11 +33,11 @@ export function* tagValues(call: Call): Work<Answer> {
 }
 
 export function dumpDictionary(call: Call): Work<Answer> {
-  return inOrder(call, call.server.search.dictionaries.get(call.args.text(1)) ?? []);
+  return inOrder(call, searchOf(call).dictionaries.get(call.args.text(1)) ?? []);
 }
 
 export function changeDictionary(call: Call, change: 'add' | 'delete'): void {
-  const { search } = call.server;
+  const search = searchOf(call);
   const [name, ...given] = Tokens.of(call.args, 1).all;
   for (const { length } of given) checkLimit('bytes in a suggestion', length);
   const words = search.dictionaries.get(name) ?? new WordSet();
@@ -68,7 +69,7 @@ export function* spellcheck(call: Call): Work<Answer> {
       TERMS() {
         const list = lists[tokens.oneOf(['INCLUDE', 'EXCLUDE'])];
         const name = tokens.text();
-        const words = call.server.search.dictionaries.get(name);
+        const words = searchOf(call).dictionaries.get(name);
         if (words === undefined) throw new ReplyError(`Dict does not exist: ${name}`);
         list.push(words);
       },

@@ -1,0 +1,43 @@
+/**
+ * The contract between the server and a module that has state outside the keyspace, such as the
+ * indexes of search. Each server creates one instance of the module's part class. Commands get it
+ * back, typed, with `server.modules.part(ThatClass)`, so the core never names a module.
+ */
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import type { ModuleData } from '../../persistence/rdb/module-data.js';
+import type { Args } from '../../resp/args.js';
+import type { Clock } from './clock.js';
+import type { Log } from './log.js';
+
+/** What the server provides to a module's part. */
+export interface ModuleHost {
+  readonly clock: Clock;
+  readonly keyspace: Keyspace;
+  readonly log: Log;
+  /** Whether background work must pause: the server is loading or stopped, or a script is suspended. */
+  mustWait(): boolean;
+  /** Sends a command for database 0 to the AOF and the replicas, outside of any client's command. */
+  propagate(command: Args): void;
+}
+
+/** Module state that is stored in the auxiliary records of an RDB file. */
+export interface ModuleDataOwner {
+  readonly isEmpty: boolean;
+  save(): ModuleData[];
+  /** Called after each load, with the keys in place. @returns the records that it has not taken */
+  take(loaded: readonly ModuleData[]): readonly ModuleData[];
+}
+
+export interface ModulePart extends ModuleDataOwner {
+  /** Called on each run of the server's cron. */
+  cron(): void;
+  /** Called when the server becomes a master or a replica. */
+  roleChanged(): void;
+}
+
+export type ModulePartClass<Part extends ModulePart = ModulePart> = new (host: ModuleHost) => Part;
+
+export interface ModulesApi {
+  /** This server's instance of a class that is listed in src/modules/index.ts. */
+  part<Part extends ModulePart>(kind: ModulePartClass<Part>): Part;
+}
