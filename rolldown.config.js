@@ -115,5 +115,5 @@ export default defineConfig([
   tool('check-rdb'),
   tool('respd-sentinel', 'tools/sentinel.js'),
   worker,
-  tool('io-worker', 'server/io/worker-main.js'),
+  tool('io-worker', 'server/io-threads/worker-main.js'),
 ]);

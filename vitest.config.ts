@@ -7,7 +7,7 @@ import { defineConfig } from 'vitest/config';
 
 const ALONE = [
   'test/protocol/freed-memory.test.ts',
-  'test/unit/datastructs/release.test.ts',
+  'test/unit/datastructs/memory/release.test.ts',
   'test/unit/scripting/lua/lib/cmsgpack.test.ts',
   'test/unit/scripting/lua/running.test.ts',
   'test/unit/server/persistence/saved-files.test.ts',
@@ -17,7 +17,7 @@ const ALONE = [
 /** These files start many servers or a browser, so they run in the long suite instead. */
 export const LONG = [
   'test/interchange/**/*.test.ts',
-  'test/crash/{damage,no-room,snapshot-worker,take-away}.test.ts',
+  'test/crash/{damage,disk-full,snapshot-worker,take-away}.test.ts',
   'test/docs/operations.test.ts',
   'test/simulation/simulation.test.ts',
   'test/web/page.test.ts',

@@ -5,7 +5,7 @@
  * a batch's commands don't depend on each other, and overlap. The ends of lists and streams stay in the
  * cache, so they have no row.
  */
-import { machine, machineLine, median, table } from './report.mjs';
+import { machine, machineLine, median, table } from './lib/report.mjs';
 
 /** 64 MiB: about what a million keys take. */
 const LINES = 1 << 20;

@@ -2,10 +2,10 @@
  * What the append-only file costs: the server's CPU time for a SET, all its threads included, without
  * one and with each of the three policies, here and there.
  */
-import { cpuTimeNs } from './process-stats.mjs';
-import { machine, machineLine, median, table, thousands } from './report.mjs';
-import { redisCommand, respdCommand, startServer } from './servers.mjs';
-import { ask, drive, Template } from './wire.mjs';
+import { cpuTimeNs } from './lib/process-stats.mjs';
+import { machine, machineLine, median, table, thousands } from './lib/report.mjs';
+import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 
 const POLICIES = /** @type {const} */ (['off', 'no', 'everysec', 'always']);
 const ROUNDS = 3;

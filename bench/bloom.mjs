@@ -1,9 +1,9 @@
 /** CPU time of BF.ADD beside respd's own SADD. Each round fills a new key, and adds all items once more. */
-import { GOALS } from './goals.mjs';
-import { cpuTimeNs } from './process-stats.mjs';
-import { marked, median, misses, table } from './report.mjs';
-import { respdCommand, startServer } from './servers.mjs';
-import { ask, drive, Template } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { cpuTimeNs } from './lib/process-stats.mjs';
+import { marked, median, misses, table } from './lib/report.mjs';
+import { respdCommand, startServer } from './lib/servers.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 
 /** @param {{ depths: number[], rounds: number, keys?: number }} options */
 export async function benchBloom({ depths, rounds, keys = 100_000 }) {

@@ -4,15 +4,15 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formCluster, nodeOptions, startNode, until } from './cluster-nodes.mjs';
-import { GOALS } from './goals.mjs';
-import { insideSummary, startObserved } from './observed.mjs';
-import { cpuTimeNs } from './process-stats.mjs';
-import { machine, machineLine, median, table } from './report.mjs';
-import { runOnce } from './run.mjs';
-import { redisCommand, respdCommand, startServer } from './servers.mjs';
-import { chooseTests } from './tests.mjs';
-import { ask, drive, Template } from './wire.mjs';
+import { formCluster, nodeOptions, startNode, until } from './lib/cluster-nodes.mjs';
+import { chooseTests } from './lib/command-cases.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { insideSummary, startObserved } from './lib/observed.mjs';
+import { cpuTimeNs } from './lib/process-stats.mjs';
+import { machine, machineLine, median, table } from './lib/report.mjs';
+import { runOnce } from './lib/run.mjs';
+import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 
 const KEYS = 1_000_000;
 /** A machine's speed changes by more than what is looked for: each round is many short runs in turn. */

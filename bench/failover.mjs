@@ -4,11 +4,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formCluster, startNode, until } from './cluster-nodes.mjs';
-import { GOALS } from './goals.mjs';
-import { machine, machineLine, median, table } from './report.mjs';
-import { redisCommand, respdCommand } from './servers.mjs';
-import { ask } from './wire.mjs';
+import { formCluster, startNode, until } from './lib/cluster-nodes.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { machine, machineLine, median, table } from './lib/report.mjs';
+import { redisCommand, respdCommand } from './lib/servers.mjs';
+import { ask } from './lib/wire.mjs';
 
 const KILLS = 20;
 const TIMEOUT_MS = 2000;

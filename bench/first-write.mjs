@@ -4,11 +4,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GOALS } from './goals.mjs';
-import { startProbe } from './probe.mjs';
-import { machine, machineLine, marked, table, thousands } from './report.mjs';
-import { respdCommand, SETTLE_MS, startServer } from './servers.mjs';
-import { drive, Line, Template } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { startProbe } from './lib/probe.mjs';
+import { machine, machineLine, marked, table, thousands } from './lib/report.mjs';
+import { respdCommand, SETTLE_MS, startServer } from './lib/servers.mjs';
+import { drive, Line, Template } from './lib/wire.mjs';
 
 /** The same command fills the value and makes the write. */
 const VALUES = [

@@ -12,9 +12,9 @@
  */
 import { createConnection } from 'node:net';
 import RedisParser from 'redis-parser';
-import { machine, machineLine, table } from './report.mjs';
-import { redisCommand, respdCommand, startServer } from './servers.mjs';
-import { ask, encode } from './wire.mjs';
+import { machine, machineLine, table } from './lib/report.mjs';
+import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
+import { ask, encode } from './lib/wire.mjs';
 
 const POLICIES = ['allkeys-lru', 'allkeys-lfu', 'allkeys-random'];
 /** Policies whose hit rate must not be below redis-server's, but for chance. */

@@ -1,7 +1,7 @@
 /** Memory of a server without data and clients: as a process, and as one of fifty in a test's process. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { residentBytes } from './process-stats.mjs';
-import { machine, machineLine, table } from './report.mjs';
+import { residentBytes } from './lib/process-stats.mjs';
+import { machine, machineLine, table } from './lib/report.mjs';
 import {
   bareCommand,
   bringIntoUse,
@@ -9,7 +9,7 @@ import {
   respdCommand,
   SETTLE_MS,
   startServer,
-} from './servers.mjs';
+} from './lib/servers.mjs';
 import { INDEX_FILE, runScript } from './startup.mjs';
 
 const SERVERS = 50;

@@ -1,6 +1,6 @@
 /** A queue of BullMQ: its scripts add jobs, take them and complete them. */
-import { GOALS } from './goals.mjs';
-import { cpuTimeNs } from './process-stats.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { cpuTimeNs } from './lib/process-stats.mjs';
 import {
   machine,
   machineLine,
@@ -10,9 +10,9 @@ import {
   spread,
   table,
   thousands,
-} from './report.mjs';
-import { inTurns } from './run.mjs';
-import { redisCommand, respdCommand, startServer } from './servers.mjs';
+} from './lib/report.mjs';
+import { inTurns } from './lib/run.mjs';
+import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 
 const JOBS = 5000;
 const AT_ONCE = 50;

@@ -2,12 +2,12 @@
  * JSON beside respd's own hashes: CPU time for one field of a document of 1 KB, and what such a document
  * costs in resident memory. Then small changes of a document of 10 MB.
  */
-import { GOALS } from './goals.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { cpuTimeNs } from './lib/process-stats.mjs';
+import { median, table } from './lib/report.mjs';
+import { respdCommand, startServer } from './lib/servers.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 import { measure } from './memory.mjs';
-import { cpuTimeNs } from './process-stats.mjs';
-import { median, table } from './report.mjs';
-import { respdCommand, startServer } from './servers.mjs';
-import { ask, drive, Template } from './wire.mjs';
 
 const KEYS = 10_000;
 const FIELDS = Array.from({ length: 30 }, (_, i) => [

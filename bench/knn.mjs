@@ -8,11 +8,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { GOALS } from './goals.mjs';
 import { seeded } from './hit-rates.mjs';
-import { cpuTimeNs } from './process-stats.mjs';
-import { machine, machineLine, table, thousands } from './report.mjs';
-import { respdCommand, startServer } from './servers.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { cpuTimeNs } from './lib/process-stats.mjs';
+import { machine, machineLine, table, thousands } from './lib/report.mjs';
+import { respdCommand, startServer } from './lib/servers.mjs';
 
 const DIMENSIONS = 384;
 const TOPICS = 100;

@@ -2,10 +2,10 @@
 
 import { execFileSync } from 'node:child_process';
 import { Redis } from 'ioredis';
-import { startNode, until } from './cluster-nodes.mjs';
-import { GOALS } from './goals.mjs';
-import { machine, machineLine, median, table } from './report.mjs';
-import { redisCommand, startServer } from './servers.mjs';
+import { startNode, until } from './lib/cluster-nodes.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { machine, machineLine, median, table } from './lib/report.mjs';
+import { redisCommand, startServer } from './lib/servers.mjs';
 
 const SETS = 2000;
 const ROUNDS = 9;

@@ -8,11 +8,11 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GOALS } from './goals.mjs';
-import { machine, machineLine, table, thousands } from './report.mjs';
-import { redisCommand, startServer } from './servers.mjs';
-import { compareStarts } from './starts.mjs';
-import { ask, drive, Template } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { machine, machineLine, table, thousands } from './lib/report.mjs';
+import { redisCommand, startServer } from './lib/servers.mjs';
+import { compareStarts } from './lib/starts.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 
 const ROUNDS = 3;
 const CONNECTIONS = 8;

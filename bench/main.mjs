@@ -10,7 +10,6 @@ import { parseArgs } from 'node:util';
 import { benchAccesses } from './accesses.mjs';
 import { benchAppend } from './append.mjs';
 import { benchBloom } from './bloom.mjs';
-import { benchCalm } from './calm.mjs';
 import { benchCluster } from './cluster.mjs';
 import { benchFailover } from './failover.mjs';
 import { benchFirstWrite } from './first-write.mjs';
@@ -19,23 +18,24 @@ import { benchIdle } from './idle.mjs';
 import { benchJobs } from './jobs.mjs';
 import { benchJson } from './json.mjs';
 import { benchKnn } from './knn.mjs';
+import { benchLargeValues } from './large-values.mjs';
+import { benchLazyFree } from './lazy-free.mjs';
+import { chooseTests, GROUPS, USUAL_TESTS } from './lib/command-cases.mjs';
+import { machine } from './lib/report.mjs';
+import { cleanUpAtEnd, compareWith, rivalPrograms } from './lib/servers.mjs';
 import { benchLibrary } from './library.mjs';
 import { benchLoad } from './load.mjs';
 import { benchMembers, benchMemory } from './memory.mjs';
-import { benchMuch } from './much.mjs';
 import { benchPauses } from './pauses.mjs';
 import { benchPersist } from './persist.mjs';
 import { profile } from './profile.mjs';
 import { benchReplay } from './replay.mjs';
-import { machine } from './report.mjs';
 import { benchSearch } from './search.mjs';
 import { benchSeries } from './series.mjs';
-import { cleanUpAtEnd, compareWith, rivalPrograms } from './servers.mjs';
 import { benchSpeed } from './speed.mjs';
 import { benchStartup } from './startup.mjs';
 import { benchStorm } from './storm.mjs';
 import { benchSync } from './sync.mjs';
-import { chooseTests, GROUPS, USUAL_TESTS } from './tests.mjs';
 import { benchThreads } from './threads.mjs';
 import { benchUpkeep } from './upkeep.mjs';
 
@@ -58,12 +58,12 @@ const MODES = {
   jobs: benchJobs,
   json: benchJson,
   accesses: benchAccesses,
-  much: benchMuch,
+  'large-values': benchLargeValues,
   bloom: benchBloom,
   memory: ({ keys = 2_000_000 }) => benchMemory({ keys }),
   members: ({ keys = 1_000_000 }) => benchMembers({ members: keys }),
   pauses: ({ keys = 10_000_000 }) => benchPauses({ keys }),
-  calm: ({ keys = 10_000_000 }) => benchCalm({ members: keys }),
+  'lazy-free': ({ keys = 10_000_000 }) => benchLazyFree({ members: keys }),
   'first-write': ({ keys = 1_000_000 }) => benchFirstWrite({ members: keys }),
   'hit-rates': ({ keys = 1_000_000 }) => benchHitRates({ accesses: keys }),
   upkeep: ({ keys = 5_000_000 }) => benchUpkeep({ keys }),
@@ -84,6 +84,9 @@ const MODES = {
   library: benchLibrary,
 };
 
+/** Earlier names of runs, which still work. @type {Record<string, string>} */
+const ALIASES = { much: 'large-values', calm: 'lazy-free' };
+
 const USAGE = `npm run bench -- [what ...] [options]
 
 what: CPU per request of ${Object.keys(GROUPS).join(', ')},
@@ -101,13 +104,13 @@ what: CPU per request of ${Object.keys(GROUPS).join(', ')},
   --requests N         so many requests per run instead
   --keys N             keys for memory, persist, load and sync [2000000] and pauses [10000000],
                        SETs for append [1000000], commands for replay [325000],
-                       members for members and first-write [1000000] and calm [10000000],
+                       members for members and first-write [1000000] and lazy-free [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000]
   --json FILE          write all numbers there as well
-  --max-ratio          exit 1 when a goal of bench/goals.mjs is missed
+  --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
 REDIS_SERVER, REDIS_BENCHMARK: other programs than those in PATH.
-MUCH: a pattern that chooses rows of much, such as '^GET,' or usual.
+ROWS: a pattern that selects rows of large-values, such as '^GET,' or usual.
 RESPD: another command line than node dist/main.js.
 `;
 
@@ -177,7 +180,9 @@ async function main() {
   };
   if (values.profile !== undefined) return profile(values.profile, options);
   const results = await measure(
-    positionals.length > 0 ? positionals : [...USUAL_TESTS, 'jobs'],
+    positionals.length > 0
+      ? positionals.map((name) => ALIASES[name] ?? name)
+      : [...USUAL_TESTS, 'jobs'],
     options,
   );
   if (values.json !== undefined)

@@ -10,11 +10,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GOALS } from './goals.mjs';
-import { residentBytes } from './process-stats.mjs';
-import { machine, machineLine, table, thousands } from './report.mjs';
-import { bringIntoUse, redisCommand, respdCommand, startServer } from './servers.mjs';
-import { drive, Template } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { residentBytes } from './lib/process-stats.mjs';
+import { machine, machineLine, table, thousands } from './lib/report.mjs';
+import { bringIntoUse, redisCommand, respdCommand, startServer } from './lib/servers.mjs';
+import { drive, Template } from './lib/wire.mjs';
 
 const KEY = 'key:#############';
 const VALUE = 'xxxxxxx#############';

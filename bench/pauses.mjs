@@ -9,13 +9,13 @@
 
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GOALS } from './goals.mjs';
-import { insideSummary, startObserved } from './observed.mjs';
-import { startProbe } from './probe.mjs';
-import { residentBytes } from './process-stats.mjs';
-import { machine, machineLine, marked, table, thousands } from './report.mjs';
-import { redisCommand, SETTLE_MS, startServer } from './servers.mjs';
-import { ask, drive, Template } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { insideSummary, startObserved } from './lib/observed.mjs';
+import { startProbe } from './lib/probe.mjs';
+import { residentBytes } from './lib/process-stats.mjs';
+import { machine, machineLine, marked, table, thousands } from './lib/report.mjs';
+import { redisCommand, SETTLE_MS, startServer } from './lib/servers.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 
 const CONNECTIONS = 50;
 const DEPTH = 16;

@@ -1,12 +1,12 @@
 /** Where respd's time goes in one row of the table: a flame graph, and the functions that take most. */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { callTree, flameGraph } from './flame-graph.mjs';
 import { runJobs } from './jobs.mjs';
-import { withTimeout } from './observed.mjs';
-import { table } from './report.mjs';
-import { fill, loadKeys, runOnce, warm } from './run.mjs';
-import { respdCommand, startServer } from './servers.mjs';
-import { chooseTests } from './tests.mjs';
+import { chooseTests } from './lib/command-cases.mjs';
+import { callTree, flameGraph } from './lib/flame-graph.mjs';
+import { withTimeout } from './lib/observed.mjs';
+import { table } from './lib/report.mjs';
+import { fill, loadKeys, runOnce, warm } from './lib/run.mjs';
+import { respdCommand, startServer } from './lib/servers.mjs';
 
 const FOLDER = 'build/profiles';
 const SAMPLE_US = 500;
@@ -19,7 +19,7 @@ const JOBS = 20_000;
 /** @param {string} name of a test, a group, or `jobs` @param {import('./main.mjs').Options} options */
 export async function profile(name, { depths, requests, rounds, seconds }) {
   const tests = name === 'jobs' ? [] : chooseTests([name]);
-  const hook = new URL('profiler.mjs', import.meta.url).href;
+  const hook = new URL('./lib/profiler.mjs', import.meta.url).href;
   const server = await startServer('respd', respdCommand(), {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     env: { ...process.env, NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${hook}` },

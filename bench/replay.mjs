@@ -6,10 +6,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { GOALS } from './goals.mjs';
-import { FOLDER, LOGS, openAof } from './mixed-log.mjs';
-import { machine, machineLine, table, thousands } from './report.mjs';
-import { compareStarts } from './starts.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { FOLDER, LOGS, openAof } from './lib/mixed-aof.mjs';
+import { machine, machineLine, table, thousands } from './lib/report.mjs';
+import { compareStarts } from './lib/starts.mjs';
 
 /** @param {{ commands: number, rounds: number }} options */
 export async function benchReplay({ commands, rounds }) {

@@ -1,10 +1,10 @@
 /** FT.SEARCH by tag and number beside a plain loop over the same hashes, and turns during queries over all of them. */
-import { GOALS } from './goals.mjs';
-import { insideSummary, startObserved } from './observed.mjs';
-import { cpuTimeNs } from './process-stats.mjs';
-import { machine, machineLine, marked, median, table, thousands } from './report.mjs';
-import { respdCommand, startServer } from './servers.mjs';
-import { drive, Line, Template } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { insideSummary, startObserved } from './lib/observed.mjs';
+import { cpuTimeNs } from './lib/process-stats.mjs';
+import { machine, machineLine, marked, median, table, thousands } from './lib/report.mjs';
+import { respdCommand, startServer } from './lib/servers.mjs';
+import { drive, Line, Template } from './lib/wire.mjs';
 
 const TAGS = 100;
 const PRICES = 997;

@@ -1,9 +1,9 @@
 /** Time series: CPU time of TS.ADD beside SADD, and of TS.RANGE over a million samples beside a plain loop. */
-import { GOALS } from './goals.mjs';
-import { cpuTimeNs } from './process-stats.mjs';
-import { machine, machineLine, marked, median, misses, table } from './report.mjs';
-import { respdCommand, startServer } from './servers.mjs';
-import { ask, drive, Template } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { cpuTimeNs } from './lib/process-stats.mjs';
+import { machine, machineLine, marked, median, misses, table } from './lib/report.mjs';
+import { respdCommand, startServer } from './lib/servers.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 
 const SAMPLES = 1_000_000;
 const ADDS = 100_000;

@@ -5,7 +5,9 @@
  * The first round is not counted: it warms respd's JIT compiler and tells how many requests make a run
  * of `seconds`.
  */
-import { GOALS, goalAtDepth } from './goals.mjs';
+
+import { KEY_SPACE } from './lib/command-cases.mjs';
+import { GOALS, goalAtDepth } from './lib/goals.mjs';
 import {
   machine,
   machineLine,
@@ -15,11 +17,10 @@ import {
   spread,
   table,
   thousands,
-} from './report.mjs';
-import { CLIENTS, connectingUs, fill, inTurns, loadKeys, runOnce, warm } from './run.mjs';
-import { bareCommand, redisVersion, respdCommand, startServer } from './servers.mjs';
-import { KEY_SPACE } from './tests.mjs';
-import { ask } from './wire.mjs';
+} from './lib/report.mjs';
+import { CLIENTS, connectingUs, fill, inTurns, loadKeys, runOnce, warm } from './lib/run.mjs';
+import { bareCommand, redisVersion, respdCommand, startServer } from './lib/servers.mjs';
+import { ask } from './lib/wire.mjs';
 
 /** The difference to the bare server is small beside the noise: it gets so many times the rounds. */
 const BARE_ROUNDS_FACTOR = 3;

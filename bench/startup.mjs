@@ -8,10 +8,10 @@ import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { GOALS } from './goals.mjs';
-import { machine, machineLine, median, table } from './report.mjs';
-import { bareCommand, freePort, redisCommand, respdCommand } from './servers.mjs';
-import { encode } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { machine, machineLine, median, table } from './lib/report.mjs';
+import { bareCommand, freePort, redisCommand, respdCommand } from './lib/servers.mjs';
+import { encode } from './lib/wire.mjs';
 
 const RUNS = 10;
 const RETRY_MS = 1;

@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GOALS } from './goals.mjs';
-import { cpuTimeNs, residentBytes } from './process-stats.mjs';
-import { machine, machineLine, median, misses, table, thousands } from './report.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { cpuTimeNs, residentBytes } from './lib/process-stats.mjs';
+import { machine, machineLine, median, misses, table, thousands } from './lib/report.mjs';
 import {
   bareCommand,
   bringIntoUse,
@@ -12,7 +12,7 @@ import {
   respdCommand,
   SETTLE_MS,
   startServer,
-} from './servers.mjs';
+} from './lib/servers.mjs';
 
 const CLIENTS = 2000;
 /** For the memory of idle connections, so many storms stay connected: the heap grows in large steps. */

@@ -12,16 +12,16 @@
 import { createHash } from 'node:crypto';
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GOALS } from './goals.mjs';
-import { insideSummary, startObserved } from './observed.mjs';
-import { startProbe } from './probe.mjs';
-import { childrenOf, proportionalBytes } from './process-stats.mjs';
-import { machine, machineLine, median, table, thousands } from './report.mjs';
-import { runOnce } from './run.mjs';
-import { redisCommand, respdCommand, startServer } from './servers.mjs';
-import { SlowWire } from './slow-wire.mjs';
-import { chooseTests } from './tests.mjs';
-import { ask, drive, Template } from './wire.mjs';
+import { chooseTests } from './lib/command-cases.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { insideSummary, startObserved } from './lib/observed.mjs';
+import { startProbe } from './lib/probe.mjs';
+import { childrenOf, proportionalBytes } from './lib/process-stats.mjs';
+import { machine, machineLine, median, table, thousands } from './lib/report.mjs';
+import { runOnce } from './lib/run.mjs';
+import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
+import { SlowWire } from './lib/slow-wire.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 
 const WRITES_PER_SECOND = 50_000;
 const CONNECTIONS = 8;

@@ -1,11 +1,11 @@
 /** What `io-threads` takes off the main thread, and what it adds in all: GET without pipelining. */
 import { availableParallelism } from 'node:os';
-import { GOALS } from './goals.mjs';
-import { cpuTimeNs, threadCpuNs } from './process-stats.mjs';
-import { machine, machineLine, marked, median, misses, table, thousands } from './report.mjs';
-import { CLIENTS, redisBenchmark } from './run.mjs';
-import { freePort, respdCommand, startServer } from './servers.mjs';
-import { ask } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { cpuTimeNs, threadCpuNs } from './lib/process-stats.mjs';
+import { machine, machineLine, marked, median, misses, table, thousands } from './lib/report.mjs';
+import { CLIENTS, redisBenchmark } from './lib/run.mjs';
+import { freePort, respdCommand, startServer } from './lib/servers.mjs';
+import { ask } from './lib/wire.mjs';
 
 /** More threads than cores show nothing. */
 const COUNTS = availableParallelism() > 4 ? [1, 2, 4] : [1, 2];

@@ -5,11 +5,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GOALS } from './goals.mjs';
-import { insideSummary, startObserved } from './observed.mjs';
-import { residentBytes } from './process-stats.mjs';
-import { machine, machineLine, table, thousands } from './report.mjs';
-import { ask, drive, Template } from './wire.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { insideSummary, startObserved } from './lib/observed.mjs';
+import { residentBytes } from './lib/process-stats.mjs';
+import { machine, machineLine, table, thousands } from './lib/report.mjs';
+import { ask, drive, Template } from './lib/wire.mjs';
 
 const EXPIRING_SHARE = 0.2;
 const CONNECTIONS = 8;

@@ -10,8 +10,8 @@
  */
 
 export { createServer } from './library/create-server.js';
-export { createCluster } from './library/installations/cluster.js';
-export { createSentinels } from './library/installations/sentinels.js';
+export { createCluster } from './library/deployments/cluster.js';
+export { createSentinels } from './library/deployments/sentinels.js';
 export type {
   CreateClusterOptions,
   CreateSentinelsOptions,
@@ -19,11 +19,11 @@ export type {
   RespdNode,
   RespdSentinels,
   SlotMove,
-} from './library/installations/types.js';
+} from './library/deployments/types.js';
 export type { CreateServerOptions } from './library/own-options.js';
 export type { Fault, RespdServer, Snapshot } from './library/server-types.js';
 export { ConfigError } from './server/config/config-error.js';
-export type { DirectiveOptions } from './server/config/directives.js';
+export type { DirectiveOptions } from './server/config/directives/index.js';
 export { ListenError } from './server/network/listeners.js';
 export { TlsConfigError } from './server/network/tls/pem-files.js';
-export { LoadError } from './server/persistence/loading-data.js';
+export { LoadError } from './server/persistence/loading/data-loader.js';

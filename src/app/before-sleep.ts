@@ -22,7 +22,7 @@ import type { Replication } from '../replication/replication.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Clients } from '../server/clients/clients.js';
 import { NOBODY, type Turn } from '../server/clients/turn.js';
-import type { AppendOnly } from '../server/persistence/append-only.js';
+import type { AppendOnly } from '../server/persistence/aof/append-only.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import type { Scripting } from '../server/scripting/scripting.js';
 import type { Tracking } from '../server/tracking/tracking.js';

@@ -10,7 +10,7 @@ import {
   type DirectiveName,
   type DirectiveValues,
   INERT_DIRECTIVES,
-} from '../server/config/directives.js';
+} from '../server/config/directives/index.js';
 import { type MachineMemory, machineMemory } from '../server/config/machine-memory.js';
 import { backlogAdvice, waitingConnections } from '../server/network/accept-queue.js';
 import { formatMemory, humanBytes } from '../text/memory-units.js';

@@ -1,4 +1,4 @@
-/** What DEBUG can do to a server: see the command in commands/server/debug.ts. */
+/** What DEBUG can do to a server: see the command in commands/server/debug/debug.ts. */
 import type { Call } from '../server/api/call.js';
 import type { ClientRegistry } from '../server/api/client.js';
 import type { Config } from '../server/api/config.js';

@@ -38,7 +38,7 @@ import { nodeFiles } from '../server/config/node-files.js';
 import { Cron } from '../server/cron.js';
 import type { Execution } from '../server/execution/execution.js';
 import { Gate, ServerGate } from '../server/execution/gate.js';
-import { IoThreads } from '../server/io/io-threads.js';
+import { IoThreads } from '../server/io-threads/io-threads.js';
 import { ServerLifecycle } from '../server/lifecycle.js';
 import type { ServerLog } from '../server/log.js';
 import { followAccessClock } from '../server/memory/access-clock.js';

@@ -11,7 +11,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { HeapMark } from '../platform/heap-gauge.js';
 import { nodeFlags, v8Heap } from '../platform/v8-heap.js';
-import type { DirectiveValues } from '../server/config/directives.js';
+import type { DirectiveValues } from '../server/config/directives/index.js';
 import { machineMemory } from '../server/config/machine-memory.js';
 import { humanBytes } from '../text/memory-units.js';
 

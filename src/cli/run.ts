@@ -26,7 +26,7 @@ import { openLog } from '../server/log.js';
 import { ListenError } from '../server/network/listeners.js';
 import { openFileLimit, RESERVED_FILES } from '../server/network/open-files.js';
 import { TlsConfigError } from '../server/network/tls/pem-files.js';
-import { LoadError } from '../server/persistence/loading-data.js';
+import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { lowerAscii } from '../text/ascii-case.js';
 import { fileErrorText, systemErrorText } from '../text/system-error.js';
 import { HttpPort } from '../web/http-port.js';

@@ -12,8 +12,8 @@
  */
 import { Duplex, Writable } from 'node:stream';
 import { Server } from '../app/server.js';
-import { beginCollection } from '../datastructs/collector-release.js';
-import { abandon } from '../datastructs/scratch.js';
+import { beginCollection } from '../datastructs/memory/collector-release.js';
+import { abandon } from '../datastructs/memory/scratch.js';
 import { FrameKind } from '../persistence/snapshot/frames.js';
 import type { WorkerEvents, WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { setImmediate } from '../platform/timers.js';

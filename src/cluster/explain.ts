@@ -4,9 +4,9 @@
  */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import { type Header, MessageFlag, NodeFlag } from './bus/packet.js';
-import type { SlotMoves } from './moves/slot-moves.js';
 import { nodeFacts } from './node-line.js';
 import type { NodesStore } from './nodes-store.js';
+import type { SlotMoves } from './slot-migration/slot-moves.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterState } from './state/cluster-state.js';
 import { hasSlot, toRanges, toSlots } from './state/slot-map.js';

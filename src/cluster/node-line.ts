@@ -6,7 +6,7 @@
  * Source: https://redis.io/docs/latest/commands/cluster-nodes/
  */
 
-import type { SlotRange } from '../server/api/slot-moves.js';
+import type { SlotRange } from '../server/api/cluster/slot-moves.js';
 import { NodeFlag } from './bus/packet.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterView } from './state/view.js';

@@ -9,8 +9,8 @@
  */
 
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
-import { BUS_PORT_OFFSET } from '../server/api/cluster.js';
-import type { SlotRange } from '../server/api/slot-moves.js';
+import { BUS_PORT_OFFSET } from '../server/api/cluster/cluster.js';
+import type { SlotRange } from '../server/api/cluster/slot-moves.js';
 import { ID_LENGTH, NodeFlag, printableName } from './bus/packet.js';
 import { FLAG_NAMES, nodeFacts, nodeLine } from './node-line.js';
 import { ClusterNode } from './state/cluster-node.js';

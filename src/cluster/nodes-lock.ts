@@ -17,7 +17,7 @@ import { resolve } from 'node:path';
 import type { Disk } from '../persistence/disk.js';
 import { readSmallFile } from '../persistence/small-file.js';
 import { clearInterval, setInterval, setTimeout } from '../platform/timers.js';
-import { LoadError } from '../server/persistence/loading-data.js';
+import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { systemErrorText } from '../text/system-error.js';
 import type { ClusterParts } from './parts.js';
 

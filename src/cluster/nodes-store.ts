@@ -4,14 +4,14 @@
  */
 import { dirname, resolve } from 'node:path';
 import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
-import { LoadError } from '../server/persistence/loading-data.js';
+import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { plainFile } from '../text/plain-file.js';
 import { systemErrorText } from '../text/system-error.js';
-import { NEWBORN_LINE } from './birth.js';
-import type { StrayKeys } from './moves/stray-keys.js';
+import { NEWBORN_LINE } from './bootstrap.js';
 import { NodesFileError, readNodes, writeNodes } from './nodes-file.js';
 import type { NodesLock } from './nodes-lock.js';
 import type { ClusterParts } from './parts.js';
+import type { StrayKeys } from './slot-migration/stray-keys.js';
 import type { ClusterView } from './state/view.js';
 
 /** The last line of a whole file. */

@@ -9,7 +9,7 @@ import type {
   ServedRange,
   Shard,
   ShardNode,
-} from '../server/api/cluster.js';
+} from '../server/api/cluster/cluster.js';
 import type { Config } from '../server/config/config.js';
 import type { Bus } from './bus/bus.js';
 import { NodeFlag } from './bus/packet.js';

@@ -2,9 +2,9 @@
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import type { ClientApi } from '../server/api/client.js';
 import type { Clock } from '../server/api/clock.js';
+import { Served, type SlotRoutes } from '../server/api/cluster/slot-routes.js';
 import { MAY_CHANGE } from '../server/api/command-table.js';
 import type { PausesApi } from '../server/api/pauses.js';
-import { Served, type SlotRoutes } from '../server/api/slot-routes.js';
 import type { Config } from '../server/config/config.js';
 import { SlotRouter } from '../server/execution/slot-router.js';
 import { endpointOf, factsFor, isAddressLost, portFor } from './endpoints.js';

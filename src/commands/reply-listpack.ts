@@ -6,8 +6,8 @@
  */
 
 import { elementBytes, type Listpack } from '../datastructs/listpack.js';
-import { scratch } from '../datastructs/scratch.js';
-import { LastView } from '../datastructs/views.js';
+import { scratch } from '../datastructs/memory/scratch.js';
+import { LastView } from '../datastructs/memory/views.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
 
 /** First byte of a listpack's strings of up to 63 bytes: this and the length … */

@@ -30,15 +30,16 @@
  * `valOff` after `locate`; what they mean is the owner's business. A set needs no `meta`: its
  * entries are 12 bytes.
  */
-import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from './arena.js';
+
 import { blockSize, lengthBytes, readLength, writeLength } from './block-lengths.js';
 import { DOUBLE_FIELD } from './double-field.js';
 import type { EntryMarks } from './entry-marks.js';
-import type { MemoryMeter } from './memory-meter.js';
-import { copyBytes, sameBytes } from './move-bytes.js';
-import { type BigArray, release } from './release.js';
+import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from './memory/arena.js';
+import type { MemoryMeter } from './memory/memory-meter.js';
+import { copyBytes, sameBytes } from './memory/move-bytes.js';
+import { type BigArray, release } from './memory/release.js';
+import { beginsSlab, lengthened, segmentAfter, zeroWords } from './memory/slab.js';
 import { nextCursor } from './scan-cursor.js';
-import { beginsSlab, lengthened, segmentAfter, zeroWords } from './slab.js';
 
 /** Entries of a segment, as a shift: 2^18 entries of 16 bytes are 4 MiB. */
 const ENTRY_SHIFT = 18;

@@ -12,10 +12,11 @@
  * Members come in as decimal text and leave as such. `load` takes a text over; `has`, `add` and
  * `remove` are about the number loaded last. None of them allocates.
  */
-import type { ByteRange, ByteStore } from './byte-store.js';
+
 import { INT64_TEXT_BYTES, Int64Words } from './intset-value.js';
-import { moveBytes } from './move-bytes.js';
-import { readUint32, writeUint32 } from './words.js';
+import type { ByteRange, ByteStore } from './memory/byte-store.js';
+import { moveBytes } from './memory/move-bytes.js';
+import { readUint32, writeUint32 } from './memory/uint32.js';
 
 const HEADER_BYTES = 8;
 const COUNT = 4;

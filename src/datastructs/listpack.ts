@@ -24,9 +24,9 @@
  * Source: "Listpack specification", https://github.com/antirez/listpack
  */
 import { INT64_MAX_LENGTH, parseInt64, parseInteger, writeInteger } from '../text/int64.js';
-import type { ByteRange, ByteStore } from './byte-store.js';
-import { copyBytes, moveBytes, sameBytes } from './move-bytes.js';
-import { readUint32, writeUint32 } from './words.js';
+import type { ByteRange, ByteStore } from './memory/byte-store.js';
+import { copyBytes, moveBytes, sameBytes } from './memory/move-bytes.js';
+import { readUint32, writeUint32 } from './memory/uint32.js';
 
 /** Before the first element, whose position it therefore is. */
 export const LISTPACK_HEADER_BYTES = 6;

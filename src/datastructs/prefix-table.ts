@@ -11,8 +11,8 @@
  * At the turn's end each prefix that has changes gives one message with all its keys, in the order
  * of their bytes; the prefixes too have their turn in that order, as in Redis.
  */
-import { Arena } from './arena.js';
-import { NOT_FOUND, Rax } from './rax.js';
+import { Arena } from './memory/arena.js';
+import { NOT_FOUND, Rax } from './rax/$1.js';
 
 /** @typeParam C what stands for a client that listens, @typeParam M for one that changes keys */
 export class Prefix<C, M> {

@@ -11,8 +11,8 @@
  * collection itself (OwnedObject.evacuate), some blocks at a time; meanwhile it may change, be deleted
  * or be flushed, so each step looks whether it is still there.
  */
-import type { Arena } from '../datastructs/arena.js';
-import type { BigArray } from '../datastructs/release.js';
+import type { Arena } from '../datastructs/memory/arena.js';
+import type { BigArray } from '../datastructs/memory/release.js';
 import type { Database } from './database.js';
 import type { ObjectTable, OwnedObject } from './object-table.js';
 import { chooseSegmentsOf } from './sparse-segments.js';

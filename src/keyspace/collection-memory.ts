@@ -7,7 +7,7 @@
  * What is sparse only, is for defragmentation (collection-defragmenter.ts).
  */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
-import type { BigArray } from '../datastructs/release.js';
+import type { BigArray } from '../datastructs/memory/release.js';
 import type { Database } from './database.js';
 import type { Keyspace } from './keyspace.js';
 import type { OwnedObject } from './object-table.js';

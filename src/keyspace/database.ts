@@ -16,14 +16,14 @@
  * (server/api/call.ts for commands).
  */
 
-import { Arena } from '../datastructs/arena.js';
 import { Dict } from '../datastructs/dict.js';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
-import { MemoryMeter } from '../datastructs/memory-meter.js';
-import { copyBytes } from '../datastructs/move-bytes.js';
-import { type BigArray, RELEASE_MIN, release } from '../datastructs/release.js';
-import type { SipHasher } from '../datastructs/siphash.js';
-import { readUint32, writeUint32 } from '../datastructs/words.js';
+import type { SipHasher } from '../datastructs/hashing/siphash.js';
+import { Arena } from '../datastructs/memory/arena.js';
+import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
+import { copyBytes } from '../datastructs/memory/move-bytes.js';
+import { type BigArray, RELEASE_MIN, release } from '../datastructs/memory/release.js';
+import { readUint32, writeUint32 } from '../datastructs/memory/uint32.js';
 import { isInt64 } from '../text/int64.js';
 import type { Cut } from './cut.js';
 import { EncodingLimits } from './encoding-limits.js';

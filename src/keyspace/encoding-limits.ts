@@ -3,7 +3,7 @@
  * and their like, as fields, because every write looks at them. CONFIG SET keeps them up to date
  * (server/follow-config.ts); a value already stored keeps its encoding until it is changed.
  */
-import { PACKED_THRESHOLD } from '../datastructs/quicklist-limits.js';
+import { PACKED_THRESHOLD } from '../datastructs/quicklist/limits.js';
 
 export class EncodingLimits {
   /** Fields of a hash, and bytes of a field or value. */

@@ -15,9 +15,9 @@
  * Times are Unix milliseconds as signed 64-bit integers: PEXPIREAT accepts all of them, and
  * PEXPIRETIME must give them back to the last digit.
  */
-import type { MemoryMeter } from '../datastructs/memory-meter.js';
-import { type BigArray, release } from '../datastructs/release.js';
-import { beginsSlab, segmentAfter } from '../datastructs/slab.js';
+import type { MemoryMeter } from '../datastructs/memory/memory-meter.js';
+import { type BigArray, release } from '../datastructs/memory/release.js';
+import { beginsSlab, segmentAfter } from '../datastructs/memory/slab.js';
 
 const SLOT_SHIFT = 16;
 const SLOT_MASK = (1 << SLOT_SHIFT) - 1;

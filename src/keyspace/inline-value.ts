@@ -3,7 +3,7 @@
  *
  * Valid until any other key of the database changes; attach it anew after that.
  */
-import { ByteRange, type ByteStore } from '../datastructs/byte-store.js';
+import { ByteRange, type ByteStore } from '../datastructs/memory/byte-store.js';
 import type { Database } from './database.js';
 
 export class InlineValue implements ByteStore {

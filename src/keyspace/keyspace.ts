@@ -3,8 +3,8 @@
  * clock, and the one place where a key that is due is removed.
  */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
-import { MemoryMeter } from '../datastructs/memory-meter.js';
-import { SipHasher } from '../datastructs/siphash.js';
+import { SipHasher } from '../datastructs/hashing/siphash.js';
+import { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { Database } from './database.js';
 import { EncodingLimits } from './encoding-limits.js';
 import {

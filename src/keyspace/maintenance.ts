@@ -10,9 +10,9 @@
  * No call takes much longer than its limit. Databases have their turns one after the
  * other.
  */
-import { CollectorRelease } from '../datastructs/collector-release.js';
-import type { BigArray } from '../datastructs/release.js';
-import { ReleaseThread } from '../datastructs/release-thread.js';
+import { CollectorRelease } from '../datastructs/memory/collector-release.js';
+import type { BigArray } from '../datastructs/memory/release.js';
+import { ReleaseThread } from '../datastructs/memory/release-thread.js';
 import type { Keyspace } from './keyspace.js';
 
 const MAX_MICROS = 1000;

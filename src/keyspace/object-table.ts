@@ -3,9 +3,9 @@
  * object's number. Numbers of freed objects are used again, so the table stays dense.
  */
 
-import type { Arena } from '../datastructs/arena.js';
-import type { BigArray } from '../datastructs/release.js';
-import { fitsWell } from '../datastructs/spare-buffers.js';
+import type { Arena } from '../datastructs/memory/arena.js';
+import type { BigArray } from '../datastructs/memory/release.js';
+import { fitsWell } from '../datastructs/memory/spare-buffers.js';
 
 export type { BigArray };
 

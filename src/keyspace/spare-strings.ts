@@ -1,5 +1,5 @@
 /** Long strings in the buffers of those that were removed a moment ago: in a cache of pages, one goes and another comes. */
-import { SpareBuffers } from '../datastructs/spare-buffers.js';
+import { SpareBuffers } from '../datastructs/memory/spare-buffers.js';
 import { LargeString } from './object-table.js';
 
 export class SpareStrings extends SpareBuffers {

@@ -1,5 +1,5 @@
 /** Which segments of an arena are worth emptying: see defragmenter.ts. */
-import { type Arena, SEGMENT_BYTES } from '../datastructs/arena.js';
+import { type Arena, SEGMENT_BYTES } from '../datastructs/memory/arena.js';
 
 /** Share of the free room that moved blocks may be expected to fit into. */
 const FILL_FACTOR = 0.9;

@@ -1,4 +1,4 @@
-import { LoadError } from '../server/persistence/loading-data.js';
+import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { keepAwake } from './keep-awake.js';
 import { abandon, openServer } from './open-server.js';
 import type { CreateServerOptions } from './own-options.js';

@@ -5,7 +5,7 @@ import { AclStartError } from '../server/acl/acl.js';
 import { ManualClock, RealClock } from '../server/clock.js';
 import { Config } from '../server/config/config.js';
 import { ConfigError } from '../server/config/config-error.js';
-import type { DirectiveName, DirectiveOptions } from '../server/config/directives.js';
+import type { DirectiveName, DirectiveOptions } from '../server/config/directives/index.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { DateClock } from '../server/date-clock.js';
 import { type Dial, socketDial } from '../server/network/dial.js';

@@ -4,7 +4,7 @@
 import { isTestProcess } from '../platform/test-process.js';
 import type { UserLine } from '../server/acl/acl.js';
 import { ConfigError } from '../server/config/config-error.js';
-import type { DirectiveOptions } from '../server/config/directives.js';
+import type { DirectiveOptions } from '../server/config/directives/index.js';
 import type { CallerLog } from './caller-log.js';
 import type { Word } from './server-types.js';
 

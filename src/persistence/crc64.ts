@@ -13,7 +13,7 @@
  * High Performance Software-Based CRC Generators (2005).
  */
 
-import { copyBytes } from '../datastructs/move-bytes.js';
+import { copyBytes } from '../datastructs/memory/move-bytes.js';
 
 /** The polynomial's words, reflected. */
 const POLY_LOW = 0xac4bc9b5 | 0;

@@ -4,7 +4,7 @@
  * Making a typed array costs more than running a command. So the copies share their bytes and tables,
  * a chunk at a time, and the last chunk is used again. Guarded by `npm run bench -- multi`.
  */
-import { copyBytes } from '../datastructs/move-bytes.js';
+import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { Args } from './args.js';
 
 const CHUNK_BYTES = 2048;

@@ -7,7 +7,7 @@
  * page, and the garbage collector runs more often. A block that does not come back is just garbage.
  * Free blocks are held weakly, so a server that sends no more long replies loses them, too.
  */
-import { withView } from '../datastructs/views.js';
+import { withView } from '../datastructs/memory/views.js';
 
 /** Many turns' replies fit, and it stays in the L2 cache. */
 export const REPLY_BLOCK_BYTES = 256 * 1024;

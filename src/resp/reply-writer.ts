@@ -14,9 +14,9 @@
  * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
 
-import { copyBytes } from '../datastructs/move-bytes.js';
-import { scratch } from '../datastructs/scratch.js';
-import { copyWords, LastView } from '../datastructs/views.js';
+import { copyBytes } from '../datastructs/memory/move-bytes.js';
+import { scratch } from '../datastructs/memory/scratch.js';
+import { copyWords, LastView } from '../datastructs/memory/views.js';
 import { DOUBLE_TEXT_BYTES, writeDouble } from '../text/double.js';
 import { integerLength, writeInteger } from '../text/int64.js';
 import { writeLatin1 } from '../text/latin1.js';

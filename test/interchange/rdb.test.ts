@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
-import { valueDigest } from '../../src/commands/server/debug-digest.js';
+import { valueDigest } from '../../src/commands/server/debug/digest-commands.js';
 import { DetachedValue } from '../../src/keyspace/detached-value.js';
 import { moduleLoaders } from '../../src/modules/loaders.js';
 import { LoadContext } from '../../src/persistence/rdb/load-context.js';

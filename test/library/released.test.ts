@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import * as library from '../../src/index.js';
-import { findDirective } from '../../src/server/config/directives.js';
+import { findDirective } from '../../src/server/config/directives/index.js';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
 import { RELEASED } from './released.js';

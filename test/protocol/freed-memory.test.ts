@@ -1,6 +1,6 @@
 /**
  * No command leaves a reference behind that keeps flushed memory from the garbage collector: scratch.ts.
- * A new command is tried by itself, if bench/data-sets.mjs has data for its family.
+ * A new command is tried by itself, if bench/lib/data-sets.mjs has data for its family.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -11,10 +11,10 @@ import {
   fillRequests,
   OWN_KEY,
   requestOf,
-} from '../../bench/data-cases.mjs';
-import { DATA_SETS } from '../../bench/data-sets.mjs';
-import { CollectorRelease } from '../../src/datastructs/collector-release.js';
-import { clearScratch } from '../../src/datastructs/scratch.js';
+} from '../../bench/lib/data-cases.mjs';
+import { DATA_SETS } from '../../bench/lib/data-sets.mjs';
+import { CollectorRelease } from '../../src/datastructs/memory/collector-release.js';
+import { clearScratch } from '../../src/datastructs/memory/scratch.js';
 import { Opened } from '../support/opened.js';
 
 setFlagsFromString('--expose-gc');

@@ -1,6 +1,6 @@
 /**
  * A command's cost grows with its value as its declaration says. Steps are counted, not time:
- * bench/steps.mjs. A new command is tried by itself, if bench/data-sets.mjs has data for its family.
+ * bench/lib/steps.mjs. A new command is tried by itself, if bench/lib/data-sets.mjs has data for its family.
  */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -24,7 +24,7 @@ const BLOCK_STEPS = 2000;
 let rows: Row[];
 
 beforeAll(async () => {
-  const program = fileURLToPath(new URL('../../bench/steps.mjs', import.meta.url));
+  const program = fileURLToPath(new URL('../../bench/lib/steps.mjs', import.meta.url));
   const { stdout } = await promisify(execFile)(process.execPath, [program, distFile('index.js')]);
   rows = JSON.parse(stdout);
 });

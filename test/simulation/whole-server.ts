@@ -1,8 +1,8 @@
 /** A whole respd on a simulated machine: it can be killed and started, and finds what its disk has kept. */
 import { Server } from '../../src/app/server.js';
-import { datasetDigest } from '../../src/commands/server/debug-digest.js';
+import { datasetDigest } from '../../src/commands/server/debug/digest-commands.js';
 import { Config } from '../../src/server/config/config.js';
-import type { DirectiveOptions } from '../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import type { ConfigFiles } from '../../src/server/config/host.js';
 import { FileFailure } from '../../src/server/config/host.js';
 import type { ServerLog } from '../../src/server/log.js';

@@ -26,7 +26,7 @@ import type { CommandSpec } from '../../src/server/api/command.js';
 import type { ServerApi } from '../../src/server/api/server.js';
 import { CommandTable } from '../../src/server/command-table/command-table.js';
 import { Config } from '../../src/server/config/config.js';
-import type { DirectiveOptions } from '../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
 
 /** What the clock says at first, Unix ms. */

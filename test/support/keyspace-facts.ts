@@ -1,5 +1,5 @@
 /** All that can be known of the keys of a server, to be compared with those of another. */
-import { valueDigest } from '../../src/commands/server/debug-digest.js';
+import { valueDigest } from '../../src/commands/server/debug/digest-commands.js';
 import { HashFields } from '../../src/keyspace/hash/hash-fields.js';
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { Kind } from '../../src/keyspace/kinds.js';

@@ -12,7 +12,7 @@
  * guarded. Each check serializes all keys: keep the data small.
  */
 import type { Server } from '../../src/app/server.js';
-import { valueDigest } from '../../src/commands/server/debug-digest.js';
+import { valueDigest } from '../../src/commands/server/debug/digest-commands.js';
 import type { Database } from '../../src/keyspace/database.js';
 import { isObject, Kind } from '../../src/keyspace/kinds.js';
 import type { ModuleValue } from '../../src/keyspace/module/module-value.js';

@@ -9,19 +9,20 @@
  * Every block that is found is noted by its arena. In the end an arena must hold just these blocks:
  * one that it counts and nobody refers to is lost, one that two refer to is in use twice.
  */
+
+import { blockSize } from '../../src/datastructs/block-lengths.js';
+import type { Dict } from '../../src/datastructs/dict.js';
 import {
   type Arena,
   blockBytes,
   SEGMENT_MASK,
   SEGMENT_SHIFT,
-} from '../../src/datastructs/arena.js';
-import { blockSize } from '../../src/datastructs/block-lengths.js';
-import type { Dict } from '../../src/datastructs/dict.js';
-import { Quicklist } from '../../src/datastructs/quicklist.js';
-import type { Rax } from '../../src/datastructs/rax.js';
-import { KEY, NodeView, nodeBytes, slotCount } from '../../src/datastructs/rax-node.js';
-import type { Pages } from '../../src/datastructs/skiplist-pages.js';
-import { readUint32 } from '../../src/datastructs/words.js';
+} from '../../src/datastructs/memory/arena.js';
+import { readUint32 } from '../../src/datastructs/memory/uint32.js';
+import { Quicklist } from '../../src/datastructs/quicklist/$1.js';
+import type { Rax } from '../../src/datastructs/rax/$1.js';
+import { KEY, NodeView, nodeBytes, slotCount } from '../../src/datastructs/rax/node.js';
+import type { Pages } from '../../src/datastructs/skiplist/pages.js';
 import type { Database } from '../../src/keyspace/database.js';
 import type { ExpiryTable } from '../../src/keyspace/expiry-table.js';
 import { HashTable } from '../../src/keyspace/hash/hash-table.js';

@@ -9,7 +9,7 @@ import { Server } from '../../src/app/server.js';
 import type { ServerOptions } from '../../src/app/server-options.js';
 import { ManualClock } from '../../src/server/clock.js';
 import { Config } from '../../src/server/config/config.js';
-import type { DirectiveOptions } from '../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
 import { silentLog } from '../../src/server/silent-log.js';
 import { InProcessLauncher } from './in-process-worker.js';

@@ -23,7 +23,7 @@ import type { Call } from '../../src/server/api/call.js';
 import type { CommandFlag, CommandSpec } from '../../src/server/api/command.js';
 import { ManualClock } from '../../src/server/clock.js';
 import { Config } from '../../src/server/config/config.js';
-import type { DirectiveOptions } from '../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
 import { silentLog } from '../../src/server/silent-log.js';
 import { pair } from '../fuzz/connection.js';

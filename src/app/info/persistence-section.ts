@@ -1,5 +1,5 @@
 /** INFO persistence: snapshots, the append-only file, and loading. */
-import type { AppendOnly } from '../../server/persistence/append-only.js';
+import type { AppendOnly } from '../../server/persistence/aof/append-only.js';
 import type { InfoLine, InfoSection, LoadProgress } from './context.js';
 
 export const persistenceSection: InfoSection = {

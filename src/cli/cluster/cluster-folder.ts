@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { firstNodesFiles } from '../../cluster/birth.js';
+import { firstNodesFiles } from '../../cluster/bootstrap.js';
 import { ID_LENGTH } from '../../cluster/bus/packet.js';
 import { nodeDisk } from '../../persistence/disk.js';
 import { hasFile } from '../../persistence/small-file.js';
-import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
+import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import { UsageError } from '../usage-error.js';
 import { type ClusterShape, MAX_NODES } from './cluster-options.js';
 

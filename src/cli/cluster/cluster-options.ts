@@ -1,6 +1,6 @@
 /** The arguments of `respd cluster`. */
-import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
-import { findDirective } from '../../server/config/directives.js';
+import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
+import { findDirective } from '../../server/config/directives/index.js';
 import { nearest } from '../../server/config/guesses.js';
 import { UsageError, wholeNumber } from '../usage-error.js';
 

@@ -1,5 +1,5 @@
 /** The port that other nodes connect to. */
-import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
+import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import type { Log } from '../../server/api/log.js';
 import { networkPeer, type Peer } from '../../server/clients/peers.js';
 import { StreamTransport, type Transport } from '../../server/clients/transport.js';

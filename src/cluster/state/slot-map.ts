@@ -1,6 +1,6 @@
 /** Sets of slots as the bus has them: slot j is bit `j & 7` of byte `j >> 3`. Most are a few long ranges. */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
-import type { SlotRange } from '../../server/api/slot-moves.js';
+import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
 
 export function hasSlot(map: Uint8Array, slot: number): boolean {
   return (map[slot >> 3]! & (1 << (slot & 7))) !== 0;

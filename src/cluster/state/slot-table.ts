@@ -3,7 +3,7 @@
  * it, and are worked on by ranges.
  */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
-import type { SlotRange } from '../../server/api/slot-moves.js';
+import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
 import type { ClusterNode } from './cluster-node.js';
 import { flipRange, hasSlot, runEnd, slotRanges, toSlots } from './slot-map.js';
 

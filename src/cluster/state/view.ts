@@ -2,7 +2,7 @@
  * What a node knows of its cluster, and what it still has to do about it: shared by all that decide something.
  */
 
-import type { SlotRange } from '../../server/api/slot-moves.js';
+import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
 import { NodeFlag } from '../bus/packet.js';
 import { ClusterNode } from './cluster-node.js';
 import type { ClusterOutputs, ClusterSettings, ServerFacts } from './outside.js';

@@ -1,7 +1,7 @@
 /** The cluster that a command is about. A server that is part of none refuses all such commands alike. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import type { ClusterAdmin, ClusterApi } from '../../server/api/cluster.js';
+import type { ClusterAdmin, ClusterApi } from '../../server/api/cluster/cluster.js';
 
 const DISABLED = new ReplyError('ERR This instance has cluster support disabled');
 

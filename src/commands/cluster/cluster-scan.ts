@@ -13,7 +13,7 @@ import { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { isOfShard } from '../../server/api/slot-routes.js';
+import { isOfShard } from '../../server/api/cluster/slot-routes.js';
 import { isWanted, replyKey } from '../keys/scan.js';
 import { parseScanOptions, type ScanOptions, scanDict } from '../scan-options.js';
 import { clusterOf } from './cluster-of.js';

@@ -2,8 +2,8 @@
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
+import type { MoveFacts, MoveState } from '../../server/api/cluster/slot-moves.js';
 import type { CommandSpec } from '../../server/api/command.js';
-import type { MoveFacts, MoveState } from '../../server/api/slot-moves.js';
 import { parseSyntax } from '../declare/syntax.js';
 import { replyFields } from '../reply-fields.js';
 import { clusterOf } from './cluster-of.js';

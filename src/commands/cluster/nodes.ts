@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { BUS_PORT_OFFSET } from '../../server/api/cluster.js';
+import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { replyFields } from '../reply-fields.js';

@@ -1,7 +1,7 @@
 /** What a node knows of its cluster, in the forms that clients read. */
 
 import type { ReplyWriter } from '../../resp/reply-writer.js';
-import type { ClusterSummary, ServedRange, Shard } from '../../server/api/cluster.js';
+import type { ClusterSummary, ServedRange, Shard } from '../../server/api/cluster/cluster.js';
 import { replyFields } from '../reply-fields.js';
 
 export function infoText(summary: ClusterSummary): string {

@@ -5,7 +5,7 @@ import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
-import { isOfShard } from '../../server/api/slot-routes.js';
+import { isOfShard } from '../../server/api/cluster/slot-routes.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { replyFields } from '../reply-fields.js';
 import { clusterOf } from './cluster-of.js';

@@ -13,7 +13,7 @@
  * Toward the poles cells get narrower (in metres), so larger ones are taken there. Which cells
  * there are, and in which order, decides what COUNT n ANY finds; both are Redis's.
  */
-import { EARTH_RADIUS_METRES, toDegrees, toRadians } from '../../datastructs/globe/distance.js';
+import { EARTH_RADIUS_METRES, toDegrees, toRadians } from '../../datastructs/geo/distance.js';
 import { boundsOf, type Cell, type CellBounds, cellOf, MAX_STEP, neighbour } from './geohash.js';
 import type { Shape } from './shape.js';
 

@@ -2,7 +2,7 @@
  * A polygon to search in. Its sides are straight lines on the map of longitudes and latitudes, and do not cross
  * the 180th meridian. Distances count from its middle: the mean of its corners as points in space.
  */
-import { distance, toDegrees, toRadians } from '../../datastructs/globe/distance.js';
+import { distance, toDegrees, toRadians } from '../../datastructs/geo/distance.js';
 import { type CellBounds, LATITUDE_MAX, type Place } from './geohash.js';
 
 export interface Polygon extends Place {

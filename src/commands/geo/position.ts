@@ -1,6 +1,6 @@
 /** GEOPOS, GEOHASH and GEODIST: where members are, and how far from each other. */
 
-import { distance } from '../../datastructs/globe/distance.js';
+import { distance } from '../../datastructs/geo/distance.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';

@@ -14,7 +14,7 @@ import {
   latitudeDistance,
   toDegrees,
   toRadians,
-} from '../../datastructs/globe/distance.js';
+} from '../../datastructs/geo/distance.js';
 import { LATITUDE_MAX, type Place } from './geohash.js';
 import { isInPolygon, type Polygon } from './polygon.js';
 

@@ -5,7 +5,7 @@
  * A field whose deadline has passed is not there for any command but HLEN, HDEL and HSET, and is
  * removed when one of the others meets it, with the hash if it was the last.
  */
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { dropExpiredField, tellExpired } from '../../keyspace/hash/expire-fields.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { KindSet } from '../../keyspace/kinds.js';

@@ -1,5 +1,10 @@
 /** PFDEBUG: looks inside a HyperLogLog. GETREG and TODENSE make a sparse one dense. */
-import { denseRegister, describeRuns, isDense, REGISTERS } from '../../datastructs/hyperloglog.js';
+import {
+  denseRegister,
+  describeRuns,
+  isDense,
+  REGISTERS,
+} from '../../datastructs/hyperloglog/$1.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

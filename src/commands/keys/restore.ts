@@ -3,7 +3,7 @@
  * clients are served. The command itself runs after that, at once, and sees the keys as they are then.
  */
 
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { isLfuPolicy, restoredLfuClock, restoredLruClock } from '../../keyspace/access-clock.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
 import { EventClass } from '../../keyspace/events.js';

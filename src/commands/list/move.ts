@@ -2,7 +2,7 @@
  * LMOVE, RPOPLPUSH: an element goes from an end of one list to an end of another, or of the same, as
  * one step: a queue whose workers lose nothing.
  */
-import { type ByteRange, HeapBytes } from '../../datastructs/byte-store.js';
+import { type ByteRange, HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import { ListEnd } from '../../keyspace/list/list.js';

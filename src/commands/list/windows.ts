@@ -2,7 +2,7 @@
  * The windows through which list commands look at lists: one set serves all commands, of all
  * servers of the process, for commands run one at a time. They mean nothing between two commands.
  */
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { ListCursor, Needle } from '../../keyspace/list/cursor.js';
 import { List } from '../../keyspace/list/list.js';
 

@@ -3,8 +3,8 @@
 import type { CommandSpec } from '../../server/api/command.js';
 import { bgrewriteaof, waitaof } from './append-only.js';
 import { backup } from './backup.js';
-import { command } from './command.js';
-import { debug } from './debug.js';
+import { command } from './command/command.js';
+import { debug } from './debug/debug.js';
 import { hotkeys } from './hotkeys.js';
 import { info } from './info.js';
 import { latency } from './latency.js';

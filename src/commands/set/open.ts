@@ -6,7 +6,7 @@
  */
 
 import { EMPTY_INTSET } from '../../datastructs/intset.js';
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import { DictSet } from '../../keyspace/set/dict-set.js';
 import { KeySet } from '../../keyspace/set/key-set.js';

@@ -7,7 +7,7 @@
  *
  * SORT copies what it sorts: looking up keys for BY and GET may remove keys, and move others.
  */
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 
 /** So few that Node has them at hand. */
 const FIRST_BYTES = 2048;

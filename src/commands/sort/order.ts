@@ -8,7 +8,7 @@
  * the C locale; texts that are stored, as a whole.
  */
 
-import { compareBytes } from '../../datastructs/move-bytes.js';
+import { compareBytes } from '../../datastructs/memory/move-bytes.js';
 import { type Compare, partialSort } from '../../datastructs/partial-sort.js';
 import { sortByWeight } from '../../datastructs/weight-sort.js';
 import { ReplyError } from '../../resp/reply-error.js';

@@ -10,8 +10,8 @@
  * the first NUL.
  */
 
-import { copyBytes } from '../../datastructs/move-bytes.js';
-import { scratch } from '../../datastructs/scratch.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { isString, KindSet } from '../../keyspace/kinds.js';
 import { Args } from '../../resp/args.js';

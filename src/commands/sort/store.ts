@@ -1,6 +1,6 @@
 /** SORT's result as a list under the destination's key. */
-import { maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist-limits.js';
-import { NodeView } from '../../datastructs/quicklist-nodes.js';
+import { maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
+import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { ListEnd, newQuicklist } from '../../keyspace/list/list.js';

@@ -1,5 +1,5 @@
 /** XINFO STREAM, and with FULL all of it: entries, groups, what is pending. */
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import type { Idempotency } from '../../keyspace/stream/idempotency.js';

@@ -1,5 +1,5 @@
 /** XPENDING: what is pending in a group, as a summary or entry by entry. */
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
 import type { Stream } from '../../keyspace/stream/stream.js';

@@ -7,8 +7,8 @@
  * A consumer that is new is created by reading. What is propagated are the claims that came of it.
  */
 
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { hasEntry, hasEntryBehind } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';

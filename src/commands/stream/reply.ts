@@ -1,6 +1,6 @@
 /** Entries, IDs and counters as replies. */
 
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
 import type { Consumer } from '../../keyspace/stream/consumer-group.js';
 import { type ConsumerGroup, ENTRIES_READ_UNKNOWN } from '../../keyspace/stream/consumer-group.js';
 import type { Counter } from '../../keyspace/stream/counter.js';

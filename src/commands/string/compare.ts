@@ -2,7 +2,7 @@
  * Conditions on a key's string, by its bytes or by its digest, as SET takes them; DIGEST; and DELEX and Valkey's
  * DELIFEQ, which delete on such a condition and are propagated as DEL.
  */
-import { xxh3 } from '../../datastructs/xxh3.js';
+import { xxh3 } from '../../datastructs/hashing/xxh3.js';
 import type { Database } from '../../keyspace/database.js';
 import { isString } from '../../keyspace/kinds.js';
 import { onDemand } from '../../platform/on-demand.js';

@@ -3,7 +3,7 @@
  *
  * Allocates nothing (SET, GET, MSET and MGET stand on it); guarded by `npm run bench`.
  */
-import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/spare-buffers.js';
+import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/memory/spare-buffers.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { LargeString } from '../../keyspace/object-table.js';

@@ -1,7 +1,7 @@
 /** Neighbours in an array: their indexes, which rise, and their values in a listpack. */
 
-import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 
 export const SLICE_ELEMENTS = 128;
 const SLICE_BYTES = 8192;

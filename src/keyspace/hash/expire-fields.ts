@@ -5,7 +5,7 @@
  * Each field that goes is propagated as HDEL; then, once for all of them, `hexpired` is notified,
  * and a hash that has become empty is removed with `del`.
  */
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
 import type { Database } from '../database.js';
 import { EventClass } from '../events.js';
 import { BLOCK_SLOTS } from '../expiry-table.js';

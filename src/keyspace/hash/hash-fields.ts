@@ -25,10 +25,11 @@
  *
  * Walking and finding allocate nothing; guarded by `npm run bench`.
  */
-import { HeapBytes } from '../../datastructs/byte-store.js';
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
-import { writeUint32 } from '../../datastructs/words.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
+import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import { writeInteger } from '../../text/int64.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';

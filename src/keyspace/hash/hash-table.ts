@@ -12,11 +12,12 @@
  * fields on (see collection.ts). A hash that loses nearly all of its fields moves back: else a walk
  * over the few that are left would pass the places of all that were.
  */
-import type { Arena } from '../../datastructs/arena.js';
+
 import { Dict, type TableOwner } from '../../datastructs/dict.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { copyBytes } from '../../datastructs/move-bytes.js';
-import type { SipHasher } from '../../datastructs/siphash.js';
+import type { SipHasher } from '../../datastructs/hashing/siphash.js';
+import type { Arena } from '../../datastructs/memory/arena.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { BLOCK_SLOTS, ExpiryTable } from '../expiry-table.js';
 import { type BigArray, type FieldOwner, type Ledger, NO_LEDGER } from '../object-table.js';

@@ -8,16 +8,17 @@
  * A List is a window: `open` points it at an entry, and it is valid until another key of that
  * database changes. Elements that are read are `buf`, `off`, `len`, valid until the next call.
  */
-import { HeapBytes } from '../../datastructs/byte-store.js';
+
 import { EMPTY_LISTPACK_BYTES, Listpack } from '../../datastructs/listpack.js';
-import { ListEnd, Quicklist } from '../../datastructs/quicklist.js';
-import { exceedsNode, maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist-limits.js';
-import { NodeView } from '../../datastructs/quicklist-nodes.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
+import { ListEnd, Quicklist } from '../../datastructs/quicklist/$1.js';
+import { exceedsNode, maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
+import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import { Kind } from '../kinds.js';
 
-export { ListEnd } from '../../datastructs/quicklist.js';
+export { ListEnd } from '../../datastructs/quicklist/$1.js';
 
 export class List {
   /** Set while the list is a quicklist. */

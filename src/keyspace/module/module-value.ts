@@ -3,7 +3,7 @@
  * Kind.Module, and the rest of the server knows no more of them than this: they have a size, can be copied, and
  * save themselves as numbers and strings. Dumps, DUMP, replication and DEBUG DIGEST follow from that.
  */
-import type { Arena } from '../../datastructs/arena.js';
+import type { Arena } from '../../datastructs/memory/arena.js';
 import type { Database } from '../database.js';
 import type { BigArray } from '../object-table.js';
 import type { PlacedValue } from './placed-value.js';

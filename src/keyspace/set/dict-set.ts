@@ -4,7 +4,7 @@
  * The dict's entries have no value. They are removed so that their numbers stay dense, 1 … size: a
  * random member is a random number, and each is exactly as likely as the others.
  */
-import type { Arena } from '../../datastructs/arena.js';
+
 import {
   Dict,
   EntryWords,
@@ -12,7 +12,8 @@ import {
   PREFETCH_SIZE,
   type TableOwner,
 } from '../../datastructs/dict.js';
-import type { SipHasher } from '../../datastructs/siphash.js';
+import type { SipHasher } from '../../datastructs/hashing/siphash.js';
+import type { Arena } from '../../datastructs/memory/arena.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
 

@@ -3,9 +3,10 @@
  *
  * Its end is either to become a key's value, or `dispose`.
  */
-import { HeapBytes } from '../../datastructs/byte-store.js';
+
 import { Intset } from '../../datastructs/intset.js';
 import { Listpack } from '../../datastructs/listpack.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
 import { Kind } from '../kinds.js';
 import type { DictSet } from './dict-set.js';

@@ -2,7 +2,7 @@
  * The set that a key holds. Changing it changes the key's value, its encoding included; the caller
  * removes the key when the set has become empty.
  */
-import type { HeapBytes } from '../../datastructs/byte-store.js';
+import type { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import { Kind } from '../kinds.js';

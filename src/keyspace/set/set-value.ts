@@ -13,9 +13,10 @@
  *
  * When a set changes its encoding is Redis 7.2's rule: see `add`. It never changes back.
  */
-import { type ByteStore, HeapBytes } from '../../datastructs/byte-store.js';
+
 import { INTSET_MAX_MEMBERS, Intset } from '../../datastructs/intset.js';
 import { EMPTY_LISTPACK_BYTES, LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
+import { type ByteStore, HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
 import { Kind } from '../kinds.js';
 import { DictSet } from './dict-set.js';

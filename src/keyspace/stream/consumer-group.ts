@@ -11,10 +11,11 @@
  *
  * Source: https://redis.io/docs/latest/develop/data-types/streams/#consumer-groups
  */
-import type { Arena } from '../../datastructs/arena.js';
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { NOT_FOUND, Rax } from '../../datastructs/rax.js';
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import type { Arena } from '../../datastructs/memory/arena.js';
+import { NOT_FOUND, Rax } from '../../datastructs/rax/$1.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Counter } from './counter.js';
 import { evacuateTree } from './evacuate-tree.js';
 import type { StreamHome } from './home.js';

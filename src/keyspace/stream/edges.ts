@@ -1,5 +1,5 @@
 /** The first and last entries of a stream, and whether a given one is there. */
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
 import { EntryCursor } from './entry-cursor.js';
 import type { Stream } from './stream.js';
 import { StreamId } from './stream-id.js';

@@ -12,8 +12,8 @@
  * cursor takes longer than reading an entry, so whoever reads often keeps one.
  */
 import { Listpack } from '../../datastructs/listpack.js';
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
-import type { HoldsValue } from '../../datastructs/scratch.js';
+import type { HoldsValue } from '../../datastructs/memory/scratch.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { DELETED, fieldCountAt, readId, SAME_FIELDS } from './macro-node.js';
 import { NodeStore } from './node-store.js';
 import type { Stream } from './stream.js';

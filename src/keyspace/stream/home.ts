@@ -6,8 +6,9 @@
  * of some kilobytes, pending entries of 24 bytes, and nodes of radix trees; the first count by their
  * bytes, so that the move itself stays short, the others by their number.
  */
-import type { Arena } from '../../datastructs/arena.js';
+
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { Arena } from '../../datastructs/memory/arena.js';
 import { OWN_ARENA_MEMBERS } from '../collection.js';
 
 /** Bytes of macro nodes from which on a stream has its own arena. */

@@ -6,9 +6,9 @@
  * An entry leaves it before its time changes. Only groups that use CLAIM or XNACK have one.
  */
 
-import { copyBytes } from '../../datastructs/move-bytes.js';
-import { Rax } from '../../datastructs/rax.js';
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { Rax } from '../../datastructs/rax/$1.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { StreamHome } from './home.js';
 import {
   deliveryTime,

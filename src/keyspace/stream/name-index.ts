@@ -2,9 +2,9 @@
  * Things with names: a stream's groups, a group's consumers. A radix tree gives their order, a table
  * the things themselves; a thing's number in the table is what others may remember it by.
  */
-import type { Arena } from '../../datastructs/arena.js';
-import { NOT_FOUND, Rax } from '../../datastructs/rax.js';
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import type { Arena } from '../../datastructs/memory/arena.js';
+import { NOT_FOUND, Rax } from '../../datastructs/rax/$1.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 
 export interface Named {
   readonly name: Uint8Array;

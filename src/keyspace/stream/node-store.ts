@@ -7,12 +7,12 @@
  *
  * Valid until another node of the stream, or anything in its arena, changes: open it anew after that.
  */
-import { blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/arena.js';
-import { ByteRange, type ByteStore } from '../../datastructs/byte-store.js';
-import { copyBytes } from '../../datastructs/move-bytes.js';
-import type { Rax } from '../../datastructs/rax.js';
-import type { HoldsValue } from '../../datastructs/scratch.js';
-import { readUint32 } from '../../datastructs/words.js';
+import { blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/memory/arena.js';
+import { ByteRange, type ByteStore } from '../../datastructs/memory/byte-store.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import type { HoldsValue } from '../../datastructs/memory/scratch.js';
+import { readUint32 } from '../../datastructs/memory/uint32.js';
+import type { Rax } from '../../datastructs/rax/$1.js';
 import type { StreamHome } from './home.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
 

@@ -6,7 +6,12 @@
  * The group's list of pending entries and the consumer's are radix trees from the entry's ID to the
  * address of this block, which both share. The consumer is its number in the group.
  */
-import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/arena.js';
+import {
+  type Arena,
+  blockBytes,
+  SEGMENT_MASK,
+  SEGMENT_SHIFT,
+} from '../../datastructs/memory/arena.js';
 import { INT64_MAX } from '../../text/int64.js';
 import { type Counter, counter, plus } from './counter.js';
 

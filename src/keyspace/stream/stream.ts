@@ -15,14 +15,19 @@
  * The structure is Redis's (stream.h), where also the counters come from.
  */
 
-import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/arena.js';
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { EMPTY_LISTPACK_BYTES, Listpack } from '../../datastructs/listpack.js';
-import { copyBytes } from '../../datastructs/move-bytes.js';
-import { NOT_FOUND, Rax } from '../../datastructs/rax.js';
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
-import { scratch } from '../../datastructs/scratch.js';
-import { readUint32 } from '../../datastructs/words.js';
+import {
+  type Arena,
+  blockBytes,
+  SEGMENT_MASK,
+  SEGMENT_SHIFT,
+} from '../../datastructs/memory/arena.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
+import { readUint32 } from '../../datastructs/memory/uint32.js';
+import { NOT_FOUND, Rax } from '../../datastructs/rax/$1.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { BigArray, OwnedObject } from '../object-table.js';
 import { CONSUMER_BYTES, ConsumerGroup, GROUP_BYTES } from './consumer-group.js';

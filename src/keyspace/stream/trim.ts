@@ -6,8 +6,8 @@
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { updateFirstId } from './edges.js';
 import { EntryCursor } from './entry-cursor.js';
 import { changeCounts, DELETED, liveCount, readId } from './macro-node.js';

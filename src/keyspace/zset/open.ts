@@ -4,8 +4,9 @@
  * Which encoding a set has is decided here: a listpack becomes a skip list before it would exceed
  * the configured limits, and never goes back while it lives under its key.
  */
-import { HeapBytes } from '../../datastructs/byte-store.js';
+
 import { Listpack } from '../../datastructs/listpack.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import { Kind } from '../kinds.js';

@@ -8,9 +8,10 @@
  * files hold it as it is. Everything but the ends is found by walking, which for a hundred members
  * is cheaper than any index.
  */
-import type { ByteStore } from '../../datastructs/byte-store.js';
+
 import { LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
-import { compareBytes } from '../../datastructs/move-bytes.js';
+import type { ByteStore } from '../../datastructs/memory/byte-store.js';
+import { compareBytes } from '../../datastructs/memory/move-bytes.js';
 import { DOUBLE_TEXT_BYTES, parseDouble, writeDouble } from '../../text/double.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { MemberRange, ScoreRange, Zset } from './zset.js';

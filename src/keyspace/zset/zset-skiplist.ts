@@ -9,10 +9,11 @@
  * OWN_ARENA_MEMBERS in an arena of this set alone (see collection.ts): deleting a set of any size
  * then takes no time.
  */
-import type { Arena } from '../../datastructs/arena.js';
+
 import { Dict, POPS_AHEAD, PREFETCH_SIZE, type TableOwner } from '../../datastructs/dict.js';
-import type { SipHasher } from '../../datastructs/siphash.js';
-import { SkipList } from '../../datastructs/skiplist.js';
+import type { SipHasher } from '../../datastructs/hashing/siphash.js';
+import type { Arena } from '../../datastructs/memory/arena.js';
+import { SkipList } from '../../datastructs/skiplist/$1.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
 import type { MemberBound, MemberRange, ScoreRange, Zset } from './zset.js';

@@ -12,7 +12,7 @@
  * member's bytes in `buf`, `off`, `len`, and the `select` methods leave what they found in `from`
  * and `count`.
  */
-import { compareBytes } from '../../datastructs/move-bytes.js';
+import { compareBytes } from '../../datastructs/memory/move-bytes.js';
 
 export interface Zset {
   readonly size: number;

@@ -5,8 +5,8 @@ import {
   SEGMENT_MASK,
   SEGMENT_SHIFT,
   sameClass,
-} from '../../datastructs/arena.js';
-import { moveBytes } from '../../datastructs/move-bytes.js';
+} from '../../datastructs/memory/arena.js';
+import { moveBytes } from '../../datastructs/memory/move-bytes.js';
 import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
 import type { BigArray } from '../../keyspace/object-table.js';
 import { writeHead } from './value/item.js';

@@ -5,8 +5,8 @@
  * Two hashes a and b give all bits of an item: the i-th is (a + i·b mod 2^64) mod the layer's bits.
  * Sizes and hashes are RedisBloom's, so the false positives are the same.
  */
-import { murmur32 } from '../../datastructs/murmur32.js';
-import { HASH_64, murmur64 } from '../../datastructs/murmur64.js';
+import { murmur32 } from '../../datastructs/hashing/murmur32.js';
+import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
 import { allocate, isCount, MAX_ARRAY_BYTES, sumOf } from './sizes.js';

@@ -2,7 +2,7 @@
  * A count-min sketch (Cormode and Muthukrishnan, 2005). An item has one counter in each row, and shares it with
  * others. The smallest of them is its estimate, which is never too low.
  */
-import { murmur32 } from '../../datastructs/murmur32.js';
+import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import {
   type ModuleLoad,
   ModuleValue,

@@ -6,8 +6,8 @@
  * A layer's buckets are a power of two, so the low half of a hash is enough to find one.
  * Slots are tried in RedisBloom's order: the same commands leave the same bytes.
  */
-import { MURMUR_FACTOR } from '../../datastructs/murmur32.js';
-import { HASH_64, murmur64 } from '../../datastructs/murmur64.js';
+import { MURMUR_FACTOR } from '../../datastructs/hashing/murmur32.js';
+import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
 import { allocate, isCount, MAX_ARRAY_BYTES } from './sizes.js';

@@ -7,8 +7,8 @@
  * Chance comes from a counter that is saved with the value, in bytes that Redis's layout leaves unused. So a replica
  * and a replayed log draw the same numbers.
  */
-import { murmur32 } from '../../datastructs/murmur32.js';
-import { readUint32, writeUint32 } from '../../datastructs/words.js';
+import { murmur32 } from '../../datastructs/hashing/murmur32.js';
+import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
 import {
   type ModuleLoad,
   type ModuleReader,

@@ -8,7 +8,7 @@
  * What is the same in every command of a kind is a constant of ready bytes (`commandHead`, `word`).
  * Nothing is allocated but for doubles and for integers beyond 2^53.
  */
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { ID_TEXT, type StreamId } from '../../keyspace/stream/stream-id.js';
 import { integerLength, writeInteger } from '../../text/int64.js';

@@ -16,8 +16,8 @@
  * What stands around the keys is command-format.ts's. The commands are those of Redis's own rewrite, so that any Redis that knows the types loads them.
  */
 import { Listpack } from '../../datastructs/listpack.js';
-import { copyBytes } from '../../datastructs/move-bytes.js';
-import type { Quicklist } from '../../datastructs/quicklist.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
+import type { Quicklist } from '../../datastructs/quicklist/$1.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';

@@ -19,9 +19,9 @@
  *   trimmed away, and XSETID sets the last ID back.
  */
 
-import type { Rax } from '../../datastructs/rax.js';
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
-import { scratch } from '../../datastructs/scratch.js';
+import { scratch } from '../../datastructs/memory/scratch.js';
+import type { Rax } from '../../datastructs/rax/$1.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import {
   type Consumer,
   type ConsumerGroup,

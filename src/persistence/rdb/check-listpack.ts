@@ -3,7 +3,7 @@
  * element before anything else walks them, for all else trusts them.
  */
 import { elementBytes, LISTPACK_HEADER_BYTES } from '../../datastructs/listpack.js';
-import { readUint32 } from '../../datastructs/words.js';
+import { readUint32 } from '../../datastructs/memory/uint32.js';
 
 const LISTPACK_END = 0xff;
 const UNCOUNTED = 0xffff;

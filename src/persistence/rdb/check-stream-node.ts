@@ -2,8 +2,9 @@
  * Whether a listpack that is one is also a stream's macro node (see keyspace/stream/macro-node.ts):
  * what its counts say is there, and entries are as long as they say.
  */
-import { HeapBytes } from '../../datastructs/byte-store.js';
+
 import { Listpack } from '../../datastructs/listpack.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { DELETED, readId, SAME_FIELDS } from '../../keyspace/stream/macro-node.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 

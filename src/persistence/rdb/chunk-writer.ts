@@ -7,7 +7,7 @@
  * Compressing takes ten times as long as all the rest. So it may be left to another process: then
  * strings go in as they are, and `places` says where those begin that are worth a try.
  */
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { parseInteger } from '../../text/int64.js';
 import { lzfCompress } from '../lzf.js';
 import { ENCODED, LENGTH_14BIT, LENGTH_32BIT, LENGTH_64BIT, RdbString } from './format.js';

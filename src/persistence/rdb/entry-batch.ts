@@ -6,7 +6,7 @@
  * gathered here, the dict is warmed for all of them (see Dict.warm), and only then they are stored. It
  * takes a second copy of some bytes and saves about a fifth of a load's time.
  */
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import { stringKind } from '../../keyspace/database.js';
 import { isString } from '../../keyspace/kinds.js';

@@ -21,8 +21,8 @@
  * reader of all that was encoded must know, and belongs into the header.
  */
 
-import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { idleSeconds, lfuCounter } from '../../keyspace/access-clock.js';
 import type { SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { Database } from '../../keyspace/database.js';

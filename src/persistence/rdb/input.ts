@@ -13,7 +13,7 @@
  * No length is believed that goes beyond the source's end, where that is known; else memory grows with
  * what has really come.
  */
-import { readUint32 } from '../../datastructs/words.js';
+import { readUint32 } from '../../datastructs/memory/uint32.js';
 import { writeInteger } from '../../text/int64.js';
 import { CRC64_BYTES, Crc64 } from '../crc64.js';
 import { LZF_MAX_RATIO, lzfDecompress } from '../lzf.js';

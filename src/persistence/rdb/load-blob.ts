@@ -3,10 +3,11 @@
  * the compact encodings. The old encodings become listpacks; what has more members than the
  * configuration allows of its encoding becomes a table, as when Redis loads it.
  */
-import { HeapBytes } from '../../datastructs/byte-store.js';
+
 import { Intset } from '../../datastructs/intset.js';
 import { Listpack } from '../../datastructs/listpack.js';
-import { writeUint32 } from '../../datastructs/words.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
+import { writeUint32 } from '../../datastructs/memory/uint32.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { FIELD_SLOT_BYTES } from '../../keyspace/hash/hash-fields.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';

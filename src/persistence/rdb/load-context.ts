@@ -3,8 +3,8 @@
  * in. One value is read at a time, so one of each is enough.
  */
 
-import { HeapBytes } from '../../datastructs/byte-store.js';
 import { Listpack } from '../../datastructs/listpack.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';

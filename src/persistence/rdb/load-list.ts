@@ -2,11 +2,12 @@
  * Reads lists: element by element, or node by node. A single node within the limit of
  * `list-max-listpack-size` becomes a listpack, as Redis has it.
  */
-import { HeapBytes } from '../../datastructs/byte-store.js';
+
 import { Listpack } from '../../datastructs/listpack.js';
-import type { Quicklist } from '../../datastructs/quicklist.js';
-import { ListEnd } from '../../datastructs/quicklist.js';
-import { exceedsNode, maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist-limits.js';
+import { HeapBytes } from '../../datastructs/memory/byte-store.js';
+import type { Quicklist } from '../../datastructs/quicklist/$1.js';
+import { ListEnd } from '../../datastructs/quicklist/$1.js';
+import { exceedsNode, maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { newQuicklist } from '../../keyspace/list/list.js';

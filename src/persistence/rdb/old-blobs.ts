@@ -17,7 +17,7 @@
  * the reader's own: the blob itself may be in a buffer that others read into (see StringSlot).
  * Sources: Redis's ziplist.c and zipmap.c (the layouts).
  */
-import { readUint32 } from '../../datastructs/words.js';
+import { readUint32 } from '../../datastructs/memory/uint32.js';
 import { INT64_MAX_LENGTH, writeInteger } from '../../text/int64.js';
 
 const ZIPLIST_HEADER_BYTES = 10;

@@ -12,7 +12,7 @@ import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication.js';
-import type { RdbSaves } from '../../server/persistence/rdb-saves.js';
+import type { RdbSaves } from '../../server/persistence/rdb/saves.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { ReplicationCounters } from '../counters.js';
 import { FileTransfer } from './file-transfer.js';

@@ -3,7 +3,7 @@ import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
-import { type RdbSettingsParts, streamedRdb } from '../../server/persistence/rdb-settings.js';
+import { type RdbSettingsParts, streamedRdb } from '../../server/persistence/rdb/settings.js';
 import { type Copy, SIGUSR1, type Snapshots } from '../../server/persistence/snapshots.js';
 import type { ReplicationCounters } from '../counters.js';
 import type { Replica } from './replica.js';

@@ -14,7 +14,7 @@ import {
   streamLossText,
   streamsVersion,
 } from '../../persistence/rdb/needed-version.js';
-import type { RdbSettingsParts } from '../../server/persistence/rdb-settings.js';
+import type { RdbSettingsParts } from '../../server/persistence/rdb/settings.js';
 import type { Replica } from './replica.js';
 
 const ATTEMPTS = 2;

@@ -2,12 +2,12 @@
  * A master's snapshot that is loaded as it comes in, without a file: a source for `Loading`, which waits
  * for it where a file would have more.
  */
-import type { LoadOutcome, LoadSource } from '../../server/persistence/loading.js';
+import type { LoadOutcome, LoadSource } from '../../server/persistence/loading/loading.js';
 import {
   describeFault,
   RdbIntake,
   type RdbLoadParts,
-} from '../../server/persistence/loading-rdb.js';
+} from '../../server/persistence/loading/rdb-source.js';
 
 export interface StreamedSnapshotOptions {
   /** 0: not known. */

@@ -18,7 +18,7 @@
  * Source: the comment on replication buffers in Redis 7.2's server.h, and redis/redis#9166.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 
 /** A block's size is this part of the limit, within these bounds, in bytes. */
 const LIMIT_SHARE = 16;

@@ -1,5 +1,5 @@
 /** A planned change of master: FAILOVER. */
-import type { MasterAddress } from '../config/kinds-list.js';
+import type { MasterAddress } from '../config/types/list.js';
 
 /** In INFO's words. */
 export type FailoverState = 'no-failover' | 'waiting-for-sync' | 'failover-in-progress';

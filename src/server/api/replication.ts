@@ -1,7 +1,7 @@
 /** Masters and replicas, as commands see them. */
 
 import type { Args } from '../../resp/args.js';
-import type { MasterAddress } from '../config/kinds-list.js';
+import type { MasterAddress } from '../config/types/list.js';
 import type { AckWaitsApi } from './ack-waits.js';
 import type { FailoverApi } from './failover.js';
 import type { ReplicasApi } from './replicas.js';

@@ -10,7 +10,7 @@
  *
  * The queues stay with the database's number: after SWAPDB they look at the other's keys.
  */
-import { sameBytes } from '../../datastructs/move-bytes.js';
+import { sameBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyWaiters } from '../../keyspace/key-waiters.js';
 

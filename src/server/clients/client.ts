@@ -12,7 +12,7 @@
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { SPARE_MAX_BYTES, SpareBuffers } from '../../datastructs/spare-buffers.js';
+import { SPARE_MAX_BYTES, SpareBuffers } from '../../datastructs/memory/spare-buffers.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';

@@ -10,7 +10,7 @@
  * Invariant: what is gathered runs before anything else of any connection is taken, so the order of
  * arrival is kept. Allocates nothing; guarded by `npm run bench -- --pipeline 1`.
  */
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 
 /** A longer read is not worth its copy, in bytes. */
 export const GATHERED_READ_MAX = 192;

@@ -11,7 +11,7 @@
  * (output-budget.ts) counts the same bytes.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { OutputBudget } from './output-budget.js';
 import type { Transport } from './transport.js';
 

@@ -8,7 +8,7 @@
  * one more subscriber costs an entry in a set and one in a map, and going costs as little as coming:
  * also for the 10,000th subscriber of a channel.
  */
-import { sameBytes } from '../../datastructs/move-bytes.js';
+import { sameBytes } from '../../datastructs/memory/move-bytes.js';
 import type { ClientApi } from '../api/client.js';
 import type { TopicApi, TopicKind } from '../api/pubsub.js';
 import type { Subscriptions } from '../api/subscriptions.js';

@@ -27,7 +27,7 @@ import {
   findDirective,
   type RegisteredName,
   registeredNames,
-} from './directives.js';
+} from './directives/index.js';
 import { hintFor, valueText } from './hints.js';
 import type { ConfigHost, ConfigRewriter } from './host.js';
 

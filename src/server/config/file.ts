@@ -24,13 +24,13 @@ import {
   mayRepeat,
   type Origin,
 } from './declarations.js';
-import { findDirective } from './directives.js';
+import { findDirective } from './directives/index.js';
 import { asksForMore, isBuiltInModule, isForeign } from './foreign-directives.js';
 import { hintFor, hintForFile } from './hints.js';
 import { type ConfigFiles, FileFailure } from './host.js';
 import { isPathPattern, matchingPaths } from './include-glob.js';
-import { wordsOf } from './kinds-list.js';
 import { readingsOf } from './line-readings.js';
+import { wordsOf } from './types/list.js';
 
 /** What there is to read. Paths are absolute. */
 export interface ConfigSources {

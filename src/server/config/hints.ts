@@ -13,7 +13,7 @@ import { quoteBytes } from '../../text/quote.js';
 import { lineWords } from './config-lines.js';
 import { bytesFromText } from './config-text.js';
 import type { Guess } from './directive.js';
-import { findDirective, registeredNames } from './directives.js';
+import { findDirective, registeredNames } from './directives/index.js';
 import { bareLetters, COMMENT_RULE, nearest } from './guesses.js';
 
 /** Names that other programs have for these things, without the marks between their words. */

@@ -10,7 +10,7 @@
  */
 import { withPlainBlanks } from '../../text/lookalikes.js';
 import { lineWords } from './config-lines.js';
-import { findDirective } from './directives.js';
+import { findDirective } from './directives/index.js';
 
 /** Words that must stand before a comment: a name and a value. */
 const COMPLETE_WORDS = 2;

@@ -21,7 +21,7 @@ import { quoteBytes } from '../../text/quote.js';
 import type { Config } from './config.js';
 import { fileText, isBlankOrComment, linesOf, lineWords, SIGNATURE } from './config-lines.js';
 import { bytesFromText } from './config-text.js';
-import { findDirective, registeredNames } from './directives.js';
+import { findDirective, registeredNames } from './directives/index.js';
 import { isForeign } from './foreign-directives.js';
 import { type ConfigFiles, type ConfigRewriter, FileFailure } from './host.js';
 import { readingsOf } from './line-readings.js';

@@ -13,7 +13,7 @@
  * `npm run bench`.
  */
 import { PREFETCH_MAX } from '../../datastructs/dict.js';
-import { sameBytes } from '../../datastructs/move-bytes.js';
+import { sameBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import { Args } from '../../resp/args.js';
 import type { ParsedRequests } from '../../resp/parsed-requests.js';

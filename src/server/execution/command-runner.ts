@@ -8,7 +8,7 @@
  *
  * On every request's path: allocates nothing, guarded by `npm run bench`.
  */
-import { ArenaFullError } from '../../datastructs/arena.js';
+import { ArenaFullError } from '../../datastructs/memory/arena.js';
 import { Refusal, ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';

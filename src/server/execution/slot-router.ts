@@ -10,10 +10,10 @@ import { keySlot } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
 import { ClientFlag, ClientGate } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
+import { Served, type SlotRoutes } from '../api/cluster/slot-routes.js';
 import { type Command, CommandBit, MAY_CHANGE } from '../api/command-table.js';
 import type { Config } from '../api/config.js';
 import { slotArguments } from '../api/keys.js';
-import { Served, type SlotRoutes } from '../api/slot-routes.js';
 import type { Client } from '../clients/client.js';
 
 /** Of a request without keys. */

@@ -12,7 +12,7 @@
  * room is small or a mark is passed; until then it costs one subtraction per read.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
-import { clearScratch } from '../../datastructs/scratch.js';
+import { clearScratch } from '../../datastructs/memory/scratch.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { type HeapGauge, HeapMark } from '../../platform/heap-gauge.js';
 import type { Args } from '../../resp/args.js';

@@ -6,7 +6,7 @@
  * data's, and `maxmemory` shall limit data as it does in Redis. It shows in the resident size.
  */
 
-import { clearScratch } from '../../datastructs/scratch.js';
+import { clearScratch } from '../../datastructs/memory/scratch.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DatabaseMemory, MemoryApi, MemoryReport } from '../api/server.js';
 import { recent } from '../recent.js';

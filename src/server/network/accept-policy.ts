@@ -8,7 +8,7 @@
  */
 
 import type { Peer } from '../clients/peers.js';
-import type { DirectiveValues } from '../config/directives.js';
+import type { DirectiveValues } from '../config/directives/index.js';
 import type { SpareFiles } from './open-files.js';
 
 const FULL = Buffer.from('-ERR max number of clients reached\r\n');

@@ -7,7 +7,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { Log } from '../api/log.js';
-import type { DirectiveValues } from '../config/directives.js';
+import type { DirectiveValues } from '../config/directives/index.js';
 import { LogThrottle } from '../log-throttle.js';
 
 export const SOMAXCONN = '/proc/sys/net/core/somaxconn';

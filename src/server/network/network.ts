@@ -23,7 +23,7 @@ import {
 } from '../clients/transport.js';
 import type { ServerClock } from '../clock.js';
 import type { ChangeHook, Config } from '../config/config.js';
-import type { DirectiveName } from '../config/directives.js';
+import type { DirectiveName } from '../config/directives/index.js';
 import type { Cron } from '../cron.js';
 import type { Stats } from '../stats.js';
 import type { AcceptPolicy } from './accept-policy.js';

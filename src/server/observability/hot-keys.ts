@@ -15,8 +15,8 @@
  * Source: https://redis.io/docs/latest/commands/hotkeys/ (Redis 8.6)
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import { HeavyHitters } from '../../datastructs/heavy-hitters.js';
-import type { SipHasher } from '../../datastructs/siphash.js';
 import type { Args } from '../../resp/args.js';
 import type { TimerHandle } from '../api/clock.js';
 import type { HotKeysApi, HotKeysOptions, HotKeysReport } from '../api/hot-keys.js';

@@ -24,8 +24,8 @@ import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
 import { PropagateTo } from '../api/propagation.js';
 import type { Propagation, PropagationSink } from '../propagation/propagation.js';
-import { writerClock } from './aof.js';
-import type { BaseJob, BaseOutcome, BaseWriter } from './aof-rewriter.js';
+import { writerClock } from './aof/aof.js';
+import type { BaseJob, BaseOutcome, BaseWriter } from './aof/rewriter.js';
 
 export interface BackupParts {
   readonly base: BaseWriter;

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
 import type { Config } from '../api/config.js';
 import type { BackgroundWork, DataKeeper } from '../lifecycle.js';
-import type { AppendOnly } from './append-only.js';
-import type { FinalSave } from './final-save.js';
+import type { AppendOnly } from './aof/append-only.js';
+import type { FinalSave } from './rdb/final-save.js';
 import type { Snapshots } from './snapshots.js';
 
 export interface DataKeeperParts {

@@ -8,7 +8,7 @@
  * `at` shows one of them as Args, in place: valid until the next call. Beyond KEPT_BYTES the memory is
  * given back once the queue is empty.
  */
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { Args } from '../../resp/args.js';
 
 const FIRST_BYTES = 4096;

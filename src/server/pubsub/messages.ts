@@ -4,7 +4,7 @@
  *
  * Encoding allocates nothing; guarded by `npm run bench`.
  */
-import { copyBytes } from '../../datastructs/move-bytes.js';
+import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { integerLength, writeInteger } from '../../text/int64.js';
 import type { MessageBuffer, MessageLane } from '../clients/message-buffer.js';
 

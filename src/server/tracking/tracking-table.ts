@@ -12,10 +12,10 @@
  * table within its limit goes in the order of the keys, round and round, so that every key has its
  * turn (Redis takes keys at random).
  */
-import { Arena } from '../../datastructs/arena.js';
-import type { MemoryMeter } from '../../datastructs/memory-meter.js';
-import { NOT_FOUND, Rax } from '../../datastructs/rax.js';
-import { RaxIterator } from '../../datastructs/rax-iterator.js';
+import { Arena } from '../../datastructs/memory/arena.js';
+import type { MemoryMeter } from '../../datastructs/memory/memory-meter.js';
+import { NOT_FOUND, Rax } from '../../datastructs/rax/$1.js';
+import { RaxIterator } from '../../datastructs/rax/iterator.js';
 
 /** The clients of a key: one number, or several. */
 export type Owners = number | ReadonlySet<number>;

@@ -1,8 +1,8 @@
 /** What the sketches promise, whatever they are given. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { murmur32 } from '../../../src/datastructs/murmur32.js';
-import { HASH_64, murmur64 } from '../../../src/datastructs/murmur64.js';
+import { murmur32 } from '../../../src/datastructs/hashing/murmur32.js';
+import { HASH_64, murmur64 } from '../../../src/datastructs/hashing/murmur64.js';
 import { BloomFilter, BloomOption } from '../../../src/modules/sketches/bloom-filter.js';
 import { Centroids } from '../../../src/modules/sketches/centroids.js';
 import { CountMin } from '../../../src/modules/sketches/count-min.js';

@@ -11,7 +11,7 @@
  * A disk that is full is told to clients with the next request, so with `everysec` the writes of the moment
  * in which it filled up may be lost.
  */
-import type { DirectiveOptions } from '../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { AccountingClient } from '../client.js';
 import { type Fault, type FaultKind, Faults, machineNames } from '../faults.js';
 import { Network } from '../network.js';

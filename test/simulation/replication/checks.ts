@@ -11,7 +11,7 @@
  *
  * To compare data takes long: a hash of the offset picks the places, the same ones on all servers.
  */
-import { valueDigest } from '../../../src/commands/server/debug-digest.js';
+import { valueDigest } from '../../../src/commands/server/debug/digest-commands.js';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
 import { mix } from '../random.js';
 import type { WholeServer } from '../whole-server.js';

@@ -5,7 +5,7 @@
  *
  *     R9  Once all is well, all have the same data at the same place.
  */
-import type { DirectiveOptions } from '../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { type Fault, type FaultKind, Faults, machineNames } from '../faults.js';
 import { Network } from '../network.js';
 import type { Draws } from '../random.js';

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
-import { dictTables } from '../../../src/commands/server/debug-tables.js';
-import { Arena } from '../../../src/datastructs/arena.js';
+import { dictTables } from '../../../src/commands/server/debug/tables.js';
 import { Dict } from '../../../src/datastructs/dict.js';
+import { Arena } from '../../../src/datastructs/memory/arena.js';
 
 it('HTSTATS counts the entries of a table that shrinks without a walk through it', () => {
   const dict = new Dict(new Arena());

@@ -4,8 +4,8 @@ import { cellsCovering } from '../../../src/commands/geo/cover.js';
 import { coordinateText, distanceText, errorText } from '../../../src/commands/geo/format.js';
 import * as geohash from '../../../src/commands/geo/geohash.js';
 import { box, circle, distanceWithin, OUTSIDE } from '../../../src/commands/geo/shape.js';
-import { distance, latitudeDistance } from '../../../src/datastructs/globe/distance.js';
-import { asin, cos, sin } from '../../../src/datastructs/globe/trigonometry.js';
+import { distance, latitudeDistance } from '../../../src/datastructs/geo/distance.js';
+import { asin, cos, sin } from '../../../src/datastructs/geo/trigonometry.js';
 import { formatLongDouble, parseLongDouble } from '../../../src/text/longdouble.js';
 
 const PALERMO = { longitude: 13.361389, latitude: 38.115556 };

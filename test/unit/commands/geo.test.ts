@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { geoCommands } from '../../../src/commands/geo/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
 import { zsetCommands } from '../../../src/commands/zset/index.js';
-import { distance } from '../../../src/datastructs/globe/distance.js';
+import { distance } from '../../../src/datastructs/geo/distance.js';
 import { Args } from '../../../src/resp/args.js';
 import { keyPositions } from '../../../src/server/api/keys.js';
 import { HandlerRig } from '../../support/handler-rig.js';

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { keyCommands } from '../../../src/commands/keys/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
 import { ClientFlag } from '../../../src/server/api/client.js';
-import type { DirectiveOptions } from '../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { HandlerRig, RIG_START_MS as NOW } from '../../support/handler-rig.js';
 
 let rig: HandlerRig;

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { keyCommands } from '../../../src/commands/keys/index.js';
 import { listCommands } from '../../../src/commands/list/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
-import type { DirectiveOptions } from '../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 
 const WRONG_TYPE = '-WRONGTYPE Operation against a key holding the wrong kind of value\r\n';

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { setCommands } from '../../../src/commands/set/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
-import type { DirectiveOptions } from '../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 
 const WRONG_TYPE = '-WRONGTYPE Operation against a key holding the wrong kind of value\r\n';

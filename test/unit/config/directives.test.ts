@@ -9,7 +9,7 @@ import {
   findDirective,
   isSensitive,
   registeredNames,
-} from '../../../src/server/config/directives.js';
+} from '../../../src/server/config/directives/index.js';
 import { HIDDEN, IMMUTABLE, PROTECTED, SHOWN } from './facts-7.2.6.js';
 import { HOME, makeConfig } from './memory-files.js';
 

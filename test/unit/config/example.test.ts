@@ -6,7 +6,10 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { AnyDirective } from '../../../src/server/config/directive.js';
-import { DIRECTIVE_GROUPS, type DirectiveName } from '../../../src/server/config/directives.js';
+import {
+  DIRECTIVE_GROUPS,
+  type DirectiveName,
+} from '../../../src/server/config/directives/index.js';
 import { loadConfig } from '../../../src/server/config/file.js';
 import { MemoryFiles, makeConfig } from './memory-files.js';
 

@@ -1,11 +1,11 @@
 /** The dict against a Map, with checked memory and hashes that collide on purpose. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Arena, SEGMENT_BYTES } from '../../../src/datastructs/arena.js';
 import { blockSize } from '../../../src/datastructs/block-lengths.js';
 import { Dict, EntryWords, PREFETCH_MAX } from '../../../src/datastructs/dict.js';
-import type { BigArray } from '../../../src/datastructs/release.js';
-import { SipHasher } from '../../../src/datastructs/siphash.js';
+import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
+import { Arena, SEGMENT_BYTES } from '../../../src/datastructs/memory/arena.js';
+import type { BigArray } from '../../../src/datastructs/memory/release.js';
 
 const hasher = new SipHasher(1, 2);
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { type HeavyHitter, HeavyHitters } from '../../../src/datastructs/heavy-hitters.js';
-import { SipHasher } from '../../../src/datastructs/siphash.js';
 import { Random } from '../../differential/random.js';
 
 const hasher = new SipHasher(1, 2);

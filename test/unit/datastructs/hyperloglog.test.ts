@@ -19,8 +19,8 @@ import {
   Outcome,
   REGISTERS,
   setDenseRegister,
-} from '../../../src/datastructs/hyperloglog.js';
-import { hashElement, hashedIndex, hashedRank } from '../../../src/datastructs/hyperloglog-hash.js';
+} from '../../../src/datastructs/hyperloglog/$1.js';
+import { hashElement, hashedIndex, hashedRank } from '../../../src/datastructs/hyperloglog/hash.js';
 
 const SPARSE_MAX = 3000;
 /** Six standard errors. */

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { HeapBytes } from '../../../src/datastructs/byte-store.js';
 import { Intset } from '../../../src/datastructs/intset.js';
 import { INT64_TEXT_BYTES, Int64Words } from '../../../src/datastructs/intset-value.js';
+import { HeapBytes } from '../../../src/datastructs/memory/byte-store.js';
 
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;

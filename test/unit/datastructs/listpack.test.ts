@@ -1,8 +1,12 @@
 /** Listpacks: against an array of strings, in memory that moves, and against Redis's own bytes. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ByteRange, type ByteStore, HeapBytes } from '../../../src/datastructs/byte-store.js';
 import { EMPTY_LISTPACK_BYTES, Listpack } from '../../../src/datastructs/listpack.js';
+import {
+  ByteRange,
+  type ByteStore,
+  HeapBytes,
+} from '../../../src/datastructs/memory/byte-store.js';
 
 /** A store that moves at every resize and spoils what it leaves, as an arena may. */
 class MovingBytes implements ByteStore {

@@ -1,11 +1,11 @@
 /** The quicklist against an array, over fill limits, compression and plain nodes. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Arena } from '../../../src/datastructs/arena.js';
 import { LISTPACK_HEADER_BYTES, Listpack } from '../../../src/datastructs/listpack.js';
-import { ListEnd, Quicklist } from '../../../src/datastructs/quicklist.js';
-import { PACKED_THRESHOLD } from '../../../src/datastructs/quicklist-limits.js';
-import { NodeView } from '../../../src/datastructs/quicklist-nodes.js';
+import { Arena } from '../../../src/datastructs/memory/arena.js';
+import { ListEnd, Quicklist } from '../../../src/datastructs/quicklist/$1.js';
+import { PACKED_THRESHOLD } from '../../../src/datastructs/quicklist/limits.js';
+import { NodeView } from '../../../src/datastructs/quicklist/nodes.js';
 
 interface Settings {
   fill?: number;

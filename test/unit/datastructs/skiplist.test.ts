@@ -1,10 +1,10 @@
 /** The skip list against a sorted array, with checked memory. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Arena } from '../../../src/datastructs/arena.js';
 import { Dict } from '../../../src/datastructs/dict.js';
-import { SipHasher } from '../../../src/datastructs/siphash.js';
-import { SkipList } from '../../../src/datastructs/skiplist.js';
+import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
+import { Arena } from '../../../src/datastructs/memory/arena.js';
+import { SkipList } from '../../../src/datastructs/skiplist/$1.js';
 import { seeded } from '../../support/seeded.js';
 
 const hasher = new SipHasher(1, 2);

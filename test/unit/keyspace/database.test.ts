@@ -1,7 +1,7 @@
 /** Databases against a model of plain objects, with checked memory. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { SipHasher } from '../../../src/datastructs/siphash.js';
+import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { Database, INLINE_MAX, stringKind } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
 import { Kind } from '../../../src/keyspace/kinds.js';

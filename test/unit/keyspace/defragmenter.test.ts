@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { SEGMENT_BYTES } from '../../../src/datastructs/arena.js';
+import { SEGMENT_BYTES } from '../../../src/datastructs/memory/arena.js';
 import { CollectionMemory } from '../../../src/keyspace/collection-memory.js';
 import type { Database } from '../../../src/keyspace/database.js';
 import { Defragmenter } from '../../../src/keyspace/defragmenter.js';

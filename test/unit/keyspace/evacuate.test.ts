@@ -5,7 +5,7 @@
  */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
-import { Arena } from '../../../src/datastructs/arena.js';
+import { Arena } from '../../../src/datastructs/memory/arena.js';
 import { isObject } from '../../../src/keyspace/kinds.js';
 import type { OwnedObject } from '../../../src/keyspace/object-table.js';
 import { PayloadWriter } from '../../../src/persistence/rdb/payload.js';

@@ -1,8 +1,8 @@
 /** A cursor over lists of either encoding, against an array. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { HeapBytes } from '../../../src/datastructs/byte-store.js';
-import { SipHasher } from '../../../src/datastructs/siphash.js';
+import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
+import { HeapBytes } from '../../../src/datastructs/memory/byte-store.js';
 import { Database } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
 import { encodingName, Kind } from '../../../src/keyspace/kinds.js';

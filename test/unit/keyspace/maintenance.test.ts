@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { ALLOWANCE_BYTES, CollectorRelease } from '../../../src/datastructs/collector-release.js';
-import { type BigArray, release } from '../../../src/datastructs/release.js';
-import { ReleaseThread } from '../../../src/datastructs/release-thread.js';
+import {
+  ALLOWANCE_BYTES,
+  CollectorRelease,
+} from '../../../src/datastructs/memory/collector-release.js';
+import { type BigArray, release } from '../../../src/datastructs/memory/release.js';
+import { ReleaseThread } from '../../../src/datastructs/memory/release-thread.js';
 import type { Database } from '../../../src/keyspace/database.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { Kind } from '../../../src/keyspace/kinds.js';

@@ -1,8 +1,8 @@
 /** Sets in all their encodings against a model, with checked memory. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { EMPTY_INTSET } from '../../../src/datastructs/intset.js';
-import { SipHasher } from '../../../src/datastructs/siphash.js';
 import { OWN_ARENA_MEMBERS } from '../../../src/keyspace/collection.js';
 import { Database } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';

@@ -1,9 +1,9 @@
 /** Sorted sets of both encodings against a sorted array; encodings, copies, memory. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { HeapBytes } from '../../../src/datastructs/byte-store.js';
+import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { Listpack } from '../../../src/datastructs/listpack.js';
-import { SipHasher } from '../../../src/datastructs/siphash.js';
+import { HeapBytes } from '../../../src/datastructs/memory/byte-store.js';
 import { OWN_ARENA_MEMBERS } from '../../../src/keyspace/collection.js';
 import { Database } from '../../../src/keyspace/database.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';

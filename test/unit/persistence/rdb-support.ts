@@ -1,6 +1,6 @@
 /** Keyspaces with every encoding, made with the real commands, and what they hold as text. */
 import { coreCommands } from '../../../src/commands/index.js';
-import { datasetDigest, valueDigest } from '../../../src/commands/server/debug-digest.js';
+import { datasetDigest, valueDigest } from '../../../src/commands/server/debug/digest-commands.js';
 import type { Database } from '../../../src/keyspace/database.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { encodingName } from '../../../src/keyspace/kinds.js';

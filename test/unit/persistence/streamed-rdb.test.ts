@@ -1,7 +1,7 @@
 /** RDB whose first bytes come first: its version is named before anything is encoded. */
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
-import { datasetDigest } from '../../../src/commands/server/debug-digest.js';
+import { datasetDigest } from '../../../src/commands/server/debug/digest-commands.js';
 import type { ChunkWriter } from '../../../src/persistence/rdb/chunk-writer.js';
 import type { RdbFormatSettings } from '../../../src/persistence/snapshot/rdb-format.js';
 import { Snapshot } from '../../../src/persistence/snapshot/snapshot.js';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
-import { datasetDigest } from '../../../src/commands/server/debug-digest.js';
+import { datasetDigest } from '../../../src/commands/server/debug/digest-commands.js';
 import { HandlerRig } from '../../support/handler-rig.js';
 import { Opened } from '../../support/opened.js';
 import { readRdb } from '../../support/rdb-file.js';

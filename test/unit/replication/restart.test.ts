@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
-import type { DirectiveOptions } from '../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { WaitingRig } from '../../support/waiting-rig.js';
 import { FakeMaster, ID, START } from './fake-master.js';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
-import type { DirectiveOptions } from '../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { silentLog } from '../../../src/server/silent-log.js';
 import { FakeMaster } from '../../support/fake-master.js';
 import { writeRdb } from '../../support/rdb-file.js';

@@ -8,7 +8,7 @@ import { nodeDisk } from '../../../src/persistence/disk.js';
 import { ManualClock } from '../../../src/server/clock.js';
 import { Config } from '../../../src/server/config/config.js';
 import { nodeFiles } from '../../../src/server/config/node-files.js';
-import { FinalSave } from '../../../src/server/persistence/final-save.js';
+import { FinalSave } from '../../../src/server/persistence/rdb/final-save.js';
 import { silentLog } from '../../../src/server/silent-log.js';
 import { readRdb } from '../../support/rdb-file.js';
 

@@ -1,7 +1,7 @@
 /** Documents, paths and values among the arguments. */
 import { isUtf8 } from 'node:buffer';
 import { valueAt } from '../../../commands/declare/lookup.js';
-import { sameBytes } from '../../../datastructs/move-bytes.js';
+import { sameBytes } from '../../../datastructs/memory/move-bytes.js';
 import type { Args } from '../../../resp/args.js';
 import { wrongArity } from '../../../resp/errors.js';
 import type { Call } from '../../../server/api/call.js';

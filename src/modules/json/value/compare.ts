@@ -1,5 +1,5 @@
 /** Equality and order of values. */
-import { compareBytes, sameBytes } from '../../../datastructs/move-bytes.js';
+import { compareBytes, sameBytes } from '../../../datastructs/memory/move-bytes.js';
 import { ARRAY, INTEGER, STRING } from './item.js';
 import { Cursor, type Json, NO_BYTES } from './json.js';
 import type { Budget, Work } from './limits.js';

@@ -10,8 +10,8 @@
  * The body of a scalar is its text as JSON.GET prints it (a string without the quotes). So numbers stay exact, and
  * equal scalars have equal bytes. The body of an array is items. That of an object is items too: name, value, name …
  */
-import { sameBytes } from '../../../datastructs/move-bytes.js';
-import { readUint32, writeUint32 } from '../../../datastructs/words.js';
+import { sameBytes } from '../../../datastructs/memory/move-bytes.js';
+import { readUint32, writeUint32 } from '../../../datastructs/memory/uint32.js';
 
 export const NULL = 0;
 export const BOOLEAN = 1;

@@ -1,7 +1,7 @@
 /** Writes items (item.ts) for those who read JSON in some other form. */
 
 import { isUtf8 } from 'node:buffer';
-import { copyBytes, moveBytes } from '../../../datastructs/move-bytes.js';
+import { copyBytes, moveBytes } from '../../../datastructs/memory/move-bytes.js';
 import { endAt, headBytes, OBJECT, quickHash, skipItems, writeHead } from './item.js';
 import type { Json } from './json.js';
 import { JsonError, MAX_DEPTH } from './limits.js';

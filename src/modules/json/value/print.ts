@@ -1,5 +1,5 @@
 /** Values as JSON text. */
-import { copyBytes } from '../../../datastructs/move-bytes.js';
+import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
 import { ARRAY, bodyAt, endAt, OBJECT, type Span, STRING, typeAt } from './item.js';
 import { Cursor, type Json, NO_BYTES } from './json.js';
 import { type Budget, JsonError, type Work } from './limits.js';

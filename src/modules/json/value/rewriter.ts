@@ -2,7 +2,7 @@
  * Makes a value out of another, from front to back: keep so many children, drop so many, add one. Parts that are kept
  * whole are shared. Neighbours that fit into one part are joined, so parts are half full on average at least.
  */
-import { copyBytes } from '../../../datastructs/move-bytes.js';
+import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
 import {
   ARRAY,
   endAt,

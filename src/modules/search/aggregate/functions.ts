@@ -1,5 +1,5 @@
 /** The functions of expressions that work on values alone. */
-import { distance } from '../../../datastructs/globe/distance.js';
+import { distance } from '../../../datastructs/geo/distance.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit, LIMITS } from '../limits.js';
 import { parsePoint } from '../shapes.js';

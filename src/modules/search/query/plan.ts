@@ -1,5 +1,5 @@
 /** From the tree of a query to matchers: words become the terms of the index that they stand for. */
-import { distance, EARTH_RADIUS_METRES, toDegrees } from '../../../datastructs/globe/distance.js';
+import { distance, EARTH_RADIUS_METRES, toDegrees } from '../../../datastructs/geo/distance.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { globMatchText } from '../../../text/glob.js';
 import type { Doc } from '../indexing/doc.js';

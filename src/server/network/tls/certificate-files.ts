@@ -1,7 +1,7 @@
 /** Whether certificates have been replaced on disk: they run out, and programs such as certbot renew them. */
 import { statSync } from 'node:fs';
 import { systemErrorText } from '../../../text/system-error.js';
-import type { DirectiveName, DirectiveValues } from '../../config/directives.js';
+import type { DirectiveName, DirectiveValues } from '../../config/directives/index.js';
 
 const FILES = [
   'tls-cert-file',

@@ -26,7 +26,7 @@ import {
   type TlsOptions,
 } from 'node:tls';
 import { IS_NODE } from '../../../platform/runtime.js';
-import type { DirectiveValues } from '../../config/directives.js';
+import type { DirectiveValues } from '../../config/directives/index.js';
 import type { TlsSettings } from './acceptor.js';
 import {
   errorWords,

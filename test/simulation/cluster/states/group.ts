@@ -1,7 +1,7 @@
 /** The state machines of one cluster, in a world. */
 import type { Packet } from '../../../../src/cluster/bus/packet.js';
 import type { ClusterSettings } from '../../../../src/cluster/state/outside.js';
-import type { SlotRange } from '../../../../src/server/api/slot-moves.js';
+import type { SlotRange } from '../../../../src/server/api/cluster/slot-moves.js';
 import { BUS_PORT, SERVER_PORT } from '../../ports.js';
 import type { World } from '../../world.js';
 import { Layout, TIMEOUT_MS } from '../layout.js';

@@ -1,6 +1,6 @@
 /** What people do to a cluster, at the worst of times: failovers, moves of slots and machines, removals. */
 import { toSlots } from '../../../../src/cluster/state/slot-map.js';
-import type { SlotRange } from '../../../../src/server/api/slot-moves.js';
+import type { SlotRange } from '../../../../src/server/api/cluster/slot-moves.js';
 import type { Fault } from '../../faults.js';
 import type { Group } from './group.js';
 import type { Machine } from './machine.js';

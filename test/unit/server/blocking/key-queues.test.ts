@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { SipHasher } from '../../../../src/datastructs/siphash.js';
+import type { SipHasher } from '../../../../src/datastructs/hashing/siphash.js';
 import { Database } from '../../../../src/keyspace/database.js';
 import { KeyQueues } from '../../../../src/server/blocking/key-queues.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { stringCommands } from '../../../../src/commands/string/index.js';
-import { SipHasher } from '../../../../src/datastructs/siphash.js';
+import { SipHasher } from '../../../../src/datastructs/hashing/siphash.js';
 import { Args } from '../../../../src/resp/args.js';
 import { ManualClock } from '../../../../src/server/clock.js';
 import { CommandTable } from '../../../../src/server/command-table/command-table.js';

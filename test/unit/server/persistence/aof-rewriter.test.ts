@@ -5,10 +5,10 @@ import { Args } from '../../../../src/resp/args.js';
 import type { RewriteRequest } from '../../../../src/server/api/append-only.js';
 import { ManualClock } from '../../../../src/server/clock.js';
 import { Config } from '../../../../src/server/config/config.js';
-import type { DirectiveOptions } from '../../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../../../src/server/config/node-files.js';
-import type { BaseOutcome, BaseWriter } from '../../../../src/server/persistence/aof-rewriter.js';
-import { AppendOnly } from '../../../../src/server/persistence/append-only.js';
+import { AppendOnly } from '../../../../src/server/persistence/aof/append-only.js';
+import type { BaseOutcome, BaseWriter } from '../../../../src/server/persistence/aof/rewriter.js';
 import type { Propagation } from '../../../../src/server/propagation/propagation.js';
 import { FakeDisk, failure } from '../../persistence/aof/fake-disk.js';
 

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Disk, nodeDisk } from '../../../../src/persistence/disk.js';
-import type { DirectiveOptions } from '../../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../../src/server/config/directives/index.js';
 import { silentLog } from '../../../../src/server/silent-log.js';
 import { Opened } from '../../../support/opened.js';
 import { WaitingRig } from '../../../support/waiting-rig.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Keyspace } from '../../../../src/keyspace/keyspace.js';
-import type { DirectiveOptions } from '../../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../../src/server/config/directives/index.js';
 import { silentLog } from '../../../../src/server/silent-log.js';
 import { InProcessLauncher } from '../../../support/in-process-worker.js';
 import { readRdb } from '../../../support/rdb-file.js';

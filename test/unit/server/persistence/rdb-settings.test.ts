@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { ManualClock } from '../../../../src/server/clock.js';
 import { Config } from '../../../../src/server/config/config.js';
 import { nodeFiles } from '../../../../src/server/config/node-files.js';
-import { rdbSettings } from '../../../../src/server/persistence/rdb-settings.js';
+import { rdbSettings } from '../../../../src/server/persistence/rdb/settings.js';
 
 const position = { id: 'ab'.repeat(20), offset: 4711, db: 3 };
 const parts = {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../../src/commands/index.js';
 import { nodeDisk } from '../../../../src/persistence/disk.js';
 import { ManualClock } from '../../../../src/server/clock.js';
-import { rdbFormat } from '../../../../src/server/persistence/rdb-settings.js';
+import { rdbFormat } from '../../../../src/server/persistence/rdb/settings.js';
 import { Snapshots } from '../../../../src/server/persistence/snapshots.js';
 import { HandlerRig, RIG_START_MS } from '../../../support/handler-rig.js';
 

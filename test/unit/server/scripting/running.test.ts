@@ -1,6 +1,6 @@
 /** How scripts run, are left and gone on with, and are ended: whatever their language. */
 import { afterEach, describe, expect, test } from 'vitest';
-import type { DirectiveOptions } from '../../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../../src/server/config/directives/index.js';
 import { ToyEngine } from '../../../support/toy-engine.js';
 import { type RigClient, WaitingRig } from '../../../support/waiting-rig.js';
 

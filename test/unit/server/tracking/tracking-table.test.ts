@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MemoryMeter } from '../../../../src/datastructs/memory-meter.js';
+import { MemoryMeter } from '../../../../src/datastructs/memory/memory-meter.js';
 import { TrackingTable } from '../../../../src/server/tracking/tracking-table.js';
 
 const KEYS = ['', 'a', 'ab', 'abc', 'b', 'user:1', 'user:12', '\0', '\xff'];

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { connect, createServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Config } from '../../../../../src/server/config/config.js';
-import type { DirectiveOptions } from '../../../../../src/server/config/directives.js';
+import type { DirectiveOptions } from '../../../../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../../../../src/server/config/node-files.js';
 import { openSslWords, TlsConfigError } from '../../../../../src/server/network/tls/pem-files.js';
 import { clientOptions } from '../../../../../src/server/network/tls/settings.js';

@@ -1,0 +1,238 @@
+/**
+ * `large-values`: every command that has a key, with small, usual and large values.
+ *
+ * The rows come from respd's own declarations (data-cases.mjs). One connection sends the same
+ * pipeline to both servers in turn. The figure is the server's CPU time for one request.
+ * A command that the other server lacks has no ratio. Commands without a row are named at the end.
+ *
+ * ROWS=pattern selects rows, such as ROWS='^(GET|INFO),' or ROWS=usual. MUCH is its earlier name.
+ */
+import { once } from 'node:events';
+import { createConnection } from 'node:net';
+import Parser from 'redis-parser';
+import {
+  declarationsOf,
+  familiesOf,
+  fillRequests,
+  growsWithValue,
+  OWN_KEY,
+  requestOf,
+  spelledCase,
+  titleOf,
+} from './lib/data-cases.mjs';
+import { DATA_SETS } from './lib/data-sets.mjs';
+import { GOALS } from './lib/goals.mjs';
+import { cpuTimeNs, threadCpuNs } from './lib/process-stats.mjs';
+import { machine, machineLine, median, table } from './lib/report.mjs';
+import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
+import { encode } from './lib/wire.mjs';
+
+/** `depth`: requests in a pipeline. */
+const SIZES = [
+  { name: 'small', count: 10, bytes: 1000, depth: 50 },
+  { name: 'usual', count: 100, bytes: 100_000, depth: 50 },
+  { name: 'large', count: 10_000, bytes: 1_000_000, depth: 4 },
+];
+/** What the server says of itself. These have one size. */
+const REPORTS = ['INFO', 'CLIENT LIST', 'CONFIG GET *', 'COMMAND', 'COMMAND DOCS', 'MEMORY STATS'];
+/** There are hundreds of rows: a run takes this many ms for each second of `--seconds`. */
+const RUN_MS = 80;
+/** Before a row is timed, V8 compiles for it: until so many runs were quiet, or after so many in all. */
+const QUIET_RUNS = 3;
+const WARM_UP_RUNS_MAX = 40;
+/** In a quiet run, other threads than the first take less than this part of the CPU time. */
+const QUIET_SHARE = 0.2;
+const END_MARK = 'end of the pipeline';
+const END_REPLY = `${END_MARK}\r\n`;
+
+/**
+ * @typedef {{ title: string, request: string[] }} Case
+ * @typedef {{ title: string, respdUs: number, otherUs?: number, ratio?: number }} Row
+ */
+
+/** @param {string[][]} requests */
+const pipelineOf = (requests) =>
+  Buffer.from([...requests, ['ECHO', END_MARK]].map(encode).join(''));
+
+/** A connection to one of the servers. Replies that are timed are not parsed, only their end is found. */
+class Side {
+  tail = '';
+  /** @type {Parser | undefined} */
+  parser = undefined;
+
+  /** @param {import('./servers.mjs').BenchServer} server */
+  constructor(server) {
+    this.server = server;
+    const buffer = Buffer.allocUnsafe(1 << 20);
+    const callback = (/** @type {number} */ length) => {
+      this.parser?.execute(Buffer.from(buffer.subarray(0, length)));
+      const last = buffer.toString('latin1', Math.max(0, length - END_REPLY.length), length);
+      this.tail = (this.tail + last).slice(-END_REPLY.length);
+      if (this.tail === END_REPLY) this.socket.emit('answered');
+      return true;
+    };
+    const { port } = server;
+    this.socket = createConnection({
+      port,
+      host: '127.0.0.1',
+      noDelay: true,
+      onread: { buffer, callback },
+    });
+    this.socket.once('end', () => this.socket.destroy(new Error(`${server.name} has gone.`)));
+  }
+
+  /** @param {Buffer} pipeline */
+  send(pipeline) {
+    this.socket.write(pipeline);
+    return once(this.socket, 'answered');
+  }
+
+  /** @param {string[][]} requests @returns {Promise<unknown[]>} replies, errors among them */
+  async ask(requests) {
+    /** @type {unknown[]} */
+    const replies = [];
+    const keep = (/** @type {unknown} */ reply) => replies.push(reply);
+    this.parser = new Parser({ returnReply: keep, returnError: keep });
+    await this.send(pipelineOf(requests));
+    this.parser = undefined;
+    return replies.slice(0, -1);
+  }
+
+  /** @param {string[]} request */
+  async accepts(request) {
+    const replies = await this.ask([['DEL', 'to'], ['COPY', 'a', OWN_KEY, 'REPLACE'], request]);
+    return !(replies[2] instanceof Error);
+  }
+
+  /**
+   * @param {Buffer} pipeline @param {Buffer | undefined} before sent each time, and not counted
+   * @param {number} ms for how long @returns {Promise<number>} ns of CPU for one pipeline
+   */
+  async time(pipeline, before, ms) {
+    const until = performance.now() + ms;
+    let ns = 0;
+    let sent = 0;
+    do {
+      if (before !== undefined) await this.send(before);
+      const fromNs = cpuTimeNs(this.server.pid);
+      do {
+        await this.send(pipeline);
+        sent++;
+      } while (before === undefined && performance.now() < until);
+      ns += cpuTimeNs(this.server.pid) - fromNs;
+    } while (performance.now() < until);
+    return ns / sent;
+  }
+}
+
+/**
+ * The requests whose work grows with the value. Of strings, O(1) says nothing: all bytes are moved.
+ * @param {import('./data-cases.mjs').Declaration[]} commands
+ * @param {string} family @param {(typeof SIZES)[number]} size @returns {Case[]}
+ */
+function casesOf(commands, family, size) {
+  const declared = commands.flatMap((command) => {
+    if (!familiesOf(command).includes(family)) return [];
+    const request = requestOf(command, family, size, 'all');
+    const doesWork =
+      command.group === 'string' ||
+      growsWithValue(command.complexity) ||
+      request.join() !== requestOf(command, family, size, 'few').join();
+    return doesWork ? [{ title: titleOf(command, family), request }] : [];
+  });
+  const reports = family === 'keys' && size.name === 'usual' ? REPORTS : [];
+  return [...declared, ...[...(DATA_SETS[family].more ?? []), ...reports].map(spelledCase)];
+}
+
+/** CPU time of all threads but the first; 0 where the system does not tell. @param {number} pid */
+function helperThreadsNs(pid) {
+  try {
+    return cpuTimeNs(pid) - threadCpuNs(pid, pid);
+  } catch {
+    return 0;
+  }
+}
+
+/** @param {number} pid @param {() => Promise<unknown>} run */
+async function warmUp(pid, run) {
+  for (let runs = 0, quiet = 0; runs < WARM_UP_RUNS_MAX && quiet < QUIET_RUNS; runs++) {
+    const [allNs, helpersNs] = [cpuTimeNs(pid), helperThreadsNs(pid)];
+    await run();
+    const isQuiet = helperThreadsNs(pid) - helpersNs < QUIET_SHARE * (cpuTimeNs(pid) - allNs);
+    quiet = isQuiet ? quiet + 1 : 0;
+  }
+}
+
+/**
+ * @param {Side[]} sides respd first @param {Case} row @param {number} depth
+ * @param {{ rounds: number, seconds: number }} options @returns {Promise<Row>}
+ */
+async function measure(sides, { title, request }, depth, { rounds, seconds }) {
+  const keys = Array.from({ length: depth }, (_, i) => `${OWN_KEY}:${i}`);
+  const ownKey = request[0] === 'copy' ? 'to' : OWN_KEY;
+  const pipeline = pipelineOf(keys.map((key) => request.map((w) => (w === ownKey ? key : w))));
+  const copies = ownKey === OWN_KEY ? keys.map((key) => ['COPY', 'a', key]) : [];
+  const before = request.includes(ownKey) ? pipelineOf([['DEL', ...keys], ...copies]) : undefined;
+  const ms = seconds * RUN_MS;
+  await warmUp(sides[0].server.pid, () => sides[0].time(pipeline, before, ms));
+  const runs = sides.map(() => /** @type {number[]} */ ([]));
+  for (let round = 0; round < rounds; round++) {
+    for (const [i, side] of sides.entries()) runs[i].push(await side.time(pipeline, before, ms));
+  }
+  const [respdUs, otherUs] = runs.map((ns) => median(ns) / depth / 1000);
+  return { title, respdUs, otherUs, ratio: otherUs > 0 ? respdUs / otherUs : undefined };
+}
+
+/** @param {Side[]} sides respd first @param {{ rounds: number, seconds: number }} options */
+async function measureAll(sides, options) {
+  const [respd, other] = sides;
+  const chosen = new RegExp(process.env.ROWS ?? process.env.MUCH ?? '', 'i');
+  const [infos, docs] = await respd.ask([['COMMAND'], ['COMMAND', 'DOCS']]);
+  const commands = declarationsOf(infos, docs);
+  const left = new Set(commands.filter((c) => familiesOf(c).length === 0).map((c) => c.name));
+  /** @type {Row[]} */
+  const rows = [];
+  for (const family of Object.keys(DATA_SETS)) {
+    for (const size of SIZES) {
+      const cases = casesOf(commands, family, size)
+        .map(({ title, request }) => ({ title: `${title}, ${size.name}`, request }))
+        .filter(({ title }) => chosen.test(title));
+      if (cases.length === 0) continue;
+      for (const side of sides) await side.send(pipelineOf(fillRequests(family, size)));
+      for (const row of cases) {
+        if (await respd.accepts(row.request)) {
+          const able = (await other.accepts(row.request)) ? sides : [respd];
+          rows.push(await measure(able, row, size.depth, options));
+        } else left.add(row.request[0]);
+      }
+    }
+  }
+  return { rows: rows.sort((a, b) => (b.ratio ?? 0) - (a.ratio ?? 0)), left: [...left] };
+}
+
+/** @param {{ rounds: number, seconds: number }} options */
+export async function benchLargeValues(options) {
+  const sides = [
+    new Side(await startServer('respd', respdCommand())),
+    new Side(await startServer('redis-server', redisCommand())),
+  ];
+  const { rows, left } = await measureAll(sides, options);
+  for (const { socket, server } of sides) {
+    socket.destroy();
+    await server.stop();
+  }
+  const { worstRatio, medianRatio } = GOALS.commands;
+  const ratios = rows.flatMap(({ ratio }) => ratio ?? []);
+  const middle = median(ratios);
+  const over = ratios.filter((ratio) => ratio > worstRatio).length;
+  const cells = rows.map(({ title, respdUs, otherUs, ratio }) => [
+    title,
+    ...[respdUs, otherUs, ratio].map((n) => n?.toFixed(2) ?? '-'),
+  ]);
+  const summary = `median ${middle.toFixed(2)} (goal: below ${medianRatio}), ${over} of ${ratios.length} above ${worstRatio} (goal: none)`;
+  console.log(`\n## Commands on large values\n\n${machineLine(machine())}\n`);
+  console.log(table(['request', 'respd, us', 'other, us', 'ratio'], cells));
+  console.log(`\nRatios: ${summary}.\nNo data that fit: ${left.join(', ')}.`);
+  const broken = over > 0 || middle >= medianRatio ? [`large values: ${summary}`] : [];
+  return { name: 'large-values', rows, left, median: middle, broken };
+}

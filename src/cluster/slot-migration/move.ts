@@ -1,0 +1,133 @@
+/** What the two ends of a move of slots have in common: its name, its state, and why it can't go on. */
+
+import type { Dict } from '../../datastructs/dict.js';
+import type { MoveFacts, MoveState, SlotRange } from '../../server/api/cluster/slot-moves.js';
+import { RespClient, type RespClientEvents } from '../../server/network/resp-client.js';
+import type { ClusterParts } from '../parts.js';
+import type { ClusterNode } from '../state/cluster-node.js';
+import type { ClusterState } from '../state/cluster-state.js';
+import { toSlots } from '../state/slot-map.js';
+import { slotsText } from './slots-text.js';
+
+export interface MovePlan {
+  readonly name: string;
+  readonly ranges: readonly SlotRange[];
+  readonly source: ClusterNode;
+  readonly target: ClusterNode;
+}
+
+export interface MoveParts extends ClusterParts {
+  readonly cluster: ClusterState;
+  onEnd(move: Move): void;
+}
+
+export abstract class Move {
+  abstract readonly operation: MoveFacts['operation'];
+  readonly slots: readonly number[];
+  isOver = false;
+  /** When the other node was last heard, by the monotonic clock. */
+  protected heardMs: number;
+  private message = '';
+  private readonly createdMs: number;
+  private updatedMs: number;
+  /** When commands for the slots began to wait, Unix ms. */
+  private pausedAtMs: number | undefined = undefined;
+  private readonly dict: Dict;
+
+  constructor(
+    protected readonly parts: MoveParts,
+    readonly plan: MovePlan,
+    public state: MoveState,
+  ) {
+    this.slots = toSlots(plan.ranges);
+    this.heardMs = parts.clock.monotonicNow();
+    this.createdMs = parts.clock.now();
+    this.updatedMs = this.createdMs;
+    this.dict = parts.keyspace.databases[0]!.dict;
+  }
+
+  /** Ten times a second. */
+  abstract tick(): void;
+
+  /** Frees what it holds. */
+  protected abstract release(): void;
+
+  /** Something has changed in the cluster. To be called within the state's input: it must give none. */
+  changed(): void {
+    this.canContinue();
+  }
+
+  facts(): MoveFacts {
+    const { createdMs, message, operation, state, updatedMs } = this;
+    const { name, ranges, source, target } = this.plan;
+    const ackedMs = this.parts.cluster.view.facts.unixMs(this.heardMs);
+    const who = { name, operation, ranges, sourceId: source.id, targetId: target.id };
+    const pausedMs = updatedMs - (this.pausedAtMs ?? updatedMs);
+    return { ...who, createdMs, pausedMs, updatedMs, ackedMs, state, message, queuedBytes: 0 };
+  }
+
+  end(state: 'success' | 'failed' | 'cancelled', message = ''): void {
+    if (this.isOver) return;
+    this.isOver = true;
+    this.enter(state);
+    this.message = message;
+    this.release();
+    const { source, target } = this.plan;
+    this.parts.log[state === 'failed' ? 'warning' : 'notice'](
+      `Migration of slots ${slotsText(this.slots)} from ${source} to ${target}: ${state}. ${message}`,
+    );
+    this.parts.onEnd(this);
+  }
+
+  protected enter(state: MoveState): void {
+    this.state = state;
+    this.updatedMs = this.parts.clock.now();
+    if (state === 'failover-paused') this.pausedAtMs = this.updatedMs;
+  }
+
+  /** Becomes a client of the other node. @returns undefined: it can't, and `onClose` was told */
+  protected dial(
+    { ip: host, port, tlsPort }: ClusterNode,
+    events: RespClientEvents,
+  ): RespClient | undefined {
+    const { config, dial } = this.parts;
+    const { 'bind-source-addr': from, 'tls-replication': tls } = config.values;
+    const address = { host, port: tls ? tlsPort : port, tls, from };
+    try {
+      return new RespClient((onReady) => dial(address, onReady), events);
+    } catch (error) {
+      events.onClose(error as Error);
+      return undefined;
+    }
+  }
+
+  /** The requests that such a client begins with. */
+  protected get login(): string[][] {
+    const { masterauth, masteruser } = this.parts.config.values;
+    return masterauth ? [['AUTH', ...(masteruser ? [masteruser] : []), masterauth]] : [];
+  }
+
+  /** Ends it if something stands in its way. */
+  protected canContinue(): boolean {
+    const obstacle = this.obstacle();
+    if (obstacle !== undefined) this.end('failed', obstacle);
+    return !this.isOver;
+  }
+
+  protected get areSlotsAtSource(): boolean {
+    const { owners } = this.parts.cluster.view.slots;
+    return this.slots.every((slot) => owners[slot] === this.plan.source);
+  }
+
+  protected obstacle(): string | undefined {
+    const { clock, cluster, config, keyspace } = this.parts;
+    const { target } = this.plan;
+    if (keyspace.databases[0]!.dict !== this.dict) return 'The data were flushed';
+    if (!this.areSlotsAtSource) return 'The source no longer owns all of the slots';
+    if (!target.isMaster || !cluster.view.nodes.has(target.id)) {
+      return 'The target is no longer a master of this cluster';
+    }
+    const isSilent = clock.monotonicNow() - this.heardMs > config.values['repl-timeout'] * 1000;
+    return isSilent ? 'The other node was silent for longer than repl-timeout' : undefined;
+  }
+}

@@ -1,0 +1,227 @@
+/**
+ * The source's end of a move. It is a client of the target, which gets the slots as plain commands.
+ *
+ *     connecting        AUTH, CLUSTER SYNCSLOTS BEGIN
+ *     snapshotting      slot after slot, and the writes to those that are copied (slot-stream.ts)
+ *     replicating       until the target has run all that was sent
+ *     failover-paused   commands for the slots wait; the rest, WAIT for a replica there, SYNCSLOTS PREPARE
+ *     failover-granted  SYNCSLOTS TAKE: the target claims the slots under a new epoch, and says so on the bus
+ *
+ * Up to the last step a failure changes nothing here. In it, a lost connection leaves open whose the slots are:
+ * commands for them wait until the bus tells. The target may take them only for a short while, so that comes soon.
+ */
+import { Args } from '../../resp/args.js';
+import { ReplyError } from '../../resp/reply-error.js';
+import type { MoveFacts } from '../../server/api/cluster/slot-moves.js';
+import { bytesFromText } from '../../server/config/config-text.js';
+import type { Reply, RespClient } from '../../server/network/resp-client.js';
+import { NodeFlag } from '../bus/packet.js';
+import { Move, type MoveParts, type MovePlan } from './move.js';
+import { SlotStream } from './slot-stream.js';
+import { slotsText } from './slots-text.js';
+
+/** Each of the two last steps may take so long. */
+const HANDOVER_MS = 2000;
+const KEEPALIVE_MS = 1000;
+/** Nothing more is made ready while more than this waits to be sent. */
+const WINDOW_BYTES = 256 * 1024;
+
+export class SlotExport extends Move {
+  readonly operation = 'EXPORT';
+  private link: RespClient | undefined = undefined;
+  private readonly stream = new SlotStream(this.parts, this.slots, () => this.runSoon());
+  /** What the target echoes when it has come to a question; no key holds it. */
+  private readonly token = Buffer.from(this.parts.randomHex(20));
+  /** Takes the answer to the question that is under way. */
+  private onAnswer: ((reply: Reply) => void) | undefined = undefined;
+  private lastReply: Reply = null;
+  private targetHasReplicas = false;
+  private isScheduled = false;
+  /** By the monotonic clock: when something was sent last, and when a step of the handover has to be over. */
+  private sentMs = 0;
+  private deadlineMs = Number.POSITIVE_INFINITY;
+
+  constructor(parts: MoveParts, plan: MovePlan) {
+    super(parts, plan, 'connecting');
+  }
+
+  /** Whether the target may have taken the slots already. */
+  get isGranted(): boolean {
+    return this.state === 'failover-granted';
+  }
+
+  override facts(): MoveFacts {
+    return {
+      ...super.facts(),
+      queuedBytes: this.isOver ? 0 : this.link!.queuedBytes + this.stream.addedBytes,
+    };
+  }
+
+  start(): void {
+    const { propagation } = this.parts;
+    const { name, source } = this.plan;
+    if (!this.connect()) return;
+    for (const words of this.login) this.send(...words);
+    const ranges = slotsText(this.slots);
+    this.ask(['CLUSTER', 'SYNCSLOTS', 'BEGIN', name, source.id, ranges], (replicas) => {
+      this.targetHasReplicas = replicas !== 0;
+      propagation.feed(this.stream, true);
+      this.enter('snapshotting');
+      this.runSoon();
+    });
+  }
+
+  tick(): void {
+    if (this.isGranted) this.findOutcome();
+    else if (this.canContinue()) {
+      const isIdle = this.parts.clock.monotonicNow() - this.sentMs > KEEPALIVE_MS;
+      if (isIdle) this.send('PING');
+      this.runSoon();
+    }
+  }
+
+  override changed(): void {
+    const { owners } = this.parts.cluster.view.slots;
+    const isThere = (slot: number) => owners[slot]?.isInShardOf(this.plan.target) === true;
+    if (this.isGranted && this.slots.every(isThere)) this.end('success');
+    else if (!this.isGranted || !this.areSlotsAtSource) super.changed();
+  }
+
+  protected override obstacle(): string | undefined {
+    const { clock, config } = this.parts;
+    const limit = config.values['client-output-buffer-limit'].replica.hardBytes;
+    if (limit > 0 && this.stream.addedBytes > limit) {
+      return 'Clients write faster than the target takes it (client-output-buffer-limit replica)';
+    }
+    if (clock.monotonicNow() > this.deadlineMs) return 'The handover took too long';
+    return super.obstacle();
+  }
+
+  protected release(): void {
+    this.link?.close();
+    this.parts.propagation.feed(this.stream, false);
+    this.parts.routes.hold(this, [], 'writes');
+  }
+
+  // ---- the steps
+
+  private runSoon(): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    this.parts.clock.defer(() => {
+      this.isScheduled = false;
+      if (this.isGranted || this.canContinue()) this.run();
+    });
+  }
+
+  private run(): void {
+    const { blocking, pauses, scripting } = this.parts;
+    if (this.link!.queuedBytes > WINDOW_BYTES) return;
+    this.flush();
+    // Writes that have passed the gate already could no longer be made to wait.
+    if (scripting.isSuspended || blocking.hasReady || pauses.isPaused('writes')) return;
+    if (this.state === 'snapshotting') this.copySome();
+    else if (this.state === 'replicating' && this.onAnswer === undefined) this.prepare();
+  }
+
+  private copySome(): void {
+    const isDone = this.stream.copySome();
+    const { failure, halfCopied } = this.stream;
+    if (failure !== undefined) {
+      this.end('failed', failure);
+      return;
+    }
+    this.parts.routes.hold(this, [...halfCopied], 'writes');
+    this.runSoon();
+    if (!isDone) return;
+    this.enter('replicating');
+    this.awaitTarget(() => this.runSoon());
+  }
+
+  private prepare(): void {
+    const { clock, propagation, routes } = this.parts;
+    this.enter('failover-paused');
+    this.deadlineMs = clock.monotonicNow() + HANDOVER_MS;
+    routes.hold(this, this.slots, 'all');
+    propagation.propagatePending();
+    this.awaitTarget(() => {
+      this.ask(['CLUSTER', 'SYNCSLOTS', 'PREPARE', String(HANDOVER_MS)], () => this.grant());
+    });
+  }
+
+  /** Until all that was sent is there, and at one of its replicas: what was in two places stays so. */
+  private awaitTarget(then: () => void): void {
+    this.ask(['WAIT', this.targetHasReplicas ? '1' : '0', '0'], then);
+  }
+
+  private grant(): void {
+    const { clock, cluster } = this.parts;
+    if (!this.canContinue()) return;
+    this.enter('failover-granted');
+    this.deadlineMs = clock.monotonicNow() + HANDOVER_MS;
+    this.send('CLUSTER', 'SYNCSLOTS', 'TAKE', String(cluster.view.currentEpoch));
+  }
+
+  /** The target was told to take the slots, and has not claimed them. */
+  private findOutcome(): void {
+    const { clock, cluster } = this.parts;
+    const { target } = this.plan;
+    const nowMs = clock.monotonicNow();
+    if (nowMs <= this.deadlineMs) return;
+    const hasSpoken = Math.min(target.pongReceivedMs, target.dataReceivedMs) > this.deadlineMs;
+    const isGone = target.is(NodeFlag.Fail) || !cluster.view.nodes.has(target.id);
+    if (!isGone && !hasSpoken) return;
+    try {
+      // If it has taken them unheard, its claim must not win when it comes back.
+      cluster.command(nowMs, (admin) => admin.takeSlots(this.slots, cluster.view.currentEpoch + 1));
+      this.end('failed', 'The target has not claimed the slots');
+    } catch (error) {
+      if (!(error instanceof ReplyError)) throw error;
+    }
+  }
+
+  // ---- the connection
+
+  private connect(): boolean {
+    const lost = (error: Error | undefined) => {
+      const why = error?.message ?? 'closed by the target, whose log says why';
+      if (!this.isGranted) this.end('failed', `No connection to the target: ${why}`);
+    };
+    this.link = this.dial(this.plan.target, {
+      onWritable: () => this.runSoon(),
+      onReply: (reply) => this.replied(reply),
+      onClose: lost,
+    });
+    return !this.isOver;
+  }
+
+  private flush(): void {
+    const bytes = this.stream.take();
+    if (bytes.length === 0) return;
+    this.sentMs = this.parts.clock.monotonicNow();
+    this.link!.write(bytes);
+  }
+
+  private send(...words: string[]): void {
+    this.stream.add(Args.from(words.map(bytesFromText)));
+    this.runSoon();
+  }
+
+  /** Replies to data are not counted: the answer is the one before the echo. */
+  private ask(words: string[], onAnswer: (reply: Reply) => void): void {
+    this.onAnswer = onAnswer;
+    this.send(...words);
+    this.send('ECHO', this.token.toString());
+  }
+
+  private replied(reply: Reply): void {
+    const { lastReply, onAnswer } = this;
+    this.heardMs = this.parts.clock.monotonicNow();
+    this.lastReply = reply;
+    if (reply instanceof Error) this.end('failed', `The target has answered: ${reply.message}`);
+    else if (Buffer.isBuffer(reply) && reply.equals(this.token)) {
+      this.onAnswer = undefined;
+      onAnswer?.(lastReply);
+    }
+  }
+}

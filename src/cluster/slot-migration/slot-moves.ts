@@ -1,0 +1,254 @@
+/**
+ * CLUSTER MIGRATESLOTS and MIGRATION: whole slots move to another respd, atomically.
+ * Clients use them at the source until all
+ * has arrived, and at the target from then on: they meet one MOVED, and no ASK or TRYAGAIN.
+ *
+ * Here: who may begin a move, and which there are. Its two ends: slot-export.ts and slot-import.ts.
+ *
+ * Source of syntax and replies: https://valkey.io/commands/cluster-migrateslots/
+ */
+
+import { ReplyError } from '../../resp/reply-error.js';
+import type { ClientApi } from '../../server/api/client.js';
+import type { MoveFacts, SlotMovesApi, SlotOrder } from '../../server/api/cluster/slot-moves.js';
+import { ID_LENGTH } from '../bus/packet.js';
+import type { ClusterParts } from '../parts.js';
+import type { ClusterNode } from '../state/cluster-node.js';
+import type { ClusterState } from '../state/cluster-state.js';
+import { toRanges, toSlots } from '../state/slot-map.js';
+import type { ClusterView } from '../state/view.js';
+import { ImportRequest } from './import-request.js';
+import type { Move, MoveParts } from './move.js';
+import { SlotExport } from './slot-export.js';
+import { SlotImport } from './slot-import.js';
+import { parseSlots } from './slots-text.js';
+import { STRAYS_CHANNEL, StrayKeys } from './stray-keys.js';
+
+/** So many moves that have ended are remembered. */
+const HISTORY_MAX = 1000;
+
+export class SlotMoves implements SlotMovesApi {
+  readonly strays: StrayKeys;
+  private readonly parts: MoveParts;
+  private readonly view: ClusterView;
+  /** Both with the newest first. */
+  private running: Move[] = [];
+  private history: MoveFacts[] = [];
+
+  constructor(parts: ClusterParts, cluster: ClusterState) {
+    this.parts = { ...parts, cluster, onEnd: (move) => this.ended(move) };
+    this.view = cluster.view;
+    this.strays = new StrayKeys(parts, cluster.view);
+  }
+
+  tick(): void {
+    for (const move of this.running) move.tick();
+    this.strays.tick();
+  }
+
+  /** Something has changed in the cluster. */
+  changed(): void {
+    for (const move of this.running) move.changed();
+    this.strays.changed();
+  }
+
+  stop(): void {
+    this.strays.stop();
+    for (const move of this.running) move.end('failed', 'The server is shutting down');
+  }
+
+  all(): MoveFacts[] {
+    return [...this.running.map((move) => move.facts()), ...this.history];
+  }
+
+  requireNone(): void {
+    const [move] = this.running;
+    if (move !== undefined) refuse(`Slot ${move.operation.toLowerCase()} in progress.`);
+  }
+
+  private ended(move: Move): void {
+    this.running = this.running.filter((other) => other !== move);
+    this.history = [move.facts(), ...this.history.slice(0, HISTORY_MAX - 1)];
+    if (!this.running.some((other) => other instanceof SlotImport)) {
+      this.parts.pauses.end('slot import');
+    }
+  }
+
+  private requireReadyFor(operation: Move['operation']): void {
+    const { myself, slots } = this.view;
+    if (!myself.isMaster) refuse('Slot migration can only be used on primary nodes.');
+    if (slots.importing.size > 0) refuse('Slots are being manually imported');
+    if (slots.migrating.size > 0) refuse('Slots are being manually migrated');
+    // The new epoch of an import would claim slots again that an export has just handed over.
+    if (this.running.some((move) => move.operation !== operation)) this.requireNone();
+  }
+
+  private firstMoving(slots: readonly number[]): number | undefined {
+    const moving = new Set(this.running.flatMap((move) => move.slots));
+    return slots.find((slot) => moving.has(slot));
+  }
+
+  // ---- as the source
+
+  start(orders: readonly SlotOrder[]): void {
+    const { facts, myself } = this.view;
+    this.requireReadyFor('EXPORT');
+    const ordered = new Set<number>();
+    const plans = orders.map(({ name, ranges, targetId }) => {
+      const slots = toSlots(ranges);
+      this.requireOwn(slots);
+      if (slots.some((slot) => ordered.has(slot))) refuse('Slot ranges in migrations overlap');
+      for (const slot of slots) ordered.add(slot);
+      return { name: name ?? facts.newId(), ranges, source: myself, target: this.target(targetId) };
+    });
+    for (const plan of plans) {
+      const move = new SlotExport(this.parts, plan);
+      this.running = [move, ...this.running];
+      move.start();
+    }
+  }
+
+  sendRequested(name: string, targetId: string, ranges: string): void {
+    this.start([{ name, ranges: toRanges(slotsOf(ranges)), targetId }]);
+  }
+
+  cancelOne(name: string): boolean {
+    const move = this.running.find(({ plan }) => plan.name === name);
+    if (move === undefined || (move instanceof SlotExport && move.isGranted)) return false;
+    move.end('cancelled');
+    return true;
+  }
+
+  cancel(): void {
+    const exports = this.running.filter((move) => move instanceof SlotExport);
+    if (exports.length === 0) refuse('No migrations ongoing');
+    for (const move of exports) if (!move.isGranted) move.end('cancelled');
+  }
+
+  private ownerOf(slots: readonly number[]): ClusterNode {
+    const { owners } = this.view.slots;
+    const owner = owners[slots[0]!];
+    for (const slot of slots) {
+      if (owners[slot] === undefined) refuse(`Slot ${slot} has no node served.`);
+      if (owners[slot] !== owner) refuse('Requested slots span multiple shards');
+    }
+    return owner!;
+  }
+
+  private requireOwn(slots: readonly number[]): void {
+    if (this.ownerOf(slots) !== this.view.myself) refuse('Slots are not served by this node.');
+    const moving = this.firstMoving(slots);
+    if (moving !== undefined) refuse(`I am already migrating slot ${moving}.`);
+  }
+
+  private target(id: string): ClusterNode {
+    if (id.length !== ID_LENGTH) refuse(`Invalid node name: ${id}`);
+    const node = this.view.nodes.get(id) ?? refuse(`Unknown node name: ${id}`);
+    if (node === this.view.myself) refuse('Target node can not be this node.');
+    if (!node.isMaster) refuse('Target node is not a master');
+    if (!node.isRespd) {
+      refuse('Target node is not known to be respd. Use redis-cli --cluster reshard instead.');
+    }
+    return node;
+  }
+
+  // ---- as the target
+
+  requestImport(slots: readonly number[]): string {
+    const { facts, myself } = this.view;
+    this.requireReadyFor('IMPORT');
+    const source = this.ownerOf(slots);
+    if (source === myself) refuse('this node is already the owner of the slot range');
+    if (!source.isRespd)
+      refuse('Source node is not known to be respd. Use CLUSTER SETSLOT and MIGRATE instead.');
+    const moving = this.firstMoving(slots);
+    if (moving !== undefined) refuse(`overlapping import exists for slot ${moving}`);
+    const ranges = toRanges(Uint16Array.from(slots).sort());
+    const plan = { name: facts.newId(), ranges, source, target: myself };
+    const request = new ImportRequest(this.parts, plan, 'connecting');
+    this.running = [request, ...this.running];
+    request.start();
+    return plan.name;
+  }
+
+  beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): number {
+    const { pauses } = this.parts;
+    const { myself, nodes } = this.view;
+    this.requireReadyFor('IMPORT');
+    if (pauses.isPaused('writes')) refuse('Writes are paused on the target');
+    const source = nodes.get(sourceId) ?? refuse('Target node does not know the source node');
+    if (source === myself) refuse('Source node is target node itself');
+    const slots = slotsOf(ranges);
+    if (slots.some((slot) => this.view.slots.owners[slot] !== source)) {
+      refuse('Target node does not agree about current slot ownership');
+    }
+    const replicas = this.replicasToAwait(source);
+    // One that was cancelled a moment ago is not to stand in the way.
+    for (const move of this.running) move.changed();
+    this.dropRequest(name);
+    if (this.firstMoving(slots) !== undefined) {
+      refuse('Slot is already being imported on the target by a different migration');
+    }
+    const plan = { name, ranges: toRanges(slots), source, target: myself };
+    this.running = [new SlotImport(this.parts, plan, client, this.strays), ...this.running];
+    // Half of a key must not go, nor one whose life the source is about to lengthen.
+    pauses.set('slot import', { waits: 'eviction' });
+    return replicas;
+  }
+
+  /**
+   * How many replicas the source can wait for. If its data are replicated, a disconnected one counts too: it could
+   * come back, be elected without the slots' keys, and lose writes that WAIT has confirmed at the source.
+   */
+  private replicasToAwait(source: ClusterNode): number {
+    const { myself } = this.view;
+    const online = this.parts.replication.replicas
+      .facts()
+      .filter(({ state }) => state === 'online');
+    if (online.length > 0 || source.replicas.size === 0) return online.length;
+    if (myself.replicas.size > 0 && myself.workingReplicas === 0) {
+      refuse('All replicas of the target are down. Restart one, or CLUSTER FORGET them');
+    }
+    return myself.replicas.size;
+  }
+
+  /** The source has begun a move: if this node has asked for it, the request is done. */
+  private dropRequest(name: string): void {
+    if (this.history.some((move) => move.name === name))
+      refuse('The migration has ended on the target');
+    const request = this.running.find(({ plan }) => plan.name === name);
+    if (!(request instanceof ImportRequest)) return;
+    request.release();
+    this.running = this.running.filter((move) => move !== request);
+  }
+
+  prepareImport(client: ClientApi, withinMs: number): void {
+    this.importOf(client).prepare(withinMs);
+  }
+
+  finishImport(client: ClientApi, sourceEpoch: number): void {
+    this.importOf(client).finish(sourceEpoch);
+  }
+
+  hearMaster(channel: string, message: string): boolean {
+    if (channel !== STRAYS_CHANNEL) return false;
+    if (message === this.strays.toString()) return true;
+    this.strays.restore(message);
+    this.view.outputs.save(true);
+    return true;
+  }
+
+  private importOf(client: ClientApi): SlotImport {
+    const imports = this.running.filter((move) => move instanceof SlotImport);
+    return imports.find((move) => move.client === client) ?? refuse('No such slot migration job');
+  }
+}
+
+function slotsOf(ranges: string): number[] {
+  const slots = parseSlots(ranges);
+  return slots.length > 0 ? slots : refuse('No slot ranges specified');
+}
+
+function refuse(reason: string): never {
+  throw new ReplyError(`ERR ${reason}`);
+}

@@ -1,0 +1,53 @@
+/**
+ * MurmurHash64A (Austin Appleby, public domain).
+ *
+ * 64-bit arithmetic in halves of 32 bits, held as signed integers; nothing is allocated.
+ */
+import { readUint32 } from '../memory/uint32.js';
+
+/** Murmur's multiplier, 0xc6a4a7935bd1e995. */
+const M_HIGH = 0xc6a4a793 | 0;
+const M_LOW = 0x5bd1e995;
+
+/** The hash made last: its high half, then its low one. */
+export const HASH_64 = new Int32Array(2);
+
+/** The answer is in HASH_64. */
+export function murmur64(
+  src: Uint8Array,
+  off: number,
+  len: number,
+  seedHigh: number,
+  seedLow: number,
+): void {
+  const blocksEnd = off + (len & ~7);
+  let high = productHigh(0, len) ^ seedHigh;
+  let low = Math.imul(len, M_LOW) ^ seedLow;
+  for (let at = off; at < off + len; at += 8) {
+    if (at < blocksEnd) {
+      const word = readUint32(src, at);
+      const mixedHigh = productHigh(readUint32(src, at + 4), word);
+      const mixedLow = Math.imul(word, M_LOW) ^ (mixedHigh >>> 15);
+      high ^= productHigh(mixedHigh, mixedLow);
+      low ^= Math.imul(mixedLow, M_LOW);
+    } else {
+      for (let i = 0; i < (len & 7); i++) {
+        if (i < 4) low ^= src[at + i]! << (8 * i);
+        else high ^= src[at + i]! << (8 * (i - 4));
+      }
+    }
+    high = productHigh(high, low);
+    low = Math.imul(low, M_LOW);
+  }
+  low ^= high >>> 15;
+  high = productHigh(high, low);
+  HASH_64[0] = high;
+  HASH_64[1] = Math.imul(low, M_LOW) ^ (high >>> 15);
+}
+
+/** The high half of a number times the multiplier. Short, so that V8 inlines all calls. */
+function productHigh(high: number, low: number): number {
+  // The double is off by less than 2^11; without its low half the true product is a multiple of 2^32.
+  const carry = (((low >>> 0) * M_LOW - (Math.imul(low, M_LOW) >>> 0)) * 2 ** -32 + 0.5) | 0;
+  return (carry + Math.imul(high, M_LOW) + Math.imul(low, M_HIGH)) | 0;
+}

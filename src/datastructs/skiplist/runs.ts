@@ -1,0 +1,309 @@
+/**
+ * The lowest level of a skip list: members in order, in a chain of runs. A run is one page.
+ *
+ *     [ from, to, before, behind, tower | entries: · · C D E · | scores: · · 3 3 7 · ]
+ *                                                                          from  to
+ *
+ * A member's position is the address of its score. So its run is the position's page.
+ * `entry` is the member's number in the dict, whose `meta` in turn is the position where it was last seen:
+ * the run is always right, but within it the member may have been moved.
+ * A run has room at both ends: a change moves the members on its shorter side, and a pop none.
+ *
+ * The first run stays the first. It alone may be empty.
+ */
+import type { Dict } from '../dict.js';
+import { compareBytes } from '../memory/move-bytes.js';
+import { PAGE_UNITS, type Pages, pageOf, SEGMENT_MASK, SEGMENT_SHIFT } from './pages.js';
+
+/** Most members of a run: what a page has room for. */
+export const RUN_MEMBERS = 41;
+/** Page 0 has the first towers. */
+export const FIRST_RUN = PAGE_UNITS;
+
+/** The first words of a run. FROM and TO are slots: units within the page. */
+const FROM = 0;
+const TO = 1;
+const BEFORE = 2;
+const BEHIND = 3;
+const TOWER = 4;
+const FIRST_SLOT = PAGE_UNITS - RUN_MEMBERS;
+/** Added to a slot, the word of its entry: the last entry ends where the first score begins. */
+const ENTRY = 2 * FIRST_SLOT - PAGE_UNITS;
+const LINE_WORDS = 16;
+/** Takes what `prefetch` loads, so that the loads are kept. */
+const LOADED = new Int32Array(1);
+
+export class Runs {
+  last = FIRST_RUN;
+  /** Those of the pages. What each request runs reads them itself: V8 inlines only so much. */
+  private readonly words: readonly Int32Array[];
+
+  constructor(
+    private readonly pages: Pages,
+    private readonly dict: Dict,
+  ) {
+    this.words = pages.words;
+  }
+
+  /** Makes the first run, of the second page. */
+  init(): void {
+    this.make(0, 0);
+  }
+
+  // ---- runs
+
+  /** The position of a run's first member. */
+  begin(run: number): number {
+    return run + this.words[run >>> SEGMENT_SHIFT]![((run & SEGMENT_MASK) << 1) + FROM]!;
+  }
+
+  /** One more than the position of its last. */
+  end(run: number): number {
+    return run + this.words[run >>> SEGMENT_SHIFT]![((run & SEGMENT_MASK) << 1) + TO]!;
+  }
+
+  count(run: number): number {
+    return this.end(run) - this.begin(run);
+  }
+
+  /** The run before this one, or 0. */
+  before(run: number): number {
+    return this.pages.word(run, BEFORE);
+  }
+
+  /** The run after this one, or 0. */
+  behind(run: number): number {
+    return this.pages.word(run, BEHIND);
+  }
+
+  /** Whether a run has members with lesser and with greater scores. */
+  encloses(run: number, score: number): boolean {
+    const begin = this.begin(run);
+    const last = this.end(run) - 1;
+    return begin < last && this.pages.double(begin) < score && score < this.pages.double(last);
+  }
+
+  tower(run: number): number {
+    return this.pages.word(run, TOWER);
+  }
+
+  setTower(run: number, tower: number): void {
+    this.pages.setWord(run, TOWER, tower);
+  }
+
+  /** Loads all cache lines of these runs, side by side. */
+  prefetch(runs: Int32Array, count: number): void {
+    let sum = 0;
+    for (let i = 0; i < count; i++) {
+      const words = this.words[runs[i]! >>> SEGMENT_SHIFT]!;
+      const base = (runs[i]! & SEGMENT_MASK) << 1;
+      for (let at = 0; at < 2 * PAGE_UNITS; at += LINE_WORDS) sum ^= words[base + at]!;
+    }
+    LOADED[0] = sum;
+  }
+
+  // ---- members
+
+  entry(position: number): number {
+    const at = position & SEGMENT_MASK;
+    return this.words[position >>> SEGMENT_SHIFT]![at + (at & -PAGE_UNITS) + ENTRY]!;
+  }
+
+  /** The position of an entry, which must be in the list. */
+  positionOf(entry: number): number {
+    const known = this.dict.meta(entry);
+    const run = pageOf(known);
+    const words = this.words[run >>> SEGMENT_SHIFT]!;
+    const base = (run & SEGMENT_MASK) << 1;
+    const entries = base + ENTRY;
+    const from = words[base + FROM]!;
+    const to = words[base + TO]!;
+    const last = known - run;
+    if (last >= from && last < to && words[entries + last] === entry) return known;
+    for (let slot = from; slot < to; slot++) {
+      if (words[entries + slot] !== entry) continue;
+      this.dict.setMeta(entry, run + slot);
+      return run + slot;
+    }
+    throw new Error('skip list: an entry is missing from its run');
+  }
+
+  /** The position after this one, or 0. */
+  next(position: number): number {
+    const run = pageOf(position);
+    return position + 1 < this.end(run) ? position + 1 : this.firstBehind(run);
+  }
+
+  /** The position before this one, or 0. */
+  prev(position: number): number {
+    const run = pageOf(position);
+    return position > this.begin(run) ? position - 1 : this.lastOf(this.before(run));
+  }
+
+  /** The first position of all, or 0. */
+  get first(): number {
+    return this.count(FIRST_RUN) > 0 ? this.begin(FIRST_RUN) : this.firstBehind(FIRST_RUN);
+  }
+
+  /** The first position behind a run, or 0. */
+  private firstBehind(run: number): number {
+    const behind = this.behind(run);
+    return behind === 0 ? 0 : this.begin(behind);
+  }
+
+  /** The last position of a run; 0 if that is empty, or none. */
+  lastOf(run: number): number {
+    return run === 0 || this.count(run) === 0 ? 0 : this.end(run) - 1;
+  }
+
+  /** How the member at a position compares to these bytes: below 0, 0, above 0. */
+  order(position: number, buf: Uint8Array, off: number, len: number): number {
+    const { dict } = this;
+    dict.locate(this.entry(position));
+    return compareBytes(dict.buf, dict.keyOff, dict.keyLen, buf, off, len);
+  }
+
+  /**
+   * Passes the members of a run whose scores are less than (`orEqual`: or the same as) this one.
+   * @returns the position behind them, at most the run's end
+   */
+  passScores(run: number, score: number, orEqual: boolean): number {
+    const doubles = this.pages.doubles[run >>> SEGMENT_SHIFT]!;
+    const base = run & SEGMENT_MASK;
+    const end = base + this.end(run) - run;
+    let at = base + this.begin(run) - run;
+    // Not by halves: here the processor can guess the way, and loads ahead.
+    while (at < end && doubles[at]! < score) at++;
+    if (orEqual) while (at < end && doubles[at] === score) at++;
+    return run + at - base;
+  }
+
+  /** As `passScores`, by the members themselves, between two positions of a run. */
+  passMembers(
+    from: number,
+    end: number,
+    buf: Uint8Array,
+    off: number,
+    len: number,
+    orEqual: boolean,
+  ): number {
+    let low = from;
+    let high = end;
+    while (low < high) {
+      const middle = low + ((high - low) >>> 1);
+      const order = this.order(middle, buf, off, len);
+      if (order < 0 || (orEqual && order === 0)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  // ---- changes
+
+  /** Puts an entry before a position of a run, or at its end. The run must have room. */
+  insert(run: number, position: number, score: number, entry: number): void {
+    const words = this.words[run >>> SEGMENT_SHIFT]!;
+    const base = (run & SEGMENT_MASK) << 1;
+    const from = words[base + FROM]!;
+    const to = words[base + TO]!;
+    let slot = position - run;
+    if (to === PAGE_UNITS || (from > FIRST_SLOT && slot - from < to - slot)) {
+      if (slot > from) this.shift(run, from, slot, -1);
+      words[base + FROM] = from - 1;
+      slot--;
+    } else {
+      if (slot < to) this.shift(run, slot, to, 1);
+      words[base + TO] = to + 1;
+    }
+    this.put(run, slot, score, entry);
+  }
+
+  /**
+   * Takes `count` members of one run out, from a position on. The dict keeps them.
+   * @returns how many the run still has
+   */
+  remove(position: number, count: number): number {
+    const run = pageOf(position);
+    const words = this.words[run >>> SEGMENT_SHIFT]!;
+    const base = (run & SEGMENT_MASK) << 1;
+    const from = words[base + FROM]!;
+    const to = words[base + TO]!;
+    const slot = position - run;
+    if (slot - from < to - slot - count) {
+      if (slot > from) this.shift(run, from, slot, count);
+      words[base + FROM] = from + count;
+    } else {
+      if (slot + count < to) this.shift(run, slot + count, to, -count);
+      words[base + TO] = to - count;
+    }
+    return to - from - count;
+  }
+
+  /** Moves all but the first `kept` members of a run to a new one behind it. */
+  split(run: number, kept: number): void {
+    const other = this.make(run, this.behind(run));
+    const end = this.begin(run) + kept;
+    this.append(other, end, this.end(run));
+    this.pages.setWord(run, TO, end - run);
+  }
+
+  /** Moves all members of the run behind this one into it, and frees that. */
+  join(run: number): void {
+    const { pages } = this;
+    const other = this.behind(run);
+    const from = pages.word(run, FROM);
+    const count = this.count(run);
+    if (from + count + this.count(other) > PAGE_UNITS) {
+      this.shift(run, from, from + count, FIRST_SLOT - from);
+      pages.setWord(run, FROM, FIRST_SLOT);
+      pages.setWord(run, TO, FIRST_SLOT + count);
+    }
+    this.append(run, this.begin(other), this.end(other));
+    this.chain(run, this.behind(other));
+    pages.free(other);
+  }
+
+  /** An empty run between two others; 0: there is none. */
+  private make(before: number, behind: number): number {
+    const { pages } = this;
+    const run = pages.take();
+    pages.setWord(run, FROM, FIRST_SLOT);
+    pages.setWord(run, TO, FIRST_SLOT);
+    this.chain(before, run);
+    this.chain(run, behind);
+    return run;
+  }
+
+  private chain(before: number, behind: number): void {
+    if (before !== 0) this.pages.setWord(before, BEHIND, behind);
+    if (behind !== 0) this.pages.setWord(behind, BEFORE, before);
+    else this.last = before;
+  }
+
+  /** Copies the members between two positions of another run to the end of this one. */
+  private append(run: number, from: number, end: number): void {
+    const { pages } = this;
+    let slot = pages.word(run, TO);
+    for (let p = from; p < end; p++) this.put(run, slot++, pages.double(p), this.entry(p));
+    pages.setWord(run, TO, slot);
+  }
+
+  private put(run: number, slot: number, score: number, entry: number): void {
+    this.pages.setDouble(run + slot, score);
+    this.pages.setWord(run, slot + ENTRY, entry);
+    this.dict.setMeta(entry, run + slot);
+  }
+
+  /** Moves the members of the slots [from, to) by so many slots. */
+  private shift(run: number, from: number, to: number, by: number): void {
+    const doubles = this.pages.doubles[run >>> SEGMENT_SHIFT]!;
+    const words = this.words[run >>> SEGMENT_SHIFT]!;
+    const scores = run & SEGMENT_MASK;
+    const entries = (scores << 1) + ENTRY;
+    const step = by < 0 ? 1 : -1;
+    for (let slot = by < 0 ? from : to - 1, left = to - from; left > 0; slot += step, left--) {
+      doubles[scores + slot + by] = doubles[scores + slot]!;
+      words[entries + slot + by] = words[entries + slot]!;
+    }
+  }
+}

@@ -1,0 +1,358 @@
+/**
+ * The links of a skip list: each run of members has a tower of them, as high as chance has it.
+ *
+ *     [ run and height, up | fence, forward, span | fence, forward, span | … ]
+ *                                   level 0                level 1
+ *
+ * `span` counts the members from this tower's run up to that of `forward`, or to the end.
+ *
+ * `fence` is a score between the run of `forward` and the one before: none before is greater, none
+ * behind is less. So a search looks at no run on its way, but where its score equals a fence. A fence is
+ * set when a run is split, and stays right whatever comes and goes.
+ *
+ * `up` is the nearest tower before this one that is higher. It leads to all links that span a run. So a
+ * member that was found by its name is removed, or ranked, without a search.
+ *
+ * Tower 0 is the head, of the first run, and higher than all. As `forward`, 0 is the end, whose fence is
+ * infinity. Freed towers are chained by height and used again.
+ */
+import { PREFETCH_MAX, PREFETCH_SIZE } from '../dict.js';
+import { PAGE_UNITS, type Pages, pageOf, SEGMENT_MASK, SEGMENT_SHIFT } from './pages.js';
+import { FIRST_RUN, type Runs } from './runs.js';
+
+/** 4^14 runs are more than have addresses. */
+const MAX_HEIGHT = 14;
+const HEAD = 0;
+
+/** Words of a tower. A run begins a page, which leaves its lowest bits for the height. */
+const RUN_AND_HEIGHT = 0;
+const UP = 1;
+/** A link is two units: the fence, then these words. */
+const LINK_UNITS = 2;
+const FORWARD = 2;
+const SPAN = 3;
+
+/** A big list cuts its towers from so many pages in a row: to find memory costs the processor as much as to load it. */
+const PAGES_IN_A_ROW = 16;
+/** The towers that are higher than this are few, and in the cache. */
+const COLD_LEVELS = 3;
+
+/** What a search does at a fence that equals its score. */
+export const Tie = { Stop: 0, Pass: 1, ByMember: 2 } as const;
+
+/** What `climb` leaves, by level: the tower whose link spans a run, and the members of that span before it. */
+const ABOVE = new Int32Array(MAX_HEIGHT + 1);
+const PASSED = new Int32Array(MAX_HEIGHT + 1);
+
+/** The searches of `prefetch` that go on: number, link and level. */
+const WALK_SEARCH = new Int32Array(PREFETCH_MAX);
+const WALK_LINK = new Int32Array(PREFETCH_MAX + 1);
+const WALK_LEVEL = new Int32Array(PREFETCH_MAX);
+
+function linkOf(tower: number, level: number): number {
+  return tower + 1 + LINK_UNITS * level;
+}
+
+export class Towers {
+  /** How many members are before the run that the last search has found. */
+  passed = 0;
+
+  /** Levels in use. */
+  private levels = 1;
+  /** Units that towers may be cut from. */
+  private spare = linkOf(HEAD, MAX_HEIGHT);
+  private spareEnd = PAGE_UNITS;
+  private readonly freed = new Int32Array(MAX_HEIGHT + 1);
+  /** State of the generator of heights. */
+  private random: number;
+
+  constructor(
+    private readonly pages: Pages,
+    private readonly runs: Runs,
+    seed: number,
+  ) {
+    this.random = seed | 0 || 1;
+  }
+
+  /** Makes the head, in the first page. */
+  init(): void {
+    this.pages.setWord(this.pages.take(), RUN_AND_HEIGHT, FIRST_RUN + MAX_HEIGHT + 1);
+    this.setLink(linkOf(HEAD, 0), Infinity, 0, 0);
+  }
+
+  /** Takes on the state of another, whose pages were copied. */
+  copyFrom(other: Towers): void {
+    this.levels = other.levels;
+    this.spare = other.spare;
+    this.spareEnd = other.spareEnd;
+    this.freed.set(other.freed);
+    this.random = other.random;
+  }
+
+  // ---- searches: each returns a run, and sets `passed`
+
+  /** The run where a score belongs. @param tie of Tie; with ByMember, the bytes are the member's */
+  toScore(score: number, tie: number, buf: Uint8Array, off: number, len: number): number {
+    const { pages } = this;
+    let doubles = pages.doubles[0]!;
+    let words = pages.words[0]!;
+    let tower = HEAD;
+    let passed = 0;
+    // The tower that ended a level by a tie ends those below, too. Before there is one, the end does.
+    let bound = 0;
+    for (let level = this.levels - 1; level >= 0; level--) {
+      for (;;) {
+        const link = linkOf(tower & SEGMENT_MASK, level);
+        const fence = doubles[link]!;
+        if (!(fence <= score)) break;
+        const next = words[2 * link + FORWARD]!;
+        if (fence === score && (next === bound || !this.passes(next, score, tie, buf, off, len))) {
+          bound = next;
+          break;
+        }
+        passed += words[2 * link + SPAN]!;
+        tower = next;
+        doubles = pages.doubles[next >>> SEGMENT_SHIFT]!;
+        words = pages.words[next >>> SEGMENT_SHIFT]!;
+      }
+    }
+    this.passed = passed;
+    return this.runOf(tower);
+  }
+
+  /** The run where a member belongs, if all scores are the same. */
+  toMember(buf: Uint8Array, off: number, len: number): number {
+    const { pages, runs } = this;
+    let tower = HEAD;
+    let bound = 0;
+    this.passed = 0;
+    for (let level = this.levels - 1; level >= 0; level--) {
+      let next = this.forward(tower, level);
+      while (next !== bound && runs.order(runs.begin(this.runOf(next)), buf, off, len) <= 0) {
+        this.passed += pages.word(linkOf(tower, level), SPAN);
+        tower = next;
+        next = this.forward(tower, level);
+      }
+      bound = next;
+    }
+    return this.runOf(tower);
+  }
+
+  /** The run of a rank, which must be there. */
+  toRank(rank: number): number {
+    let tower = HEAD;
+    let passed = 0;
+    for (let level = this.levels - 1; level >= 0; level--) {
+      for (;;) {
+        const behind = passed + this.pages.word(linkOf(tower, level), SPAN);
+        if (behind > rank) break;
+        passed = behind;
+        tower = this.forward(tower, level);
+      }
+    }
+    this.passed = passed;
+    return this.runOf(tower);
+  }
+
+  /** How many members are before a run. */
+  rankOf(run: number): number {
+    this.climb(run);
+    return PASSED[this.levels]!;
+  }
+
+  /**
+   * Searches for many scores at once, a tower of each in turns, so that their cache misses overlap.
+   * @param count at most PREFETCH_MAX @param found gets the runs; where a score equals a fence, one that is near
+   */
+  prefetch(scores: Float64Array, count: number, found: Int32Array): void {
+    const { pages } = this;
+    for (let i = 0; i < count; i++) {
+      WALK_SEARCH[i] = i;
+      WALK_LEVEL[i] = this.levels - 1;
+      WALK_LINK[i] = linkOf(HEAD, this.levels - 1);
+    }
+    for (let left = count; left > 0; ) {
+      // The loads of a round don't depend on each other …
+      let sum = 0;
+      for (let i = 0; i < left; i++) sum ^= pages.word(WALK_LINK[i]!, FORWARD);
+      WALK_LINK[PREFETCH_MAX] = sum; // keeps them alive
+      // … and here is nothing to be waited for.
+      let kept = 0;
+      for (let i = 0; i < left; i++) {
+        const search = WALK_SEARCH[i]!;
+        const score = scores[search]!;
+        let link = WALK_LINK[i]!;
+        let level = WALK_LEVEL[i]!;
+        while (level >= 0) {
+          if (pages.double(link) < score) {
+            link = linkOf(pages.word(link, FORWARD), level);
+            if (level < COLD_LEVELS) break;
+          } else {
+            level--;
+            link -= LINK_UNITS;
+          }
+        }
+        if (level < 0) found[search] = this.runOf(link - linkOf(0, level));
+        else {
+          WALK_SEARCH[kept] = search;
+          WALK_LINK[kept] = link;
+          WALK_LEVEL[kept++] = level;
+        }
+      }
+      left = kept;
+    }
+  }
+
+  /** Touches the towers that `count` will change for these runs, whose numbers it overwrites. */
+  prefetchAbove(runs: Int32Array, count: number): void {
+    for (let i = 0; i < count; i++) runs[i] = this.runs.tower(runs[i]!);
+    for (let level = 0; level < COLD_LEVELS; level++) {
+      for (let i = 0; i < count; i++) runs[i] = this.pages.word(runs[i]!, UP);
+    }
+  }
+
+  // ---- changes
+
+  /** A run has got so many members more; negative: fewer. */
+  count(run: number, members: number): void {
+    const { levels, pages } = this;
+    let tower = this.runs.tower(run);
+    for (let level = 0; level < levels; ) {
+      const words = pages.words[tower >>> SEGMENT_SHIFT]!;
+      const at = tower & SEGMENT_MASK;
+      const top = Math.min(words[2 * at + RUN_AND_HEIGHT]! & (PAGE_UNITS - 1), levels);
+      for (; level < top; level++) words[2 * linkOf(at, level) + SPAN]! += members;
+      tower = words[2 * at + UP]!;
+    }
+  }
+
+  /** A run was split: gives the new one behind it a tower. @param size of the list */
+  addBehind(run: number, size: number): void {
+    const { pages, runs } = this;
+    const height = this.drawHeight();
+    for (; this.levels < height; this.levels++) {
+      this.setLink(linkOf(HEAD, this.levels), Infinity, 0, size);
+    }
+    this.climb(run);
+    const added = runs.behind(run);
+    const tower = this.take(height, size);
+    runs.setTower(added, tower);
+    pages.setWord(tower, RUN_AND_HEIGHT, added + height);
+    pages.setWord(tower, UP, ABOVE[height]!);
+    const fence = pages.double(runs.begin(added));
+    for (let level = 0; level < height; level++) {
+      const link = linkOf(ABOVE[level]!, level);
+      const span = PASSED[level]! + runs.count(run);
+      const rest = pages.word(link, SPAN) - span;
+      this.setLink(linkOf(tower, level), pages.double(link), pages.word(link, FORWARD), rest);
+      this.setLink(link, fence, tower, span);
+      if (level + 1 < height) this.setUpBehind(tower, level, tower);
+    }
+  }
+
+  /** The run behind this one is about to be joined to it: removes its tower. */
+  removeBehind(run: number): void {
+    const { pages } = this;
+    this.climb(run);
+    const tower = this.forward(ABOVE[0]!, 0);
+    const height = this.heightOf(tower);
+    for (let level = 0; level < height; level++) {
+      const link = linkOf(ABOVE[level]!, level);
+      const gone = linkOf(tower, level);
+      const span = pages.word(link, SPAN) + pages.word(gone, SPAN);
+      this.setLink(link, pages.double(gone), pages.word(gone, FORWARD), span);
+      if (level + 1 < height) this.setUpBehind(tower, level, ABOVE[level + 1]!);
+    }
+    while (this.levels > 1 && this.forward(HEAD, this.levels - 1) === 0) this.levels--;
+    pages.setWord(tower, UP, this.freed[height]!);
+    this.freed[height] = tower;
+  }
+
+  // ---- towers
+
+  private runOf(tower: number): number {
+    return pageOf(this.pages.word(tower, RUN_AND_HEIGHT));
+  }
+
+  private heightOf(tower: number): number {
+    return this.pages.word(tower, RUN_AND_HEIGHT) & (PAGE_UNITS - 1);
+  }
+
+  private forward(tower: number, level: number): number {
+    return this.pages.word(linkOf(tower, level), FORWARD);
+  }
+
+  /** Whether a search goes on to a tower whose fence equals its score. */
+  private passes(
+    tower: number,
+    score: number,
+    tie: number,
+    buf: Uint8Array,
+    off: number,
+    len: number,
+  ): boolean {
+    if (tie !== Tie.ByMember) return tie === Tie.Pass;
+    const first = this.runs.begin(this.runOf(tower));
+    return this.pages.double(first) === score && this.runs.order(first, buf, off, len) <= 0;
+  }
+
+  /** Fills ABOVE and PASSED, up to the level above those in use: that is the head's. */
+  private climb(run: number): void {
+    const { pages } = this;
+    let tower = this.runs.tower(run);
+    let passed = 0;
+    for (let level = 0; level <= this.levels; level++) {
+      if (this.heightOf(tower) === level) {
+        const up = pages.word(tower, UP);
+        for (let t = up; t !== tower; t = this.forward(t, level - 1)) {
+          passed += pages.word(linkOf(t, level - 1), SPAN);
+        }
+        tower = up;
+      }
+      ABOVE[level] = tower;
+      PASSED[level] = passed;
+    }
+  }
+
+  /** Sets `up` of the towers that follow one on a level, until one is higher than that level. */
+  private setUpBehind(tower: number, level: number, up: number): void {
+    let next = this.forward(tower, level);
+    for (; this.heightOf(next) === level + 1; next = this.forward(next, level)) {
+      this.pages.setWord(next, UP, up);
+    }
+  }
+
+  private setLink(link: number, fence: number, forward: number, span: number): void {
+    const { pages } = this;
+    pages.setDouble(link, fence);
+    pages.setWord(link, FORWARD, forward);
+    pages.setWord(link, SPAN, span);
+  }
+
+  /** Every fourth tower is higher than 1, every fourth of those higher than 2, and so on. */
+  private drawHeight(): number {
+    // Marsaglia's xorshift; every two leading zero bits are one level more.
+    let x = this.random;
+    x ^= x << 13;
+    x ^= x >>> 17;
+    x ^= x << 5;
+    this.random = x;
+    return Math.min(1 + (Math.clz32(x) >>> 1), MAX_HEIGHT);
+  }
+
+  private take(height: number, size: number): number {
+    const freed = this.freed[height]!;
+    if (freed !== 0) {
+      this.freed[height] = this.pages.word(freed, UP);
+      return freed;
+    }
+    const units = linkOf(0, height);
+    if (this.spare + units > this.spareEnd) {
+      const count = size < PREFETCH_SIZE ? 1 : PAGES_IN_A_ROW;
+      this.spare = this.pages.cut(count);
+      this.spareEnd = this.spare + count * PAGE_UNITS;
+    }
+    this.spare += units;
+    return this.spare - units;
+  }
+}

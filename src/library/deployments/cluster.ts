@@ -1,0 +1,170 @@
+/** A whole cluster in this process. */
+import { firstNodesFiles } from '../../cluster/bootstrap.js';
+import type { ClusterNode } from '../../cluster/state/cluster-node.js';
+import type { ClusterView } from '../../cluster/state/view.js';
+import { keySlot } from '../../keyspace/key-slot.js';
+import { keepAwake } from '../keep-awake.js';
+import type { StartOptions } from '../own-options.js';
+import { prepare } from '../preparation.js';
+import { addressesOf, Deployment, expectCount } from './deployment.js';
+import type { Member } from './member.js';
+import type { CreateClusterOptions, RespdCluster, RespdNode, SlotMove } from './types.js';
+
+const DEFAULTS = { 'cluster-node-timeout': 2000, 'cluster-one-host': true };
+
+/**
+ * Starts a cluster. It resolves when each node says `cluster_state:ok`, and each replica is in sync and listed.
+ * @throws as createServer
+ */
+export function createCluster(options: CreateClusterOptions = {}): Promise<RespdCluster> {
+  return keepAwake(async () => {
+    const { commands, start } = await prepare('createCluster', options);
+    const { masters = 3, replicas = masters === 1 ? 0 : 1, ...common } = start;
+    expectCount('masters', masters, 1);
+    expectCount('replicas', replicas, 0);
+    return new LocalCluster(common, masters, masters * (1 + replicas)).start(commands);
+  });
+}
+
+class LocalCluster extends Deployment implements RespdCluster {
+  constructor(
+    options: StartOptions,
+    private readonly masterCount: number,
+    private readonly nodeCount: number,
+  ) {
+    super({ ...DEFAULTS, ...options, 'cluster-enabled': true }, nodeCount);
+  }
+
+  protected async build(): Promise<void> {
+    for (let i = 0; i < this.nodeCount; i++) await this.add(`node ${i}`, this.options);
+    const planned = this.nodes.map((node) => ({ id: idOf(node), ip: node.host, ...node.ports }));
+    const files = firstNodesFiles(planned, this.masterCount);
+    for (const [i, node] of this.nodes.entries()) {
+      node.inside.cluster!.restore(files[i]);
+      node.begin();
+    }
+  }
+
+  get addresses(): { host: string; port: number }[] {
+    return addressesOf(this.nodes);
+  }
+
+  protected get timeoutMs(): number {
+    return this.view.settings.nodeTimeoutMs;
+  }
+
+  /** Of the node that is likely to know best. */
+  private get view(): ClusterView {
+    const views = [...this.mainSide, ...this.nodes].map(viewOf);
+    const newest = ({ all }: ClusterView) => Math.max(...all.map(({ configEpoch }) => configEpoch));
+    return views.sort((a, b) => newest(b) - newest(a))[0]!;
+  }
+
+  private memberOf(known: ClusterNode | undefined): Member | undefined {
+    return this.nodes.find((node) => idOf(node) === known?.id);
+  }
+
+  get masters(): Member[] {
+    return [...new Set(this.view.slots.owners)].flatMap((owner) => this.memberOf(owner) ?? []);
+  }
+
+  masterOf(key: string): Member {
+    const master = this.memberOf(this.view.slots.owners[slotOf(key)]);
+    if (master === undefined) throw new Error(`No node has slot ${slotOf(key)}.`);
+    return master;
+  }
+
+  replicasOf(master: RespdNode): Member[] {
+    const id = idOf(this.member(master));
+    return this.nodes.filter((node) => viewOf(node).myself.master?.id === id);
+  }
+
+  protected lack(nodes: readonly Member[]): string | undefined {
+    for (const node of nodes) {
+      const { all, isUp, myself } = viewOf(node);
+      const lost = all.find((one) => one.isVoter && !nodes.some((other) => idOf(other) === one.id));
+      if (lost !== undefined)
+        return `nobody has taken the place of ${this.memberOf(lost)?.name ?? lost.id}`;
+      if (!isUp) return `${node.name} says that the cluster is down`;
+      const master = this.memberOf(myself.master);
+      if (master !== undefined && !node.follows(master))
+        return `${node.name} has no link to its master`;
+      const mistaken = nodes.find((other) => other !== node && !knows(other, myself));
+      if (mistaken !== undefined) return `${mistaken.name} has an old view of ${node.name}`;
+    }
+    return undefined;
+  }
+
+  async failover(master: RespdNode): Promise<RespdNode> {
+    const { mainSide } = this;
+    const successor = this.replicasOf(master).find((node) => mainSide.includes(node));
+    if (successor === undefined) throw new Error(`${master.name} has no replica that runs.`);
+    const force = mainSide.includes(this.member(master)) ? [] : ['FORCE'];
+    successor.server.direct.run(['CLUSTER', 'FAILOVER', ...force]);
+    await this.until(() =>
+      successor.role === 'master' ? undefined : `${successor.name} was not elected`,
+    );
+    await this.settled();
+    return successor;
+  }
+
+  async openSlot(key: string, wanted?: RespdNode): Promise<SlotMove> {
+    const { masters } = this;
+    const slot = slotOf(key);
+    const source = this.masterOf(key);
+    const target = this.member(wanted ?? masters[(masters.indexOf(source) + 1) % masters.length]!);
+    if (target === source) throw new Error('A slot needs another master to go to.');
+    const setSlot = (at: Member, how: string, whom: Member) =>
+      at.server.direct.run(['CLUSTER', 'SETSLOT', slot, how, idOf(whom)]);
+    setSlot(target, 'IMPORTING', source);
+    setSlot(source, 'MIGRATING', target);
+    return {
+      move: async (...keys) => {
+        const other = keys.find((one) => slotOf(one) !== slot);
+        if (other !== undefined) throw new RangeError(`${other} is not in the slot of ${key}.`);
+        for (const one of keys) moveKey(Buffer.from(one), source, target);
+      },
+      finish: async () => {
+        const names = source.server.direct.run([
+          'CLUSTER',
+          'GETKEYSINSLOT',
+          slot,
+          viewOf(source).facts.keysIn(slot),
+        ]);
+        for (const name of names as Buffer[]) moveKey(name, source, target);
+        for (const node of [target, source]) setSlot(node, 'NODE', target);
+        await this.settled();
+      },
+    };
+  }
+}
+
+function moveKey(name: Buffer, source: Member, target: Member): void {
+  const { direct } = source.server;
+  const expiresMs = Math.max(0, direct.run(['PEXPIRETIME', name]) as number);
+  const payload = direct.run(['DUMP', name]) as Buffer | null;
+  if (payload === null) return;
+  target.server.direct.run(['RESTORE', name, expiresMs, payload, 'ABSTTL']);
+  direct.run(['DEL', name]);
+}
+
+/** Whether a node has a link to another, and tells clients of it what that one would. */
+function knows(node: Member, truth: ClusterNode): boolean {
+  const known = viewOf(node).nodes.get(truth.id);
+  if (!known?.isWorking || !known.link?.isOpen || known.master?.id !== truth.master?.id)
+    return false;
+  return truth.isMaster ? Buffer.compare(known.slots, truth.slots) === 0 : known.offset > 0;
+}
+
+function viewOf({ inside }: Member): ClusterView {
+  return inside.cluster!.state.view;
+}
+
+function idOf(node: Member): string {
+  return viewOf(node).myself.id;
+}
+
+function slotOf(key: string): number {
+  const bytes = Buffer.from(key);
+  return keySlot(bytes, 0, bytes.length);
+}

@@ -1,0 +1,180 @@
+/** A master, its replicas and their Sentinels in this process. */
+import type { Group } from '../../sentinel/state/group.js';
+import { keepAwake } from '../keep-awake.js';
+import { expect, type StartOptions } from '../own-options.js';
+import { prepare } from '../preparation.js';
+import { addressesOf, Deployment, expectCount } from './deployment.js';
+import type { Member } from './member.js';
+import type { CreateSentinelsOptions, RespdNode, RespdSentinels } from './types.js';
+
+interface Plan {
+  readonly name: string;
+  readonly sentinels: number;
+  readonly replicas: number;
+  readonly quorum: number;
+  readonly downAfterMs: number;
+}
+
+/** Shorter than usual, as SENTINEL DEBUG would set them: a test is not to wait 10 s for the next INFO. */
+const PERIODS = {
+  'info-period': 250,
+  'ping-period': 250,
+  'ask-period': 250,
+  'publish-period': 250,
+};
+/** In units of `down-after-milliseconds`. */
+const FAILOVER_TIMEOUT = 3;
+const MIN_FAILOVER_TIMEOUT_MS = 3000;
+/** The options that hold for the Sentinels, too. */
+const SHARED = /^(bind|clock|keepsProcess|log|loglevel|port|protected-mode|random|startMs|tls-.*)$/;
+
+/**
+ * Starts a master, replicas and Sentinels. It resolves when the replicas are in sync, and each Sentinel knows all.
+ * @throws as createServer
+ */
+export function createSentinels(options: CreateSentinelsOptions = {}): Promise<RespdSentinels> {
+  return keepAwake(async () => {
+    const { commands, start } = await prepare('createSentinels', options);
+    const { name = 'mymaster', sentinels = 3, replicas = 2, ...others } = start;
+    const {
+      quorum = (sentinels >> 1) + 1,
+      'down-after-milliseconds': downAfterMs = 1000,
+      ...common
+    } = others;
+    expectCount('sentinels', sentinels, 1);
+    expectCount('replicas', replicas, 0);
+    expectCount('quorum', quorum, 1);
+    expectCount('down-after-milliseconds', downAfterMs, 1);
+    expect('name', typeof name === 'string', 'a text');
+    return new LocalSentinels(common, { name, sentinels, replicas, quorum, downAfterMs }).start(
+      commands,
+    );
+  });
+}
+
+class LocalSentinels extends Deployment implements RespdSentinels {
+  readonly name: string;
+  readonly sentinels: Member[] = [];
+  protected readonly timeoutMs: number;
+
+  constructor(
+    options: StartOptions,
+    private readonly plan: Plan,
+  ) {
+    super(options, 1 + plan.replicas + plan.sentinels);
+    this.name = plan.name;
+    this.timeoutMs = plan.downAfterMs;
+  }
+
+  protected async build(): Promise<void> {
+    const { options, plan, sentinels } = this;
+    const master = await this.add('node 0', options);
+    const replicaof = { host: master.host, port: master.port };
+    for (let i = 1; i <= plan.replicas; i++) await this.add(`node ${i}`, { ...options, replicaof });
+    const shared = Object.fromEntries(
+      Object.entries(options).filter(([name]) => SHARED.test(name)),
+    );
+    for (let i = 0; i < plan.sentinels; i++)
+      sentinels.push(await this.add(`sentinel ${i}`, shared, true));
+    const lines = this.directives(master).map((words, i) => ({
+      words,
+      line: i + 1,
+      text: `sentinel ${words[0]}`,
+    }));
+    for (const { inside } of sentinels) {
+      Object.assign(inside.sentinel!.state.view.periods, PERIODS);
+      inside.sentinel!.configure(lines);
+    }
+    for (const node of this.nodes) node.begin();
+  }
+
+  /** They name all, so that nobody has to be discovered. */
+  private directives(master: Member): string[][] {
+    const { downAfterMs, name, quorum, replicas } = this.plan;
+    const { masterauth, masteruser } = master.inside.config.values;
+    const others = this.nodes
+      .slice(1)
+      .map(({ host, inside, port, role }) =>
+        role === 'sentinel'
+          ? ['known-sentinel', host, port, inside.runId]
+          : ['known-replica', host, port],
+      );
+    return [
+      ['monitor', master.host, master.port, quorum],
+      ['down-after-milliseconds', downAfterMs],
+      ['failover-timeout', Math.max(FAILOVER_TIMEOUT * downAfterMs, MIN_FAILOVER_TIMEOUT_MS)],
+      ['parallel-syncs', replicas + 1],
+      ['auth-user', masteruser],
+      ['auth-pass', masterauth],
+      ...others,
+    ].map(([directive, ...values]) => [directive, name, ...values].map(String));
+  }
+
+  get addresses(): { host: string; port: number }[] {
+    return addressesOf(this.sentinels);
+  }
+
+  get master(): Member {
+    const [newest] = this.sentinels.map(groupOf).sort((a, b) => b.configEpoch - a.configEpoch);
+    return this.nodes.find(({ port }) => port === newest!.currentMaster.address.port)!;
+  }
+
+  get replicas(): Member[] {
+    const { master } = this;
+    return this.nodes.filter((node) => node.role !== 'sentinel' && node !== master);
+  }
+
+  /** Does now what would wait for the next tick. */
+  protected override lackAtStart(): string | undefined {
+    const { master, replicas, sentinels } = this;
+    master.inside.replication.fullSyncs.startIfReady();
+    if (replicas.every((node) => node.follows(master))) {
+      for (const { inside } of sentinels) inside.sentinel!.state.tick();
+    }
+    return super.lackAtStart();
+  }
+
+  protected lack(nodes: readonly Member[]): string | undefined {
+    const { master } = this;
+    if (!nodes.includes(master) || master.role !== 'master')
+      return `nobody has taken the place of ${master.name}`;
+    for (const node of nodes) {
+      if (node.role === 'sentinel') {
+        const unknown = nodes.find((other) => other !== node && !knows(groupOf(node), other));
+        if (unknown !== undefined) return `${node.name} has an old view of ${unknown.name}`;
+      } else if (node !== master && !node.follows(master))
+        return `${node.name} does not follow ${master.name}`;
+    }
+    return undefined;
+  }
+
+  async failover(): Promise<RespdNode> {
+    const { mainSide, master, name } = this;
+    const leader = mainSide.find(({ role }) => role === 'sentinel');
+    if (leader === undefined) throw new Error('No Sentinel runs.');
+    const { admin, view } = leader.inside.sentinel!.state;
+    view.wake();
+    admin.failover(groupOf(leader), mainSide.includes(master) ? 'coordinated' : 'forced');
+    await this.until(() => (this.master === master ? `${name} has the same master` : undefined));
+    await this.settled();
+    return this.master;
+  }
+}
+
+function groupOf({ inside }: Member): Group {
+  return [...inside.sentinel!.state.view.groups.values()][0]!;
+}
+
+/** Whether a Sentinel hears a node, and takes it for what it is. */
+function knows({ failover, peers, servers }: Group, { port, role }: Member): boolean {
+  const known = [...servers, ...peers].find(({ address }) => address.port === port);
+  if (!known?.isWorking || failover !== undefined) return false;
+  if (known.kind === 'sentinel') return true;
+  const { info, kind, report } = known;
+  return (
+    info !== undefined &&
+    report.role === kind &&
+    (kind === 'master') === (role === 'master') &&
+    report.linkDownMs === 0
+  );
+}

@@ -1,0 +1,293 @@
+/**
+ * An append-only log as something to be loaded (loading.ts): its files are read by AofLoad, its commands
+ * run (replay.ts) for a client that has no connection.
+ *
+ * Commands between MULTI and EXEC run as they come: nobody can see the data meanwhile, and of a
+ * transaction that a file breaks off in AofLoad gives nothing. Commands are not checked again (they were
+ * when they were new), and their replies are dropped; a command that answers with an error now is a bug
+ * somewhere, and is reported.
+ *
+ * Source: loadSingleAppendOnlyFile and afterErrorReply in Redis 7.2.
+ */
+import type { PreambleReader } from '../../../persistence/aof/file-reader.js';
+import { AofLoad, type LoadResult } from '../../../persistence/aof/load.js';
+import type { Manifest } from '../../../persistence/aof/manifest.js';
+import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
+import type { AofReader } from '../../../persistence/aof/reader.js';
+import type { Disk } from '../../../persistence/disk.js';
+import type { Call } from '../../api/call.js';
+import { ClientFlag } from '../../api/client.js';
+import type { Log } from '../../api/log.js';
+import type { StreamPosition } from '../../api/replication.js';
+import type { Client } from '../../clients/client.js';
+import type { CommandTable, RegisteredCommand } from '../../command-table/command-table.js';
+import { Batch } from '../../execution/batch.js';
+import type { AofReplay } from '../aof/replay.js';
+import type { LoadOutcome, LoadSource } from './loading.js';
+import { describeFault, RdbIntake, type RdbLoadParts } from './rdb-source.js';
+
+export interface AofLoadingParts {
+  readonly rdb: RdbLoadParts;
+  readonly commands: CommandTable;
+  readonly replay: AofReplay;
+  scripts(): ReplayedScripts;
+  /** A client without a connection. */
+  makeClient(): Client;
+  /** Has a client forget the transaction that it is in. */
+  dropTransaction(client: Client): void;
+  /** A command has answered with an error: the server may be told to end then. */
+  onUnexpectedError(command: string): void;
+}
+
+/** Scripts that a log runs: one that takes its time is left, so that others are served. */
+export interface ReplayedScripts {
+  readonly isReplayLeft: boolean;
+  resumeReplay(call: Call): void;
+}
+
+/** The files of a log, as they were found. */
+export interface AofOnDisk {
+  readonly files: Disk;
+  readonly store: ManifestStore;
+  readonly manifest: Manifest;
+  /** When it was last changed before the start, Unix ms; 0: there is none. */
+  readonly changedMs: number;
+}
+
+/** So many commands make a piece. */
+const COMMANDS = 128;
+/** Of an error, so much is logged. */
+const ERROR_SHOWN = 4096;
+
+export class AofSource implements LoadSource {
+  itemsRead = 0;
+  /** Changes that its commands have made so far. */
+  changes = 0;
+  private readonly load: AofLoad;
+  private intake: RdbIntake | undefined = undefined;
+  private readonly client: Client;
+  /** The commands of a file that were parsed together: they are looked up, and warmed, together. */
+  private batch: Batch<AofReader> | undefined = undefined;
+  /** A command whose script was left. */
+  private left: RegisteredCommand | undefined = undefined;
+  /** Why it can't be loaded: the last warning. */
+  private reason = '';
+
+  constructor(
+    private readonly parts: AofLoadingParts,
+    { files, store, manifest }: AofOnDisk,
+  ) {
+    const { config, clock } = parts.rdb;
+    this.client = parts.makeClient();
+    // As a master's, its commands were allowed once and must be obeyed.
+    this.client.flags |= ClientFlag.Master;
+    this.load = new AofLoad({
+      files,
+      store,
+      manifest,
+      loadTruncated: config.values['aof-load-truncated'],
+      newPreamble: (totalBytes) => this.newPreamble(totalBytes),
+      log: (level, message) => this.log(level, message),
+      micros: () => clock.micros(),
+    });
+  }
+
+  get totalBytes(): number {
+    return this.load.sizes.total;
+  }
+
+  /** Bytes of the base file, from which the log's growth is reckoned. */
+  get baseBytes(): number {
+    return this.load.sizes.base;
+  }
+
+  /** Where the data are in a history that replicas share, if the log says so. */
+  get place(): StreamPosition | undefined {
+    return this.load.place;
+  }
+
+  get result(): LoadResult | undefined {
+    return this.load.result;
+  }
+
+  get bytesRead(): number {
+    return this.load.bytesRead;
+  }
+
+  get keysLoaded(): number {
+    return this.intake?.reader.keys ?? 0;
+  }
+
+  get keysExpired(): number {
+    return this.intake?.reader.expired ?? 0;
+  }
+
+  get usedMemory(): number {
+    return this.intake?.usedMemory ?? 0;
+  }
+
+  step(maxBytes: number): LoadOutcome | undefined {
+    const until = this.bytesRead + maxBytes;
+    return this.parts.replay.within(this, () => this.runUntil(until));
+  }
+
+  private runUntil(until: number): LoadOutcome | undefined {
+    if (this.left !== undefined) {
+      this.resume(this.left);
+      return undefined;
+    }
+    for (let i = 0; i < COMMANDS && this.bytesRead <= until; i++) {
+      switch (this.load.step()) {
+        case 'command':
+          this.itemsRead++;
+          this.runCommand(this.load.commands);
+          if (this.left !== undefined) return undefined;
+          break;
+        case 'preamble':
+          this.itemsRead = this.keysLoaded;
+          return undefined;
+        case 'ahead':
+          return undefined;
+        case 'file':
+          this.beginFile();
+          break;
+        default:
+          return this.outcome();
+      }
+    }
+    return undefined;
+  }
+
+  close(): void {
+    this.parts.dropTransaction(this.client);
+    if (this.load.result === undefined) this.load.abort();
+    this.client.transport.destroy();
+  }
+
+  private outcome(): LoadOutcome {
+    switch (this.load.result) {
+      case 'failed':
+        return { kind: 'failed', reason: this.reason };
+      case 'empty':
+        return { kind: 'nothing' };
+      default:
+        return { kind: 'loaded' };
+    }
+  }
+
+  private beginFile(): void {
+    this.client.db = this.parts.rdb.keyspace.databases[0]!;
+  }
+
+  /** RDB data of a log keep keys that are due: the commands behind count on them. */
+  private newPreamble(totalBytes: number): PreambleReader {
+    const intake = new RdbIntake(this.parts.rdb, {
+      totalBytes,
+      keepsExpired: true,
+      replaces: false,
+    });
+    this.intake = intake;
+    return new LoggedPreamble(intake, this.parts.rdb.log);
+  }
+
+  private runCommand(reader: AofReader): void {
+    const { client, parts } = this;
+    if (this.batch?.reader !== reader) this.batch = new Batch(parts.commands, reader);
+    const { batch } = this;
+    const { args, commands } = batch;
+    const i = reader.index;
+    if (i === 0) {
+      batch.open();
+      batch.prefetch(client.db);
+    }
+    args.base = reader.first[i]!;
+    args.count = reader.argc[i]!;
+    let command = commands[i];
+    if (command?.subcommands !== undefined) command = batch.subcommand(i, command);
+    if (command === undefined) {
+      this.fail(
+        `Unknown command '${args.text(0)}' reading the append only file ${this.load.fileName}`,
+      );
+      return;
+    }
+    if (args.count < command.minArgs || args.count > command.maxArgs) {
+      this.fail(
+        `Wrong number of arguments for '${command.fullName}' reading the append only file ` +
+          this.load.fileName,
+      );
+      return;
+    }
+    this.finishCommand(command, parts.replay.run(client, command, args));
+  }
+
+  /** Goes on with a script. */
+  private resume(command: RegisteredCommand): void {
+    const { batch, client, parts } = this;
+    const resume = (call: Call) => parts.scripts().resumeReplay(call);
+    this.finishCommand(command, parts.replay.run(client, command, batch!.args, resume));
+  }
+
+  private finishCommand(command: RegisteredCommand, error: string | undefined): void {
+    this.left = this.parts.scripts().isReplayLeft ? command : undefined;
+    if (error === undefined) return;
+    // The commands that follow would change another database.
+    if (command.fullName === 'select')
+      this.fail(
+        `SELECT ${this.batch!.args.text(1)} fails (${error}) reading the append only file ` +
+          `${this.load.fileName}. Check the directives 'databases' and 'cluster-enabled'.`,
+      );
+    else this.tellError(command.fullName, error);
+  }
+
+  private tellError(command: string, error: string): void {
+    this.log(
+      'warning',
+      '== CRITICAL == This server is sending an error to its AOF-loading-client: ' +
+        `'${error.slice(0, ERROR_SHOWN)}' after processing the command '${command}'`,
+    );
+    this.parts.onUnexpectedError(command);
+  }
+
+  private fail(message: string): void {
+    this.log('warning', message);
+    this.load.abort();
+  }
+
+  private log(level: 'notice' | 'warning', message: string): void {
+    if (level === 'warning') this.reason = message;
+    this.parts.rdb.log[level](message);
+  }
+}
+
+/** Reads RDB data, and says in the log when they are done. */
+class LoggedPreamble implements PreambleReader {
+  constructor(
+    private readonly intake: RdbIntake,
+    private readonly log: Log,
+  ) {}
+
+  get offset() {
+    return this.intake.reader.offset;
+  }
+
+  get fault() {
+    return this.intake.reader.fault;
+  }
+
+  read(chunk: Uint8Array) {
+    return this.told(this.intake.reader.read(chunk));
+  }
+
+  end() {
+    return this.told(this.intake.reader.end());
+  }
+
+  private told(progress: 'more' | 'done' | 'fault') {
+    const { fault } = this;
+    if (progress === 'done') this.intake.done();
+    if (fault !== undefined) {
+      this.log.warning(`Internal error in RDB reading ${describeFault(fault)}`);
+    }
+    return progress;
+  }
+}

@@ -1,0 +1,220 @@
+/**
+ * What is loaded: at the start the append-only log if `appendonly` is on, else the RDB file; and either of
+ * them anew, for tests (DEBUG RELOAD, DEBUG LOADAOF).
+ *
+ * Where `appendonly` is on and there is an RDB file but no log yet, the log begins with that file
+ * (first-base.ts). Redis begins with an empty one, and with the next save the data are gone.
+ */
+import { join } from 'node:path';
+import { AofError } from '../../../persistence/aof/aof-error.js';
+import type { PartSizes } from '../../../persistence/aof/load-outcome.js';
+import { Manifest } from '../../../persistence/aof/manifest.js';
+import { ManifestStore } from '../../../persistence/aof/manifest-store.js';
+import type { Disk } from '../../../persistence/disk.js';
+import { fileErrorText } from '../../../text/system-error.js';
+import type { LoadingApi } from '../../api/loading.js';
+import type { LoadedHistory } from '../../api/replication.js';
+import { FirstBase } from '../aof/first-base.js';
+import { type AofLoadingParts, type AofOnDisk, AofSource } from './aof-source.js';
+import { leftOutText } from './left-out.js';
+import type { Loading, LoadOutcome, LoadSource } from './loading.js';
+import { openRdbFile } from './rdb-source.js';
+
+/** The writing of the append-only log, as far as loading is concerned. */
+export interface AofToLoad {
+  readonly files: Disk;
+  /** Writes all that is due, before the files are read again. */
+  flush(): void;
+  /**
+   * All keys are there: from now on the log is written.
+   * @returns what is wrong, if anything; it is in the log
+   */
+  begin(manifest: Manifest, sizes: PartSizes): string | undefined;
+}
+
+export interface DataLoaderParts extends AofLoadingParts {
+  readonly loading: Loading;
+  readonly aof: AofToLoad;
+  history(): LoadedHistory;
+  /** The log has made so many changes, which are in no RDB file. */
+  countChanges(changes: number): void;
+  /** All keys are those of the log: nothing has changed since. */
+  forgetChanges(): void;
+}
+
+interface Failure {
+  readonly reason: string;
+}
+
+const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
+
+/** The data can't be loaded, and so there is nothing to serve. */
+export class LoadError extends Error {
+  constructor(
+    reason: string,
+    /** What the log is to end with; the rest is in it. */
+    readonly lastWords: string | undefined,
+  ) {
+    super(reason);
+  }
+}
+
+export class DataLoader implements LoadingApi {
+  constructor(private readonly parts: DataLoaderParts) {}
+
+  get isActive(): boolean {
+    return this.parts.loading.isActive;
+  }
+
+  /**
+   * Loads what there is, while clients are answered, and has the log written from then on.
+   * @returns whether it has come to its end: it may have been stopped
+   * @throws LoadError
+   */
+  async load(): Promise<boolean> {
+    try {
+      return await this.findAndLoad();
+    } catch (error) {
+      const reason = fileErrorText(error);
+      if (reason === undefined) throw error;
+      this.parts.rdb.log.warning(reason);
+      throw new LoadError(reason, undefined);
+    }
+  }
+
+  private async findAndLoad(): Promise<boolean> {
+    const { config } = this.parts.rdb;
+    // A manifest that is damaged is told of though the log may not be wanted now.
+    const onDisk = this.find(config.values.appendonly);
+    if (!('manifest' in onDisk)) throw new LoadError(onDisk.reason, undefined);
+    const rdbMs = onDisk.files.changedMs(this.rdbPath);
+    const outcome = await this.loadFirst(onDisk);
+    if (outcome?.kind === 'failed') throw new LoadError(outcome.reason, outcome.lastWords);
+    if (outcome !== undefined) this.tellLeftOut(rdbMs, onDisk);
+    return outcome !== undefined;
+  }
+
+  private loadFirst(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
+    if (!this.parts.rdb.config.values.appendonly) return this.loadRdb();
+    return onDisk.manifest.isEmpty ? this.createAof(onDisk) : this.loadAof(onDisk);
+  }
+
+  private tellLeftOut(rdbMs: number, { changedMs: aofMs, manifest }: AofOnDisk): void {
+    const { config, log: aof } = this.parts.rdb;
+    const { appenddirname, appendfilename, appendonly, dbfilename: rdbFile } = config.values;
+    if (appendonly && manifest.isEmpty) return;
+    const found = manifest.isEmpty ? appendfilename : appenddirname;
+    const text = leftOutText(appendonly, { rdbFile, aof: found, rdbMs, aofMs });
+    if (text !== undefined) aof.warning(text);
+  }
+
+  reloadRdb(replaces: boolean, mayWait: boolean): boolean | Promise<boolean> {
+    const source = openRdbFile(this.parts.rdb, this.rdbPath, { replaces });
+    return 'kind' in source ? false : this.reload(source, mayWait, ['loaded']);
+  }
+
+  flushAof(): void {
+    this.parts.aof.flush();
+  }
+
+  reloadAof(mayWait: boolean): boolean | Promise<boolean> {
+    const onDisk = this.find(true);
+    if (!('manifest' in onDisk) || onDisk.manifest.isEmpty) return false;
+    this.parts.forgetChanges();
+    return this.reload(new AofSource(this.parts, onDisk), mayWait, ['loaded', 'nothing']);
+  }
+
+  /** @returns whether it has ended in one of these ways */
+  private reload(
+    source: LoadSource,
+    mayWait: boolean,
+    good: readonly LoadOutcome['kind'][],
+  ): boolean | Promise<boolean> {
+    const { loading } = this.parts;
+    const isGood = (outcome: LoadOutcome | undefined) =>
+      outcome !== undefined && good.includes(outcome.kind);
+    if (!mayWait) return isGood(loading.runNow(source));
+    const outcome = loading.run(source);
+    return 'then' in outcome ? outcome.then(isGood) : isGood(outcome);
+  }
+
+  private async loadRdb(): Promise<LoadOutcome | undefined> {
+    const source = openRdbFile(this.parts.rdb, this.rdbPath, { history: this.parts.history() });
+    return 'kind' in source ? source : this.parts.loading.run(source);
+  }
+
+  private async loadAof(onDisk: AofOnDisk): Promise<LoadOutcome | undefined> {
+    const { loading, rdb } = this.parts;
+    const began = rdb.clock.micros();
+    const source = new AofSource(this.parts, onDisk);
+    const outcome = await loading.run(source);
+    if (outcome === undefined || outcome.kind === 'failed') return outcome;
+    this.parts.countChanges(source.changes);
+    if (source.place !== undefined) this.parts.history().isAt(source.place);
+    const seconds = (rdb.clock.micros() - began) / 1e6;
+    rdb.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
+    return this.openAof(onDisk.manifest, source.totalBytes, source.baseBytes) ?? outcome;
+  }
+
+  /** There is no log yet: it begins with what the RDB file holds. */
+  private async createAof({ files, manifest, store }: AofOnDisk): Promise<LoadOutcome | undefined> {
+    const { loading, rdb } = this.parts;
+    const base = new FirstBase(files, store, this.rdbPath, manifest);
+    const source = openRdbFile(rdb, this.rdbPath, { base, history: this.parts.history() });
+    const outcome = 'kind' in source ? source : await loading.run(source);
+    if (outcome === undefined || outcome.kind === 'failed') return outcome;
+    if (outcome.kind === 'nothing') return this.openAof(manifest, 0, 0) ?? outcome;
+    rdb.log.notice(
+      `There is no append only file yet: it begins with the keys of ${rdb.config.values.dbfilename}, ` +
+        `as ${base.name}`,
+    );
+    return this.openAof(base.manifest, base.size, base.size) ?? outcome;
+  }
+
+  /** From now on the log is written. @returns what is wrong, if anything */
+  private openAof(manifest: Manifest, total: number, base: number): LoadOutcome | undefined {
+    const reason = this.parts.aof.begin(manifest, { total, base });
+    return reason === undefined ? undefined : { kind: 'failed', reason };
+  }
+
+  /**
+   * Looks for the log's files.
+   * @param upgrades whether one of a Redis before 7.0 is to be moved to where it belongs
+   */
+  private find(upgrades: boolean): AofOnDisk | Failure {
+    const { log: server, config } = this.parts.rdb;
+    const { files } = this.parts.aof;
+    const { appenddirname, appendfilename, dir } = config.values;
+    const store = new ManifestStore(files, dir, appenddirname, appendfilename);
+    try {
+      const manifest = upgrades ? store.finishSwitch(store.load()) : store.load();
+      const changedMs = store.changedMs(manifest);
+      if (!upgrades || !store.needsUpgrade(manifest)) {
+        if (upgrades) store.refuseOrphans(manifest);
+        return { files, store, manifest, changedMs };
+      }
+      const upgraded = store.upgrade();
+      server.notice(
+        `Successfully migrated an old-style AOF file (${appendfilename}) into the AOF ` +
+          `directory (${appenddirname}).`,
+      );
+      return { files, store, manifest: upgraded, changedMs };
+    } catch (error) {
+      if (error instanceof AofError) {
+        for (const message of error.messages) server.warning(message);
+        return { reason: error.message };
+      }
+      const reason = fileErrorText(error);
+      if (reason === undefined) throw error;
+      server.warning(reason);
+      // Something else has the AOF's name. That hides no data from a server which keeps no AOF.
+      const isHarmless = !upgrades && NAME_TAKEN.has((error as NodeJS.ErrnoException).code!);
+      return isHarmless ? { files, store, manifest: Manifest.EMPTY, changedMs: 0 } : { reason };
+    }
+  }
+
+  private get rdbPath(): string {
+    const { values } = this.parts.rdb.config;
+    return join(values.dir, values.dbfilename);
+  }
+}

@@ -1,0 +1,319 @@
+/**
+ * An RDB file as something to be loaded (loading.ts), and what the log says of RDB data, wherever they
+ * come from: a file, the base of an append-only log, a master.
+ */
+import { isLfuPolicy } from '../../../keyspace/access-clock.js';
+import type { Keyspace } from '../../../keyspace/keyspace.js';
+import type { ModuleLoaders } from '../../../keyspace/module/module-value.js';
+import { AofError } from '../../../persistence/aof/aof-error.js';
+import type { Disk } from '../../../persistence/disk.js';
+import type { RdbFault } from '../../../persistence/rdb/fault.js';
+import type { ModuleData } from '../../../persistence/rdb/module-data.js';
+import { RdbReader, type RdbReaderOptions } from '../../../persistence/rdb/reader.js';
+import { RECOVERY_CONSUMER, TORN_STREAM_ADVICE } from '../../../persistence/rdb/torn-stream.js';
+import { quoteBytes } from '../../../text/quote.js';
+import { systemErrorText } from '../../../text/system-error.js';
+import type { Clock } from '../../api/clock.js';
+import type { Config } from '../../api/config.js';
+import type { Log } from '../../api/log.js';
+import type { LoadedHistory, StreamPosition } from '../../api/replication.js';
+import type { FirstBase } from '../aof/first-base.js';
+import type { ModuleKeep } from '../module-keep.js';
+import type { LoadOutcome, LoadSource } from './loading.js';
+
+export interface RdbLoadParts {
+  readonly clock: Clock;
+  readonly config: Config;
+  readonly disk: Disk;
+  readonly keyspace: Pick<Keyspace, 'databases'>;
+  readonly log: Log;
+  readonly moduleLoaders: ModuleLoaders;
+  /** Whether checksums are looked at at all (DEBUG SET-SKIP-CHECKSUM-VALIDATION). */
+  skipsChecksums(): boolean;
+  /**
+   * Takes in a library of functions.
+   * @param replaces whether it may take the place of one of its name
+   * @returns what is wrong with it, if anything
+   */
+  loadFunctions(code: Buffer, replaces: boolean): string | undefined;
+  /** Gets what modules have written besides keys. */
+  readonly moduleKeep: Pick<ModuleKeep, 'add'>;
+}
+
+export interface RdbLoadOptions {
+  /** Bytes of the data, if known. */
+  readonly totalBytes?: number;
+  /** Whether keys that are due come in too. */
+  readonly keepsExpired: boolean;
+  /** Whether keys of the file take the place of those that are there, and libraries too. */
+  readonly replaces: boolean;
+  /** Told of the place in a history that the data are of. */
+  readonly history?: LoadedHistory;
+}
+
+/** So many of the keys without members are named in the log. */
+const EMPTY_KEYS_LOGGED = 10;
+const MIB = 1024 * 1024;
+
+/** RDB data on their way into the keyspace, as the configuration wants it. */
+export class RdbIntake {
+  readonly reader: RdbReader;
+  /** Memory that the data took where they were saved, in bytes; 0: not known. */
+  usedMemory = 0;
+  /** The place in a history that the data say they are of; without an id: of none. */
+  position: StreamPosition = { id: '', offset: 0, db: 0 };
+  private empty = 0;
+  private readonly unreadTypes = new Set<string>();
+  private readonly moduleData: ModuleData[] = [];
+
+  constructor(
+    private readonly parts: RdbLoadParts,
+    private readonly options: RdbLoadOptions,
+  ) {
+    const { clock, config, keyspace } = parts;
+    const { values } = config;
+    const readerOptions: RdbReaderOptions = {
+      keyspace,
+      moduleLoaders: parts.moduleLoaders,
+      now: clock.now(),
+      totalBytes: options.totalBytes,
+      keepsExpired: options.keepsExpired,
+      replaces: options.replaces,
+      checksSum: values.rdbchecksum && !parts.skipsChecksums(),
+      isDeep: values['sanitize-dump-payload'] === 'yes',
+      countsUses: isLfuPolicy(values['maxmemory-policy']),
+      onNote: (name, value) => this.note(name, value),
+      onEmpty: (key) => this.skipped(key),
+      onExpired: options.history && ((db, key) => this.tellExpired(db, key)),
+      onLeftOut: (what) =>
+        parts.log.warning(`Left out of the data, for respd can't use it: ${what}`),
+      onUnread: (key, type, version) => this.unread(key, `'${type}' (version ${version})`),
+      onRepair: values['rdb-repair-streams'] ? this.repaired.bind(this) : undefined,
+      onModuleData: (data) => void this.moduleData.push(data),
+      onFunctions: (code) => parts.loadFunctions(code, options.replaces),
+    };
+    this.reader = new RdbReader(readerOptions);
+  }
+
+  /** All is in: says so in the log. */
+  done(): void {
+    const { keys, expired } = this.reader;
+    const skipped = this.empty > 0 ? `, empty keys skipped: ${this.empty}` : '';
+    this.parts.log.notice(
+      `Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}${skipped}.`,
+    );
+    this.parts.moduleKeep.add(this.moduleData);
+    this.tellPlace();
+  }
+
+  private unread(key: Uint8Array, type: string): void {
+    if (this.unreadTypes.has(type)) return;
+    this.unreadTypes.add(type);
+    this.parts.log.warning(
+      `respd has no commands for keys of the module type ${type}, such as ${quoteBytes(key)}. ` +
+        'Nothing is lost: they are written again with each save.',
+    );
+  }
+
+  private repaired(key: Uint8Array, group: Uint8Array, orphans: number): void {
+    // The data are no longer exactly those of that offset.
+    this.position = { ...this.position, id: '' };
+    this.parts.log.warning(
+      `Repaired the pending list of group ${quoteBytes(group)} of stream ${quoteBytes(key)}. Entries that were ` +
+        `delivered during the save may be delivered again. ${orphans} entries without a consumer were given to ` +
+        `'${RECOVERY_CONSUMER}'. Run BGSAVE, or BGREWRITEAOF, to replace the damaged file.`,
+    );
+  }
+
+  private tellPlace(): void {
+    if (this.position.id !== '') this.options.history?.isAt(this.position);
+  }
+
+  /** Notes stand in front of all keys. */
+  private tellExpired(db: number, key: Buffer): void {
+    this.tellPlace();
+    this.options.history?.lacks(db, key);
+  }
+
+  private note(name: string, value: string): void {
+    const { clock, log } = this.parts;
+    const number = Number.parseInt(value, 10) || 0;
+    if (name.startsWith('%')) log.notice(`RDB '${name}': ${value}`);
+    else if (name === 'redis-ver') log.notice(`Loading RDB produced by version ${value}`);
+    else if (name === 'ctime') {
+      const age = Math.max(0, Math.floor(clock.now() / 1000) - number);
+      log.notice(`RDB age ${age} seconds`);
+    } else if (name === 'used-mem') {
+      this.usedMemory = number;
+      log.notice(`RDB memory usage when created ${(number / MIB).toFixed(2)} Mb`);
+    } else if (name === 'aof-preamble') {
+      if (number !== 0) log.notice('RDB has an AOF tail');
+    } else if (name === 'aof-base') {
+      if (number !== 0) log.notice('RDB is base AOF');
+    } else if (name === 'repl-id') {
+      this.position = { ...this.position, id: value };
+    } else if (name === 'repl-offset') {
+      this.position = { ...this.position, offset: number };
+    } else if (name === 'repl-stream-db') {
+      this.position = { ...this.position, db: number };
+    } else if (!QUIET_NOTES.has(name)) {
+      log.debug(`Unrecognized RDB AUX field: '${name}'`);
+    }
+  }
+
+  private skipped(key: Buffer): void {
+    if (this.empty++ >= EMPTY_KEYS_LOGGED) return;
+    this.parts.log.notice(`rdbLoadObject skipping empty key: ${key.toString('latin1')}`);
+  }
+}
+
+const QUIET_NOTES = new Set(['lua', 'redis-bits']);
+
+/** Where a fault is, of which key, and why: in one sentence. */
+export function describeFault({ isTornStream, key, offset, reason }: RdbFault): string {
+  const whose = key === undefined ? '' : ` (key ${quoteBytes(key)})`;
+  return `offset ${offset}${whose} -> ${reason}${isTornStream ? `. ${TORN_STREAM_ADVICE}` : ''}`;
+}
+
+export interface RdbFileOptions {
+  /** As in RdbLoadOptions. */
+  readonly replaces?: boolean;
+  readonly keepsExpired?: boolean;
+  /** Gets a copy of the file. Keys that are due come in then, as they will with the copy. */
+  readonly base?: FirstBase;
+  /** As in RdbLoadOptions. */
+  readonly history?: LoadedHistory;
+}
+
+export class RdbFileLoad implements LoadSource {
+  readonly totalBytes: number;
+  itemsRead = 0;
+  private readonly intake: RdbIntake;
+  private readonly base: FirstBase | undefined;
+  private readonly fd: number;
+  private readonly began: number;
+  /** Where the next bytes are read. */
+  private position = 0;
+  private chunk = Buffer.alloc(0);
+
+  /** @throws what Node throws: there is no such file, or it can't be opened */
+  constructor(
+    private readonly parts: RdbLoadParts,
+    private readonly path: string,
+    { base, history, keepsExpired = false, replaces = false }: RdbFileOptions,
+  ) {
+    this.base = base;
+    this.began = parts.clock.micros();
+    this.fd = parts.disk.open(path, 'read');
+    this.totalBytes = parts.disk.size(this.fd);
+    const { totalBytes } = this;
+    this.intake = new RdbIntake(parts, {
+      totalBytes,
+      keepsExpired: keepsExpired || base !== undefined || history?.keepsExpired === true,
+      replaces,
+      history,
+    });
+  }
+
+  get bytesRead(): number {
+    return this.intake.reader.offset;
+  }
+
+  get keysLoaded(): number {
+    return this.intake.reader.keys;
+  }
+
+  get keysExpired(): number {
+    return this.intake.reader.expired;
+  }
+
+  get usedMemory(): number {
+    return this.intake.usedMemory;
+  }
+
+  /** See RdbIntake.position. */
+  get savedPosition(): StreamPosition {
+    return this.intake.position;
+  }
+
+  step(maxBytes: number): LoadOutcome | undefined {
+    const { reader } = this.intake;
+    if (this.chunk.length < maxBytes) this.chunk = Buffer.allocUnsafeSlow(maxBytes);
+    let got: number;
+    try {
+      got = this.parts.disk.read(this.fd, this.chunk, 0, maxBytes, this.position);
+    } catch (error) {
+      return unreadable(this.parts.log, this.path, error);
+    }
+    this.position += got;
+    const chunk = this.chunk.subarray(0, got);
+    const progress = got > 0 ? reader.read(chunk) : reader.end();
+    this.itemsRead = reader.keys + reader.expired;
+    if (progress === 'fault') return this.damaged(reader.fault!);
+    const isDone = progress === 'done';
+    const failure = this.base === undefined ? undefined : this.copy(this.base, chunk, isDone);
+    return failure ?? (isDone ? this.loaded() : undefined);
+  }
+
+  close(): void {
+    this.parts.disk.close(this.fd);
+    this.base?.close();
+  }
+
+  /** What stands behind the data would be taken for commands in a log. */
+  private copy(base: FirstBase, chunk: Uint8Array, isDone: boolean): LoadOutcome | undefined {
+    try {
+      base.write(isDone ? chunk.subarray(0, this.bytesRead - base.size) : chunk);
+      if (isDone) base.finish();
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof AofError)) throw error;
+      this.parts.log.warning(error.message);
+      return { kind: 'failed', reason: error.message };
+    }
+  }
+
+  private loaded(): LoadOutcome {
+    const { clock, log } = this.parts;
+    this.intake.done();
+    const seconds = (clock.micros() - this.began) / 1e6;
+    log.notice(`DB loaded from disk: ${seconds.toFixed(3)} seconds`);
+    return { kind: 'loaded' };
+  }
+
+  private damaged(fault: RdbFault): LoadOutcome {
+    const { log } = this.parts;
+    const what = describeFault(fault);
+    log.warning(`Internal error in RDB reading ${what}`);
+    // As the check tools have it: people look for that.
+    log.warning('--- RDB ERROR DETECTED ---');
+    log.warning(`[offset ${fault.offset}] ${fault.reason}`);
+    if (fault.key !== undefined)
+      log.warning(`[additional info] Reading key ${quoteBytes(fault.key)}`);
+    if (!fault.isTornStream)
+      log.warning(`${this.path} can't be loaded: mend it with redis-check-rdb, or move it away.`);
+    const lastWords = 'Terminating server after rdb file reading failure.';
+    return { kind: 'failed', reason: `${this.path} is damaged: ${what}`, lastWords };
+  }
+}
+
+/** What loading the RDB file at `path` begins with. */
+export function openRdbFile(
+  parts: RdbLoadParts,
+  path: string,
+  options: RdbFileOptions = {},
+): RdbFileLoad | LoadOutcome {
+  try {
+    return new RdbFileLoad(parts, path, options);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { kind: 'nothing' };
+    return unreadable(parts.log, path, error);
+  }
+}
+
+function unreadable(log: Log, path: string, error: unknown): LoadOutcome {
+  const why = systemErrorText(error);
+  log.warning(`Fatal error: can't open the RDB file ${path} for reading: ${why}`);
+  const lastWords = 'Fatal error loading the DB, check server logs. Exiting.';
+  return { kind: 'failed', reason: `${path} can't be read: ${why}`, lastWords };
+}

@@ -1,0 +1,70 @@
+import { describe, expect, it, vi } from 'vitest';
+import {
+  ALLOWANCE_BYTES,
+  CollectorRelease,
+} from '../../../../src/datastructs/memory/collector-release.js';
+
+const MIB = 1024 * 1024;
+
+function setup() {
+  const collect = vi.fn();
+  const collector = new CollectorRelease(collect);
+  const release = vi.fn();
+  const tick = (times: number) => {
+    for (let i = 0; i < times; i++) collector.tick(release);
+  };
+  return { collect, collector, release, tick };
+}
+
+describe('leaving arrays to the collector', () => {
+  it('asks for one collection when no more come', () => {
+    const { collect, collector, tick } = setup();
+    for (let i = 0; i < 10; i++) {
+      expect(collector.takes(new Uint8Array(MIB))).toBe(true);
+      tick(1);
+    }
+    expect(collect).not.toHaveBeenCalled();
+    tick(100);
+    expect(collect).toHaveBeenCalledOnce();
+  });
+
+  it('asks for none for little memory', () => {
+    const { collect, collector, tick } = setup();
+    collector.takes(new Uint8Array(MIB));
+    tick(100);
+    expect(collect).not.toHaveBeenCalled();
+  });
+
+  it('takes any amount that comes slowly', () => {
+    const { collector, tick } = setup();
+    const segment = new Uint8Array(32 * MIB);
+    for (let i = 0; i < 100; i++) {
+      expect(collector.takes(segment)).toBe(true);
+      tick(10);
+    }
+  });
+
+  it('releases a segment that somebody still refers to after two collections', () => {
+    const { collect, collector, release, tick } = setup();
+    const segment = new Uint8Array(32 * MIB);
+    collector.takes(segment);
+    collector.takes(new Uint8Array(MIB));
+    tick(100);
+    expect(collect).toHaveBeenCalledTimes(2);
+    expect(release).toHaveBeenCalledOnce();
+    expect(release.mock.calls[0]![0].buffer === segment.buffer).toBe(true);
+    expect(collector.takes(new Uint8Array(MIB))).toBe(false);
+  });
+
+  it('takes nothing more once too much has come at once, and collects what it has', () => {
+    const { collect, collector, tick } = setup();
+    tick(1000);
+    for (let bytes = 0; bytes < ALLOWANCE_BYTES; bytes += MIB) {
+      expect(collector.takes(new Uint8Array(MIB))).toBe(true);
+    }
+    expect(collector.takes(new Uint8Array(MIB))).toBe(false);
+    tick(1000);
+    expect(collector.takes(new Uint8Array(MIB))).toBe(false);
+    expect(collect).toHaveBeenCalledOnce();
+  });
+});
