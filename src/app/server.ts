@@ -7,83 +7,90 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { Cluster } from '../cluster/cluster.js';
-import { Routes } from '../cluster/routes.js';
-import { Keyspace } from '../keyspace/keyspace.js';
-import { moduleParts } from '../modules/index.js';
-import { moduleLoaders } from '../modules/loaders.js';
-import { nodeDisk } from '../persistence/disk.js';
-import { onDemand } from '../platform/on-demand.js';
-import { Replication } from '../replication/replication.js';
-import { ReplyWriter } from '../resp/reply-writer.js';
-import { Sentinel } from '../sentinel/sentinel.js';
-import { Acl } from '../server/acl/acl.js';
+import type { Cluster } from '../cluster/cluster.js';
+import type { Routes } from '../cluster/routes.js';
+import type { Keyspace } from '../keyspace/keyspace.js';
+import type { Replication } from '../replication/replication.js';
+import type { ReplyWriter } from '../resp/reply-writer.js';
+import type { Sentinel } from '../sentinel/sentinel.js';
+import type { Acl } from '../server/acl/acl.js';
 import { Call } from '../server/api/call.js';
-import { PropagateTo } from '../server/api/propagation.js';
 import type { ServerApi, ServerMode } from '../server/api/server.js';
-import { Blocking } from '../server/blocking/blocking.js';
-import { LongReads } from '../server/blocking/long-reads.js';
+import type { Blocking } from '../server/blocking/blocking.js';
+import type { LongReads } from '../server/blocking/long-reads.js';
 import { Pauses } from '../server/blocking/pauses.js';
 import type { Client } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import { MessageBuffer } from '../server/clients/message-buffer.js';
 import { IN_PROCESS, type Peer } from '../server/clients/peers.js';
-import { TimeSlices } from '../server/clients/time-slices.js';
+import type { TimeSlices } from '../server/clients/time-slices.js';
 import { StreamTransport } from '../server/clients/transport.js';
-import { Turn } from '../server/clients/turn.js';
+import type { Turn } from '../server/clients/turn.js';
 import type { ServerClock } from '../server/clock.js';
 import { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
-import { nodeFiles } from '../server/config/node-files.js';
 import { Cron } from '../server/cron.js';
 import type { Execution } from '../server/execution/execution.js';
-import { Gate, ServerGate } from '../server/execution/gate.js';
-import { IoThreads } from '../server/io-threads/io-threads.js';
-import { ServerLifecycle } from '../server/lifecycle.js';
+import { Gate } from '../server/execution/gate.js';
+import type { ServerLifecycle } from '../server/lifecycle.js';
 import type { ServerLog } from '../server/log.js';
-import { followAccessClock } from '../server/memory/access-clock.js';
-import { Migrations } from '../server/migration/migrations.js';
-import { ModuleParts } from '../server/module-parts.js';
-import { AcceptPolicy } from '../server/network/accept-policy.js';
+import type { Migrations } from '../server/migration/migrations.js';
+import type { ModuleParts } from '../server/module-parts.js';
+import type { AcceptPolicy } from '../server/network/accept-policy.js';
 import { type Dial, socketDial } from '../server/network/dial.js';
-import { Network } from '../server/network/network.js';
+import type { Network } from '../server/network/network.js';
 import { SpareFiles } from '../server/network/open-files.js';
-import { HotKeys } from '../server/observability/hot-keys.js';
+import type { HotKeys } from '../server/observability/hot-keys.js';
 import { LatencyMonitor } from '../server/observability/latency-monitor.js';
 import { Monitors } from '../server/observability/monitors.js';
 import { SlowCommands } from '../server/observability/slow-commands.js';
-import { SlowLog } from '../server/observability/slowlog.js';
+import type { SlowLog } from '../server/observability/slowlog.js';
 import { Traffic } from '../server/observability/traffic.js';
 import type { ServerPart } from '../server/part.js';
 import type { Persistence } from '../server/persistence/persistence.js';
 import type { Propagation } from '../server/propagation/propagation.js';
-import { Notifications } from '../server/pubsub/notifications.js';
-import { Pubsub } from '../server/pubsub/pubsub.js';
-import { SAMPLE_PERIOD_MS } from '../server/rate-sampler.js';
-import { DebugForks } from '../server/scripting/debug-forks.js';
+import type { Pubsub } from '../server/pubsub/pubsub.js';
 import type { Scripting } from '../server/scripting/scripting.js';
 import { Stats } from '../server/stats.js';
-import { Tracking } from '../server/tracking/tracking.js';
-import { Transactions } from '../server/transactions/transactions.js';
+import type { Tracking } from '../server/tracking/tracking.js';
+import type { Transactions } from '../server/transactions/transactions.js';
 import { Watches } from '../server/transactions/watches.js';
-import { beforeSleep } from './before-sleep.js';
-import { ConfigAdvice } from './config-advice.js';
+import type { ConfigAdvice } from './config-advice.js';
 import type { DatabasesCron } from './databases-cron.js';
-import { ServerDebug } from './debug.js';
-import { Fork } from './fork.js';
+import type { ServerDebug } from './debug.js';
 import { ClientPeaks } from './info/client-peaks.js';
 import type { Info } from './info/info.js';
 import { commandsOf, modeOf } from './mode.js';
 import type { ServerOptions } from './server-options.js';
 import {
   makeClients,
-  makeDatabasesCron,
+  makePubsub,
+  makeReplyWriter,
+  makeTimeSlices,
+  makeTracking,
+  makeTurn,
+} from './wiring/clients.js';
+import {
+  makeAcl,
+  makeBlocking,
   makeExecution,
+  makeLongReads,
+  makeTransactions,
+} from './wiring/execution.js';
+import { makeDatabasesCron, makeKeyspace, makeMigrations } from './wiring/keyspace.js';
+import { connectParts, makeLifecycle } from './wiring/lifecycle.js';
+import { makeModules } from './wiring/modules.js';
+import { makeAcceptPolicy, makeNetwork } from './wiring/network.js';
+import {
+  makeConfigAdvice,
+  makeDebug,
+  makeHotKeys,
   makeInfo,
-  makePersistence,
-  makePropagation,
-  makeScripting,
-} from './wiring.js';
+  makeSlowLog,
+} from './wiring/observability.js';
+import { makePersistence, makePropagation } from './wiring/persistence.js';
+import { makeCluster, makeReplication, makeRoutes, makeSentinel } from './wiring/replication.js';
+import { makeScripting } from './wiring/scripting.js';
 
 export class Server implements ServerApi {
   readonly mode: ServerMode;
@@ -105,6 +112,7 @@ export class Server implements ServerApi {
   readonly migration: Migrations;
   readonly scripting: Scripting;
   readonly slowLog: SlowLog;
+  readonly slowCommands: SlowCommands;
   readonly traffic: Traffic;
   readonly latency: LatencyMonitor;
   readonly hotKeys: HotKeys;
@@ -148,6 +156,7 @@ export class Server implements ServerApi {
   private isStarting = false;
   private stopping: Promise<void> | undefined = undefined;
 
+  /** Creates the parts in dependency order: see wiring/wired-server.ts. */
   constructor(options: ServerOptions) {
     const { config, clock, log } = options;
     const { gate, stats } = this;
@@ -160,252 +169,54 @@ export class Server implements ServerApi {
     this.onStopped = options.onStopped ?? (() => {});
     this.startedMs = clock.monotonicNow();
     this.runId = this.randomHex(20);
-
     this.mode = modeOf(options);
-    const isNode = this.mode === 'cluster';
-    this.keyspace = new Keyspace({
-      databases: config.values.databases,
-      random: this.random,
-      debugArena: options.debugArena,
-      indexesSlots: isNode,
-    });
+
+    this.keyspace = makeKeyspace(this, options);
     this.pauses = new Pauses({ clock, gate, keyspace: this.keyspace });
-    this.routes = isNode ? new (onDemand(Routes))(clock, config, this.pauses) : undefined;
+    this.routes = makeRoutes(this);
     this.commands = new CommandTable(options.commands ?? commandsOf(options));
-    this.replyWriter = new ReplyWriter((code) => stats.countError(code));
+    this.replyWriter = makeReplyWriter(this);
     this.call = new Call(this, this.keyspace, this.replyWriter);
     const messages = new MessageBuffer();
-    this.turn = new Turn(this.replyWriter, stats, clock, messages);
-    const { call, keyspace, turn } = this;
-    clock.onTurn = () => turn.schedule();
-    clock.stale = true;
-    this.slices = new TimeSlices({
-      clock,
-      run: (client) => this.clients.runSlice(client),
-      defer: (go) => clock.defer(go),
-    });
-    this.replyWriter.onGrown = (bytes) => this.clients.replyGrows(call.client, bytes);
-    this.acl = new Acl({
-      clock,
-      commands: this.commands,
-      config,
-      files: options.files ?? nodeFiles(),
-      log,
-      stats,
-      clients: () => this.clients.all(),
-    });
-    this.slowLog = new SlowLog(
-      () => clock.now(),
-      () => config.values['slowlog-max-len'],
-    );
+    this.turn = makeTurn(this, messages);
+    this.slices = makeTimeSlices(this);
+    this.acl = makeAcl(this, options);
+    this.slowLog = makeSlowLog(this);
     this.traffic = new Traffic({ clock, config, gate, routes: this.routes });
     this.latency = new LatencyMonitor(clock);
     this.propagation = makePropagation(this);
-    this.hotKeys = new HotKeys({
-      clock,
-      hasher: keyspace.hasher,
-      stats,
-      random: this.random,
-      onActive: (isActive) => {
-        gate.set(ServerGate.HotKeys, isActive);
-        const { execution, hotKeys } = this;
-        execution.commandStats.onRun = isActive
-          ? (args, usec) => hotKeys.noteRun(args, usec)
-          : undefined;
-      },
-    });
-    const slowCommands = new SlowCommands(this.slowLog, this.latency);
-    this.execution = makeExecution(this, slowCommands);
+    this.hotKeys = makeHotKeys(this);
+    this.slowCommands = new SlowCommands(this.slowLog, this.latency);
+    this.execution = makeExecution(this);
+
     this.clients = makeClients(this, options);
-    const { clients } = this;
-    const { commandStats, nested, resumed, pushes } = this.execution;
-    this.pubsub = new Pubsub({
-      messages,
-      push: (client, buf, start, end) => pushes.pushBytes(client, buf, start, end),
-    });
-    this.tracking = new Tracking({
-      gate,
-      keyspace,
-      pushes,
-      clientById: (id) => clients.byId(id),
-      scheduleTurn: () => turn.schedule(),
-    });
-    this.monitors = new Monitors(gate, pushes, clock);
-    this.blocking = new Blocking({
-      clock,
-      commandStats,
-      gate,
-      resumed,
-      pauses: this.pauses,
-      stats,
-      turn,
-      failed: (client, error) => clients.failed(client, error),
-    });
-    this.watches = new Watches(keyspace, () => clock.now());
-    this.transactions = new Transactions({
-      call,
-      watches: this.watches,
-      propagation: this.propagation,
-      run: (client, command, args) => nested.runQueued(client, command, args),
-    });
-    const mustWait = () => this.scripting.isSuspended || this.gate.has(ServerGate.Loading);
-    this.modules = new ModuleParts(moduleParts, {
-      clock: this.clock,
-      keyspace: this.keyspace,
-      log: this.log,
-      mustWait: () => this.isStopped || mustWait(),
-      propagate: (command) => {
-        this.propagation.also(this.keyspace.databases[0]!, command, PropagateTo.All);
-        this.propagation.propagatePending();
-      },
-    });
+    this.pubsub = makePubsub(this, messages);
+    this.tracking = makeTracking(this);
+    this.monitors = new Monitors(gate, this.execution.pushes, clock);
+    this.blocking = makeBlocking(this);
+    this.watches = new Watches(this.keyspace, () => clock.now());
+    this.transactions = makeTransactions(this);
+
+    this.modules = makeModules(this);
     this.persistence = makePersistence(this, options);
-    this.replication = new Replication({
-      blocking: this.blocking,
-      call,
-      clients,
-      clock,
-      commands: this.commands,
-      config,
-      execution: this.execution,
-      gate,
-      keyspace,
-      log,
-      pauses: this.pauses,
-      propagation: this.propagation,
-      slices: this.slices,
-      stats,
-      persistence: this.persistence,
-      turn,
-      dial: this.dial,
-      random: this.random,
-      randomHex: (bytes) => this.randomHex(bytes),
-      listeningPort: (isTls) => (isTls && this.tlsPort) || this.port,
-      memory: () => this.databasesCron.eviction,
-      scripts: () => this.scripting,
-      panic: (message) => this.debug.crash({ kind: 'panic', message }),
-      onRole: () => {
-        this.modules.roleChanged();
-        options.onRole?.();
-      },
-    });
-    this.scripting = makeScripting(
-      this,
-      options,
-      options.isFork ? undefined : this.makeForks(options),
-    );
-    this.migration = new Migrations({
-      clock,
-      config,
-      dial: this.dial,
-      resumed,
-      log,
-      pauses: this.pauses,
-      isScriptSuspended: () => this.scripting.isSuspended,
-    });
-    this.longReads = new LongReads({ call, clock, config, resumed, mustWait });
+    this.replication = makeReplication(this, options);
+    this.scripting = makeScripting(this, options, (forked) => new Server(forked));
+    this.migration = makeMigrations(this);
+    this.longReads = makeLongReads(this);
     this.databasesCron = makeDatabasesCron(this, options);
-    config.isLoading = () => this.loading.isActive;
+
     this.spareFiles = new SpareFiles(log);
-    this.acceptPolicy = new AcceptPolicy({
-      values: config.values,
-      connections: () =>
-        clients.count + this.network.handshakes + (this.cluster?.reports.linkCount ?? 0),
-      files: this.spareFiles,
-      defaultUserIsOpen: () => this.acl.defaultNeedsNoPassword,
-    });
-    this.network = new Network({
-      config,
-      clock,
-      acceptPolicy: this.acceptPolicy,
-      log,
-      stats,
-      freePorts: options.freePorts ?? new Set(),
-      keepsProcess: options.keepsProcess ?? true,
-      onConnection: (transport, peer) => clients.add(transport, peer),
-      files: this.spareFiles,
-      makeThreads: (parts) => {
-        // Started later, the launcher of workers would inherit the threads' sockets.
-        this.persistence.snapshots.expect(Number.POSITIVE_INFINITY);
-        return new (onDemand(IoThreads))(parts);
-      },
-    });
-    this.lifecycle = new ServerLifecycle({
-      clock,
-      replicas: () => this.replication.lastAcks,
-      timeoutMs: () => config.values['shutdown-timeout'] * 1000,
-      data: this.persistence.keeper,
-      log,
-      pauses: this.pauses,
-      lacksData: () => this.isStarting || this.loading.isActive || this.mode === 'sentinel',
-      isBusy: () => this.scripting.isSuspended,
-      isCronPaused: () => this.cron.paused || this.scripting.isSuspended,
-      stop: () => this.stop(),
-    });
+    this.acceptPolicy = makeAcceptPolicy(this);
+    this.network = makeNetwork(this, options);
+    this.lifecycle = makeLifecycle(this, () => this.isStarting);
     this.cron = new Cron(clock, () => config.values.hz, stats);
-    this.cluster = this.routes && this.makeCluster(this.routes, options);
-    this.sentinel = options.isSentinel ? this.makeSentinel(options) : undefined;
-    this.clientPeaks = new ClientPeaks(clients, clock);
+    this.cluster = makeCluster(this, options);
+    this.sentinel = makeSentinel(this, options);
+    this.clientPeaks = new ClientPeaks(this.clients, clock);
     this.info = makeInfo(this, options);
-    this.debug = new ServerDebug({
-      call,
-      clients,
-      config,
-      cron: this.cron,
-      info: this.info,
-      log,
-      onCrash: options.onCrash ?? (() => void this.stop(1)),
-    });
-    turn.beforeSleep = beforeSleep({
-      appendOnly: this.appendOnly,
-      blocking: this.blocking,
-      clients,
-      cluster: this.cluster,
-      expireCycle: this.databasesCron.expireCycle,
-      propagation: this.propagation,
-      replication: this.replication,
-      scripting: this.scripting,
-      tracking: this.tracking,
-      turn,
-    });
-    this.followStats();
-    this.parts = [
-      {
-        schedule: (cron) =>
-          cron.every(0, followAccessClock({ call, clock, config, keyspace, random: this.random })),
-      },
-      { applyConfig: () => slowCommands.follow(config, commandStats, stats) },
-      this.acl,
-      this.execution,
-      this.lifecycle,
-      this.databasesCron,
-      this.persistence,
-      this.replication,
-      this.cluster ?? this.sentinel ?? {},
-      this.scripting,
-      this.migration,
-      this.modules,
-      this.network,
-      this.pauses,
-      new Notifications(keyspace, this.pubsub),
-      this.tracking,
-      this.latency,
-      this.hotKeys,
-      this.traffic,
-      { schedule: (cron) => cron.every(SAMPLE_PERIOD_MS, () => stats.sample(clock.micros())) },
-      this.clientPeaks,
-      clients,
-    ];
-    for (const part of this.parts) {
-      part.applyConfig?.(config);
-      part.schedule?.(this.cron, config);
-    }
-    this.advice = new ConfigAdvice({
-      config,
-      log,
-      usedBytes: () => this.memory.used(),
-      defaultUserIsOpen: () => this.acl.defaultNeedsNoPassword,
-    });
+    this.debug = makeDebug(this, options);
+    this.parts = connectParts(this);
+    this.advice = makeConfigAdvice(this);
   }
 
   // ---- ServerApi: what is part of a part
@@ -519,52 +330,5 @@ export class Server implements ServerApi {
       this.onStopped(exitCode);
     })();
     return this.stopping;
-  }
-
-  // ---- its parts
-
-  private makeCluster(routes: Routes, options: ServerOptions): Cluster {
-    return new (onDemand(Cluster))({
-      ...this,
-      disk: options.hasFiles === false ? undefined : (options.disk ?? nodeDisk),
-      exit: (code) => void this.stop(code),
-      keepsProcess: options.keepsProcess ?? true,
-      memory: this.memory,
-      routes,
-      randomHex: (bytes) => this.randomHex(bytes),
-    });
-  }
-
-  private makeSentinel({ configFile, disk = nodeDisk }: ServerOptions): Sentinel {
-    return new (onDemand(Sentinel))({
-      ...this,
-      configFile,
-      disk,
-      exit: (code) => void this.stop(code),
-    });
-  }
-
-  private makeForks({ commands }: ServerOptions): DebugForks {
-    const { clock, config, log, random } = this;
-    return new DebugForks({
-      moduleLoaders,
-      clock,
-      config,
-      log,
-      snapshots: this.persistence.snapshots,
-      fork: () => {
-        const copies = { clock: clock.clone(), config: config.clone() };
-        return new Fork(new Server({ ...copies, commands, isFork: true, log, random }));
-      },
-    });
-  }
-
-  private followStats(): void {
-    const { call, latency, stats } = this;
-    stats.onLongTurn = (micros) => latency.add('event-loop', micros / 1000);
-    stats.dirtyOf = () => call.dirty;
-    stats.resetOthers = () => {
-      for (const part of this.parts) part.resetStats?.();
-    };
   }
 }

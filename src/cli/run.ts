@@ -146,6 +146,23 @@ async function runServer(request: RunRequest): Promise<void> {
   logStart(server, request);
   for (const warning of extras.warnings) log.warning(warning);
   if (heapAdvice !== undefined) log.notice(heapAdvice);
+  await serve(server, request, { extras, log, oomScore, pidFile, supervisor, web });
+}
+
+/** What `runServer` has prepared besides the server. */
+interface ProcessParts {
+  readonly extras: FileExtras;
+  readonly log: OpenLog;
+  readonly oomScore: OomScore;
+  readonly pidFile: PidFile;
+  readonly supervisor: Supervisor;
+  readonly web: HttpPort;
+}
+
+/** Installs the signal handlers, listens, loads the data, and reports that the server is ready. */
+async function serve(server: Server, request: RunRequest, parts: ProcessParts): Promise<void> {
+  const { extras, log, oomScore, pidFile, supervisor, web } = parts;
+  const { config } = server;
   const failures = new Failures(server, log);
   handleSignals(server, log);
   showProgress(server, log);

@@ -1,0 +1,89 @@
+/** Wires what runs by itself: the cron, the end of each turn, and shutdown. */
+import { ServerLifecycle } from '../../server/lifecycle.js';
+import { followAccessClock } from '../../server/memory/access-clock.js';
+import type { ServerPart } from '../../server/part.js';
+import { Notifications } from '../../server/pubsub/notifications.js';
+import { SAMPLE_PERIOD_MS } from '../../server/rate-sampler.js';
+import { beforeSleep } from '../before-sleep.js';
+import type { WiredServer } from './wired-server.js';
+
+/** @param isStarting whether the server listens but has not finished its startup */
+export function makeLifecycle(server: WiredServer, isStarting: () => boolean): ServerLifecycle {
+  const { clock, config, log, pauses } = server;
+  return new ServerLifecycle({
+    clock,
+    replicas: () => server.replication.lastAcks,
+    timeoutMs: () => config.values['shutdown-timeout'] * 1000,
+    data: server.persistence.keeper,
+    log,
+    pauses,
+    lacksData: () => isStarting() || server.loading.isActive || server.mode === 'sentinel',
+    isBusy: () => server.scripting.isSuspended,
+    isCronPaused: () => server.cron.paused || server.scripting.isSuspended,
+    stop: () => server.stop(),
+  });
+}
+
+/**
+ * The last step of construction: sets the remaining callbacks, applies the configuration to each part,
+ * and registers the parts' periodic jobs.
+ * @returns the parts, in the order in which the cron runs them
+ */
+export function connectParts(server: WiredServer): readonly ServerPart[] {
+  const { call, config, latency, stats, turn } = server;
+  const parts = listParts(server);
+  config.isLoading = () => server.loading.isActive;
+  turn.beforeSleep = beforeSleep({
+    appendOnly: server.appendOnly,
+    blocking: server.blocking,
+    clients: server.clients,
+    cluster: server.cluster,
+    propagation: server.propagation,
+    replication: server.replication,
+    scripting: server.scripting,
+    tracking: server.tracking,
+    expireCycle: server.databasesCron.expireCycle,
+    turn,
+  });
+  stats.onLongTurn = (micros) => latency.add('event-loop', micros / 1000);
+  stats.dirtyOf = () => call.dirty;
+  stats.resetOthers = () => {
+    for (const part of parts) part.resetStats?.();
+  };
+  for (const part of parts) {
+    part.applyConfig?.(config);
+    part.schedule?.(server.cron, config);
+  }
+  return parts;
+}
+
+function listParts(server: WiredServer): ServerPart[] {
+  const { call, clock, config, execution, keyspace, random, stats } = server;
+  return [
+    {
+      schedule: (cron) =>
+        cron.every(0, followAccessClock({ call, clock, config, keyspace, random })),
+    },
+    { applyConfig: () => server.slowCommands.follow(config, execution.commandStats, stats) },
+    server.acl,
+    server.execution,
+    server.lifecycle,
+    server.databasesCron,
+    server.persistence,
+    server.replication,
+    server.cluster ?? server.sentinel ?? {},
+    server.scripting,
+    server.migration,
+    server.modules,
+    server.network,
+    server.pauses,
+    new Notifications(keyspace, server.pubsub),
+    server.tracking,
+    server.latency,
+    server.hotKeys,
+    server.traffic,
+    { schedule: (cron) => cron.every(SAMPLE_PERIOD_MS, () => stats.sample(clock.micros())) },
+    server.clientPeaks,
+    server.clients,
+  ];
+}

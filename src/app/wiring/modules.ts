@@ -1,0 +1,20 @@
+/** Wires the parts of the modules in src/modules to the server (server/api/module.ts). */
+import { moduleParts } from '../../modules/index.js';
+import { PropagateTo } from '../../server/api/propagation.js';
+import { ModuleParts } from '../../server/module-parts.js';
+import { isKeyspaceBusy } from './execution.js';
+import type { WiredServer } from './wired-server.js';
+
+export function makeModules(server: WiredServer): ModuleParts {
+  const { clock, keyspace, log, propagation } = server;
+  return new ModuleParts(moduleParts, {
+    clock,
+    keyspace,
+    log,
+    mustWait: () => server.isStopped || isKeyspaceBusy(server),
+    propagate: (command) => {
+      propagation.also(keyspace.databases[0]!, command, PropagateTo.All);
+      propagation.propagatePending();
+    },
+  });
+}

@@ -1,0 +1,90 @@
+/**
+ * Wires what reports on the server: the slow log, hot keys, INFO, DEBUG and the configuration warnings.
+ */
+import { ServerGate } from '../../server/execution/gate.js';
+import { HotKeys } from '../../server/observability/hot-keys.js';
+import { SlowLog } from '../../server/observability/slowlog.js';
+import { ConfigAdvice } from '../config-advice.js';
+import { ServerDebug } from '../debug.js';
+import { Info } from '../info/info.js';
+import type { ServerOptions } from '../server-options.js';
+import type { WiredServer } from './wired-server.js';
+
+export function makeSlowLog({ clock, config }: WiredServer): SlowLog {
+  return new SlowLog(
+    () => clock.now(),
+    () => config.values['slowlog-max-len'],
+  );
+}
+
+export function makeHotKeys(server: WiredServer): HotKeys {
+  const { clock, gate, keyspace, random, stats } = server;
+  return new HotKeys({
+    clock,
+    hasher: keyspace.hasher,
+    stats,
+    random,
+    onActive: (isActive) => {
+      gate.set(ServerGate.HotKeys, isActive);
+      const { execution, hotKeys } = server;
+      execution.commandStats.onRun = isActive
+        ? (args, usec) => hotKeys.noteRun(args, usec)
+        : undefined;
+    },
+  });
+}
+
+export function makeInfo(server: WiredServer, options: ServerOptions): Info {
+  return new Info({
+    blocking: server.blocking,
+    clientPeaks: server.clientPeaks,
+    cluster: server.cluster?.reports,
+    clients: server.clients,
+    clock: server.clock,
+    commands: server.commands,
+    config: server.config,
+    keyspace: server.keyspace,
+    loading: server.persistence.dataLoading,
+    snapshots: server.persistence.snapshots,
+    rdbSaves: server.persistence.rdbSaves,
+    appendOnly: server.appendOnly,
+    memory: server.memory,
+    pubsub: server.pubsub,
+    replication: server.replication,
+    tracking: server.tracking,
+    watches: server.watches,
+    migration: server.migration,
+    mode: server.mode,
+    sentinel: server.sentinel,
+    scripting: () => server.scripting.counts,
+    stats: server.stats,
+    expireCycle: server.databasesCron.expireCycle,
+    eviction: server.databasesCron.eviction,
+    defragmenter: server.databasesCron.defragmenter,
+    identity: {
+      startedMs: server.startedMs,
+      runId: server.runId,
+      executable: options.executable ?? '',
+      configFile: options.configFile ?? '',
+      supervised: options.supervisedBy ?? 'no',
+    },
+    listeners: () => server.network.listeners(),
+    isBackingUp: () => server.persistence.isBackingUp,
+    shutdownAtMs: () => server.lifecycle.waitsUntilMs,
+  });
+}
+
+export function makeDebug(server: WiredServer, options: ServerOptions): ServerDebug {
+  const { call, clients, config, cron, info, log } = server;
+  const onCrash = options.onCrash ?? (() => void server.stop(1));
+  return new ServerDebug({ call, clients, config, cron, info, log, onCrash });
+}
+
+export function makeConfigAdvice(server: WiredServer): ConfigAdvice {
+  return new ConfigAdvice({
+    config: server.config,
+    log: server.log,
+    usedBytes: () => server.memory.used(),
+    defaultUserIsOpen: () => server.acl.defaultNeedsNoPassword,
+  });
+}

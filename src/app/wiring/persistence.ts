@@ -1,0 +1,68 @@
+/**
+ * Wires RDB files and the AOF, and the propagation of writes that feeds the AOF and the replicas.
+ */
+import { moduleLoaders } from '../../modules/loaders.js';
+import { nodeDisk } from '../../persistence/disk.js';
+import { ProcessLauncher } from '../../persistence/snapshot/process-launcher.js';
+import { Persistence } from '../../server/persistence/persistence.js';
+import { Propagation } from '../../server/propagation/propagation.js';
+import type { ServerOptions } from '../server-options.js';
+import type { WiredServer } from './wired-server.js';
+
+export function makePropagation(server: WiredServer): Propagation {
+  const { values } = server.config;
+  return new Propagation({
+    call: server.call,
+    keyspace: server.keyspace,
+    frees: (why) => {
+      const lazy = values[why === 'evicted' ? 'lazyfree-lazy-eviction' : 'lazyfree-lazy-expire'];
+      return lazy ? 'lazily' : 'at once';
+    },
+    scheduleTurn: () => server.turn.schedule(),
+  });
+}
+
+export function makePersistence(server: WiredServer, options: ServerOptions): Persistence {
+  const { clients } = server;
+  return new Persistence({
+    call: server.call,
+    clock: server.clock,
+    commands: server.commands,
+    config: server.config,
+    disk: options.disk ?? nodeDisk,
+    gate: server.gate,
+    runner: server.execution.runner,
+    keyspace: server.keyspace,
+    latency: server.latency,
+    launcher: options.workers ?? new ProcessLauncher(),
+    log: server.log,
+    pauses: server.pauses,
+    modules: server.modules,
+    moduleLoaders,
+    propagation: server.propagation,
+    reply: server.replyWriter,
+    turn: server.turn,
+    scripts: () => server.scripting,
+    history: () => server.replication.restart,
+    position: () => server.replication.position,
+    usedBytes: () => server.memory.used(),
+    sampleMemory: () => server.memory.sample(),
+    heapFailure: () => server.databasesCron.heap.loadFailure(),
+    makeClient: () => clients.makeInternal(),
+    dropTransaction: (client) => server.transactions.reset(client),
+    onUnexpectedError: (command) => panicOnError(server, command),
+    onWorker: options.onWorker ?? (() => {}),
+    sleep: (ms) => server.debug.sleep(ms),
+    onFatal: () => void server.stop(1),
+  });
+}
+
+/** Applies `propagation-error-behavior` when a command of the AOF fails during loading. */
+function panicOnError(server: WiredServer, command: string): void {
+  server.stats.unexpectedErrorReplies++;
+  if (server.config.values['propagation-error-behavior'] !== 'panic') return;
+  const message =
+    'This server panicked sending an error to its AOF-loading-client after processing the ' +
+    `command '${command}'`;
+  server.debug.crash({ kind: 'panic', message });
+}
