@@ -71,16 +71,16 @@ class Assignment {
   }
 
   replace(root: Json, matches: Json[]): Json | undefined {
-    const places = this.withRoom(outermost(root, matches, this.budget));
+    const places = this.withinDepthLimit(outermost(root, matches, this.budget));
     return places && editMatches(root, places, () => this.value, this.budget);
   }
 
   merge(root: Json, matches: Json[]): Json | undefined {
-    const places = this.withRoom(matches);
+    const places = this.withinDepthLimit(matches);
     return places && mergeMatches(root, places, this.value, this.budget);
   }
 
-  private withRoom(matches: Json[]): Json[] | undefined {
+  private withinDepthLimit(matches: Json[]): Json[] | undefined {
     const places = matches.filter((match) => match.depth + this.height <= MAX_DEPTH);
     this.isComplete = places.length === matches.length;
     return places.length === 0 ? undefined : places;

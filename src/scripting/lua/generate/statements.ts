@@ -151,7 +151,7 @@ class StatementWriter extends ExpressionWriter {
         'if (--$rt.budget < 0 && $rt.spend(0)) yield $P;',
         this.out.laterSite(node.line),
       );
-    else if (plain.hasCalls) this.out.line(`if (${this.fullTest} && !$rt.mayGoOn()) return $B;`);
+    else if (plain.hasCalls) this.out.line(`if (${this.fullTest} && !$rt.mayContinue()) return $B;`);
     if (this.options.isFramed) this.out.line('const $fr = $enter($rt, $E);');
     const { arg } = node;
     if (arg?.isUsed) {

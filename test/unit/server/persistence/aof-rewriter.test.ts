@@ -79,7 +79,7 @@ function make(directives: DirectiveOptions = {}): void {
       feed: (_sink: unknown, isFed: boolean) => {
         unit.isFed = isFed;
       },
-      finishPendingWrites() {},
+      propagatePending() {},
     } as unknown as Propagation,
     base,
     saveBase: (path) => {
