@@ -14,27 +14,27 @@ const ON_ALL_NODES = ['request_policy:all_nodes', 'response_policy:all_succeeded
 const HELP_LINES = [
   'CONFIG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'GET <pattern>',
-  '    Return parameters matching the glob-like <pattern> and their values.',
+  '    Return each directive whose name matches <pattern>, with its current value.',
   'SET <directive> <value>',
-  '    Set the configuration <directive> to <value>.',
+  '    Change a directive at run time. Several pairs are applied together or not at all.',
   'RESETSTAT',
-  '    Reset statistics reported by the INFO command.',
+  '    Zero the counters that INFO reports.',
   'REWRITE',
-  '    Rewrite the configuration file.',
+  '    Update the config file to match the running configuration.',
   'HELP',
   '    Print this help.',
 ];
 
 const get: CommandSpec = {
   name: 'get',
-  summary: 'Returns the effective values of configuration parameters.',
+  summary: 'Returns the directives that match glob patterns, with their current values.',
   since: '2.0.0',
   group: 'server',
-  complexity: 'O(N) when N is the number of configuration parameters provided',
+  complexity: 'O(N) for N directives.',
   arity: -3,
   flags: ADMIN_FLAGS,
   args: [{ name: 'parameter', type: 'string', multiple: true }],
-  history: [['7.0.0', 'Added the ability to pass multiple pattern parameters in one call']],
+  history: [['7.0.0', 'Takes several patterns.']],
   reply: { mapOf: 'bulk' },
   run({ args, server, reply }: Call) {
     const patterns: string[] = [];
@@ -50,10 +50,10 @@ const get: CommandSpec = {
 
 const set: CommandSpec = {
   name: 'set',
-  summary: 'Sets configuration parameters in-flight.',
+  summary: 'Changes directives at run time. Either all changes are applied or none.',
   since: '2.0.0',
   group: 'server',
-  complexity: 'O(N) when N is the number of configuration parameters provided',
+  complexity: 'O(N) for N directives.',
   arity: -4,
   flags: ADMIN_FLAGS,
   args: [
@@ -67,7 +67,7 @@ const set: CommandSpec = {
       ],
     },
   ],
-  history: [['7.0.0', 'Added the ability to set multiple parameters in one call.']],
+  history: [['7.0.0', 'Takes several directives with their values.']],
   tips: ON_ALL_NODES,
   reply: 'OK',
   redactedArgs: sensitiveValues,
@@ -97,7 +97,7 @@ export function answerSet(reply: ReplyWriter, { error }: SetResult): void {
 
 const resetstat: CommandSpec = {
   name: 'resetstat',
-  summary: "Resets the server's statistics.",
+  summary: 'Zeroes the counters that INFO reports.',
   since: '2.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -114,7 +114,7 @@ const resetstat: CommandSpec = {
 
 const rewrite: CommandSpec = {
   name: 'rewrite',
-  summary: 'Persists the effective configuration to file.',
+  summary: 'Updates the config file to match the running configuration.',
   since: '2.8.0',
   group: 'server',
   complexity: 'O(1)',
@@ -139,7 +139,7 @@ const rewrite: CommandSpec = {
 
 const help: CommandSpec = {
   name: 'help',
-  summary: 'Returns helpful text about the different subcommands.',
+  summary: 'Lists the subcommands with their syntax.',
   since: '5.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -153,10 +153,10 @@ const help: CommandSpec = {
 
 export const config: CommandSpec = {
   name: 'config',
-  summary: 'A container for server configuration commands.',
+  summary: 'Reads, changes and saves the configuration.',
   since: '2.0.0',
   group: 'server',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',

@@ -24,19 +24,20 @@ export interface ClientOptions {
 
 export const CLIENT_HELP = `Usage: respd cli [OPTION ...] [COMMAND ...]
 
-Sends the command, or each line of standard input, or what you type.
+Runs COMMAND. Without one, reads commands from standard input or an interactive prompt.
 
   -u URL              redis://user:password@host:port/db, rediss://... or unix:///path
-  -h HOST, -p PORT    by default 127.0.0.1 and 6379
-  -s PATH             a Unix socket
-  -a PASSWORD         or set REDISCLI_AUTH; --user NAME for another user than default
-  -n DB               the database
-  --tls               with --cacert FILE, and --cert FILE --key FILE if the server asks
-  -2, -3              the protocol: RESP2 (the default) or RESP3
-  --json              each reply as a line of JSON; it takes RESP3
-  --raw, --no-raw     values as they are (the default in a pipe), or with their types
+  -h HOST, -p PORT    server address (default: 127.0.0.1 and 6379)
+  -s PATH             connect to a Unix socket
+  -a PASSWORD         password, also read from REDISCLI_AUTH; --user NAME selects an ACL user
+  -n DB               database number
+  --tls               use TLS; --cacert FILE names the CA, and --cert FILE --key FILE a
+                      client certificate
+  -2, -3              use RESP2 (the default) or RESP3
+  --json              print each reply as a line of JSON; implies RESP3
+  --raw, --no-raw     print bare values (the default in a pipe), or values with their types
 
-It follows the redirections of a cluster. The status is 1 if a command has failed.
+Cluster redirections are followed. The exit status is 1 if any command failed.
 `;
 
 const MAX_PORT = 65535;

@@ -77,7 +77,7 @@ export function hint(line: string): string {
 
 export function helpText(words: readonly string[]): string {
   if (words.length === 0) {
-    return 'Type a command. Tab completes it, "help SET" explains it, Ctrl-C ends a wait, and "quit" leaves.';
+    return 'Type a command. Tab completes it, "help SET" explains it, Ctrl-C interrupts a blocking command, and "quit" exits.';
   }
   const found = find(words);
   if (found === undefined) return `There is no command ${words[0]}.`;

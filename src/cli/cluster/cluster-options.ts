@@ -25,15 +25,15 @@ export interface ClusterOptions {
 
 export const CLUSTER_HELP = `Usage: respd cluster [--masters 3] [--replicas 1] [--port 7000] [--dir FOLDER] [--directive value ...]
 
-Runs a whole cluster on this machine, one process for each node. Ctrl-C ends all.
+Runs a cluster on this machine, with one process per node. Ctrl-C stops all nodes.
 
-  --masters N     how many share the slots
-  --replicas N    of each master
-  --port N        of the first node; the others follow it. So does --http-port.
-  --dir FOLDER    keeps data and identity there; without it, nothing is kept
+  --masters N     number of masters
+  --replicas N    number of replicas per master
+  --port N        port of the first node; the others count up from it, as with --http-port
+  --dir FOLDER    keep data and node IDs in FOLDER; without it, nothing is persisted
 
-Other options are directives, and hold for each node. Nodes listen on 127.0.0.1 unless
---bind says otherwise. A client is sent on at the address by which it has come.
+Any other option is a directive and applies to every node. Nodes listen on 127.0.0.1 unless
+--bind is given. Redirections name the host that the client connected to.
 `;
 
 export const MAX_NODES = 100;

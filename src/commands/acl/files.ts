@@ -6,8 +6,8 @@ import { ADMIN, ON_ALL_NODES } from './specs.js';
 export const load: CommandSpec = {
   ...ADMIN,
   name: 'load',
-  summary: 'Reads the ACL file anew; if anything in it is wrong, nothing changes.',
-  complexity: 'O(N). Where N is the number of configured users.',
+  summary: 'Reloads all users from the ACL file. Nothing changes if the file has an error.',
+  complexity: 'O(N) for N users.',
   arity: 2,
   reply: 'OK',
   run({ client, reply, server }: Call) {
@@ -19,8 +19,8 @@ export const load: CommandSpec = {
 export const save: CommandSpec = {
   ...ADMIN,
   name: 'save',
-  summary: 'Writes all users into the ACL file.',
-  complexity: 'O(N). Where N is the number of configured users.',
+  summary: 'Writes all users to the ACL file.',
+  complexity: 'O(N) for N users.',
   arity: 2,
   tips: ON_ALL_NODES,
   reply: 'OK',

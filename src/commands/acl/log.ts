@@ -12,8 +12,8 @@ const SHOWN = 10;
 export const log: CommandSpec = {
   ...ADMIN,
   name: 'log',
-  summary: 'Returns what ACL has refused of late, newest first, or forgets it.',
-  complexity: 'O(N) with N being the number of entries shown.',
+  summary: 'Returns recent denied commands and failed logins, newest first, or clears the ACL log.',
+  complexity: 'O(N) for N log entries.',
   arity: -2,
   args: [
     {
@@ -26,7 +26,7 @@ export const log: CommandSpec = {
       ],
     },
   ],
-  history: [['7.2.0', 'Entry ids, and when entries were made and changed.']],
+  history: [['7.2.0', 'Entries have an ID and the times of creation and last update.']],
   reply: { oneOf: ['OK', { arrayOf: { mapOf: 'any' } }] },
   run(call: Call) {
     const { args, reply, server } = call;

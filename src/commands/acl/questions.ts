@@ -22,8 +22,8 @@ const BEFORE_COMMAND = 3;
 export const cat: CommandSpec = {
   ...OPEN,
   name: 'cat',
-  summary: 'Returns the categories of commands, or the commands of one.',
-  complexity: 'O(1) since the categories and commands are a fixed set.',
+  summary: 'Returns all ACL category names, or the commands in one category.',
+  complexity: 'O(1), bounded by the size of the command table.',
   arity: -2,
   args: [{ name: 'category', type: 'string', optional: true }],
   reply: { arrayOf: 'bulk' },
@@ -46,7 +46,7 @@ export const cat: CommandSpec = {
 export const dryRun: CommandSpec = {
   ...ADMIN,
   name: 'dryrun',
-  summary: 'Tells whether a user may run a command, without running it.',
+  summary: 'Checks whether a user may run a command, without running it.',
   since: '7.0.0',
   complexity: 'O(1).',
   arity: -4,
@@ -88,7 +88,7 @@ function askedCommand({ args, server }: Call): Command {
 export const genPass: CommandSpec = {
   ...OPEN,
   name: 'genpass',
-  summary: 'Returns a new password of random hexadecimal digits.',
+  summary: 'Generates a random password in hexadecimal.',
   complexity: 'O(1)',
   arity: -2,
   args: [{ name: 'bits', type: 'integer', optional: true }],

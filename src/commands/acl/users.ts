@@ -6,21 +6,21 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { argumentsFrom } from '../redacted-args.js';
 import { ADMIN, ON_ALL_NODES, OPEN, textsFrom } from './specs.js';
 
-const PER_USER = 'O(N). Where N is the number of configured users.';
+const PER_USER = 'O(N) for N users.';
 
 export const setUser: CommandSpec = {
   ...ADMIN,
   name: 'setuser',
-  summary: 'Makes or changes a user by rules, of which all are applied or none.',
-  complexity: 'O(N). Where N is the number of rules provided.',
+  summary: 'Creates or modifies a user. Either all rules are applied or none.',
+  complexity: 'O(N) for N rules.',
   arity: -3,
   args: [
     { name: 'username', type: 'string' },
     { name: 'rule', type: 'string', optional: true, multiple: true },
   ],
   history: [
-    ['6.2.0', 'Patterns of channels.'],
-    ['7.0.0', 'Selectors, and permissions to read or write by key.'],
+    ['6.2.0', 'Takes Pub/Sub channel patterns.'],
+    ['7.0.0', 'Takes selectors, and separate read and write key patterns.'],
   ],
   tips: ON_ALL_NODES,
   reply: 'OK',
@@ -34,8 +34,8 @@ export const setUser: CommandSpec = {
 export const delUser: CommandSpec = {
   ...ADMIN,
   name: 'deluser',
-  summary: 'Deletes users and ends their connections.',
-  complexity: 'O(1) amortized time considering the typical user.',
+  summary: 'Deletes users and closes their connections.',
+  complexity: 'O(1) per user and connection.',
   arity: -3,
   args: [{ name: 'username', type: 'string', multiple: true }],
   tips: ON_ALL_NODES,
@@ -48,14 +48,13 @@ export const delUser: CommandSpec = {
 export const getUser: CommandSpec = {
   ...ADMIN,
   name: 'getuser',
-  summary: "Returns a user's flags, passwords as digests, and rules.",
-  complexity:
-    'O(N). Where N is the number of password, command and pattern rules that the user has.',
+  summary: "Returns a user's flags, password hashes and permissions.",
+  complexity: 'O(N) for a user with N passwords and rules.',
   arity: 3,
   args: [{ name: 'username', type: 'string' }],
   history: [
-    ['6.2.0', 'Patterns of channels.'],
-    ['7.0.0', 'Selectors; keys and channels as rules and not as lists.'],
+    ['6.2.0', 'Also returns Pub/Sub channel patterns.'],
+    ['7.0.0', 'Also returns selectors; keys and channels are rule strings instead of lists.'],
   ],
   reply: { oneOf: [{ mapOf: 'any' }, 'null'] },
   run({ args, reply, server }: Call) {
@@ -95,7 +94,7 @@ function replySelector(reply: ReplyWriter, selector: SelectorDescription): void 
 export const list: CommandSpec = {
   ...ADMIN,
   name: 'list',
-  summary: 'Returns all users as lines of a config file.',
+  summary: 'Lists all users with their rules, in ACL file syntax.',
   complexity: PER_USER,
   arity: 2,
   reply: { arrayOf: 'bulk' },

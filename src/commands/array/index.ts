@@ -16,7 +16,7 @@ const FILL = {
 } as const;
 const DELETE = { since, flags: ['write'], keys: [oneKey(['RW', 'delete'])] } as const;
 const EACH = 'O(log N) for each element.';
-const RANGE = 'O(M) where M is the number of elements in the range.';
+const RANGE = 'O(M) for M elements in the range.';
 const VALUE = { oneOf: ['bulk', 'null'] } as const;
 /** An integer; from 2^63 on a big number, which is a string in RESP2. */
 const INDEX = 'any';
@@ -41,7 +41,7 @@ export const arrayCommands = declareCommands(FAMILY, [
     ...DELETE,
     flags: ['write', 'fast'],
     syntax: 'ARDEL key index:int...',
-    summary: 'Removes elements of an array.',
+    summary: 'Deletes the elements at the given indexes of an array.',
     complexity: EACH,
     arity: -3,
     reply: 'integer',
@@ -49,7 +49,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...DELETE,
     syntax: 'ARDELRANGE key (start:int end:int)...',
-    summary: 'Removes ranges of an array.',
+    summary: 'Deletes index ranges from an array.',
     complexity: RANGE,
     arity: -4,
     reply: 'integer',
@@ -65,7 +65,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...READ,
     syntax: 'ARGETRANGE key start:int end:int',
-    summary: 'Returns a range of an array, with its gaps.',
+    summary: 'Returns an index range of an array, with nil for each empty slot.',
     complexity: RANGE,
     arity: 4,
     reply: { arrayOf: VALUE },
@@ -82,7 +82,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...READ,
     syntax: 'ARINFO key [FULL]',
-    summary: 'Tells how an array is kept.',
+    summary: 'Returns statistics on the internal layout of an array.',
     complexity: 'O(1)',
     arity: -2,
     reply: { mapOf: 'any' },
@@ -90,7 +90,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...FILL,
     syntax: 'ARINSERT key value...',
-    summary: 'Puts values at the cursor of an array.',
+    summary: "Writes values at an array's insert cursor and advances the cursor.",
     complexity: EACH,
     arity: -3,
     reply: INDEX,
@@ -98,7 +98,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...READ,
     syntax: 'ARLASTITEMS key count:int [REV]',
-    summary: 'Returns the elements before the cursor of an array.',
+    summary: "Returns the last elements written before an array's insert cursor.",
     complexity: EACH,
     arity: -3,
     reply: { arrayOf: VALUE },
@@ -130,7 +130,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...QUICK,
     syntax: 'ARNEXT key',
-    summary: 'Returns the cursor of an array.',
+    summary: 'Returns the index that the next ARINSERT will write to.',
     complexity: 'O(1)',
     arity: 2,
     reply: { oneOf: [INDEX, 'null'] },
@@ -138,7 +138,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...READ,
     syntax: 'AROP key start:int end:int (SUM|MIN|MAX|AND|OR|XOR|MATCH value|USED)',
-    summary: 'Works out one number for a range of an array.',
+    summary: 'Computes an aggregate, such as SUM, MIN or MAX, over a range of an array.',
     complexity: RANGE,
     arity: -5,
     reply: { oneOf: ['bulk', 'integer', 'null'] },
@@ -147,7 +147,7 @@ export const arrayCommands = declareCommands(FAMILY, [
     ...FILL,
     flags: ['write', 'denyoom'],
     syntax: 'ARRING key size:int value...',
-    summary: 'Puts values into an array that is used as a ring.',
+    summary: 'Appends values to an array used as a ring buffer of a fixed size.',
     complexity: 'O(log N) for each element; O(N) if the size changes.',
     arity: -4,
     reply: 'integer',
@@ -155,7 +155,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...READ,
     syntax: 'ARSCAN key start:int end:int [LIMIT limit:int]',
-    summary: 'Returns a range of an array, without its gaps.',
+    summary: 'Returns the non-empty slots in an index range of an array.',
     complexity: RANGE,
     arity: -4,
     reply: { arrayOf: ELEMENT },
@@ -164,7 +164,7 @@ export const arrayCommands = declareCommands(FAMILY, [
     ...FILL,
     flags: ['write', 'fast'],
     syntax: 'ARSEEK key index:int',
-    summary: 'Moves the cursor of an array.',
+    summary: "Sets an array's insert cursor.",
     complexity: 'O(1)',
     arity: 3,
     reply: 'integer',
@@ -172,7 +172,7 @@ export const arrayCommands = declareCommands(FAMILY, [
   {
     ...FILL,
     syntax: 'ARSET key index:int value...',
-    summary: 'Sets elements of an array, from an index on.',
+    summary: 'Sets consecutive elements of an array, starting at an index.',
     complexity: EACH,
     arity: -4,
     reply: 'integer',

@@ -87,16 +87,16 @@ const WRITE_BLOCK: ArgSpec = {
 
 export const bitfield: CommandSpec = {
   name: 'bitfield',
-  summary: 'Reads, sets and adds to integers of any width within a string.',
+  summary: 'Gets, sets and increments integer bit fields within a string.',
   since: '3.2.0',
   group: 'bitmap',
-  complexity: 'O(1) for each subcommand specified',
+  complexity: 'O(1) per operation.',
   arity: -2,
   flags: ['write', 'denyoom'],
   keys: [
     {
       ...oneKey(['RW', 'access', 'update', 'variable_flags']),
-      notes: 'This command allows both access and modification of the key',
+      notes: 'The flags cover SET and INCRBY; a call with GET alone only reads',
     },
   ],
   args: [
@@ -120,10 +120,10 @@ export const bitfield: CommandSpec = {
 
 export const bitfieldRo: CommandSpec = {
   name: 'bitfield_ro',
-  summary: 'Reads integers of any width within a string.',
+  summary: 'Gets integer bit fields from a string; the read-only form of BITFIELD.',
   since: '6.0.0',
   group: 'bitmap',
-  complexity: 'O(1) for each subcommand specified',
+  complexity: 'O(1) per operation.',
   arity: -2,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],

@@ -32,7 +32,7 @@ const SOURCES = 3;
 
 export const bitop: CommandSpec = {
   name: 'bitop',
-  summary: 'Combines strings bit by bit and stores the result.',
+  summary: 'Applies a bitwise operation to strings and stores the result.',
   since: '2.6.0',
   group: 'bitmap',
   complexity: 'O(N)',

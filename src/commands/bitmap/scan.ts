@@ -28,7 +28,7 @@ const BAD_BIT = new ReplyError('ERR The bit argument must be 1 or 0.');
 
 export const bitcount: CommandSpec = {
   name: 'bitcount',
-  summary: 'Counts the set bits of a string or a part of it.',
+  summary: 'Counts the 1 bits in a string, or in a range of it.',
   since: '2.6.0',
   group: 'bitmap',
   complexity: 'O(N)',
@@ -77,7 +77,7 @@ export const bitcount: CommandSpec = {
 
 export const bitpos: CommandSpec = {
   name: 'bitpos',
-  summary: 'Finds the first set or clear bit of a string or a part of it.',
+  summary: 'Returns the position of the first 1 or 0 bit in a string, or in a range of it.',
   since: '2.8.7',
   group: 'bitmap',
   complexity: 'O(N)',

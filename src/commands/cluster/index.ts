@@ -31,10 +31,10 @@ const help: CommandSpec = {
 
 const cluster: CommandSpec = {
   name: 'cluster',
-  summary: 'A container for commands of a cluster.',
+  summary: 'Inspects and administers the cluster.',
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',

@@ -20,10 +20,10 @@ const ENDS: Partial<Record<MoveState, string>> = {
 
 export const migration: CommandSpec = {
   name: 'migration',
-  summary: 'Has slots move to this node with their keys; tells of such moves, or ends them.',
+  summary: 'Imports slots with their keys into this node, or lists or cancels such migrations.',
   since: '8.4.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of slots in the ranges',
+  complexity: 'O(N) for N slots in the ranges.',
   arity: -4,
   flags: CHANGES_CLUSTER,
   get args() {

@@ -17,8 +17,8 @@ const COMMON = { since: '9.0.0', group: 'cluster', flags: CHANGES_CLUSTER } as c
 const migrateslots: CommandSpec = {
   ...COMMON,
   name: 'migrateslots',
-  summary: 'Begins to move ranges of slots, with their keys, to other nodes.',
-  complexity: 'O(N) where N is the number of slots in the ranges',
+  summary: 'Starts migrating slot ranges, with their keys, to other nodes.',
+  complexity: 'O(N) for N slots in the ranges.',
   arity: -4,
   args: [
     {
@@ -81,8 +81,8 @@ export function rangesText({ ranges }: SlotOrder): string {
 const getslotmigrations: CommandSpec = {
   ...COMMON,
   name: 'getslotmigrations',
-  summary: 'Lists the moves of slots that are under way or have ended.',
-  complexity: 'O(N) where N is the number of moves',
+  summary: 'Lists running and finished slot migrations.',
+  complexity: 'O(N) for N migrations.',
   arity: 2,
   tips: ['nondeterministic_output'],
   reply: { arrayOf: { mapOf: 'any' } },
@@ -112,8 +112,8 @@ const getslotmigrations: CommandSpec = {
 const cancelslotmigrations: CommandSpec = {
   ...COMMON,
   name: 'cancelslotmigrations',
-  summary: 'Ends all moves of slots from this node.',
-  complexity: 'O(N) where N is the number of moves',
+  summary: 'Cancels all slot migrations from this node.',
+  complexity: 'O(N) for N migrations.',
   arity: 2,
   reply: 'OK',
   run(call: Call) {
@@ -125,8 +125,8 @@ const cancelslotmigrations: CommandSpec = {
 const syncslots: CommandSpec = {
   ...COMMON,
   name: 'syncslots',
-  summary: 'A step of a move of slots. Nodes use it among themselves.',
-  complexity: 'O(N) where N is the number of slots',
+  summary: 'Internal: performs a step of a slot migration between two nodes.',
+  complexity: 'O(N) for N slots.',
   arity: -4,
   flags: [...CHANGES_CLUSTER, 'noscript', 'no_multi'],
   docFlags: ['syscmd'],

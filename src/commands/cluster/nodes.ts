@@ -17,7 +17,7 @@ const NODE_ID: readonly ArgSpec[] = [{ name: 'node-id', type: 'string' }];
 
 const bumpepoch: CommandSpec = {
   name: 'bumpepoch',
-  summary: 'Gives this node a configuration epoch greater than all others.',
+  summary: "Raises this node's config epoch above that of every other node.",
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -36,10 +36,10 @@ const bumpepoch: CommandSpec = {
 
 const countFailureReports: CommandSpec = {
   name: 'count-failure-reports',
-  summary: 'Counts the nodes that take a node for failed.',
+  summary: 'Counts the nodes that currently report a node as PFAIL or FAIL.',
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of reports',
+  complexity: 'O(N) for N reports.',
   arity: 3,
   flags: ['admin', 'stale'],
   args: NODE_ID,
@@ -52,10 +52,10 @@ const countFailureReports: CommandSpec = {
 
 const explain: CommandSpec = {
   name: 'explain',
-  summary: 'Says in sentences what is wrong with the cluster, and what to do.',
+  summary: 'Diagnoses problems of the cluster in plain text and suggests fixes.',
   since: '9.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of nodes',
+  complexity: 'O(N) for N nodes.',
   arity: 2,
   flags: ['stale'],
   tips: ['nondeterministic_output'],
@@ -67,7 +67,7 @@ const explain: CommandSpec = {
 
 const failover: CommandSpec = {
   name: 'failover',
-  summary: 'Has this replica take the place of its master.',
+  summary: 'Starts a manual failover that promotes this replica.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -90,7 +90,7 @@ const failover: CommandSpec = {
 
 const forget: CommandSpec = {
   name: 'forget',
-  summary: 'Removes a node from the list of nodes.',
+  summary: "Removes a node from this node's view of the cluster.",
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -103,7 +103,7 @@ const forget: CommandSpec = {
 
 const info: CommandSpec = {
   name: 'info',
-  summary: 'Tells how the cluster is, as this node sees it.',
+  summary: "Returns the cluster's state and statistics, as this node sees them.",
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -118,10 +118,10 @@ const info: CommandSpec = {
 
 const links: CommandSpec = {
   name: 'links',
-  summary: 'Lists the connections with other nodes.',
+  summary: "Lists this node's cluster bus connections.",
   since: '7.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of nodes',
+  complexity: 'O(N) for N nodes.',
   arity: 2,
   flags: ['stale'],
   tips: ['nondeterministic_output'],
@@ -144,7 +144,7 @@ const links: CommandSpec = {
 
 const meet: CommandSpec = {
   name: 'meet',
-  summary: 'Joins this node and another one.',
+  summary: 'Starts a handshake with another node, so that both join one cluster.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -203,10 +203,10 @@ const myshardid: CommandSpec = {
 
 const nodes: CommandSpec = {
   name: 'nodes',
-  summary: 'Lists the nodes, as the file of nodes has them.',
+  summary: 'Lists all known nodes, in the format of nodes.conf.',
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of nodes',
+  complexity: 'O(N) for N nodes.',
   arity: 2,
   flags: ['stale'],
   tips: ['nondeterministic_output'],
@@ -221,7 +221,7 @@ const replicas: CommandSpec = {
   summary: 'Lists the replicas of a master.',
   since: '5.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of replicas',
+  complexity: 'O(N) for N replicas.',
   arity: 3,
   flags: ['admin', 'stale'],
   args: NODE_ID,
@@ -247,10 +247,10 @@ const replicate: CommandSpec = {
 
 const reset: CommandSpec = {
   name: 'reset',
-  summary: 'Makes this node a new one, alone and without slots.',
+  summary: 'Makes this node forget all other nodes and its slots; HARD also gives it a new ID.',
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of nodes',
+  complexity: 'O(N) for N nodes.',
   arity: -2,
   flags: ['admin', 'noscript', 'stale'],
   args: [
@@ -270,7 +270,7 @@ const reset: CommandSpec = {
 
 const saveconfig: CommandSpec = {
   name: 'saveconfig',
-  summary: 'Writes the file of nodes.',
+  summary: 'Writes the cluster configuration (nodes.conf) to disk.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -285,7 +285,7 @@ const saveconfig: CommandSpec = {
 
 const setConfigEpoch: CommandSpec = {
   name: 'set-config-epoch',
-  summary: 'Gives a new node its configuration epoch.',
+  summary: 'Sets the config epoch of a node that has not joined a cluster yet.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',

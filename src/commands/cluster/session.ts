@@ -7,7 +7,7 @@ import { clusterOf } from './cluster-of.js';
 
 export const asking: CommandSpec = {
   name: 'asking',
-  summary: 'Says that the next command follows an -ASK redirection.',
+  summary: 'Lets the next command access a slot that is being imported, after an -ASK redirection.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -24,7 +24,7 @@ export const asking: CommandSpec = {
 
 export const readonly: CommandSpec = {
   name: 'readonly',
-  summary: 'Lets the connection read from a replica of a cluster.',
+  summary: 'Lets this connection read from a cluster replica instead of being redirected.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -41,7 +41,7 @@ export const readonly: CommandSpec = {
 
 export const readwrite: CommandSpec = {
   name: 'readwrite',
-  summary: 'Takes READONLY back.',
+  summary: 'Cancels READONLY for this connection.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',

@@ -18,10 +18,10 @@ const BAD_ACTION = new ReplyError(
 
 const addslots: CommandSpec = {
   name: 'addslots',
-  summary: 'Gives this node slots that nobody has.',
+  summary: 'Assigns unassigned slots to this node.',
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of slots named',
+  complexity: 'O(N) for N slots named.',
   arity: -3,
   flags: CHANGES_CLUSTER,
   args: SLOTS,
@@ -31,10 +31,10 @@ const addslots: CommandSpec = {
 
 const addslotsrange: CommandSpec = {
   name: 'addslotsrange',
-  summary: 'Gives this node ranges of slots that nobody has.',
+  summary: 'Assigns ranges of unassigned slots to this node.',
   since: '7.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of slots in the ranges',
+  complexity: 'O(N) for N slots in the ranges.',
   arity: -4,
   flags: CHANGES_CLUSTER,
   args: [SLOT_RANGES],
@@ -44,7 +44,7 @@ const addslotsrange: CommandSpec = {
 
 const countkeysinslot: CommandSpec = {
   name: 'countkeysinslot',
-  summary: 'Counts the keys of a slot.',
+  summary: "Counts this node's keys in a slot.",
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -61,10 +61,10 @@ const countkeysinslot: CommandSpec = {
 
 const delslots: CommandSpec = {
   name: 'delslots',
-  summary: 'Has this node forget whose the slots are.',
+  summary: "Marks slots as unassigned in this node's view.",
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of slots named',
+  complexity: 'O(N) for N slots named.',
   arity: -3,
   flags: CHANGES_CLUSTER,
   args: SLOTS,
@@ -76,10 +76,10 @@ const delslots: CommandSpec = {
 
 const delslotsrange: CommandSpec = {
   name: 'delslotsrange',
-  summary: 'Has this node forget whose the slots of these ranges are.',
+  summary: "Marks slot ranges as unassigned in this node's view.",
   since: '7.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of slots in the ranges',
+  complexity: 'O(N) for N slots in the ranges.',
   arity: -4,
   flags: CHANGES_CLUSTER,
   args: [SLOT_RANGES],
@@ -91,7 +91,7 @@ const delslotsrange: CommandSpec = {
 
 const flushslots: CommandSpec = {
   name: 'flushslots',
-  summary: 'Takes all slots from this node.',
+  summary: 'Unassigns all slots of this node.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -103,10 +103,10 @@ const flushslots: CommandSpec = {
 
 const getkeysinslot: CommandSpec = {
   name: 'getkeysinslot',
-  summary: 'Returns keys of a slot.',
+  summary: "Returns up to a given number of this node's keys in a slot.",
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of keys asked for',
+  complexity: 'O(N) for N keys asked for.',
   arity: 4,
   flags: ['stale'],
   args: [SLOT, { name: 'count', type: 'integer' }],
@@ -130,10 +130,10 @@ const getkeysinslot: CommandSpec = {
 
 const keyslot: CommandSpec = {
   name: 'keyslot',
-  summary: 'Returns the slot of a key.',
+  summary: 'Computes the hash slot that a key maps to.',
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the length of the key',
+  complexity: 'O(N) for a key name of N bytes.',
   arity: 3,
   flags: ['stale'],
   args: [{ name: 'key', type: 'string' }],
@@ -147,7 +147,7 @@ const keyslot: CommandSpec = {
 
 const setslot: CommandSpec = {
   name: 'setslot',
-  summary: 'Says whose a slot is, or where it is moving.',
+  summary: 'Assigns a slot to a node, or marks it as migrating, importing or stable.',
   since: '3.0.0',
   group: 'cluster',
   complexity: 'O(1)',
@@ -185,7 +185,7 @@ const shards: CommandSpec = {
   summary: 'Lists the shards, each with its slots and nodes.',
   since: '7.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of nodes',
+  complexity: 'O(N) for N nodes.',
   arity: 2,
   flags: ['loading', 'stale'],
   tips: ['nondeterministic_output'],
@@ -202,12 +202,12 @@ const slots: CommandSpec = {
   summary: 'Lists ranges of slots, each with the nodes that serve it.',
   since: '3.0.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of nodes',
+  complexity: 'O(N) for N nodes.',
   arity: 2,
   flags: ['loading', 'stale'],
   history: [
-    ['4.0.0', 'Tells the IDs of the nodes.'],
-    ['7.0.0', 'Tells more ways to reach a node.'],
+    ['4.0.0', 'Also returns node IDs.'],
+    ['7.0.0', "Also returns each node's other endpoints, such as its hostname."],
   ],
   deprecated: { since: '7.0.0', replacedBy: '`CLUSTER SHARDS`' },
   tips: ['nondeterministic_output'],

@@ -9,10 +9,10 @@ import { replySlotStats } from './slot-stats.js';
 
 export const slotStats: CommandSpec = {
   name: 'slot-stats',
-  summary: 'Tells how many keys the slots of this node have, and how much they are used.',
+  summary: "Returns key counts and usage statistics for this node's slots.",
   since: '8.2.0',
   group: 'cluster',
-  complexity: 'O(N) where N is the number of slots',
+  complexity: 'O(N) for N slots.',
   arity: -4,
   flags: ['loading', 'stale'],
   tips: ['nondeterministic_output', 'request_policy:all_shards'],
@@ -27,10 +27,10 @@ export const slotStats: CommandSpec = {
 
 export const clusterscan: CommandSpec = {
   name: 'clusterscan',
-  summary: 'Returns the keys of a whole cluster, some at each call.',
+  summary: 'Iterates over the keys of the whole cluster with a cursor.',
   since: '9.1.0',
   group: 'cluster',
-  complexity: 'O(N) for all calls, where N is the number of keys',
+  complexity: 'O(1) per key, over a full iteration.',
   arity: -2,
   flags: ['readonly', 'touches_arbitrary_keys'],
   categories: ['keyspace'],

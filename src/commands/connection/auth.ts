@@ -29,17 +29,17 @@ const HELLO_NEEDS_AUTH = new ReplyError(
 
 export const auth: CommandSpec = {
   name: 'auth',
-  summary: 'Authenticates the connection.',
+  summary: 'Logs the connection in with a password, as the default user or a named one.',
   since: '1.0.0',
   group: 'connection',
-  complexity: 'O(N) where N is the number of passwords defined for the user',
+  complexity: 'O(N) for a user with N passwords.',
   arity: -2,
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'sentinel', 'allow_busy'],
   args: [
     { name: 'username', type: 'string', optional: true, since: '6.0.0' },
     { name: 'password', type: 'string' },
   ],
-  history: [['6.0.0', 'Users with names (ACL).']],
+  history: [['6.0.0', 'Takes a username, for ACL.']],
   reply: 'OK',
   redactedArgs: (args) => argumentsFrom(args, 1),
   run(call: Call) {
@@ -57,7 +57,8 @@ export const auth: CommandSpec = {
 
 export const hello: CommandSpec = {
   name: 'hello',
-  summary: 'Begins a session: protocol version, authentication, name.',
+  summary:
+    'Selects the protocol version and returns server details; can also log in and name the connection.',
   since: '6.0.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -84,7 +85,9 @@ export const hello: CommandSpec = {
       ],
     },
   ],
-  history: [['6.2.0', 'Without arguments it tells what the connection is set to.']],
+  history: [
+    ['6.2.0', 'The protocol version is optional; without it, the current settings are returned.'],
+  ],
   reply: { mapOf: 'any' },
   redactedArgs: credentialsOfHello,
   run(call: Call) {

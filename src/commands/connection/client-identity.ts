@@ -12,7 +12,7 @@ const INVALID_ID = new ReplyError('ERR Invalid client ID');
 
 export const clientId: CommandSpec = {
   name: 'id',
-  summary: 'Returns the number of this connection.',
+  summary: 'Returns the client ID of this connection.',
   since: '5.0.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -26,7 +26,7 @@ export const clientId: CommandSpec = {
 
 export const clientInfoCommand: CommandSpec = {
   name: 'info',
-  summary: 'Returns what is known of this connection.',
+  summary: 'Returns the CLIENT LIST line of this connection.',
   since: '6.2.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -41,10 +41,10 @@ export const clientInfoCommand: CommandSpec = {
 
 export const clientList: CommandSpec = {
   name: 'list',
-  summary: 'Lists the open connections, a line each.',
+  summary: 'Lists client connections, one line each.',
   since: '2.4.0',
   group: 'connection',
-  complexity: 'O(N) where N is the number of client connections',
+  complexity: 'O(N) for N connections.',
   arity: -2,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
   tips: ['nondeterministic_output'],
@@ -73,12 +73,12 @@ export const clientList: CommandSpec = {
     ...filterArgs(['ID', 'TYPE']),
   ],
   history: [
-    ['2.8.12', 'The `id` field.'],
-    ['5.0.0', 'The `TYPE` filter.'],
-    ['6.0.0', 'The `user` field.'],
-    ['6.2.0', 'The fields `argv-mem`, `tot-mem`, `laddr` and `redir`, and the `ID` filter.'],
-    ['7.0.0', 'The fields `resp`, `multi-mem`, `rbs` and `rbp`.'],
-    ['7.0.3', 'The `ssub` field.'],
+    ['2.8.12', 'Also returns `id`.'],
+    ['5.0.0', 'Takes the `TYPE` filter.'],
+    ['6.0.0', 'Also returns `user`.'],
+    ['6.2.0', 'Also returns `argv-mem`, `tot-mem`, `laddr` and `redir`; takes the `ID` filter.'],
+    ['7.0.0', 'Also returns `resp`, `multi-mem`, `rbs` and `rbp`.'],
+    ['7.0.3', 'Also returns `ssub`.'],
   ],
   reply: 'verbatim',
   run(call: Call) {
@@ -134,7 +134,7 @@ export const clientGetname: CommandSpec = {
 
 export const clientSetname: CommandSpec = {
   name: 'setname',
-  summary: 'Gives this connection a name.',
+  summary: 'Sets the name that CLIENT LIST shows for this connection.',
   since: '2.6.9',
   group: 'connection',
   complexity: 'O(1)',
@@ -153,7 +153,7 @@ export const clientSetname: CommandSpec = {
 
 export const clientSetinfo: CommandSpec = {
   name: 'setinfo',
-  summary: 'Tells which client library this connection uses.',
+  summary: 'Records the name or version of the client library for this connection.',
   since: '7.2.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -191,7 +191,7 @@ export const clientSetinfo: CommandSpec = {
 
 export const clientCapa: CommandSpec = {
   name: 'capa',
-  summary: 'Tells what this client can do.',
+  summary: 'Declares capabilities of the client, such as following redirects.',
   since: '8.0.0',
   group: 'connection',
   complexity: 'O(1)',

@@ -9,10 +9,10 @@ const NO_SUCH_CLIENT = new ReplyError('ERR No such client');
 
 export const clientKill: CommandSpec = {
   name: 'kill',
-  summary: 'Ends connections.',
+  summary: 'Closes the client connections that match an address or filters.',
   since: '2.4.0',
   group: 'connection',
-  complexity: 'O(N) where N is the number of client connections',
+  complexity: 'O(N) for N connections.',
   arity: -3,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
   args: [
@@ -68,11 +68,11 @@ export const clientKill: CommandSpec = {
     },
   ],
   history: [
-    ['2.8.12', 'The form with filters.'],
-    ['2.8.12', 'The `ID` filter.'],
-    ['3.2.0', 'Type `master`.'],
-    ['5.0.0', 'Type `replica`, of which `slave` is the older name.'],
-    ['6.2.0', 'The `LADDR` filter.'],
+    ['2.8.12', 'Takes filters.'],
+    ['2.8.12', 'Takes the `ID` filter.'],
+    ['3.2.0', '`TYPE` takes `master`.'],
+    ['5.0.0', '`TYPE` takes `replica`; `slave` remains as an alias.'],
+    ['6.2.0', 'Takes the `LADDR` filter.'],
   ],
   reply: { oneOf: ['OK', 'integer'] },
   run(call: Call) {

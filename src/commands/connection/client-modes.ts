@@ -15,7 +15,7 @@ const ON_OR_OFF: ArgSpec = {
 
 export const clientNoEvict: CommandSpec = {
   name: 'no-evict',
-  summary: 'Keeps this connection from being closed for lack of memory.',
+  summary: 'Exempts this connection from client eviction (maxmemory-clients).',
   since: '7.0.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -30,7 +30,7 @@ export const clientNoEvict: CommandSpec = {
 
 export const clientNoTouch: CommandSpec = {
   name: 'no-touch',
-  summary: 'Has this connection leave the access clocks of keys alone.',
+  summary: "Stops this connection's commands from updating the LRU/LFU data of keys.",
   since: '7.2.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -54,7 +54,7 @@ function switchFlag(call: Call, flag: number): void {
 
 export const clientReply: CommandSpec = {
   name: 'reply',
-  summary: 'Chooses whether this connection is answered.',
+  summary: 'Turns replies on or off for this connection, or skips the next one.',
   since: '3.2.0',
   group: 'connection',
   complexity: 'O(1)',

@@ -16,7 +16,7 @@ const LATEST_MS = 2 ** 63;
 
 export const clientPause: CommandSpec = {
   name: 'pause',
-  summary: "Has all clients' commands, or their writes, wait for some time.",
+  summary: 'Suspends all client commands, or only writes, for a given time.',
   since: '3.0.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -35,7 +35,7 @@ export const clientPause: CommandSpec = {
       ],
     },
   ],
-  history: [['6.2.0', 'The `mode` argument, with `WRITE`.']],
+  history: [['6.2.0', 'Takes a mode: `WRITE` or `ALL`.']],
   reply: 'OK',
   run(call: Call) {
     const { args, reply, server } = call;
@@ -56,10 +56,10 @@ export const clientPause: CommandSpec = {
 
 export const clientUnpause: CommandSpec = {
   name: 'unpause',
-  summary: 'Ends a pause of all clients.',
+  summary: 'Resumes the clients that CLIENT PAUSE suspended.',
   since: '6.2.0',
   group: 'connection',
-  complexity: 'O(N) Where N is the number of paused clients',
+  complexity: 'O(N) for N paused clients.',
   arity: 2,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
   reply: 'OK',
@@ -71,10 +71,10 @@ export const clientUnpause: CommandSpec = {
 
 export const clientUnblock: CommandSpec = {
   name: 'unblock',
-  summary: 'Ends the waiting of a client that a blocking command holds.',
+  summary: 'Wakes a client that is waiting in a blocking command, with a timeout or an error.',
   since: '5.0.0',
   group: 'connection',
-  complexity: 'O(log N) where N is the number of client connections',
+  complexity: 'O(1)',
   arity: -3,
   flags: ['admin', 'noscript', 'loading', 'stale', 'sentinel'],
   args: [

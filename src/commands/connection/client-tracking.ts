@@ -20,10 +20,10 @@ const NO_WITHOUT_OPTOUT = new ReplyError(
 
 export const clientTracking: CommandSpec = {
   name: 'tracking',
-  summary: 'Has this connection told when keys change that it may have copies of.',
+  summary: 'Turns invalidation messages for client-side caching on or off.',
   since: '6.0.0',
   group: 'connection',
-  complexity: 'O(1). Some options may introduce additional complexity.',
+  complexity: 'O(1), plus the cost of checking and registering any prefixes.',
   arity: -3,
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
   args: [
@@ -81,7 +81,7 @@ function parseOptions({ args, server }: Call): TrackingOptions {
 
 export const clientCaching: CommandSpec = {
   name: 'caching',
-  summary: 'Chooses whether the keys of the next command are remembered.',
+  summary: "Includes or excludes the next command's keys from tracking, in OPTIN or OPTOUT mode.",
   since: '6.0.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -116,7 +116,7 @@ export const clientCaching: CommandSpec = {
 
 export const clientGetredir: CommandSpec = {
   name: 'getredir',
-  summary: 'Returns the number of the client that gets the messages of this one.',
+  summary: "Returns the client ID that this connection's invalidation messages are redirected to.",
   since: '6.0.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -130,7 +130,7 @@ export const clientGetredir: CommandSpec = {
 
 export const clientTrackinginfo: CommandSpec = {
   name: 'trackinginfo',
-  summary: 'Returns what CLIENT TRACKING has set for this connection.',
+  summary: "Returns this connection's CLIENT TRACKING settings.",
   since: '6.2.0',
   group: 'connection',
   complexity: 'O(1)',

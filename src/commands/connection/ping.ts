@@ -6,7 +6,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 
 export const ping: CommandSpec = {
   name: 'ping',
-  summary: 'Answers PONG, or with the message given.',
+  summary: 'Replies with PONG, or with the given message.',
   since: '1.0.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -34,7 +34,7 @@ export const ping: CommandSpec = {
 
 export const echo: CommandSpec = {
   name: 'echo',
-  summary: 'Answers with the message given.',
+  summary: 'Replies with the given message.',
   since: '1.0.0',
   group: 'connection',
   complexity: 'O(1)',

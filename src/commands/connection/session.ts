@@ -24,7 +24,7 @@ const RESET_FLAGS =
 
 export const select: CommandSpec = {
   name: 'select',
-  summary: 'Chooses the database that this connection works on.',
+  summary: 'Switches this connection to another database.',
   since: '1.0.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -45,7 +45,7 @@ export const select: CommandSpec = {
 
 export const reset: CommandSpec = {
   name: 'reset',
-  summary: 'Sets the connection back to how it was when it was made.',
+  summary: 'Restores this connection to its initial state.',
   since: '6.2.0',
   group: 'connection',
   complexity: 'O(1)',
@@ -74,7 +74,7 @@ export const reset: CommandSpec = {
 
 export const quit: CommandSpec = {
   name: 'quit',
-  summary: 'Closes the connection once it has answered.',
+  summary: 'Replies with OK and closes the connection.',
   since: '1.0.0',
   group: 'connection',
   complexity: 'O(1)',

@@ -18,10 +18,10 @@ const PER_MEMBER = 3;
 
 export const geoadd: CommandSpec = {
   name: 'geoadd',
-  summary: 'Adds members with their places to a geo index, which is made if it does not exist.',
+  summary: 'Adds members with their coordinates to a geo index, creating it if needed.',
   since: '3.2.0',
   group: 'geo',
-  complexity: 'O(log(N)) for each member, where N is the number of members in the sorted set.',
+  complexity: 'O(log(N)) per member, in a sorted set of N members.',
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'update'])],

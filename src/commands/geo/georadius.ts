@@ -33,9 +33,9 @@ const STORE: ArgSpec = {
 };
 
 const COMPLEXITY =
-  'O(N+log(M)) where N is the number of members in the cells that cover the circle and M the number of members in the index';
-const UNITS_IN_CAPITALS = ['7.0.0', 'Takes units in capitals.'] as const;
-const ANY_FOR_COUNT = ['6.2.0', 'Takes `ANY` behind `COUNT`.'] as const;
+  'O(N+log(M)) for N members in the geohash cells that cover the circle and M members in the index.';
+const UNITS_IN_CAPITALS = ['7.0.0', 'Takes units in uppercase.'] as const;
+const ANY_FOR_COUNT = ['6.2.0', 'Takes `ANY` after `COUNT`.'] as const;
 
 const RADIUS_RO: QueryForm = {
   source: 1,
@@ -51,7 +51,7 @@ const EVENT = 'georadiusstore';
 
 export const georadius: CommandSpec = {
   name: 'georadius',
-  summary: 'Finds the members of a geo index within a circle, and replies or stores them.',
+  summary: 'Returns or stores the members of a geo index within a radius of a point.',
   since: '3.2.0',
   group: 'geo',
   complexity: COMPLEXITY,
@@ -74,7 +74,7 @@ export const georadius: CommandSpec = {
 
 export const georadiusRo: CommandSpec = {
   name: 'georadius_ro',
-  summary: 'Finds the members of a geo index within a circle.',
+  summary: 'Returns the members of a geo index within a radius of a point.',
   since: '3.2.10',
   group: 'geo',
   complexity: COMPLEXITY,
@@ -93,8 +93,7 @@ export const georadiusRo: CommandSpec = {
 
 export const georadiusbymember: CommandSpec = {
   name: 'georadiusbymember',
-  summary:
-    'Finds the members of a geo index within a circle around one of them, and replies or stores them.',
+  summary: 'Returns or stores the members of a geo index within a radius of one member.',
   since: '3.2.0',
   group: 'geo',
   complexity: COMPLEXITY,
@@ -117,7 +116,7 @@ export const georadiusbymember: CommandSpec = {
 
 export const georadiusbymemberRo: CommandSpec = {
   name: 'georadiusbymember_ro',
-  summary: 'Finds the members of a geo index within a circle around one of them.',
+  summary: 'Returns the members of a geo index within a radius of one member.',
   since: '3.2.10',
   group: 'geo',
   complexity: COMPLEXITY,

@@ -42,7 +42,7 @@ const BY: ArgSpec = {
       name: 'polygon',
       type: 'block',
       token: 'BYPOLYGON',
-      summary: 'Stands without FROMMEMBER and FROMLONLAT.',
+      summary: 'Cannot be combined with FROMMEMBER or FROMLONLAT.',
       since: '9.0.0',
       args: [
         { name: 'num-vertices', type: 'integer' },
@@ -53,7 +53,7 @@ const BY: ArgSpec = {
 };
 
 const COMPLEXITY =
-  'O(N+log(M)) where N is the number of members in the cells that cover the shape and M the number of members within it';
+  'O(N+log(M)) for N members in the geohash cells that cover the shape and M members inside it.';
 
 const SEARCH: QueryForm = {
   source: 1,
@@ -75,7 +75,7 @@ export const geosearch: CommandSpec = {
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
   args: [KEY, FROM, BY, ORDER, COUNT, ...WITH],
-  history: [['7.0.0', 'Takes units in capitals.']],
+  history: [['7.0.0', 'Takes units in uppercase.']],
   reply: MEMBERS_REPLY,
   run(call: Call) {
     search(call, SEARCH, EVENT);
@@ -100,7 +100,7 @@ export const geosearchstore: CommandSpec = {
     COUNT,
     { name: 'storedist', type: 'pure-token', token: 'STOREDIST', optional: true },
   ],
-  history: [['7.0.0', 'Takes units in capitals.']],
+  history: [['7.0.0', 'Takes units in uppercase.']],
   reply: 'integer',
   run(call: Call) {
     search(call, SEARCH_STORE, EVENT);

@@ -44,7 +44,7 @@ export const geopos: CommandSpec = {
 
 export const geohashCommand: CommandSpec = {
   name: 'geohash',
-  summary: 'Returns the geohashes of members of a geo index, as they are usually written.',
+  summary: 'Returns the standard geohash strings of members of a geo index.',
   since: '3.2.0',
   group: 'geo',
   complexity: 'O(1) for each member asked for.',
@@ -69,7 +69,7 @@ export const geohashCommand: CommandSpec = {
 
 export const geodist: CommandSpec = {
   name: 'geodist',
-  summary: 'Returns the distance between two members of a geo index.',
+  summary: 'Computes how far apart two members of a geo index are.',
   since: '3.2.0',
   group: 'geo',
   complexity: 'O(1)',

@@ -18,7 +18,7 @@ export const hdel: CommandSpec = {
   summary: 'Removes fields of a hash.',
   since: '2.0.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of fields to be removed.',
+  complexity: 'O(N) for N fields named.',
   arity: -3,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'delete'])],

@@ -19,7 +19,7 @@ import { FIELDS_ARG, MILLISECOND, parseDeadline, parseFieldList, SECOND } from '
 const FORM = {
   since: '7.4.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of specified fields',
+  complexity: 'O(N) for N fields named.',
   arity: -6,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
@@ -40,7 +40,7 @@ const CONDITIONS: readonly Condition[] = ['NX', 'XX', 'GT', 'LT'];
 export const hexpire: CommandSpec = {
   ...FORM,
   name: 'hexpire',
-  summary: 'Sets how long fields of a hash live, in seconds.',
+  summary: 'Sets the TTL of hash fields, in seconds.',
   args: [KEY, { name: 'seconds', type: 'integer' }, EXPIRE_CONDITION, FIELDS_ARG],
   run(call: Call) {
     expireFields(call, SECOND, call.now);
@@ -50,7 +50,7 @@ export const hexpire: CommandSpec = {
 export const hpexpire: CommandSpec = {
   ...FORM,
   name: 'hpexpire',
-  summary: 'Sets how long fields of a hash live, in milliseconds.',
+  summary: 'Sets the TTL of hash fields, in milliseconds.',
   args: [KEY, { name: 'milliseconds', type: 'integer' }, EXPIRE_CONDITION, FIELDS_ARG],
   run(call: Call) {
     expireFields(call, MILLISECOND, call.now);
@@ -60,7 +60,7 @@ export const hpexpire: CommandSpec = {
 export const hexpireat: CommandSpec = {
   ...FORM,
   name: 'hexpireat',
-  summary: 'Sets when fields of a hash expire, as a Unix time in seconds.',
+  summary: 'Sets the expiry time of hash fields, as a Unix time in seconds.',
   args: [KEY, { name: 'unix-time-seconds', type: 'unix-time' }, EXPIRE_CONDITION, FIELDS_ARG],
   run(call: Call) {
     expireFields(call, SECOND, 0);
@@ -70,7 +70,7 @@ export const hexpireat: CommandSpec = {
 export const hpexpireat: CommandSpec = {
   ...FORM,
   name: 'hpexpireat',
-  summary: 'Sets when fields of a hash expire, as a Unix time in milliseconds.',
+  summary: 'Sets the expiry time of hash fields, as a Unix time in milliseconds.',
   args: [KEY, { name: 'unix-time-milliseconds', type: 'unix-time' }, EXPIRE_CONDITION, FIELDS_ARG],
   run(call: Call) {
     expireFields(call, MILLISECOND, 0);
@@ -79,10 +79,10 @@ export const hpexpireat: CommandSpec = {
 
 export const hpersist: CommandSpec = {
   name: 'hpersist',
-  summary: 'Takes the deadlines of fields of a hash away.',
+  summary: 'Removes the TTL of hash fields.',
   since: '7.4.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of specified fields',
+  complexity: 'O(N) for N fields named.',
   arity: -5,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'update'])],

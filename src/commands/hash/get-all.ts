@@ -14,7 +14,7 @@ import { FIELDS, KEY, openForRead, replyField, replyValue } from './access.js';
 const FORM = {
   since: '2.0.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of fields of the hash.',
+  complexity: 'O(N) for a hash of N fields.',
   arity: 2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],

@@ -18,16 +18,16 @@ const PERSIST = 0;
 
 export const hgetex: CommandSpec = {
   name: 'hgetex',
-  summary: 'Returns values of fields of a hash and sets when the fields expire.',
+  summary: 'Returns the values of hash fields, and sets or removes their TTL.',
   since: '8.0.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of specified fields',
+  complexity: 'O(N) for N fields named.',
   arity: -5,
   flags: ['write', 'fast'],
   keys: [
     {
       ...oneKey(['RW', 'access', 'update']),
-      notes: "RW and UPDATE because the fields' times to live change",
+      notes: 'RW and UPDATE because the TTLs of the fields change',
     },
   ],
   args: [
@@ -59,10 +59,10 @@ export const hgetex: CommandSpec = {
 
 export const hgetdel: CommandSpec = {
   name: 'hgetdel',
-  summary: 'Returns values of fields of a hash and removes the fields.',
+  summary: 'Returns the values of hash fields and deletes the fields.',
   since: '8.0.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of specified fields',
+  complexity: 'O(N) for N fields named.',
   arity: -5,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete'])],

@@ -19,7 +19,7 @@ import {
 
 export const hget: CommandSpec = {
   name: 'hget',
-  summary: 'Returns the value of a field of a hash.',
+  summary: "Returns one hash field's value.",
   since: '2.0.0',
   group: 'hash',
   complexity: 'O(1)',
@@ -40,7 +40,7 @@ export const hmget: CommandSpec = {
   summary: 'Returns the values of several fields of a hash.',
   since: '2.0.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of fields asked for.',
+  complexity: 'O(N) for N fields asked for.',
   arity: -3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
@@ -67,7 +67,7 @@ export const hmget: CommandSpec = {
 
 export const hexists: CommandSpec = {
   name: 'hexists',
-  summary: 'Says whether a hash has a field.',
+  summary: 'Checks whether a hash has a field.',
   since: '2.0.0',
   group: 'hash',
   complexity: 'O(1)',
@@ -84,7 +84,7 @@ export const hexists: CommandSpec = {
 
 export const hstrlen: CommandSpec = {
   name: 'hstrlen',
-  summary: 'Returns the length of the value of a field.',
+  summary: "Returns the size of a hash field's value, in bytes.",
   since: '3.2.0',
   group: 'hash',
   complexity: 'O(1)',

@@ -39,7 +39,7 @@ const DIGITS = new Uint8Array(INT64_MAX_LENGTH);
 
 export const hincrby: CommandSpec = {
   name: 'hincrby',
-  summary: 'Adds a number to the integer in a field of a hash, 0 if there is none.',
+  summary: 'Adds an integer to a hash field. A missing field counts as 0.',
   since: '2.0.0',
   group: 'hash',
   complexity: 'O(1)',
@@ -69,7 +69,7 @@ export const hincrby: CommandSpec = {
 
 export const hincrbyfloat: CommandSpec = {
   name: 'hincrbyfloat',
-  summary: 'Adds a decimal number to the number in a field of a hash, 0 if there is none.',
+  summary: 'Adds a floating-point number to a hash field. A missing field counts as 0.',
   since: '2.6.0',
   group: 'hash',
   complexity: 'O(1)',

@@ -36,7 +36,7 @@ export const hrandfield: CommandSpec = {
   summary: 'Returns random fields of a hash.',
   since: '6.2.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of fields returned',
+  complexity: 'O(N) for N fields returned.',
   arity: -2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],

@@ -19,10 +19,10 @@ import { FIELDS, KEY, replyField, replyValue } from './access.js';
 
 export const hscan: CommandSpec = {
   name: 'hscan',
-  summary: 'Returns the fields of a hash with their values, some at each call.',
+  summary: 'Iterates over a hash with a cursor, returning fields and values.',
   since: '2.8.0',
   group: 'hash',
-  complexity: 'O(1) for each call; O(N) for all, where N is the number of fields.',
+  complexity: 'O(1) per call; O(N) for a full iteration over N fields.',
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],

@@ -36,10 +36,10 @@ interface Options {
 
 export const hsetex: CommandSpec = {
   name: 'hsetex',
-  summary: 'Sets fields of a hash to values and says when the fields expire.',
+  summary: 'Sets hash fields together with their TTL.',
   since: '8.0.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of fields being set.',
+  complexity: 'O(N) for N fields being set.',
   arity: -6,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],

@@ -27,10 +27,10 @@ import {
 
 export const hset: CommandSpec = {
   name: 'hset',
-  summary: 'Sets fields of a hash to values.',
+  summary: 'Sets hash fields, creating the hash if needed.',
   since: '2.0.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of fields being set.',
+  complexity: 'O(N) for N fields being set.',
   arity: -4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
@@ -45,10 +45,10 @@ export const hset: CommandSpec = {
 
 export const hmset: CommandSpec = {
   name: 'hmset',
-  summary: 'Sets fields of a hash to values.',
+  summary: 'Sets hash fields, creating the hash if needed.',
   since: '2.0.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of fields being set.',
+  complexity: 'O(N) for N fields being set.',
   arity: -4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
@@ -65,7 +65,7 @@ export const hmset: CommandSpec = {
 
 export const hsetnx: CommandSpec = {
   name: 'hsetnx',
-  summary: 'Sets a field of a hash to a value if it has none.',
+  summary: 'Sets a hash field unless it already exists.',
   since: '2.0.0',
   group: 'hash',
   complexity: 'O(1)',

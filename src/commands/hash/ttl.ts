@@ -12,7 +12,7 @@ import { FIELDS_ARG, MILLISECOND, parseFieldList, SECOND } from './field-list.js
 const FORM = {
   since: '7.4.0',
   group: 'hash',
-  complexity: 'O(N) where N is the number of specified fields',
+  complexity: 'O(N) for N fields named.',
   arity: -5,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
@@ -26,7 +26,7 @@ const NO_DEADLINE = -1;
 export const httl: CommandSpec = {
   ...FORM,
   name: 'httl',
-  summary: 'Returns how long fields of a hash still live, in seconds.',
+  summary: 'Returns the remaining TTL of hash fields, in seconds.',
   run(call: Call) {
     replyTimes(call, SECOND, call.now);
   },
@@ -35,7 +35,7 @@ export const httl: CommandSpec = {
 export const hpttl: CommandSpec = {
   ...FORM,
   name: 'hpttl',
-  summary: 'Returns how long fields of a hash still live, in milliseconds.',
+  summary: 'Returns the remaining TTL of hash fields, in milliseconds.',
   run(call: Call) {
     replyTimes(call, MILLISECOND, call.now);
   },
@@ -44,7 +44,7 @@ export const hpttl: CommandSpec = {
 export const hexpiretime: CommandSpec = {
   ...FORM,
   name: 'hexpiretime',
-  summary: 'Returns when fields of a hash expire, as Unix times in seconds.',
+  summary: 'Returns the expiry times of hash fields, as Unix times in seconds.',
   run(call: Call) {
     replyTimes(call, SECOND, 0);
   },
@@ -53,7 +53,7 @@ export const hexpiretime: CommandSpec = {
 export const hpexpiretime: CommandSpec = {
   ...FORM,
   name: 'hpexpiretime',
-  summary: 'Returns when fields of a hash expire, as Unix times in milliseconds.',
+  summary: 'Returns the expiry times of hash fields, as Unix times in milliseconds.',
   run(call: Call) {
     replyTimes(call, MILLISECOND, 0);
   },

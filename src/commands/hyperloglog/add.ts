@@ -18,7 +18,7 @@ import { addEmpty, CORRUPTED, edit, openChecked, storeEdited } from './store.js'
 
 export const pfadd: CommandSpec = {
   name: 'pfadd',
-  summary: 'Adds elements to a HyperLogLog, which is made if it does not exist.',
+  summary: 'Adds elements to a HyperLogLog, creating it if needed.',
   since: '2.8.9',
   group: 'hyperloglog',
   complexity: 'O(1) per element.',
@@ -49,7 +49,7 @@ export const pfmerge: CommandSpec = {
   summary: 'Merges HyperLogLogs into one.',
   since: '2.8.9',
   group: 'hyperloglog',
-  complexity: 'O(N) where N is the number of HyperLogLogs, each of them costly.',
+  complexity: 'O(N) for N HyperLogLogs, with a large constant factor.',
   arity: -2,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'access', 'insert']), allKeys(['RO', 'access'], 2)],

@@ -20,17 +20,16 @@ import { CORRUPTED, openChecked, openRaw } from './store.js';
 
 export const pfcount: CommandSpec = {
   name: 'pfcount',
-  summary: 'Returns about how many distinct elements HyperLogLogs have seen.',
+  summary: 'Estimates the number of distinct elements in the union of HyperLogLogs.',
   since: '2.8.9',
   group: 'hyperloglog',
-  complexity: 'O(1), very fast, for one key; O(N), each costly, for N keys.',
+  complexity: 'O(N) for N keys, with a large constant factor; O(1) if there is only one.',
   arity: -2,
   flags: ['readonly', 'may_replicate'],
   keys: [
     {
       ...allKeys(['RW', 'access']),
-      notes:
-        'RW because it may change the internal representation of the key, and propagate to replicas',
+      notes: 'RW because the estimate is cached in the value, and that change is replicated',
     },
   ],
   args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],

@@ -17,7 +17,7 @@ const NOT_SPARSE = new ReplyError('ERR HLL encoding is not sparse');
 
 export const pfdebug: CommandSpec = {
   name: 'pfdebug',
-  summary: 'Looks inside a HyperLogLog.',
+  summary: 'For tests: inspects or converts the encoding of a HyperLogLog.',
   since: '2.8.9',
   group: 'hyperloglog',
   complexity: 'N/A',

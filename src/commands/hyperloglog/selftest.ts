@@ -25,7 +25,7 @@ const STANDARD_ERROR = 1.04 / Math.sqrt(REGISTERS);
 
 export const pfselftest: CommandSpec = {
   name: 'pfselftest',
-  summary: 'Tests the implementation of HyperLogLogs.',
+  summary: 'For tests: checks the HyperLogLog implementation.',
   since: '2.8.9',
   group: 'hyperloglog',
   complexity: 'N/A',

@@ -17,10 +17,10 @@ const NO_COPY_IN_CLUSTER = new ReplyError(
 
 export const copy: CommandSpec = {
   name: 'copy',
-  summary: 'Copies the value and time to live of a key to another key.',
+  summary: "Copies a key's value and TTL to another key.",
   since: '6.2.0',
   group: 'generic',
-  complexity: 'O(N) for collections, where N is the number of elements; O(1) for strings.',
+  complexity: 'O(N) for a collection of N elements; O(1) for a string.',
   arity: -3,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RO', 'access']), oneKey(['OW', 'update'], 2)],
@@ -62,7 +62,7 @@ export const copy: CommandSpec = {
 
 export const move: CommandSpec = {
   name: 'move',
-  summary: 'Moves a key to another database.',
+  summary: 'Transfers a key, with its TTL, from the selected database to another.',
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',

@@ -32,7 +32,7 @@ const BAD_SECOND_INDEX = new ReplyError('ERR invalid second DB index');
 
 export const dbsize: CommandSpec = {
   name: 'dbsize',
-  summary: 'Returns the number of keys in the database.',
+  summary: 'Counts the keys in the selected database.',
   since: '1.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -48,7 +48,7 @@ export const dbsize: CommandSpec = {
 
 export const flushdb: CommandSpec = {
   name: 'flushdb',
-  summary: 'Removes all keys of the database.',
+  summary: 'Deletes all keys in the selected database.',
   since: '1.0.0',
   group: 'server',
   complexity: 'O(1), whatever the number of keys.',
@@ -66,10 +66,10 @@ export const flushdb: CommandSpec = {
 
 export const flushall: CommandSpec = {
   name: 'flushall',
-  summary: 'Removes all keys of all databases.',
+  summary: 'Deletes all keys in all databases.',
   since: '1.0.0',
   group: 'server',
-  complexity: 'O(N) where N is the number of databases.',
+  complexity: 'O(N) for N databases.',
   arity: -1,
   flags: ['write'],
   categories: ['keyspace', 'dangerous'],
@@ -101,10 +101,10 @@ function flush(call: Call, databases: readonly Database[], told: Database | unde
 
 export const swapdb: CommandSpec = {
   name: 'swapdb',
-  summary: 'Exchanges two databases: clients of one see the keys of the other.',
+  summary: 'Swaps the contents of two databases, for all clients at once.',
   since: '4.0.0',
   group: 'server',
-  complexity: 'O(N) where N is the number of clients.',
+  complexity: 'O(N) for N clients.',
   arity: 3,
   flags: ['write', 'fast'],
   categories: ['keyspace', 'dangerous'],

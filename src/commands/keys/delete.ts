@@ -17,7 +17,7 @@ export const del: CommandSpec = {
   summary: 'Deletes keys.',
   since: '1.0.0',
   group: 'generic',
-  complexity: 'O(N) where N is the number of keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -2,
   flags: ['write'],
   keys: [allKeys(['RM', 'delete'])],
@@ -29,10 +29,10 @@ export const del: CommandSpec = {
 
 export const unlink: CommandSpec = {
   name: 'unlink',
-  summary: 'Deletes keys; the memory of big values is given back later.',
+  summary: 'Deletes keys, and frees the memory of large values later.',
   since: '4.0.0',
   group: 'generic',
-  complexity: 'O(N) where N is the number of keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -2,
   flags: ['write', 'fast'],
   keys: [allKeys(['RM', 'delete'])],

@@ -5,12 +5,10 @@ import { oneKey } from '../key-specs.js';
 
 export const dump: CommandSpec = {
   name: 'dump',
-  summary: "Returns a key's value in a form that RESTORE reads.",
+  summary: "Serializes a key's value in the format that RESTORE reads.",
   since: '2.6.0',
   group: 'generic',
-  complexity:
-    'O(1) to find the key and O(N*M) to serialize it, where N is the number of elements of the ' +
-    'value and M their average size.',
+  complexity: 'O(N*M) for a value of N elements with M bytes each on average.',
   arity: 2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],

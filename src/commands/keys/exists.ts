@@ -11,7 +11,7 @@ export const exists: CommandSpec = {
   summary: 'Counts how many of the keys exist; a key named twice counts twice.',
   since: '1.0.0',
   group: 'generic',
-  complexity: 'O(N) where N is the number of keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -2,
   flags: ['readonly', 'fast'],
   keys: [allKeys(['RO'])],
@@ -28,10 +28,10 @@ export const exists: CommandSpec = {
 
 export const touch: CommandSpec = {
   name: 'touch',
-  summary: 'Notes an access to keys, and counts how many of them exist.',
+  summary: 'Updates the last access time of keys, and counts those that exist.',
   since: '3.2.1',
   group: 'generic',
-  complexity: 'O(N) where N is the number of keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -2,
   flags: ['readonly', 'fast'],
   keys: [allKeys(['RO'])],
@@ -52,7 +52,7 @@ export const touch: CommandSpec = {
 
 export const type: CommandSpec = {
   name: 'type',
-  summary: 'Returns the type of the value stored at a key.',
+  summary: "Returns a key's data type.",
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',

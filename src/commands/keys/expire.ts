@@ -50,7 +50,7 @@ const GT_AND_LT = new ReplyError('ERR GT and LT options at the same time are not
 export const expire: CommandSpec = {
   ...FORM,
   name: 'expire',
-  summary: 'Sets how long a key lives, in seconds.',
+  summary: "Sets a key's TTL, in seconds.",
   since: '1.0.0',
   args: [KEY, { name: 'seconds', type: 'integer' }, CONDITION],
   run(call: Call) {
@@ -61,7 +61,7 @@ export const expire: CommandSpec = {
 export const pexpire: CommandSpec = {
   ...FORM,
   name: 'pexpire',
-  summary: 'Sets how long a key lives, in milliseconds.',
+  summary: "Sets a key's TTL, in milliseconds.",
   since: '2.6.0',
   args: [KEY, { name: 'milliseconds', type: 'integer' }, CONDITION],
   run(call: Call) {
@@ -72,7 +72,7 @@ export const pexpire: CommandSpec = {
 export const expireat: CommandSpec = {
   ...FORM,
   name: 'expireat',
-  summary: 'Sets when a key expires, as a Unix time in seconds.',
+  summary: "Sets a key's expiry time, as a Unix time in seconds.",
   since: '1.2.0',
   args: [KEY, { name: 'unix-time-seconds', type: 'unix-time' }, CONDITION],
   run(call: Call) {
@@ -83,7 +83,7 @@ export const expireat: CommandSpec = {
 export const pexpireat: CommandSpec = {
   ...FORM,
   name: 'pexpireat',
-  summary: 'Sets when a key expires, as a Unix time in milliseconds.',
+  summary: "Sets a key's expiry time, as a Unix time in milliseconds.",
   since: '2.6.0',
   args: [KEY, { name: 'unix-time-milliseconds', type: 'unix-time' }, CONDITION],
   run(call: Call) {
@@ -93,7 +93,7 @@ export const pexpireat: CommandSpec = {
 
 export const persist: CommandSpec = {
   name: 'persist',
-  summary: 'Takes the time to live of a key away.',
+  summary: "Removes a key's TTL.",
   since: '2.2.0',
   group: 'generic',
   complexity: 'O(1)',

@@ -45,7 +45,7 @@ export const migrate: CommandSpec = {
   since: '2.6.0',
   group: 'generic',
   complexity:
-    'DUMP and DEL here and RESTORE there, by key, and O(N) to send what they hold: see those commands.',
+    'Per key, a DUMP and a DEL on this server and a RESTORE on the target, plus O(N) to send N bytes.',
   arity: -6,
   flags: ['write'],
   categories: ['dangerous'],
@@ -102,10 +102,10 @@ export const migrate: CommandSpec = {
     },
   ],
   history: [
-    ['3.0.0', 'Added the `COPY` and `REPLACE` options.'],
-    ['3.0.6', 'Added the `KEYS` option.'],
-    ['4.0.7', 'Added the `AUTH` option.'],
-    ['6.0.0', 'Added the `AUTH2` option.'],
+    ['3.0.0', 'Takes `COPY` and `REPLACE`.'],
+    ['3.0.6', 'Takes `KEYS`.'],
+    ['4.0.7', 'Takes `AUTH`.'],
+    ['6.0.0', 'Takes `AUTH2`.'],
   ],
   tips: ['nondeterministic_output'],
   reply: { oneOf: [{ const: 'OK' }, { const: 'NOKEY' }] },

@@ -37,7 +37,7 @@ const FORM = {
 const encoding: CommandSpec = {
   ...FORM,
   name: 'encoding',
-  summary: 'Returns how the value of a key is kept in memory.',
+  summary: "Returns the name of the encoding that a key's value has in memory.",
   since: '2.2.3',
   reply: { oneOf: ['bulk', 'null'] },
   run(call: Call) {
@@ -50,7 +50,7 @@ const encoding: CommandSpec = {
 const freq: CommandSpec = {
   ...FORM,
   name: 'freq',
-  summary: 'Returns how often a key is used, as a logarithmic counter.',
+  summary: "Returns a key's logarithmic access counter (LFU).",
   since: '4.0.0',
   reply: { oneOf: ['integer', 'null'] },
   run(call: Call) {
@@ -87,7 +87,7 @@ const idletime: CommandSpec = {
 const refcount: CommandSpec = {
   ...FORM,
   name: 'refcount',
-  summary: 'Returns how many references the value of a key has.',
+  summary: "Returns how many references a key's value has.",
   since: '2.2.3',
   reply: { oneOf: ['integer', 'null'] },
   run(call: Call) {
@@ -99,10 +99,10 @@ const refcount: CommandSpec = {
 
 export const object: CommandSpec = {
   name: 'object',
-  summary: 'Looks at how values are kept.',
+  summary: 'Inspects the encoding and access statistics of a key.',
   since: '2.2.3',
   group: 'generic',
-  complexity: 'Depends on the subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',
@@ -116,17 +116,13 @@ export const object: CommandSpec = {
         [],
         [
           'ENCODING <key>',
-          '    Return the kind of internal representation used in order to store the value',
-          '    associated with a <key>.',
+          '    Return how the value is encoded in memory, such as listpack or hashtable.',
           'FREQ <key>',
-          '    Return the access frequency index of the <key>. The returned integer is',
-          '    proportional to the logarithm of the recent access frequency of the key.',
+          "    Return the key's logarithmic access counter. Needs an LFU maxmemory-policy.",
           'IDLETIME <key>',
-          '    Return the idle time of the <key>, that is the approximated number of',
-          '    seconds elapsed since the last access to the key.',
+          '    Return the seconds since the key was last used. Fails under an LFU maxmemory-policy.',
           'REFCOUNT <key>',
-          '    Return the number of references of the value associated with the specified',
-          '    <key>.',
+          '    Return how many references the value has.',
         ],
       ),
       group: 'generic',

@@ -15,7 +15,7 @@ const ARGS: readonly ArgSpec[] = [
 
 export const rename: CommandSpec = {
   name: 'rename',
-  summary: 'Renames a key, in place of what has that name already.',
+  summary: 'Renames a key, overwriting the destination if it exists.',
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',
@@ -41,7 +41,7 @@ export const rename: CommandSpec = {
 
 export const renamenx: CommandSpec = {
   name: 'renamenx',
-  summary: 'Renames a key if no other has that name.',
+  summary: 'Renames a key unless the destination exists.',
   since: '1.0.0',
   group: 'generic',
   complexity: 'O(1)',
@@ -49,7 +49,7 @@ export const renamenx: CommandSpec = {
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete']), oneKey(['OW', 'insert'], 2)],
   args: ARGS,
-  history: [['3.2.0', 'The same name twice is no error any more.']],
+  history: [['3.2.0', 'Renaming a key to itself is no longer an error.']],
   reply: { oneOf: [{ const: 0 }, { const: 1 }] },
   run(call: Call) {
     const { args, reply } = call;

@@ -38,8 +38,7 @@ interface Options {
 const FORM = {
   group: 'generic',
   complexity:
-    'O(1) to create the key and O(N*M) to rebuild the value, where N is the number of its elements ' +
-    'and M their average size; O(N*M*log(N)) for sorted sets.',
+    'O(N*M) for a value of N elements with M bytes each on average; O(N*M*log(N)) for a sorted set.',
   arity: -4,
   keys: [oneKey(['OW', 'update'])],
   args: [
@@ -52,9 +51,9 @@ const FORM = {
     { name: 'frequency', type: 'integer', token: 'FREQ', optional: true, since: '5.0.0' },
   ],
   history: [
-    ['3.0.0', 'Added the `REPLACE` modifier.'],
-    ['5.0.0', 'Added the `ABSTTL` modifier.'],
-    ['5.0.0', 'Added the `IDLETIME` and `FREQ` options.'],
+    ['3.0.0', 'Takes `REPLACE`.'],
+    ['5.0.0', 'Takes `ABSTTL`.'],
+    ['5.0.0', 'Takes `IDLETIME` and `FREQ`.'],
   ],
   categories: ['dangerous'],
   reply: { const: 'OK' },
@@ -63,7 +62,7 @@ const FORM = {
 export const restore: CommandSpec = {
   ...FORM,
   name: 'restore',
-  summary: 'Creates a key from what DUMP has returned.',
+  summary: 'Creates a key from a DUMP payload.',
   since: '2.6.0',
   flags: ['write', 'denyoom'],
   prepare: readAhead,
@@ -73,7 +72,8 @@ export const restore: CommandSpec = {
 export const restoreAsking: CommandSpec = {
   ...FORM,
   name: 'restore-asking',
-  summary: 'Moves a key between the nodes of a cluster, which use it among themselves.',
+  summary:
+    'Internal: RESTORE into a slot that is being imported, as MIGRATE sends it in a cluster.',
   since: '3.0.0',
   group: 'server',
   categories: ['keyspace', 'dangerous'],

@@ -23,10 +23,10 @@ const STAR = 42;
 
 export const scan: CommandSpec = {
   name: 'scan',
-  summary: 'Returns the keys of the database, some at each call.',
+  summary: 'Iterates over the keys of the selected database with a cursor.',
   since: '2.8.0',
   group: 'generic',
-  complexity: 'O(1) for each call; O(N) for all, where N is the number of keys.',
+  complexity: 'O(1) per call; O(N) for a full iteration over N keys.',
   arity: -2,
   flags: ['readonly', 'touches_arbitrary_keys'],
   args: [
@@ -57,7 +57,7 @@ export const keys: CommandSpec = {
   summary: 'Returns the keys that match a pattern.',
   since: '1.0.0',
   group: 'generic',
-  complexity: 'O(N) where N is the number of keys in the database.',
+  complexity: 'O(1) per key in the database, whether it matches or not.',
   arity: 2,
   flags: ['readonly'],
   categories: ['dangerous'],

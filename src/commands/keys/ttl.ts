@@ -27,9 +27,9 @@ const FORM = {
 export const ttl: CommandSpec = {
   ...FORM,
   name: 'ttl',
-  summary: 'Returns how long a key still lives, in seconds.',
+  summary: "Returns a key's remaining TTL, in seconds.",
   since: '1.0.0',
-  history: [['2.8.0', 'Answers -2 if there is no such key.']],
+  history: [['2.8.0', 'Returns -2 for a missing key.']],
   tips: ['nondeterministic_output'],
   run(call: Call) {
     replySeconds(call, call.now);
@@ -39,9 +39,9 @@ export const ttl: CommandSpec = {
 export const pttl: CommandSpec = {
   ...FORM,
   name: 'pttl',
-  summary: 'Returns how long a key still lives, in milliseconds.',
+  summary: "Returns a key's remaining TTL, in milliseconds.",
   since: '2.6.0',
-  history: [['2.8.0', 'Answers -2 if there is no such key.']],
+  history: [['2.8.0', 'Returns -2 for a missing key.']],
   tips: ['nondeterministic_output'],
   run(call: Call) {
     replyMs(call, call.now);
@@ -51,7 +51,7 @@ export const pttl: CommandSpec = {
 export const expiretime: CommandSpec = {
   ...FORM,
   name: 'expiretime',
-  summary: 'Returns when a key expires, as a Unix time in seconds.',
+  summary: "Returns a key's expiry time, as a Unix time in seconds.",
   since: '7.0.0',
   run(call: Call) {
     replySeconds(call, 0);
@@ -61,7 +61,7 @@ export const expiretime: CommandSpec = {
 export const pexpiretime: CommandSpec = {
   ...FORM,
   name: 'pexpiretime',
-  summary: 'Returns when a key expires, as a Unix time in milliseconds.',
+  summary: "Returns a key's expiry time, as a Unix time in milliseconds.",
   since: '7.0.0',
   run(call: Call) {
     replyMs(call, 0);

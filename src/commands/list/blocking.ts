@@ -15,14 +15,12 @@ import { parseMultiPop, popFromFirst, popOne } from './pop.js';
 import { list } from './windows.js';
 
 const TIMEOUT = { name: 'timeout', type: 'double' } as const;
-const TIMEOUT_IS_DOUBLE = [
-  ['6.0.0', '`timeout` is interpreted as a double instead of an integer.'],
-] as const;
+const TIMEOUT_IS_DOUBLE = [['6.0.0', '`timeout` may have a fractional part.']] as const;
 
 const POP = {
   group: 'list',
   since: '2.0.0',
-  complexity: 'O(N) where N is the number of provided keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -3,
   flags: ['write', 'blocking'],
   keys: [
@@ -40,7 +38,7 @@ const POP = {
 export const blpop: CommandSpec = {
   ...POP,
   name: 'blpop',
-  summary: 'Removes and returns the first element of a list, waiting for one if need be.',
+  summary: 'Pops the head of the first non-empty list, blocking while all are empty.',
   run(call: Call) {
     blockingPop(call, ListEnd.Head);
   },
@@ -49,7 +47,7 @@ export const blpop: CommandSpec = {
 export const brpop: CommandSpec = {
   ...POP,
   name: 'brpop',
-  summary: 'Removes and returns the last element of a list, waiting for one if need be.',
+  summary: 'Pops the tail of the first non-empty list, blocking while all are empty.',
   run(call: Call) {
     blockingPop(call, ListEnd.Tail);
   },
@@ -57,12 +55,10 @@ export const brpop: CommandSpec = {
 
 export const blmpop: CommandSpec = {
   name: 'blmpop',
-  summary:
-    'Removes and returns elements of the first list that is not empty, waiting for one if need be.',
+  summary: 'Pops elements from the first non-empty list, blocking while all are empty.',
   since: '7.0.0',
   group: 'list',
-  complexity:
-    'O(N+M) where N is the number of provided keys and M is the number of elements returned.',
+  complexity: 'O(N+M) for N keys named and M elements returned.',
   arity: -5,
   flags: ['write', 'blocking'],
   keys: [
@@ -89,9 +85,7 @@ export const blmpop: CommandSpec = {
 
 export const blmove: CommandSpec = {
   name: 'blmove',
-  summary:
-    'Moves an element from an end of a list to an end of another and returns it, waiting for one ' +
-    'if need be.',
+  summary: 'Like LMOVE, but blocks while the source list is empty.',
   since: '6.2.0',
   group: 'list',
   complexity: 'O(1)',
@@ -115,9 +109,7 @@ export const blmove: CommandSpec = {
 
 export const brpoplpush: CommandSpec = {
   name: 'brpoplpush',
-  summary:
-    'Moves the last element of a list to the front of another and returns it, waiting for one if ' +
-    'need be.',
+  summary: 'Like RPOPLPUSH, but blocks while the source list is empty.',
   since: '2.2.0',
   group: 'list',
   complexity: 'O(1)',

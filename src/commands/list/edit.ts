@@ -18,9 +18,7 @@ export const lset: CommandSpec = {
   summary: 'Replaces the element of a list at an index.',
   since: '1.0.0',
   group: 'list',
-  complexity:
-    'O(N) where N is the length of the list. Setting either the first or the last element of the ' +
-    'list is O(1).',
+  complexity: 'O(N) for a list of N elements; O(1) at either end.',
   arity: 4,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'update'])],
@@ -44,13 +42,10 @@ export const lset: CommandSpec = {
 
 export const linsert: CommandSpec = {
   name: 'linsert',
-  summary: 'Inserts an element before or behind another one of a list.',
+  summary: 'Inserts an element into a list, next to a pivot element.',
   since: '2.2.0',
   group: 'list',
-  complexity:
-    'O(N) where N is the number of elements to traverse before seeing the value pivot. This means ' +
-    'that inserting somewhere on the left end on the list (head) can be considered O(1) and ' +
-    'inserting somewhere on the right end (tail) is O(N).',
+  complexity: 'O(N) for N elements between the head and the pivot.',
   arity: 5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'insert'])],
@@ -91,10 +86,10 @@ export const linsert: CommandSpec = {
 
 export const lrem: CommandSpec = {
   name: 'lrem',
-  summary: 'Removes elements of a value from a list, counted from either end.',
+  summary: 'Removes occurrences of a value from a list, starting at the head or the tail.',
   since: '1.0.0',
   group: 'list',
-  complexity: 'O(N+M) where N is the length of the list and M is the number of elements removed.',
+  complexity: 'O(N+M) for a list of N elements and M matches removed.',
   arity: 4,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'])],

@@ -30,13 +30,10 @@ interface Options {
 
 export const lpos: CommandSpec = {
   name: 'lpos',
-  summary: 'Returns the indexes at which an element is in a list.',
+  summary: 'Returns the indexes at which a value occurs in a list.',
   since: '6.0.6',
   group: 'list',
-  complexity:
-    'O(N) where N is the number of elements in the list, for the average case. When searching for ' +
-    'elements near the head or the tail of the list, or when the MAXLEN option is provided, the ' +
-    'command may run in constant time.',
+  complexity: 'O(N) for N elements compared; MAXLEN limits their number.',
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],

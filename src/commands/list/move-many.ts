@@ -59,10 +59,10 @@ const HOW_MANY: ArgSpec = {
 
 export const lmovem: CommandSpec = {
   name: 'lmovem',
-  summary: 'Moves elements from an end of a list to an end of another and returns them.',
+  summary: 'Moves several elements from one end of a list to one end of another, and returns them.',
   since: '8.10.0',
   group: 'list',
-  complexity: 'O(N) where N is the number of elements moved.',
+  complexity: 'O(N) for N elements moved.',
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: MOVE_KEYS,
@@ -76,7 +76,7 @@ export const lmovem: CommandSpec = {
 export const blmovem: CommandSpec = {
   ...lmovem,
   name: 'blmovem',
-  summary: 'Moves elements from a list to another and returns them, waiting for them if need be.',
+  summary: 'Like LMOVEM, but blocks until the source list can supply the elements.',
   arity: -6,
   flags: ['write', 'denyoom', 'blocking'],
   args: [...MOVE_ARGS, ...MOVE_ENDS, { name: 'timeout', type: 'double' }, HOW_MANY],

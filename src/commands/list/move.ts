@@ -30,7 +30,7 @@ export const MOVE_ENDS: readonly ArgSpec[] = [endArgument('wherefrom'), endArgum
 
 export const lmove: CommandSpec = {
   name: 'lmove',
-  summary: 'Moves an element from an end of a list to an end of another and returns it.',
+  summary: 'Moves an element from one end of a list to one end of another, and returns it.',
   since: '6.2.0',
   group: 'list',
   complexity: 'O(1)',
@@ -48,7 +48,7 @@ export const lmove: CommandSpec = {
 
 export const rpoplpush: CommandSpec = {
   name: 'rpoplpush',
-  summary: 'Moves the last element of a list to the front of another and returns it.',
+  summary: 'Moves the tail element of one list to the head of another, and returns it.',
   since: '1.2.0',
   group: 'list',
   complexity: 'O(1)',

@@ -18,19 +18,19 @@ const NO_COUNT = new ReplyError('ERR count should be greater than 0');
 
 const COMMON = {
   group: 'list',
-  complexity: 'O(N) where N is the number of elements returned',
+  complexity: 'O(N) for N elements returned.',
   arity: -2,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete'])],
   args: [KEY, { name: 'count', type: 'integer', optional: true, since: '6.2.0' }],
-  history: [['6.2.0', 'Added the `count` argument.']],
+  history: [['6.2.0', 'Takes a `count`.']],
   reply: { oneOf: ['null', 'bulk', { arrayOf: 'bulk' }] },
 } as const satisfies Partial<CommandSpec>;
 
 export const lpop: CommandSpec = {
   ...COMMON,
   name: 'lpop',
-  summary: 'Removes and returns the first elements of a list.',
+  summary: 'Pops elements from the head of a list.',
   since: '1.0.0',
   run(call: Call) {
     pop(call, ListEnd.Head);
@@ -40,7 +40,7 @@ export const lpop: CommandSpec = {
 export const rpop: CommandSpec = {
   ...COMMON,
   name: 'rpop',
-  summary: 'Removes and returns the last elements of a list.',
+  summary: 'Pops elements from the tail of a list.',
   since: '1.0.0',
   run(call: Call) {
     pop(call, ListEnd.Tail);
@@ -49,11 +49,10 @@ export const rpop: CommandSpec = {
 
 export const lmpop: CommandSpec = {
   name: 'lmpop',
-  summary: 'Removes and returns elements of the first list that is not empty.',
+  summary: 'Pops elements from the first non-empty list.',
   since: '7.0.0',
   group: 'list',
-  complexity:
-    'O(N+M) where N is the number of provided keys and M is the number of elements returned.',
+  complexity: 'O(N+M) for N keys named and M elements returned.',
   arity: -4,
   flags: ['write'],
   keys: [

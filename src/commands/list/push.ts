@@ -12,9 +12,7 @@ import { list } from './windows.js';
 
 const COMMON = {
   group: 'list',
-  complexity:
-    'O(1) for each element added, so O(N) to add N elements when the command is called with ' +
-    'multiple arguments.',
+  complexity: 'O(1) per element pushed.',
   arity: -3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'insert'])],
@@ -25,9 +23,9 @@ const COMMON = {
 export const lpush: CommandSpec = {
   ...COMMON,
   name: 'lpush',
-  summary: 'Adds elements before the first of a list, which is created if there is none.',
+  summary: 'Pushes elements onto the head of a list, creating it if needed.',
   since: '1.0.0',
-  history: [['2.4.0', 'Accepts multiple `element` arguments.']],
+  history: [['2.4.0', 'Takes several elements.']],
   run(call: Call) {
     push(call, ListEnd.Head, call.writeKind(1, KindSet.List) || addList(call, 1));
   },
@@ -36,9 +34,9 @@ export const lpush: CommandSpec = {
 export const rpush: CommandSpec = {
   ...COMMON,
   name: 'rpush',
-  summary: 'Adds elements behind the last of a list, which is created if there is none.',
+  summary: 'Pushes elements onto the tail of a list, creating it if needed.',
   since: '1.0.0',
-  history: [['2.4.0', 'Accepts multiple `element` arguments.']],
+  history: [['2.4.0', 'Takes several elements.']],
   run(call: Call) {
     push(call, ListEnd.Tail, call.writeKind(1, KindSet.List) || addList(call, 1));
   },
@@ -47,9 +45,9 @@ export const rpush: CommandSpec = {
 export const lpushx: CommandSpec = {
   ...COMMON,
   name: 'lpushx',
-  summary: 'Adds elements before the first of a list, if it exists.',
+  summary: 'Pushes elements onto the head of a list, only if the list exists.',
   since: '2.2.0',
-  history: [['4.0.0', 'Accepts multiple `element` arguments.']],
+  history: [['4.0.0', 'Takes several elements.']],
   run(call: Call) {
     const e = call.writeKind(1, KindSet.List);
     if (e === 0) call.reply.int(0);
@@ -60,9 +58,9 @@ export const lpushx: CommandSpec = {
 export const rpushx: CommandSpec = {
   ...COMMON,
   name: 'rpushx',
-  summary: 'Adds elements behind the last of a list, if it exists.',
+  summary: 'Pushes elements onto the tail of a list, only if the list exists.',
   since: '2.2.0',
-  history: [['4.0.0', 'Accepts multiple `element` arguments.']],
+  history: [['4.0.0', 'Takes several elements.']],
   run(call: Call) {
     const e = call.writeKind(1, KindSet.List);
     if (e === 0) call.reply.int(0);

@@ -30,9 +30,7 @@ export const lindex: CommandSpec = {
   summary: 'Returns the element of a list at an index, counted from either end.',
   since: '1.0.0',
   group: 'list',
-  complexity:
-    'O(N) where N is the number of elements to traverse to get to the element at index. This ' +
-    'makes asking for the first or the last element of the list O(1).',
+  complexity: 'O(N) for a list of N elements; O(1) at either end.',
   arity: 3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
@@ -62,9 +60,7 @@ export const lrange: CommandSpec = {
   summary: 'Returns a range of elements of a list.',
   since: '1.0.0',
   group: 'list',
-  complexity:
-    'O(S+N) where S is the distance of start offset from HEAD for small lists, from nearest end ' +
-    '(HEAD or TAIL) for large lists; and N is the number of elements in the specified range.',
+  complexity: 'O(S+N) for S elements skipped to reach the range and N elements returned.',
   arity: 4,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
@@ -87,10 +83,10 @@ export const lrange: CommandSpec = {
 
 export const ltrim: CommandSpec = {
   name: 'ltrim',
-  summary: 'Removes all elements of a list but those of a range.',
+  summary: 'Trims a list to an index range.',
   since: '1.0.0',
   group: 'list',
-  complexity: 'O(N) where N is the number of elements to be removed by the operation.',
+  complexity: 'O(N) for N elements to remove.',
   arity: 4,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'])],

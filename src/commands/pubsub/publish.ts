@@ -11,12 +11,10 @@ import { oneKey } from '../key-specs.js';
 
 export const publish: CommandSpec = {
   name: 'publish',
-  summary: 'Sends a message to all who listen to a channel.',
+  summary: 'Sends a message to the subscribers of a channel.',
   since: '2.0.0',
   group: 'pubsub',
-  complexity:
-    'O(N+M) where N is the number of clients subscribed to the receiving channel and M is the ' +
-    'total number of subscribed patterns (by any client).',
+  complexity: 'O(N+M) for N subscribers of the channel and M patterns subscribed to on the server.',
   arity: 3,
   flags: ['pubsub', 'loading', 'stale', 'fast', 'may_replicate', 'sentinel'],
   channels: { first: 1, last: 1, isPattern: false, use: 'publish' },
@@ -37,10 +35,10 @@ export const publish: CommandSpec = {
 
 export const spublish: CommandSpec = {
   name: 'spublish',
-  summary: 'Sends a message to all who listen to a shard channel.',
+  summary: 'Sends a message to the subscribers of a shard channel.',
   since: '7.0.0',
   group: 'pubsub',
-  complexity: 'O(N) where N is the number of clients subscribed to the receiving shard channel.',
+  complexity: 'O(N) for N subscribers of the shard channel.',
   arity: 3,
   flags: ['pubsub', 'loading', 'stale', 'fast', 'may_replicate'],
   keys: [oneKey(['not_key'])],

@@ -16,11 +16,9 @@ const PATTERN: readonly ArgSpec[] = [{ name: 'pattern', type: 'pattern', optiona
 const channels: CommandSpec = {
   ...COMMON,
   name: 'channels',
-  summary: 'Lists the channels that somebody listens to.',
+  summary: 'Lists the channels that have subscribers.',
   since: '2.8.0',
-  complexity:
-    'O(N) where N is the number of active channels, and assuming constant time pattern matching ' +
-    '(relatively short channels and patterns)',
+  complexity: 'O(N) for N channels with subscribers, each matched against the pattern.',
   arity: -2,
   args: PATTERN,
   reply: { arrayOf: 'bulk' },
@@ -30,11 +28,9 @@ const channels: CommandSpec = {
 const shardchannels: CommandSpec = {
   ...COMMON,
   name: 'shardchannels',
-  summary: 'Lists the shard channels that somebody listens to.',
+  summary: 'Lists the shard channels that have subscribers.',
   since: '7.0.0',
-  complexity:
-    'O(N) where N is the number of active shard channels, and assuming constant time pattern ' +
-    'matching (relatively short shard channels).',
+  complexity: 'O(N) for N shard channels with subscribers, each matched against the pattern.',
   arity: -2,
   args: PATTERN,
   reply: { arrayOf: 'bulk' },
@@ -44,9 +40,9 @@ const shardchannels: CommandSpec = {
 const numsub: CommandSpec = {
   ...COMMON,
   name: 'numsub',
-  summary: 'Counts who listens to these channels, patterns aside.',
+  summary: 'Counts the subscribers of each given channel, not including pattern subscribers.',
   since: '2.8.0',
-  complexity: 'O(N) for the NUMSUB subcommand, where N is the number of requested channels',
+  complexity: 'O(N) for N channels.',
   arity: -2,
   args: [{ name: 'channel', type: 'string', optional: true, multiple: true }],
   reply: { arrayOf: 'any' },
@@ -56,10 +52,9 @@ const numsub: CommandSpec = {
 const shardnumsub: CommandSpec = {
   ...COMMON,
   name: 'shardnumsub',
-  summary: 'Counts who listens to these shard channels.',
+  summary: 'Counts the subscribers of each given shard channel.',
   since: '7.0.0',
-  complexity:
-    'O(N) for the SHARDNUMSUB subcommand, where N is the number of requested shard channels',
+  complexity: 'O(N) for N shard channels.',
   arity: -2,
   args: [{ name: 'shardchannel', type: 'string', optional: true, multiple: true }],
   reply: { arrayOf: 'any' },
@@ -69,7 +64,7 @@ const shardnumsub: CommandSpec = {
 const numpat: CommandSpec = {
   ...COMMON,
   name: 'numpat',
-  summary: 'Counts the patterns that somebody listens to.',
+  summary: 'Counts the distinct patterns that have subscribers.',
   since: '2.8.0',
   complexity: 'O(1)',
   arity: 2,
@@ -85,25 +80,24 @@ const help = helpCommand(
   [],
   [
     'CHANNELS [<pattern>]',
-    "    Return the currently active channels matching a <pattern> (default: '*').",
+    '    List the channels that have subscribers, optionally filtered by a glob pattern.',
     'NUMPAT',
-    '    Return number of subscriptions to patterns.',
+    '    Count the distinct patterns that have subscribers.',
     'NUMSUB [<channel> ...]',
-    '    Return the number of subscribers for the specified channels, excluding',
-    '    pattern subscriptions(default: no channels).',
+    '    Count the subscribers of each channel, not including pattern subscribers.',
     'SHARDCHANNELS [<pattern>]',
-    "    Return the currently active shard level channels matching a <pattern> (default: '*').",
+    '    Like CHANNELS, for shard channels.',
     'SHARDNUMSUB [<shardchannel> ...]',
-    '    Return the number of subscribers for the specified shard level channel(s)',
+    '    Like NUMSUB, for shard channels.',
   ],
 );
 
 export const pubsub: CommandSpec = {
   name: 'pubsub',
-  summary: 'Looks at who listens to what.',
+  summary: 'Inspects channels and subscriptions.',
   since: '2.8.0',
   group: 'pubsub',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',

@@ -14,7 +14,7 @@ const BAD_TIMEOUT = new ReplyError('ERR FAILOVER timeout must be greater than 0'
 
 export const failover: CommandSpec = {
   name: 'failover',
-  summary: "Has a replica take this master's place.",
+  summary: 'Starts a coordinated failover from this master to one of its replicas.',
   since: '6.2.0',
   group: 'server',
   complexity: 'O(1)',

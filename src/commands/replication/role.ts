@@ -13,7 +13,7 @@ const PORT_MAX = 65535;
 
 export const role: CommandSpec = {
   name: 'role',
-  summary: 'Tells whether the server is a master or a replica, and of whom.',
+  summary: "Returns the server's replication role, with its master or its replicas.",
   since: '2.8.12',
   group: 'server',
   complexity: 'O(1)',
@@ -51,7 +51,7 @@ export const role: CommandSpec = {
 
 export const replicaof: CommandSpec = {
   name: 'replicaof',
-  summary: 'Makes the server a replica of another one, or a master again.',
+  summary: 'Makes the server a replica of another, or a master again with NO ONE.',
   since: '5.0.0',
   group: 'server',
   complexity: 'O(1)',

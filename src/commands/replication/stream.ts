@@ -16,7 +16,7 @@ const SYNC_FLAGS: readonly CommandFlag[] = ['admin', 'noscript', 'no_async_loadi
 
 export const psync: CommandSpec = {
   name: 'psync',
-  summary: 'Makes the client a replica, from the place in the stream that it has come to.',
+  summary: 'Internal: starts replication, continuing from a replication ID and offset if possible.',
   since: '2.8.0',
   group: 'server',
   complexity: '',
@@ -49,7 +49,7 @@ export const psync: CommandSpec = {
 
 export const sync: CommandSpec = {
   name: 'sync',
-  summary: 'Makes the client a replica that begins with all data.',
+  summary: 'Internal: starts replication with a full sync.',
   since: '1.0.0',
   group: 'server',
   complexity: '',
@@ -65,7 +65,7 @@ export const sync: CommandSpec = {
 
 export const replconf: CommandSpec = {
   name: 'replconf',
-  summary: 'Tells what a replica can do, and how far it has come.',
+  summary: 'Internal: exchanges capabilities and acknowledged offsets between replica and master.',
   since: '3.0.0',
   group: 'server',
   complexity: 'O(1)',

@@ -12,7 +12,8 @@ const NOT_ON_REPLICA = new ReplyError(
 
 export const wait: CommandSpec = {
   name: 'wait',
-  summary: "Waits until all that the connection's commands have changed has come to replicas.",
+  summary:
+    "Blocks until enough replicas have acknowledged this connection's writes, or until a timeout.",
   since: '3.0.0',
   group: 'generic',
   complexity: 'O(1)',

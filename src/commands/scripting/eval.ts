@@ -30,20 +30,20 @@ const READS = {
   flags: ['noscript', 'skip_monitor', 'no_mandatory_keys', 'stale', 'readonly'],
 } as const satisfies Partial<CommandSpec>;
 
-const OF_SCRIPT = 'Depends on the script that is executed.';
-const OF_FUNCTION = 'Depends on the function that is executed.';
+const OF_SCRIPT = "Whatever the script's code and commands cost.";
+const OF_FUNCTION = "Whatever the function's code and commands cost.";
 const KEYS_RW = countedKeys(['RW', 'access', 'update'], 2);
 const KEYS_RO = countedKeys(['RO', 'access'], 2);
 const WORST_RW = {
   ...KEYS_RW,
-  notes: 'RW and UPDATE because the script may do anything with them',
+  notes: 'RW and UPDATE because the script may read or write any of its keys',
 };
-const WORST_RO = { ...KEYS_RO, notes: 'RO and ACCESS because the script may read any of them' };
+const WORST_RO = { ...KEYS_RO, notes: 'RO and ACCESS because the script may read any of its keys' };
 
 const evalBody: CommandSpec = {
   ...READS_AND_WRITES,
   name: 'eval',
-  summary: 'Runs a script.',
+  summary: 'Runs a Lua script.',
   since: '2.6.0',
   complexity: OF_SCRIPT,
   keys: [WORST_RW],
@@ -54,7 +54,7 @@ const evalBody: CommandSpec = {
 const evalBodyRo: CommandSpec = {
   ...READS,
   name: 'eval_ro',
-  summary: 'Runs a script that may only read.',
+  summary: 'Runs a Lua script, rejecting any write.',
   since: '7.0.0',
   complexity: OF_SCRIPT,
   keys: [WORST_RO],
@@ -65,7 +65,7 @@ const evalBodyRo: CommandSpec = {
 const evalSha: CommandSpec = {
   ...READS_AND_WRITES,
   name: 'evalsha',
-  summary: 'Runs a script that the server has, by the SHA-1 of its source.',
+  summary: 'Runs a cached script, identified by its SHA-1.',
   since: '2.6.0',
   complexity: OF_SCRIPT,
   keys: [KEYS_RW],
@@ -76,7 +76,7 @@ const evalSha: CommandSpec = {
 const evalShaRo: CommandSpec = {
   ...READS,
   name: 'evalsha_ro',
-  summary: 'Runs a script that the server has and that may only read, by the SHA-1 of its source.',
+  summary: 'Runs a cached script, identified by its SHA-1, rejecting any write.',
   since: '7.0.0',
   complexity: OF_SCRIPT,
   keys: [KEYS_RO],
@@ -87,7 +87,7 @@ const evalShaRo: CommandSpec = {
 const fcall: CommandSpec = {
   ...READS_AND_WRITES,
   name: 'fcall',
-  summary: 'Runs a function of a library.',
+  summary: 'Calls a function loaded with FUNCTION LOAD.',
   since: '7.0.0',
   complexity: OF_FUNCTION,
   keys: [WORST_RW],
@@ -98,7 +98,7 @@ const fcall: CommandSpec = {
 const fcallRo: CommandSpec = {
   ...READS,
   name: 'fcall_ro',
-  summary: 'Runs a function of a library that may only read.',
+  summary: 'Calls a function that has the no-writes flag.',
   since: '7.0.0',
   complexity: OF_FUNCTION,
   keys: [WORST_RO],

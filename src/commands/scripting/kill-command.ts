@@ -7,7 +7,7 @@ export function killCommand(kind: ScriptKind, since: string): CommandSpec {
   return {
     group: 'scripting',
     name: 'kill',
-    summary: `Ends the ${kind} that runs, if it has not written yet.`,
+    summary: `Aborts the running ${kind}, provided it has not written anything.`,
     since,
     complexity: 'O(1)',
     arity: 2,

@@ -29,8 +29,7 @@ const ANSWERS: { readonly [request in RewriteRequest]: string | ReplyError } = {
 
 export const bgrewriteaof: CommandSpec = {
   name: 'bgrewriteaof',
-  summary:
-    'Rewrites the append-only file to what is needed to make the keys anew, in the background.',
+  summary: 'Starts a background rewrite that compacts the AOF.',
   since: '1.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -50,8 +49,7 @@ function answerRewrite(reply: ReplyWriter, request: RewriteRequest): void {
 
 export const waitaof: CommandSpec = {
   name: 'waitaof',
-  summary:
-    "Waits until all that the connection's commands have changed is on the disk, here or there.",
+  summary: "Blocks until this connection's writes are fsynced to the AOF, locally or on replicas.",
   since: '7.2.0',
   group: 'generic',
   complexity: 'O(1)',

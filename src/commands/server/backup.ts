@@ -22,14 +22,14 @@ function step(method: 'start' | 'seal' | 'abort' | 'cleanUp', summary: string): 
 }
 
 const SUBCOMMANDS: readonly CommandSpec[] = [
-  step('start', 'Begins a backup: a snapshot, and the writes after it.'),
-  step('seal', 'Ends the backup with the data as they are now.'),
-  step('abort', 'Gives up a backup that is not sealed.'),
+  step('start', 'Starts a backup: takes a snapshot and records the writes that follow.'),
+  step('seal', 'Completes the backup, so that it holds the dataset as of now.'),
+  step('abort', 'Cancels a backup that is not sealed yet.'),
   step('cleanUp', 'Removes the files of a sealed backup.'),
   {
     ...COMMON,
     name: 'status',
-    summary: 'Tells how far the backup is.',
+    summary: 'Returns the state of the backup.',
     flags: ['admin', 'stale'],
     reply: { mapOf: 'any' },
     run({ reply, server }: Call) {
@@ -46,7 +46,7 @@ const SUBCOMMANDS: readonly CommandSpec[] = [
   {
     ...COMMON,
     name: 'list',
-    summary: 'Returns the paths of the files that are ready to be copied.',
+    summary: 'Returns the paths of the backup files that are ready to be copied.',
     flags: ['admin', 'stale'],
     reply: { arrayOf: 'bulk' },
     run({ reply, server }: Call) {
@@ -58,7 +58,7 @@ const SUBCOMMANDS: readonly CommandSpec[] = [
 export const backup: CommandSpec = {
   ...COMMON,
   name: 'backup',
-  summary: 'Commands that make a backup while the server runs.',
+  summary: 'Takes an online backup.',
   arity: -2,
   flags: [],
   reply: 'any',

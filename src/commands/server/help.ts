@@ -15,7 +15,7 @@ export function helpCommand(
   const all = helpLines(container, lines);
   return {
     name: 'help',
-    summary: 'Describes the subcommands.',
+    summary: 'Lists the subcommands with their syntax.',
     since,
     group: 'server',
     complexity: 'O(1)',

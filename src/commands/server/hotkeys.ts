@@ -41,7 +41,7 @@ const COMMON = {
 const start: CommandSpec = {
   ...COMMON,
   name: 'start',
-  summary: 'Begins to watch which keys take most time or traffic.',
+  summary: 'Starts tracking which keys use the most CPU time or network traffic.',
   arity: -2,
   args: [
     {
@@ -107,7 +107,7 @@ const start: CommandSpec = {
 const stop: CommandSpec = {
   ...COMMON,
   name: 'stop',
-  summary: 'Stops watching; what was found stays.',
+  summary: 'Stops hot key tracking and keeps the results.',
   reply: { oneOf: ['OK', 'null'] },
   run({ reply, server }: Call) {
     if (!server.hotKeys.isActive) {
@@ -122,7 +122,7 @@ const stop: CommandSpec = {
 const reset: CommandSpec = {
   ...COMMON,
   name: 'reset',
-  summary: 'Forgets what was found.',
+  summary: 'Discards the results of hot key tracking.',
   reply: 'OK',
   run({ reply, server }: Call) {
     if (server.hotKeys.isActive) throw STOP_FIRST;
@@ -134,8 +134,8 @@ const reset: CommandSpec = {
 const get: CommandSpec = {
   ...COMMON,
   name: 'get',
-  summary: 'Returns the keys that took most time or traffic.',
-  complexity: 'O(K) where K is the number of hotkeys returned.',
+  summary: 'Returns the keys that used the most CPU time or network traffic.',
+  complexity: 'O(K) for K keys returned.',
   tips: ['nondeterministic_output'],
   reply: { oneOf: [{ arrayOf: { mapOf: 'any' } }, 'null'] },
   run({ reply, server }: Call) {
@@ -199,10 +199,10 @@ function fieldsOf(report: HotKeysReport): Field[] {
 
 export const hotkeys: CommandSpec = {
   name: 'hotkeys',
-  summary: 'Commands about keys that take most time or traffic.',
+  summary: 'Finds the keys that use the most CPU time or network traffic.',
   since: '8.6.0',
   group: 'server',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',
@@ -217,13 +217,13 @@ export const hotkeys: CommandSpec = {
       [],
       [
         'GET',
-        '    Return what was found in the present session, or the last one.',
+        '    Return the results of the current or most recent tracking session.',
         'RESET',
-        '    Forget what was found.',
+        '    Discard the results.',
         'START METRICS <count> [CPU] [NET] [COUNT <k>] [DURATION <seconds>] [SAMPLE <ratio>]',
-        '    Begin to watch which keys take most time (CPU) or traffic (NET).',
+        '    Start tracking the keys that use the most CPU time (CPU) or traffic (NET).',
         'STOP',
-        '    Stop watching.',
+        '    Stop tracking and keep the results.',
       ],
     ),
   ],

@@ -18,19 +18,19 @@ export function diagnoseLatency(
 ): string {
   if (events.length === 0 && settings.thresholdMs === 0) {
     return (
-      'Latency is not being monitored. To begin, name the shortest delay that matters to you: ' +
+      'Latency is not being monitored. To enable it, set the shortest delay worth recording: ' +
       'CONFIG SET latency-monitor-threshold <milliseconds>\n'
     );
   }
   if (events.length === 0) {
     return `Nothing has taken ${settings.thresholdMs} ms or longer since monitoring began.\n`;
   }
-  let text = 'What has taken long:\n\n';
+  let text = 'Latency spikes:\n\n';
   events.forEach((series, i) => {
     text += `${i + 1}. ${describe(series, nowSec)}\n`;
   });
   const advice = new Set(events.flatMap((series) => adviceFor(series.event, settings)));
-  text += '\nWhat can be done:\n\n';
+  text += '\nAdvice:\n\n';
   for (const line of advice) text += `- ${line}\n`;
   return text;
 }
@@ -63,11 +63,13 @@ function adviceFor(event: LatencyEvent, settings: LatencySettings): readonly str
 function slowLogAdvice({ slowLogUsec, thresholdMs }: LatencySettings): string[] {
   const all = `CONFIG SET slowlog-log-slower-than ${thresholdMs * 1000}`;
   if (slowLogUsec < 0) {
-    return [`The slow log is off, so nobody knows which commands were slow: ${all}`];
+    return [`The slow log is off. Enable it to see which commands are slow: ${all}`];
   }
-  const advice = ['SLOWLOG GET shows which commands were slow, and who sent them.'];
+  const advice = ['SLOWLOG GET shows which commands were slow, and which clients sent them.'];
   if (thresholdMs > 0 && Math.floor(slowLogUsec / 1000) > thresholdMs) {
-    advice.push(`The slow log notes only the slowest of these commands. To see them all: ${all}`);
+    advice.push(
+      `The slow log threshold is above the latency threshold. To log all of these commands: ${all}`,
+    );
   }
   return advice;
 }
@@ -76,56 +78,56 @@ function slowLogAdvice({ slowLogUsec, thresholdMs }: LatencySettings): string[] 
 const HZ_ENOUGH = 100;
 
 const SMALLER_VALUES =
-  'Big values take long to be made, read and deleted. Several smaller keys, SCAN and its like ' +
-  'instead of KEYS, SMEMBERS or HGETALL, and ranges with limits keep each command short.';
+  'Large values are slow to build, read and delete. Split them over several keys, use SCAN, SSCAN ' +
+  'and HSCAN instead of KEYS, SMEMBERS and HGETALL, and put limits on range queries.';
 const MORE_OFTEN =
-  'Many keys expire at the same time. CONFIG SET hz 100 has them removed in more and smaller ' +
-  'steps; times to live that differ a little spread them.';
+  'Many keys expire at the same time. CONFIG SET hz 100 removes them in more frequent, smaller ' +
+  'steps. Adding random jitter to TTLs spreads them out.';
 const FASTER_DISK =
-  'The disk is slow or shared with others: a local SSD of its own helps, and so does moving other ' +
-  'programs that write a lot elsewhere.';
+  'The disk is slow or contended. Use a dedicated local SSD, or move other write-heavy programs ' +
+  'to another disk.';
 const MACHINE_BUSY =
-  'Commands that need hardly any time were held up: the machine is busy with other programs, or a ' +
-  'virtual machine does not get its processor. `redis-cli --intrinsic-latency 100`, run on the ' +
-  'same machine, shows how long it stops programs that only count.';
+  'Normally fast commands were delayed: other programs are competing for the CPU, or the ' +
+  'hypervisor is not scheduling this virtual machine. Run `redis-cli --intrinsic-latency 100` on ' +
+  'this machine to measure the delays that the system itself causes.';
 const GARBAGE =
-  "The JavaScript engine's collector of garbage stopped the server. It has most to do with values " +
-  'that are JavaScript objects (big collections, streams) and with clients whose replies pile up; ' +
-  'a larger young generation (node --max-semi-space-size) has it stop less often.';
+  'Garbage collection paused the server. Most of its work comes from values held as JavaScript ' +
+  'objects (large collections, streams) and from clients with many unsent replies. A larger ' +
+  'young generation (node --max-semi-space-size) makes the pauses less frequent.';
 
 const ADVICE: Readonly<Record<LatencyEvent, readonly string[]>> = {
   command: [SMALLER_VALUES],
   'fast-command': [MACHINE_BUSY, GARBAGE],
   'expire-cycle': [MORE_OFTEN],
   'eviction-cycle': [
-    'Much had to be evicted at once. That happens after maxmemory was lowered or big values were ' +
-      'stored; lower it in steps, or leave room for the biggest value.',
+    'Many keys were evicted at once, as happens after lowering maxmemory or storing large values. ' +
+      'Lower maxmemory in steps, and leave headroom for the largest value.',
   ],
   'active-defrag-cycle': [
-    'Active defragmentation moved big collections. A smaller active-defrag-cycle-max has it move ' +
-      'less at a time.',
+    'Active defragmentation moved large collections. Lower active-defrag-cycle-max to move less ' +
+      'per cycle.',
   ],
   'snapshot-slice': [
-    'Pieces of a snapshot took long: big values are written in one go. Smaller ones, or snapshots ' +
-      'less often, help.',
+    'Steps of a snapshot were slow because of large values. Use smaller values, or take ' +
+      'snapshots less often.',
   ],
   'aof-write': [FASTER_DISK],
   'aof-write-pending-fsync': [FASTER_DISK],
   'aof-write-active-child': [
-    'The append-only file was written while a snapshot was: no-appendfsync-on-rewrite lessens what ' +
-      'the disk has to do then, at the risk of losing more when the machine stops.',
+    'AOF writes competed with a snapshot for the disk. no-appendfsync-on-rewrite yes reduces the ' +
+      'disk load during snapshots, at the risk of losing more writes if the machine crashes.',
     FASTER_DISK,
   ],
   'aof-write-alone': [FASTER_DISK],
   'aof-rename': [FASTER_DISK],
   'aof-fsync-always': [
-    'appendfsync always waits for the disk after every command that writes; everysec waits for ' +
-      'nothing and may lose a second.',
+    'With appendfsync always, every write waits for an fsync. With everysec it does not, but a ' +
+      'crash can lose a second of writes.',
     FASTER_DISK,
   ],
   gc: [GARBAGE],
   'event-loop': [
-    'Turns of the event loop were long: others waited for a slow command (see above), for a long ' +
-      'pipeline, or for many clients at once.',
+    'Event-loop iterations were long: clients waited behind a slow command (see above), a long ' +
+      'pipeline, or many other clients.',
   ],
 };

@@ -24,7 +24,7 @@ const EVENT = { name: 'event', type: 'string' } as const;
 const doctor: CommandSpec = {
   ...COMMON,
   name: 'doctor',
-  summary: 'Says in words what was slow, and what can be done about it.',
+  summary: 'Analyzes the recorded latency spikes and gives advice in plain text.',
   reply: 'verbatim',
   run({ reply, server }: Call) {
     const { values } = server.config;
@@ -40,7 +40,7 @@ const doctor: CommandSpec = {
 const graph: CommandSpec = {
   ...COMMON,
   name: 'graph',
-  summary: 'Draws the latest samples of an event.',
+  summary: "Draws an ASCII graph of an event's latency spikes.",
   arity: 3,
   args: [EVENT],
   reply: 'verbatim',
@@ -57,9 +57,9 @@ const graph: CommandSpec = {
 const histogram: CommandSpec = {
   ...COMMON,
   name: 'histogram',
-  summary: 'Returns how many calls of each command took how long.',
+  summary: 'Returns a cumulative histogram of execution times for each command.',
   since: '7.0.0',
-  complexity: 'O(N) where N is the number of commands with latency information being retrieved.',
+  complexity: 'O(N) for N commands reported.',
   arity: -2,
   args: [{ name: 'command', type: 'string', optional: true, multiple: true }],
   reply: { mapOf: { mapOf: 'any' } },
@@ -97,7 +97,7 @@ function replyHistogram(reply: ReplyWriter, { fullName, latency }: Command): voi
 const history: CommandSpec = {
   ...COMMON,
   name: 'history',
-  summary: 'Returns the latest samples of an event: time and milliseconds.',
+  summary: "Returns an event's latency spikes, each as a Unix time and milliseconds.",
   arity: 3,
   args: [EVENT],
   reply: { arrayOf: { tuple: ['integer', 'integer'] } },
@@ -115,7 +115,7 @@ const history: CommandSpec = {
 const latest: CommandSpec = {
   ...COMMON,
   name: 'latest',
-  summary: 'Returns the last sample and the worst one of all events.',
+  summary: 'Returns the latest and the worst latency spike of each event.',
   reply: { arrayOf: { tuple: ['bulk', 'integer', 'integer', 'integer'] } },
   run({ reply, server }: Call) {
     const all = [...server.latency.all()];
@@ -134,7 +134,7 @@ const latest: CommandSpec = {
 const reset: CommandSpec = {
   ...COMMON,
   name: 'reset',
-  summary: 'Forgets what is known of events, or of all of them.',
+  summary: 'Discards the recorded spikes of the given events, or of all.',
   arity: -2,
   args: [{ ...EVENT, optional: true, multiple: true }],
   tips: ['request_policy:all_nodes', 'response_policy:agg_sum'],
@@ -148,10 +148,10 @@ const reset: CommandSpec = {
 
 export const latency: CommandSpec = {
   name: 'latency',
-  summary: 'Commands that tell what is slow.',
+  summary: 'Reports latency spikes and command execution times.',
   since: '2.8.13',
   group: 'server',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',
@@ -168,17 +168,18 @@ export const latency: CommandSpec = {
       [],
       [
         'DOCTOR',
-        '    Return what was slow, and what can be done about it.',
+        '    Analyze the recorded latency spikes and give advice.',
         'GRAPH <event>',
-        '    Return a drawing of the samples of <event>.',
+        '    Draw the spikes of <event> as an ASCII graph.',
         'HISTOGRAM [<command> ...]',
-        '    Return how many calls took at most how many microseconds, for these commands or all.',
+        '    Return a cumulative histogram of execution times, in microseconds, for each',
+        '    given command (default: all).',
         'HISTORY <event>',
-        '    Return the samples of <event>: Unix time and milliseconds.',
+        '    Return the spikes of <event>, each as a Unix time and milliseconds.',
         'LATEST',
-        '    Return the last sample and the worst one of each event.',
+        '    Return the latest and the worst spike of each event.',
         'RESET [<event> ...]',
-        '    Forget the samples of these events, or of all.',
+        '    Discard the spikes of the given events (default: all).',
       ],
     ),
   ],

@@ -34,7 +34,7 @@ const RULES = [18, 22, 30, 45, 54, 60, 73, 90, 105, 110, 126, 150] as const;
 
 export const lolwut: CommandSpec = {
   name: 'lolwut',
-  summary: 'Draws a picture, and tells the version.',
+  summary: 'Draws a picture and shows the server version.',
   since: '5.0.0',
   group: 'server',
   complexity: '',

@@ -20,13 +20,13 @@ export function diagnose(report: MemoryReport, clients: number): string {
   const { usedBytes } = report;
   if (usedBytes < ENOUGH_BYTES) {
     return (
-      `Only ${humanBytes(usedBytes)} are in use: too little to tell what is right or wrong. ` +
-      'Ask again when there is some data.\n'
+      `Only ${humanBytes(usedBytes)} are in use: too little to tell whether there is a problem. ` +
+      'Run MEMORY DOCTOR again when the server holds more data.\n'
     );
   }
   const found = symptoms(report, clients);
   if (found.length === 0) return 'No problem with memory was found.\n';
-  return `Problems with memory that were found:\n\n${found.map((s) => ` * ${s}\n\n`).join('')}`;
+  return `Problems found:\n\n${found.map((s) => ` * ${s}\n\n`).join('')}`;
 }
 
 function symptoms(report: MemoryReport, clients: number): string[] {
@@ -34,8 +34,8 @@ function symptoms(report: MemoryReport, clients: number): string[] {
   const found: string[] = [];
   if (peakBytes / usedBytes > PEAK_RATIO) {
     found.push(
-      `Past peak: ${humanBytes(peakBytes)} were in use once, ${humanBytes(usedBytes)} are now. ` +
-        'What the process still holds of the difference will be used when data grows again.',
+      `Past peak: memory usage peaked at ${humanBytes(peakBytes)} and is now ${humanBytes(usedBytes)}. ` +
+        'Any memory that the process has kept is reused when the dataset grows again.',
     );
   }
   const dataResidentBytes = residentBytes - NODE_BYTES;
@@ -44,34 +44,34 @@ function symptoms(report: MemoryReport, clients: number): string[] {
     dataResidentBytes - usedBytes > MUCH_BYTES
   ) {
     found.push(
-      `Resident size: the process takes ${humanBytes(residentBytes)} for ` +
-        `${humanBytes(usedBytes)} of data. Beyond what Node.js itself takes, that is a past peak, ` +
-        'fragmentation, or what scripts have left. `MEMORY PURGE` gives back what is empty.',
+      `Resident size: the RSS is ${humanBytes(residentBytes)} for ` +
+        `${humanBytes(usedBytes)} of data. The excess over Node.js's own needs comes from a past peak, ` +
+        'fragmentation, or garbage left by scripts. `MEMORY PURGE` releases empty pages.',
     );
   }
   const freeBytes = activeBytes - allocatedBytes;
   if (activeBytes / allocatedBytes > FREE_BLOCKS_RATIO && freeBytes > MUCH_BYTES) {
     found.push(
       `Fragmentation: ${humanBytes(freeBytes)} are held in pages that are only partly used. ` +
-        '`CONFIG SET activedefrag yes` has such pages emptied.',
+        '`CONFIG SET activedefrag yes` compacts them.',
     );
   }
   if (clientBytes / Math.max(clients, 1) > BIG_CLIENT_BYTES) {
     found.push(
-      `Client buffers: ${humanBytes(clientBytes)} for ${clients} clients. CLIENT LIST shows whose ` +
-        'they are (omem, qbuf): clients that do not read their replies, or send huge requests.',
+      `Client buffers: ${humanBytes(clientBytes)} for ${clients} clients. Check omem and qbuf in ` +
+        'CLIENT LIST for clients that do not read their replies or that send huge requests.',
     );
   }
   if (report.replicaBytes > MUCH_BYTES) {
     found.push(
-      `Replica buffers: ${humanBytes(report.replicaBytes)} wait for replicas that are slower than the ` +
-        'writes. INFO replication shows how far each of them is.',
+      `Replica buffers: ${humanBytes(report.replicaBytes)} are queued for replicas that lag behind the ` +
+        "writes. INFO replication shows each replica's offset.",
     );
   }
   if (report.scripts > MANY_SCRIPTS) {
     found.push(
-      `Scripts: ${report.scripts} are cached. Scripts that differ only in what they work on should ` +
-        'take that as KEYS and ARGV, be loaded once and run by EVALSHA; SCRIPT FLUSH forgets them all.',
+      `Scripts: ${report.scripts} are cached. Instead of generating a script per call, pass keys and ` +
+        'values as KEYS and ARGV, load it once and run it with EVALSHA. SCRIPT FLUSH empties the cache.',
     );
   }
   return found;

@@ -17,10 +17,10 @@ const OBSERVED = [
 
 const usage: CommandSpec = {
   name: 'usage',
-  summary: 'Tells how much memory a key takes.',
+  summary: 'Returns how many bytes a key and its value occupy.',
   since: '4.0.0',
   group: 'server',
-  complexity: 'O(N) where N is the number of samples.',
+  complexity: 'O(1): every value keeps count of its own size.',
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO'], 2)],
@@ -43,7 +43,7 @@ const usage: CommandSpec = {
 
 const stats: CommandSpec = {
   name: 'stats',
-  summary: 'Tells what memory is used for.',
+  summary: "Returns a breakdown of the server's memory usage.",
   since: '4.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -64,7 +64,7 @@ const stats: CommandSpec = {
 
 const doctor: CommandSpec = {
   name: 'doctor',
-  summary: 'Looks for problems with memory.',
+  summary: 'Diagnoses memory problems and gives advice in plain text.',
   since: '4.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -79,10 +79,10 @@ const doctor: CommandSpec = {
 
 const purge: CommandSpec = {
   name: 'purge',
-  summary: 'Gives unused memory back.',
+  summary: 'Releases unused memory to the operating system.',
   since: '4.0.0',
   group: 'server',
-  complexity: 'Depends on how much memory is allocated, could be slow',
+  complexity: 'Grows with the amount of allocated memory.',
   arity: 2,
   flags: [],
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
@@ -98,7 +98,7 @@ const mallocStats: CommandSpec = {
   summary: "Shows the allocator's statistics.",
   since: '4.0.0',
   group: 'server',
-  complexity: 'Depends on how much memory is allocated, could be slow',
+  complexity: 'Grows with the amount of allocated memory.',
   arity: 2,
   flags: [],
   tips: OBSERVED,
@@ -118,10 +118,10 @@ const mallocStats: CommandSpec = {
 
 export const memory: CommandSpec = {
   name: 'memory',
-  summary: 'Commands about memory.',
+  summary: 'Reports and diagnoses memory usage.',
   since: '4.0.0',
   group: 'server',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',
@@ -137,16 +137,16 @@ export const memory: CommandSpec = {
       [],
       [
         'DOCTOR',
-        '    Return what is wrong with the use of memory, if anything.',
+        '    Diagnose memory problems and give advice.',
         'MALLOC-STATS',
         "    Return the allocator's own statistics.",
         'PURGE',
-        '    Give unused memory back to the system.',
+        '    Release unused memory to the operating system.',
         'STATS',
-        '    Return what memory is used for.',
+        '    Return a breakdown of memory usage.',
         'USAGE <key> [SAMPLES <count>]',
-        '    Return how many bytes <key> takes with its value. <count> is accepted',
-        '    for compatibility: the answer is always exact.',
+        '    Return how many bytes <key> and its value occupy. <count> is accepted',
+        '    for compatibility: the result is always exact.',
       ],
     ),
   ],

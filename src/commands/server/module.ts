@@ -26,7 +26,7 @@ const list: CommandSpec = {
   summary: 'Lists the loaded modules.',
   since: '4.0.0',
   group: 'server',
-  complexity: 'O(N) where N is the number of loaded modules.',
+  complexity: 'O(N) for N modules.',
   arity: 2,
   flags: ['admin', 'noscript'],
   tips: ['nondeterministic_output_order'],
@@ -36,7 +36,7 @@ const list: CommandSpec = {
 
 const load: CommandSpec = {
   name: 'load',
-  summary: 'Loads a module.',
+  summary: 'Always fails: respd cannot load native modules.',
   since: '4.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -52,7 +52,7 @@ const load: CommandSpec = {
 
 const loadex: CommandSpec = {
   name: 'loadex',
-  summary: 'Loads a module with configuration directives of its own.',
+  summary: 'Like MODULE LOAD, with module configuration. Always fails.',
   since: '7.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -80,7 +80,7 @@ const loadex: CommandSpec = {
 
 const unload: CommandSpec = {
   name: 'unload',
-  summary: 'Unloads a module.',
+  summary: 'Always fails: the built-in modules cannot be unloaded.',
   since: '4.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -109,10 +109,10 @@ function requireModuleCommand(call: Call): void {
 
 export const module: CommandSpec = {
   name: 'module',
-  summary: 'A container for module commands.',
+  summary: 'Lists the built-in modules. Native modules cannot be loaded.',
   since: '4.0.0',
   group: 'server',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',
@@ -123,14 +123,13 @@ export const module: CommandSpec = {
       [],
       [
         'LIST',
-        '    Return a list of loaded modules.',
+        '    Return the name and version of each built-in module.',
         'LOAD <path> [<arg> ...]',
-        '    Load a module library from <path>, passing to it any optional arguments.',
+        '    Always fails: respd cannot load native modules.',
         'LOADEX <path> [[CONFIG NAME VALUE] [CONFIG NAME VALUE]] [ARGS ...]',
-        '    Load a module library from <path>, while passing it module configurations and optional ' +
-          'arguments.',
+        '    Always fails, like LOAD.',
         'UNLOAD <name>',
-        '    Unload a module.',
+        '    Always fails: the built-in modules cannot be unloaded.',
       ],
     ),
     list,

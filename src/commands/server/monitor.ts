@@ -8,7 +8,7 @@ const CANNOT_STREAM = new ReplyError("ERR MONITOR isn't allowed for DENY BLOCKIN
 
 export const monitor: CommandSpec = {
   name: 'monitor',
-  summary: 'Shows every command that the server runs, as it runs.',
+  summary: 'Streams every command that the server executes to this connection.',
   since: '1.0.0',
   group: 'server',
   complexity: '',

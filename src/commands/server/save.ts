@@ -13,10 +13,10 @@ const REWRITING = new ReplyError(
 
 export const save: CommandSpec = {
   name: 'save',
-  summary: 'Saves all keys to disk, while everything else waits.',
+  summary: 'Writes the RDB file, blocking all clients until it is done.',
   since: '1.0.0',
   group: 'server',
-  complexity: 'O(N) where N is the number of keys of all databases.',
+  complexity: 'O(N), with N the number of keys saved.',
   arity: 1,
   flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
   reply: 'OK',
@@ -29,7 +29,7 @@ export const save: CommandSpec = {
 
 export const bgsave: CommandSpec = {
   name: 'bgsave',
-  summary: 'Saves all keys as they are now to disk, in the background.',
+  summary: 'Writes a point-in-time snapshot to the RDB file in the background.',
   since: '1.0.0',
   group: 'server',
   complexity: 'O(1)',
@@ -38,7 +38,7 @@ export const bgsave: CommandSpec = {
   args: [
     { name: 'schedule', type: 'pure-token', token: 'SCHEDULE', optional: true, since: '3.2.2' },
   ],
-  history: [['3.2.2', 'Added the `SCHEDULE` option.']],
+  history: [['3.2.2', 'Takes `SCHEDULE`.']],
   reply: {
     oneOf: [{ const: 'Background saving started' }, { const: 'Background saving scheduled' }],
   },
@@ -64,7 +64,7 @@ export const bgsave: CommandSpec = {
 
 export const lastsave: CommandSpec = {
   name: 'lastsave',
-  summary: 'Returns when keys were last saved to disk.',
+  summary: 'Returns the Unix time at which the RDB file was last saved.',
   since: '1.0.0',
   group: 'server',
   complexity: 'O(1)',

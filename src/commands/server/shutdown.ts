@@ -12,12 +12,10 @@ const MUST_NOT_WAIT = new ReplyError(
 
 export const shutdown: CommandSpec = {
   name: 'shutdown',
-  summary: 'Saves the data set, if so configured, and ends the server.',
+  summary: 'Saves the dataset, if so configured, and stops the server.',
   since: '1.0.0',
   group: 'server',
-  complexity:
-    'O(N) when saving, where N is the total number of keys in all databases when saving data, ' +
-    'otherwise O(1)',
+  complexity: 'O(N), with N the number of keys saved; O(1) without a save.',
   arity: -1,
   flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'sentinel', 'allow_busy'],
   args: [

@@ -28,10 +28,10 @@ const get: CommandSpec = {
   ...COMMON,
   name: 'get',
   summary: 'Returns the newest entries of the slow log.',
-  complexity: 'O(N) where N is the number of entries returned',
+  complexity: 'O(N) for N entries returned.',
   arity: -2,
   args: [{ name: 'count', type: 'integer', optional: true }],
-  history: [['4.0.0', "The client's address and name are told, too."]],
+  history: [['4.0.0', "Also returns the client's address and name."]],
   tips: ['request_policy:all_nodes', 'nondeterministic_output'],
   reply: {
     arrayOf: {
@@ -69,7 +69,7 @@ function replyEntry(reply: ReplyWriter, entry: SlowLogEntry): void {
 const len: CommandSpec = {
   ...COMMON,
   name: 'len',
-  summary: 'Returns how many entries the slow log has.',
+  summary: 'Counts the entries in the slow log.',
   complexity: 'O(1)',
   tips: ['request_policy:all_nodes', 'response_policy:agg_sum', 'nondeterministic_output'],
   reply: 'integer',
@@ -82,7 +82,7 @@ const reset: CommandSpec = {
   ...COMMON,
   name: 'reset',
   summary: 'Empties the slow log.',
-  complexity: 'O(N) where N is the number of entries in the slowlog',
+  complexity: 'O(N) for N entries.',
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
   reply: 'OK',
   run({ reply, server }: Call) {
@@ -93,10 +93,10 @@ const reset: CommandSpec = {
 
 export const slowlog: CommandSpec = {
   name: 'slowlog',
-  summary: 'Commands about the slow log.',
+  summary: 'Reads and resets the slow log.',
   since: '2.2.12',
   group: 'server',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',
@@ -145,7 +145,7 @@ const OF_COMMANDLOG: readonly CommandSpec[] = [
   {
     ...get,
     ...BY_TYPE,
-    summary: 'Returns the newest entries of a log; all for -1.',
+    summary: 'Returns the newest entries of a command log; a count of -1 returns all.',
     arity: 4,
     args: [{ name: 'count', type: 'integer' }, TYPE],
     run(call: Call) {
@@ -156,13 +156,13 @@ const OF_COMMANDLOG: readonly CommandSpec[] = [
   {
     ...len,
     ...BY_TYPE,
-    summary: 'Returns how many entries a log has.',
+    summary: 'Counts the entries in a command log.',
     run: (call: Call) => call.reply.int(namedLog(call).length),
   },
   {
     ...reset,
     ...BY_TYPE,
-    summary: 'Empties a log.',
+    summary: 'Empties a command log.',
     run(call: Call) {
       namedLog(call).reset();
       call.reply.ok();
@@ -173,7 +173,7 @@ const OF_COMMANDLOG: readonly CommandSpec[] = [
 export const commandlog: CommandSpec = {
   ...slowlog,
   name: 'commandlog',
-  summary: 'Commands about the logs of slow commands, large requests and large replies.',
+  summary: 'Reads and resets the logs of slow commands, large requests and large replies.',
   since: '8.1.0',
   subcommands: [
     ...OF_COMMANDLOG,

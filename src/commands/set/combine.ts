@@ -14,7 +14,7 @@ import { allKeys, oneKey } from '../key-specs.js';
 import { replyMembers } from './open.js';
 import { openSources, type Sources, storeResult } from './sources.js';
 
-const COMPLEXITY = 'O(N) where N is the number of members of all sets together.';
+const COMPLEXITY = 'O(N) for N members in all sets together.';
 const KEYS: readonly ArgSpec[] = [{ name: 'key', type: 'key', keySpec: 0, multiple: true }];
 const STORE_ARGS: readonly ArgSpec[] = [
   { name: 'destination', type: 'key', keySpec: 0 },
@@ -24,7 +24,7 @@ const STORE_KEYS = [oneKey(['OW', 'update']), allKeys(['RO', 'access'], 2)];
 
 export const sunion: CommandSpec = {
   name: 'sunion',
-  summary: 'Returns the members that at least one of several sets has.',
+  summary: 'Returns the union of sets.',
   since: '1.0.0',
   group: 'set',
   complexity: COMPLEXITY,
@@ -43,7 +43,7 @@ export const sunion: CommandSpec = {
 
 export const sunionstore: CommandSpec = {
   name: 'sunionstore',
-  summary: 'Stores the members that at least one of several sets has as a set.',
+  summary: 'Computes the union of sets and stores it.',
   since: '1.0.0',
   group: 'set',
   complexity: COMPLEXITY,
@@ -60,7 +60,7 @@ export const sunionstore: CommandSpec = {
 
 export const sdiff: CommandSpec = {
   name: 'sdiff',
-  summary: 'Returns the members of the first of several sets that none of the others has.',
+  summary: 'Returns the members of the first set that are in none of the others.',
   since: '1.0.0',
   group: 'set',
   complexity: COMPLEXITY,
@@ -81,7 +81,7 @@ export const sdiff: CommandSpec = {
 
 export const sdiffstore: CommandSpec = {
   name: 'sdiffstore',
-  summary: 'Stores the members of the first of several sets that none of the others has as a set.',
+  summary: 'Stores the members of the first set that are in none of the others.',
   since: '1.0.0',
   group: 'set',
   complexity: COMPLEXITY,

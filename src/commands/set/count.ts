@@ -33,7 +33,7 @@ const COUNTING = {
 export const sintercard: CommandSpec = {
   ...COUNTING,
   name: 'sintercard',
-  summary: 'Returns how many members all of several sets have.',
+  summary: 'Counts the members in the intersection of sets.',
   since: '7.0.0',
   complexity: INTERSECTION_COMPLEXITY,
   run(call: Call) {
@@ -47,9 +47,9 @@ export const sintercard: CommandSpec = {
 export const sunioncard: CommandSpec = {
   ...COUNTING,
   name: 'sunioncard',
-  summary: 'Returns how many members at least one of several sets has.',
+  summary: 'Counts the members in the union of sets.',
   since: '8.10.0',
-  complexity: 'O(N) where N is the number of members of all sets together.',
+  complexity: 'O(N) for N members in all sets together.',
   args: [...KEYS, { name: 'approx', type: 'pure-token', token: 'APPROX', optional: true }, LIMIT],
   run(call: Call) {
     const end = endOfKeys(call);
@@ -62,9 +62,9 @@ export const sunioncard: CommandSpec = {
 export const sdiffcard: CommandSpec = {
   ...COUNTING,
   name: 'sdiffcard',
-  summary: 'Returns how many members of the first of several sets none of the others has.',
+  summary: 'Counts the members of the first set that are in none of the others.',
   since: '8.10.0',
-  complexity: 'O(N*M) where N is the size of the first set and M is the number of sets.',
+  complexity: 'O(N*M) for N members in the first set and M sets.',
   run(call: Call) {
     const end = endOfKeys(call);
     const limit = parseLimit(call, end);

@@ -13,11 +13,11 @@ import { allKeys, oneKey } from '../key-specs.js';
 import { openSources, storeNothing, storeResult } from './sources.js';
 
 export const INTERSECTION_COMPLEXITY =
-  'O(N*M) at worst where N is the size of the smallest set and M is the number of sets.';
+  'O(N*M) at worst, for N members in the smallest set and M sets.';
 
 export const sinter: CommandSpec = {
   name: 'sinter',
-  summary: 'Returns the members that all of several sets have.',
+  summary: 'Returns the intersection of sets.',
   since: '1.0.0',
   group: 'set',
   complexity: INTERSECTION_COMPLEXITY,
@@ -48,7 +48,7 @@ export const sinter: CommandSpec = {
 
 export const sinterstore: CommandSpec = {
   name: 'sinterstore',
-  summary: 'Stores the members that all of several sets have as a set.',
+  summary: 'Computes the intersection of sets and stores it.',
   since: '1.0.0',
   group: 'set',
   complexity: INTERSECTION_COMPLEXITY,

@@ -15,7 +15,7 @@ const FROM_SECOND = { first: 2, step: 1 };
 
 export const sadd: CommandSpec = {
   name: 'sadd',
-  summary: 'Adds members to a set, which is made if it does not exist.',
+  summary: 'Adds members to a set, creating it if needed.',
   since: '1.0.0',
   group: 'set',
   complexity: 'O(1) per member.',
@@ -47,10 +47,10 @@ export const sadd: CommandSpec = {
 
 export const srem: CommandSpec = {
   name: 'srem',
-  summary: 'Removes members from a set, and the set with its last one.',
+  summary: 'Removes members from a set. An empty set is deleted.',
   since: '1.0.0',
   group: 'set',
-  complexity: 'O(N) where N is the number of members named.',
+  complexity: 'O(N) for N members named.',
   arity: -3,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'delete'])],
@@ -83,7 +83,7 @@ function removeMembers({ args }: Call, set: KeySet): number {
 
 export const sismember: CommandSpec = {
   name: 'sismember',
-  summary: 'Says whether something is a member of a set.',
+  summary: 'Checks whether a set contains a value.',
   since: '1.0.0',
   group: 'set',
   complexity: 'O(1)',
@@ -100,10 +100,10 @@ export const sismember: CommandSpec = {
 
 export const smismember: CommandSpec = {
   name: 'smismember',
-  summary: 'Says of several things whether they are members of a set.',
+  summary: 'Checks, for each given value, whether a set contains it.',
   since: '6.2.0',
   group: 'set',
-  complexity: 'O(N) where N is the number of members asked for.',
+  complexity: 'O(N) for N members asked for.',
   arity: -3,
   flags: ['readonly', 'fast'],
   keys: [oneKey(['RO', 'access'])],
@@ -120,7 +120,7 @@ export const smismember: CommandSpec = {
 
 export const scard: CommandSpec = {
   name: 'scard',
-  summary: 'Returns the number of members of a set.',
+  summary: 'Counts the members of a set.',
   since: '1.0.0',
   group: 'set',
   complexity: 'O(1)',
@@ -137,7 +137,7 @@ export const scard: CommandSpec = {
 
 export const smove: CommandSpec = {
   name: 'smove',
-  summary: 'Moves a member from one set to another.',
+  summary: 'Removes a member from one set and adds it to another, atomically.',
   since: '1.0.0',
   group: 'set',
   complexity: 'O(1)',

@@ -33,10 +33,10 @@ const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 
 export const spop: CommandSpec = {
   name: 'spop',
-  summary: 'Removes random members from a set and returns them; the set goes with its last one.',
+  summary: 'Removes and returns random members of a set. An empty set is deleted.',
   since: '1.0.0',
   group: 'set',
-  complexity: 'O(1) for one, else O(N) where N is the count.',
+  complexity: 'O(1) per member popped.',
   arity: -2,
   flags: ['write', 'fast'],
   keys: [oneKey(['RW', 'access', 'delete'])],
@@ -154,7 +154,7 @@ export const srandmember: CommandSpec = {
   summary: 'Returns random members of a set.',
   since: '1.0.0',
   group: 'set',
-  complexity: 'O(1) for one, else O(N) where N is the count without its sign.',
+  complexity: 'O(1) per member returned.',
   arity: -2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],

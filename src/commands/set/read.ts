@@ -19,10 +19,10 @@ const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 
 export const smembers: CommandSpec = {
   name: 'smembers',
-  summary: 'Returns all members of a set.',
+  summary: 'Lists every member of a set.',
   since: '1.0.0',
   group: 'set',
-  complexity: 'O(N) where N is the number of members.',
+  complexity: 'O(N) for a set of N members.',
   arity: 2,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
@@ -38,10 +38,10 @@ export const smembers: CommandSpec = {
 
 export const sscan: CommandSpec = {
   name: 'sscan',
-  summary: 'Returns the members of a set, some at each call.',
+  summary: 'Iterates over the members of a set with a cursor.',
   since: '2.8.0',
   group: 'set',
-  complexity: 'O(1) for each call; O(N) for all, where N is the number of members.',
+  complexity: 'O(1) per call; O(N) for a full iteration over N members.',
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],

@@ -72,23 +72,22 @@ const NAMED_KEYS: KeySpec = {
   begin: 'unknown',
   find: 'unknown',
   notes:
-    "For the optional BY/GET keyword. It is marked 'unknown' because the key names derive from the content of the key we sort",
+    'The keys that BY and GET read are built from the sorted elements, so they are unknown in advance',
 };
 const STORE_KEY: KeySpec = {
   flags: ['OW', 'update'],
   begin: 'unknown',
   find: 'unknown',
-  notes:
-    "For the optional STORE keyword. It is marked 'unknown' because the keyword can appear anywhere in the argument array",
+  notes: 'STORE has no fixed position, so its key is found by parsing the options',
 };
 
 const COMPLEXITY =
-  'O(N+M*log(M)) where N is the number of elements to sort and M the number of those returned; O(N) when nothing is sorted.';
+  'O(N+M*log(M)) for N elements to sort and M elements returned; O(N) if BY skips the sorting.';
 const CATEGORIES = ['-keyspace', 'set', 'sortedset', 'list', 'dangerous'];
 
 export const sort: CommandSpec = {
   name: 'sort',
-  summary: 'Sorts the elements of a list, set or sorted set, and replies or stores them.',
+  summary: 'Sorts the elements of a list, set or sorted set, and returns or stores them.',
   since: '1.0.0',
   group: 'generic',
   complexity: COMPLEXITY,
@@ -106,7 +105,7 @@ export const sort: CommandSpec = {
 
 export const sortRo: CommandSpec = {
   name: 'sort_ro',
-  summary: 'Replies the elements of a list, set or sorted set in order.',
+  summary: 'Like SORT, but read-only: there is no STORE option.',
   since: '7.0.0',
   group: 'generic',
   complexity: COMPLEXITY,

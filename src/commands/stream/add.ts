@@ -52,16 +52,16 @@ const FROM_CLOCK = 2;
 
 export const xadd: CommandSpec = {
   name: 'xadd',
-  summary: 'Appends an entry to a stream, which it creates if need be.',
+  summary: 'Appends an entry to a stream, creating the stream if needed.',
   since: '5.0.0',
   group: 'stream',
-  complexity: 'O(1) for adding; O(N) for trimming, where N is the number of entries removed.',
+  complexity: 'O(1) for the new entry, plus O(N) if trimming removes N entries.',
   arity: -5,
   flags: ['write', 'denyoom', 'fast'],
   keys: [
     {
       ...oneKey(['RW', 'update']),
-      notes: 'UPDATE instead of INSERT because of the optional trimming feature',
+      notes: 'UPDATE because MAXLEN and MINID can remove existing entries',
     },
   ],
   args: [

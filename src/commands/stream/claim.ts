@@ -56,9 +56,9 @@ const NAMES = [
 export const xclaim: CommandSpec = {
   ...FORM,
   name: 'xclaim',
-  summary: 'Gives pending entries to another consumer of their group.',
+  summary: 'Transfers pending entries to another consumer of the group.',
   since: '5.0.0',
-  complexity: 'O(log N) where N is the number of pending entries of the group.',
+  complexity: 'O(log N) per ID, in a group with N pending entries.',
   keys: [oneKey(['RW', 'update'])],
   args: [
     ...NAMES,
@@ -101,9 +101,10 @@ export const xclaim: CommandSpec = {
 export const xautoclaim: CommandSpec = {
   ...FORM,
   name: 'xautoclaim',
-  summary: 'Gives entries that are pending for long to another consumer of their group.',
+  summary:
+    'Scans for pending entries that have been idle long enough, and transfers them to a consumer.',
   since: '6.2.0',
-  complexity: 'O(1) if COUNT is small.',
+  complexity: 'O(1) for each pending entry examined, of which there are at most 10 times COUNT.',
   keys: [oneKey(['RW', 'delete'])],
   args: [
     ...NAMES,

@@ -32,7 +32,7 @@ const FORM = {
 export const xdelex: CommandSpec = {
   ...FORM,
   name: 'xdelex',
-  summary: 'Removes entries from a stream, with regard to its groups.',
+  summary: 'Deletes stream entries, with a choice of how to treat consumer group references.',
   arity: -5,
   keys: [oneKey(['RW', 'delete'])],
   args: [KEY, POLICY_ARG, IDS_ARG],
@@ -44,7 +44,7 @@ export const xdelex: CommandSpec = {
 export const xackdel: CommandSpec = {
   ...FORM,
   name: 'xackdel',
-  summary: 'Acknowledges entries and removes them from their stream.',
+  summary: 'Acknowledges entries and deletes them from the stream.',
   arity: -6,
   keys: [oneKey(['RW', 'update', 'delete'])],
   args: [KEY, { name: 'group', type: 'string' }, POLICY_ARG, IDS_ARG],

@@ -43,7 +43,7 @@ const ID: ArgSpec = {
 
 const create: CommandSpec = {
   name: 'create',
-  summary: 'Creates a consumer group.',
+  summary: 'Adds a consumer group to a stream.',
   since: '5.0.0',
   group: 'stream',
   complexity: 'O(1)',
@@ -88,7 +88,7 @@ const create: CommandSpec = {
 
 const setid: CommandSpec = {
   name: 'setid',
-  summary: 'Sets the last entry that a consumer group has got.',
+  summary: 'Sets the last delivered ID of a consumer group.',
   since: '5.0.0',
   group: 'stream',
   complexity: 'O(1)',
@@ -128,7 +128,7 @@ const destroy: CommandSpec = {
   summary: 'Removes a consumer group.',
   since: '5.0.0',
   group: 'stream',
-  complexity: 'O(N) where N is the number of pending entries.',
+  complexity: 'O(N) for N pending entries.',
   arity: 4,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'], 2)],
@@ -153,7 +153,7 @@ const destroy: CommandSpec = {
 
 const createconsumer: CommandSpec = {
   name: 'createconsumer',
-  summary: 'Creates a consumer of a group.',
+  summary: 'Adds a consumer to a group.',
   since: '6.2.0',
   group: 'stream',
   complexity: 'O(1)',
@@ -176,10 +176,10 @@ const createconsumer: CommandSpec = {
 
 const delconsumer: CommandSpec = {
   name: 'delconsumer',
-  summary: 'Removes a consumer of a group, with what is pending for it.',
+  summary: 'Removes a consumer from a group, along with its pending entries.',
   since: '5.0.0',
   group: 'stream',
-  complexity: 'O(N) where N is the number of entries pending for the consumer.',
+  complexity: 'O(N) for N pending entries of the consumer.',
   arity: 5,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'], 2)],
@@ -201,10 +201,10 @@ const delconsumer: CommandSpec = {
 
 export const xgroup: CommandSpec = {
   name: 'xgroup',
-  summary: 'Makes, moves and removes consumer groups.',
+  summary: 'Manages consumer groups and their consumers.',
   since: '5.0.0',
   group: 'stream',
-  complexity: 'Depends on the subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',
@@ -220,19 +220,19 @@ export const xgroup: CommandSpec = {
         [],
         [
           'CREATE <key> <groupname> <id|$> [option]',
-          '    Create a new consumer group. Options are:',
+          '    Add a consumer group that reads the entries after <id> ($: only new entries).',
           '    * MKSTREAM',
-          '      Create the empty stream if it does not exist.',
+          '      Create <key> as an empty stream if it is missing.',
           '    * ENTRIESREAD entries_read',
-          "      Set the group's entries_read counter (internal use).",
+          "      How many entries count as already read, for computing the group's lag.",
           'CREATECONSUMER <key> <groupname> <consumer>',
-          '    Create a new consumer in the specified group.',
+          '    Add a consumer to the group.',
           'DELCONSUMER <key> <groupname> <consumer>',
-          '    Remove the specified consumer.',
+          '    Remove a consumer, along with its pending entries.',
           'DESTROY <key> <groupname>',
-          '    Remove the specified group.',
+          '    Remove the group, along with its consumers and pending entries.',
           'SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]',
-          '    Set the current group ID and entries_read counter.',
+          "    Set the group's last delivered ID. ENTRIESREAD is as for CREATE.",
         ],
       ),
       group: 'stream',

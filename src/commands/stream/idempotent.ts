@@ -151,7 +151,7 @@ const SETTINGS = [
 export const xcfgset: CommandSpec = {
   ...FORM,
   name: 'xcfgset',
-  summary: 'Sets how many messages a stream knows again, and for how long.',
+  summary: 'Sets how many idempotent message IDs a stream keeps per producer, and for how long.',
   since: '8.6.0',
   arity: -2,
   flags: ['write', 'fast'],
@@ -209,7 +209,7 @@ function parseSettings(args: Args): (number | undefined)[] {
 export const xidmprecord: CommandSpec = {
   ...FORM,
   name: 'xidmprecord',
-  summary: 'Says which entry a message has become; for append-only files.',
+  summary: 'Internal: records the entry ID of an idempotent message, for the AOF and replicas.',
   since: '8.6.2',
   arity: 5,
   flags: ['write', 'denyoom', 'fast'],

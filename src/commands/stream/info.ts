@@ -45,7 +45,7 @@ const consumers: CommandSpec = {
 const groups: CommandSpec = {
   ...FORM,
   name: 'groups',
-  summary: 'Returns the consumer groups of a stream.',
+  summary: "Lists a stream's consumer groups, with their progress.",
   arity: 3,
   args: [KEY],
   history: [['7.0.0', 'Also returns `entries-read` and `lag`.']],
@@ -61,7 +61,7 @@ const groups: CommandSpec = {
 const stream: CommandSpec = {
   ...FORM,
   name: 'stream',
-  summary: 'Returns what there is to know about a stream.',
+  summary: "Returns a stream's length, IDs and other metadata; FULL adds entries and groups.",
   arity: -3,
   args: [
     KEY,
@@ -82,7 +82,7 @@ const stream: CommandSpec = {
       'Also returns `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, ' +
         '`entries-read` and `lag`.',
     ],
-    ['7.2.0', 'Also returns `active-time`; `seen-time` means something else.'],
+    ['7.2.0', 'Also returns `active-time`; `seen-time` is now the last attempted interaction.'],
   ],
   reply: { mapOf: 'any' },
   run(call: Call) {
@@ -105,10 +105,10 @@ const stream: CommandSpec = {
 
 export const xinfo: CommandSpec = {
   name: 'xinfo',
-  summary: 'Looks into streams and their consumer groups.',
+  summary: 'Inspects streams, consumer groups and consumers.',
   since: '5.0.0',
   group: 'stream',
-  complexity: 'Depends on the subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: [],
   reply: 'any',
@@ -122,11 +122,11 @@ export const xinfo: CommandSpec = {
         [],
         [
           'CONSUMERS <key> <groupname>',
-          '    Show consumers of <groupname>.',
+          "    List the group's consumers, with their pending counts and idle times.",
           'GROUPS <key>',
-          '    Show the stream consumer groups.',
+          "    List the stream's consumer groups, with their progress.",
           'STREAM <key> [FULL [COUNT <count>]',
-          '    Show information about the stream.',
+          "    Return the stream's length, IDs and other metadata. FULL adds entries and groups.",
         ],
       ),
       group: 'stream',

@@ -30,7 +30,7 @@ const MODES = new Map<string, (count: Counter) => Counter>([
 
 export const xnack: CommandSpec = {
   name: 'xnack',
-  summary: 'Gives pending entries back to their group.',
+  summary: 'Releases pending entries to their group unacknowledged, for another consumer to claim.',
   since: '8.8.0',
   group: 'stream',
   complexity: 'O(1) for each ID.',

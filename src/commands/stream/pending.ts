@@ -16,12 +16,11 @@ import { replyCounter, replyId, replyOwner } from './reply.js';
 
 export const xpending: CommandSpec = {
   name: 'xpending',
-  summary: 'Returns the pending entries of a consumer group, or their number.',
+  summary: 'Returns the pending entries of a consumer group, or a summary of them.',
   since: '5.0.0',
   group: 'stream',
   complexity:
-    'O(N) where N is the number of entries returned, or passed over with IDLE; without a range ' +
-    'O(N) where N is the number of consumers.',
+    'O(N) for N entries returned or skipped by IDLE; the summary form is linear in the consumers.',
   arity: -3,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
@@ -41,7 +40,7 @@ export const xpending: CommandSpec = {
       ],
     },
   ],
-  history: [['6.2.0', 'Takes `IDLE`, and ranges whose ends are left out.']],
+  history: [['6.2.0', 'Takes `IDLE` and exclusive ranges.']],
   tips: ['nondeterministic_output'],
   reply: {
     oneOf: [

@@ -18,18 +18,18 @@ const COUNT: ArgSpec = { name: 'count', type: 'integer', token: 'COUNT', optiona
 const FORM = {
   since: '5.0.0',
   group: 'stream',
-  complexity: 'O(N) where N is the number of entries returned.',
+  complexity: 'O(N) for N entries returned.',
   arity: -4,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
-  history: [['6.2.0', 'The ends of a range may be left out of it, with `(`.']],
+  history: [['6.2.0', 'Takes exclusive bounds, written with `(`.']],
   reply: { oneOf: [{ arrayOf: { tuple: ['bulk', { arrayOf: 'bulk' }] } }, 'null'] },
 } as const;
 
 export const xrange: CommandSpec = {
   ...FORM,
   name: 'xrange',
-  summary: 'Returns the entries of a stream within a range of IDs.',
+  summary: 'Returns the stream entries between two IDs, oldest first.',
   args: [KEY, START, END, COUNT],
   run(call: Call) {
     const start = parseStart(call.args, 2, startId);
@@ -41,7 +41,7 @@ export const xrange: CommandSpec = {
 export const xrevrange: CommandSpec = {
   ...FORM,
   name: 'xrevrange',
-  summary: 'Returns the entries of a stream within a range of IDs, the last one first.',
+  summary: 'Returns the stream entries between two IDs, newest first.',
   args: [KEY, END, START, COUNT],
   run(call: Call) {
     const start = parseStart(call.args, 3, startId);

@@ -62,11 +62,10 @@ const LAST = StreamId.max();
 
 export const xreadgroup: CommandSpec = {
   name: 'xreadgroup',
-  summary:
-    'Returns new or pending entries of streams for a consumer of a group, or waits for them.',
+  summary: 'Reads new or pending stream entries as a consumer of a group, optionally blocking.',
   since: '5.0.0',
   group: 'stream',
-  complexity: 'O(M) for each stream, where M is the number of entries returned.',
+  complexity: 'O(M) per stream, for M entries returned.',
   arity: -7,
   flags: ['blocking', 'write'],
   keys: [streamKeys(4)],

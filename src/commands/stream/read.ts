@@ -33,10 +33,10 @@ const LAST = StreamId.max();
 
 export const xread: CommandSpec = {
   name: 'xread',
-  summary: 'Returns entries of streams behind given IDs, or waits for them.',
+  summary: 'Reads the entries after given IDs from streams, optionally blocking.',
   since: '5.0.0',
   group: 'stream',
-  complexity: 'O(N) where N is the number of entries returned.',
+  complexity: 'O(N) for N entries returned.',
   arity: -4,
   flags: ['blocking', 'readonly'],
   keys: [streamKeys(1)],

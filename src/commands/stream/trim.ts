@@ -38,7 +38,7 @@ export const xtrim: CommandSpec = {
   summary: 'Removes the oldest entries of a stream.',
   since: '5.0.0',
   group: 'stream',
-  complexity: 'O(N) where N is the number of entries removed, most of them a hundred at once.',
+  complexity: 'O(N) for N entries removed; whole nodes are dropped at once.',
   arity: -4,
   flags: ['write'],
   keys: [oneKey(['RW', 'delete'])],
@@ -113,7 +113,7 @@ export const xdel: CommandSpec = {
 
 export const xsetid: CommandSpec = {
   name: 'xsetid',
-  summary: 'Sets the last ID and the counters of a stream; for replication.',
+  summary: 'Internal: sets the last ID and the counters of a stream, for the AOF and replicas.',
   since: '5.0.0',
   group: 'stream',
   complexity: 'O(1)',

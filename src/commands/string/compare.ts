@@ -19,7 +19,7 @@ const BAD_DIGEST = new ReplyError('ERR must be exactly 16 hexadecimal characters
 const NO_STRING = new ReplyError('ERR Key should be of string type if conditions are specified');
 const BAD_CONDITION = new ReplyError('ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE');
 const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
-const COMPLEXITY = 'O(N) where N is the length of the string.';
+const COMPLEXITY = 'O(N) for a string of N bytes.';
 
 export const COMPARISON_ARGS: readonly ArgSpec[] = [
   { name: 'ifeq-value', type: 'string', token: 'IFEQ' },
@@ -30,7 +30,7 @@ export const COMPARISON_ARGS: readonly ArgSpec[] = [
 
 export const digest: CommandSpec = {
   name: 'digest',
-  summary: 'Returns the XXH3 hash of the string stored at a key.',
+  summary: "Returns a string value's XXH3 hash.",
   since: '8.4.0',
   group: 'string',
   complexity: COMPLEXITY,
@@ -48,7 +48,7 @@ export const digest: CommandSpec = {
 
 export const delex: CommandSpec = {
   name: 'delex',
-  summary: 'Deletes a key if its string meets a condition.',
+  summary: 'Deletes a key, optionally only if its string value or digest meets a condition.',
   since: '8.4.0',
   group: 'string',
   complexity: COMPLEXITY,
@@ -66,7 +66,7 @@ export const delex: CommandSpec = {
 
 export const delifeq: CommandSpec = {
   name: 'delifeq',
-  summary: 'Deletes a key if it holds this string.',
+  summary: 'Deletes a key if its value equals the given string.',
   since: '9.0.0',
   group: 'string',
   complexity: COMPLEXITY,

@@ -24,7 +24,7 @@ const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 
 export const get: CommandSpec = {
   name: 'get',
-  summary: 'Returns the string stored at a key.',
+  summary: "Returns a key's string value.",
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',
@@ -40,7 +40,7 @@ export const get: CommandSpec = {
 
 export const getex: CommandSpec = {
   name: 'getex',
-  summary: "Returns the string stored at a key and sets the key's time to live.",
+  summary: "Returns a key's string value, and sets or removes its TTL.",
   since: '6.2.0',
   group: 'string',
   complexity: 'O(1)',
@@ -49,7 +49,7 @@ export const getex: CommandSpec = {
   keys: [
     {
       ...oneKey(['RW', 'access', 'update']),
-      notes: 'RW and UPDATE because the time to live changes',
+      notes: 'RW and UPDATE because the TTL changes',
     },
   ],
   args: [KEY, expirationArgument('PERSIST')],
@@ -76,7 +76,7 @@ export const getex: CommandSpec = {
 
 export const getdel: CommandSpec = {
   name: 'getdel',
-  summary: 'Returns the string stored at a key and deletes the key.',
+  summary: "Returns a key's string value and deletes the key.",
   since: '6.2.0',
   group: 'string',
   complexity: 'O(1)',

@@ -23,7 +23,7 @@ const ENX_ALONE = new ReplyError('ERR ENX flag requires an expiration');
 
 export const increx: CommandSpec = {
   name: 'increx',
-  summary: 'Adds to the number stored at a key, within bounds, and sets its time to live.',
+  summary: "Increments a key's number within optional bounds, and can set its TTL.",
   since: '8.8.0',
   group: 'string',
   complexity: 'O(1)',

@@ -29,7 +29,7 @@ const SUM = new DecimalSum();
 
 export const incrbyfloat: CommandSpec = {
   name: 'incrbyfloat',
-  summary: 'Adds a decimal number to the number stored at a key, 0 if there is none.',
+  summary: "Adds a floating-point number to a key's value. A missing key counts as 0.",
   since: '2.6.0',
   group: 'string',
   complexity: 'O(1)',

@@ -29,7 +29,7 @@ const LINE_END = 2;
 
 export const incr: CommandSpec = {
   name: 'incr',
-  summary: 'Adds one to the integer stored at a key, 0 if there is none.',
+  summary: "Adds 1 to a key's integer value. A missing key counts as 0.",
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',
@@ -45,7 +45,7 @@ export const incr: CommandSpec = {
 
 export const decr: CommandSpec = {
   name: 'decr',
-  summary: 'Takes one from the integer stored at a key, 0 if there is none.',
+  summary: "Subtracts 1 from a key's integer value. A missing key counts as 0.",
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',
@@ -61,7 +61,7 @@ export const decr: CommandSpec = {
 
 export const incrby: CommandSpec = {
   name: 'incrby',
-  summary: 'Adds a number to the integer stored at a key, 0 if there is none.',
+  summary: "Adds an integer to a key's value. A missing key counts as 0.",
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',
@@ -79,7 +79,7 @@ export const incrby: CommandSpec = {
 
 export const decrby: CommandSpec = {
   name: 'decrby',
-  summary: 'Takes a number from the integer stored at a key, 0 if there is none.',
+  summary: "Subtracts an integer from a key's value. A missing key counts as 0.",
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',

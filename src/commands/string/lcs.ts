@@ -39,7 +39,7 @@ export const lcs: CommandSpec = {
   summary: 'Finds the longest common subsequence of two strings.',
   since: '7.0.0',
   group: 'string',
-  complexity: 'O(N*M) where N and M are the lengths of the strings.',
+  complexity: 'O(N*M) for strings of N and M bytes.',
   arity: -3,
   flags: ['readonly'],
   keys: [

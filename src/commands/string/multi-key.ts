@@ -42,7 +42,7 @@ export const mget: CommandSpec = {
   summary: 'Returns the strings stored at several keys.',
   since: '1.0.0',
   group: 'string',
-  complexity: 'O(N) where N is the number of keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -2,
   flags: ['readonly', 'fast'],
   keys: [allKeys(['RO', 'access'])],
@@ -61,10 +61,10 @@ export const mget: CommandSpec = {
 
 export const mset: CommandSpec = {
   name: 'mset',
-  summary: 'Stores strings under several keys.',
+  summary: 'Sets several keys to string values, atomically.',
   since: '1.0.1',
   group: 'string',
-  complexity: 'O(N) where N is the number of keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -3,
   flags: ['write', 'denyoom'],
   keys: [allKeys(['OW', 'update'], 1, 2)],
@@ -80,10 +80,10 @@ export const mset: CommandSpec = {
 
 export const msetnx: CommandSpec = {
   name: 'msetnx',
-  summary: 'Stores strings under several keys, if none of them exists yet.',
+  summary: 'Sets several keys to string values, only if none of them exists.',
   since: '1.0.1',
   group: 'string',
-  complexity: 'O(N) where N is the number of keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -3,
   flags: ['write', 'denyoom'],
   keys: [allKeys(['OW', 'insert'], 1, 2)],
@@ -103,10 +103,10 @@ export const msetnx: CommandSpec = {
 
 export const msetex: CommandSpec = {
   name: 'msetex',
-  summary: 'Stores strings under several keys, with one time to live.',
+  summary: 'Sets several keys to string values, with a common TTL.',
   since: '8.4.0',
   group: 'string',
-  complexity: 'O(N) where N is the number of keys.',
+  complexity: 'O(N) for N keys named.',
   arity: -4,
   flags: ['write', 'denyoom'],
   keys: [

@@ -19,7 +19,7 @@ const OFFSET_OUT_OF_RANGE = new ReplyError('ERR offset is out of range');
 
 export const strlen: CommandSpec = {
   name: 'strlen',
-  summary: 'Returns the length of the string stored at a key.',
+  summary: 'Returns the size of a string value, in bytes.',
   since: '2.2.0',
   group: 'string',
   complexity: 'O(1)',
@@ -35,10 +35,10 @@ export const strlen: CommandSpec = {
 
 export const getrange: CommandSpec = {
   name: 'getrange',
-  summary: 'Returns a part of the string stored at a key.',
+  summary: 'Returns a byte range of a string value.',
   since: '2.4.0',
   group: 'string',
-  complexity: 'O(N) where N is the length of the part; in effect O(1) for a short one.',
+  complexity: 'O(N) for N bytes returned.',
   arity: 4,
   flags: ['readonly'],
   keys: [oneKey(['RO', 'access'])],
@@ -50,7 +50,7 @@ export const getrange: CommandSpec = {
 export const substr: CommandSpec = {
   ...getrange,
   name: 'substr',
-  summary: 'Returns a part of the string stored at a key.',
+  summary: 'Returns a byte range of a string value.',
   since: '1.0.0',
   deprecated: { since: '2.0.0', replacedBy: '`GETRANGE`' },
   docFlags: ['deprecated'],
@@ -58,10 +58,10 @@ export const substr: CommandSpec = {
 
 export const setrange: CommandSpec = {
   name: 'setrange',
-  summary: 'Overwrites a part of the string stored at a key, from an offset on.',
+  summary: 'Overwrites a string value from a byte offset, padding it with zeros if needed.',
   since: '2.2.0',
   group: 'string',
-  complexity: 'O(M) where M is the length of the value; amortized, as a string grows by doubling.',
+  complexity: "O(1) per byte written, amortized: a string's capacity grows by doubling.",
   arity: 4,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['RW', 'update'])],
@@ -88,10 +88,10 @@ export const setrange: CommandSpec = {
 
 export const append: CommandSpec = {
   name: 'append',
-  summary: 'Appends to the string stored at a key, which is made if it does not exist.',
+  summary: 'Appends bytes to a string value, creating the key if needed.',
   since: '2.0.0',
   group: 'string',
-  complexity: 'O(1) amortized for short additions, as a long string grows by doubling.',
+  complexity: "O(1) amortized for short values: a long string's capacity grows by doubling.",
   arity: 3,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'insert'])],

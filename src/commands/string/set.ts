@@ -33,7 +33,7 @@ const VALUE: ArgSpec = { name: 'value', type: 'string' };
 
 export const set: CommandSpec = {
   name: 'set',
-  summary: 'Stores a string under a key, whatever the key held before.',
+  summary: 'Sets a key to a string value, replacing a value of any type.',
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',
@@ -77,7 +77,7 @@ export const set: CommandSpec = {
     ['2.6.12', 'Takes `EX`, `PX`, `NX` and `XX`.'],
     ['6.0.0', 'Takes `KEEPTTL`.'],
     ['6.2.0', 'Takes `GET`, `EXAT` and `PXAT`.'],
-    ['7.0.0', '`NX` and `GET` may stand together.'],
+    ['7.0.0', '`NX` and `GET` can be combined.'],
     ['8.4.0', 'Takes `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE`.'],
   ],
   reply: { oneOf: ['OK', 'bulk', 'null'] },
@@ -95,7 +95,7 @@ export const set: CommandSpec = {
 
 export const setnx: CommandSpec = {
   name: 'setnx',
-  summary: 'Stores a string under a key that does not exist yet.',
+  summary: 'Sets a key to a string value unless the key exists.',
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',
@@ -118,7 +118,7 @@ export const setnx: CommandSpec = {
 
 export const setex: CommandSpec = {
   name: 'setex',
-  summary: 'Stores a string under a key, with a time to live in seconds.',
+  summary: 'Sets a key to a string value, with a TTL in seconds.',
   since: '2.0.0',
   group: 'string',
   complexity: 'O(1)',
@@ -136,7 +136,7 @@ export const setex: CommandSpec = {
 
 export const psetex: CommandSpec = {
   name: 'psetex',
-  summary: 'Stores a string under a key, with a time to live in milliseconds.',
+  summary: 'Sets a key to a string value, with a TTL in milliseconds.',
   since: '2.6.0',
   group: 'string',
   complexity: 'O(1)',
@@ -154,7 +154,7 @@ export const psetex: CommandSpec = {
 
 export const getset: CommandSpec = {
   name: 'getset',
-  summary: 'Stores a string under a key and returns the string before it.',
+  summary: 'Sets a key to a string value and returns the old value.',
   since: '1.0.0',
   group: 'string',
   complexity: 'O(1)',

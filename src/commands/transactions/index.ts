@@ -27,7 +27,7 @@ const exec: CommandSpec = {
   name: 'exec',
   summary: 'Runs all queued commands, unless a watched key has changed.',
   since: '1.2.0',
-  complexity: 'Depends on commands in the transaction',
+  complexity: "The sum of the queued commands' complexities.",
   flags: ['noscript', 'loading', 'stale', 'skip_slowlog'],
   reply: { oneOf: [{ arrayOf: 'any' }, 'null'] },
   run({ client, server }: Call) {
@@ -38,9 +38,9 @@ const exec: CommandSpec = {
 const discard: CommandSpec = {
   ...COMMON,
   name: 'discard',
-  summary: 'Ends a transaction without running what is queued.',
+  summary: 'Aborts a transaction and drops its queued commands.',
   since: '2.0.0',
-  complexity: 'O(N), when N is the number of queued commands',
+  complexity: 'O(N) for N queued commands.',
   run({ client, reply, server }: Call) {
     server.transactions.discard(client);
     reply.ok();
@@ -50,9 +50,9 @@ const discard: CommandSpec = {
 const watch: CommandSpec = {
   ...COMMON,
   name: 'watch',
-  summary: 'Has the next transaction fail if one of these keys is changed before it runs.',
+  summary: 'Makes the next EXEC fail if any of the given keys changes before it.',
   since: '2.2.0',
-  complexity: 'O(1) for every key.',
+  complexity: 'O(1) per key.',
   arity: -2,
   keys: [allKeys(['RO'], 1)],
   args: [{ name: 'key', type: 'key', keySpec: 0, multiple: true }],
@@ -69,7 +69,7 @@ const watch: CommandSpec = {
 const unwatch: CommandSpec = {
   ...COMMON,
   name: 'unwatch',
-  summary: 'Ends all watches of the client.',
+  summary: 'Cancels WATCH for all keys of this connection.',
   since: '2.2.0',
   run({ client, reply, server }: Call) {
     server.transactions.unwatch(client);

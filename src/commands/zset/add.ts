@@ -37,10 +37,10 @@ const LETTER_A = 65;
 
 export const zadd: CommandSpec = {
   name: 'zadd',
-  summary: 'Adds members to a sorted set, or gives them other scores.',
+  summary: 'Adds sorted set members, or changes the scores of existing ones.',
   since: '1.2.0',
   group: 'sorted-set',
-  complexity: 'O(log(N)) for each member, where N is the number of members in the sorted set.',
+  complexity: 'O(log(N)) per member, in a sorted set of N members.',
   arity: -4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'update'])],
@@ -92,7 +92,7 @@ export const zincrby: CommandSpec = {
   summary: "Adds a number to the score of a sorted set's member.",
   since: '1.2.0',
   group: 'sorted-set',
-  complexity: 'O(log(N)) where N is the number of members in the sorted set.',
+  complexity: 'O(log(N)) for a sorted set of N members.',
   arity: 4,
   flags: ['write', 'denyoom', 'fast'],
   keys: [oneKey(['RW', 'access', 'update'])],

@@ -76,15 +76,15 @@ const STORE_ARGS: readonly ArgSpec[] = [
   { ...KEYS, keySpec: 1 },
 ];
 const UNION_COMPLEXITY =
-  'O(N)+O(M*log(M)) where N is the sum of the sizes of all sets and M the size of the result.';
+  'O(N)+O(M*log(M)) for N members in all inputs and M members in the result.';
 const INTER_COMPLEXITY =
-  'O(N*K)+O(M*log(M)) at worst, where N is the size of the smallest set, K the number of sets and M the size of the result.';
+  'O(N*K)+O(M*log(M)) at worst, for N members in the smallest of K inputs and M members in the result.';
 const DIFF_COMPLEXITY =
-  'O(N*K)+O(M*log(M)) at worst, where N is the size of the first set, K the number of sets and M the size of the result.';
+  'O(N*K)+O(M*log(M)) at worst, for N members in the first of K inputs and M members in the result.';
 
 export const zunion: CommandSpec = {
   name: 'zunion',
-  summary: 'Returns the members that are in any of the sorted sets.',
+  summary: 'Returns the union of sorted sets.',
   since: '6.2.0',
   group: 'sorted-set',
   complexity: UNION_COMPLEXITY,
@@ -100,7 +100,7 @@ export const zunion: CommandSpec = {
 
 export const zinter: CommandSpec = {
   name: 'zinter',
-  summary: 'Returns the members that are in all of the sorted sets.',
+  summary: 'Returns the intersection of sorted sets.',
   since: '6.2.0',
   group: 'sorted-set',
   complexity: INTER_COMPLEXITY,
@@ -116,7 +116,7 @@ export const zinter: CommandSpec = {
 
 export const zdiff: CommandSpec = {
   name: 'zdiff',
-  summary: 'Returns the members that are in the first sorted set alone.',
+  summary: 'Returns the members of the first sorted set that are in none of the others.',
   since: '6.2.0',
   group: 'sorted-set',
   complexity: DIFF_COMPLEXITY,
@@ -132,7 +132,7 @@ export const zdiff: CommandSpec = {
 
 export const zunionstore: CommandSpec = {
   name: 'zunionstore',
-  summary: 'Stores the members that are in any of the sorted sets in a key.',
+  summary: 'Computes the union of sorted sets and stores it.',
   since: '2.0.0',
   group: 'sorted-set',
   complexity: UNION_COMPLEXITY,
@@ -148,7 +148,7 @@ export const zunionstore: CommandSpec = {
 
 export const zinterstore: CommandSpec = {
   name: 'zinterstore',
-  summary: 'Stores the members that are in all of the sorted sets in a key.',
+  summary: 'Computes the intersection of sorted sets and stores it.',
   since: '2.0.0',
   group: 'sorted-set',
   complexity: INTER_COMPLEXITY,
@@ -164,7 +164,7 @@ export const zinterstore: CommandSpec = {
 
 export const zdiffstore: CommandSpec = {
   name: 'zdiffstore',
-  summary: 'Stores the members that are in the first sorted set alone in a key.',
+  summary: 'Stores the members of the first sorted set that are in none of the others.',
   since: '6.2.0',
   group: 'sorted-set',
   complexity: DIFF_COMPLEXITY,
@@ -180,10 +180,10 @@ export const zdiffstore: CommandSpec = {
 
 export const zintercard: CommandSpec = {
   name: 'zintercard',
-  summary: 'Returns how many members are in all of the sorted sets.',
+  summary: 'Counts the members in the intersection of sorted sets.',
   since: '7.0.0',
   group: 'sorted-set',
-  complexity: 'O(N*K) at worst, where N is the size of the smallest set and K the number of sets.',
+  complexity: 'O(N*K) at worst, for N members in the smallest of K inputs.',
   arity: -3,
   flags: ['readonly'],
   keys: SOURCES,

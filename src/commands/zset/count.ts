@@ -9,7 +9,7 @@ import { KEY, READ_KEY } from './specs.js';
 
 export const zcard: CommandSpec = {
   name: 'zcard',
-  summary: 'Returns the number of members of a sorted set.',
+  summary: 'Counts the members of a sorted set.',
   since: '1.2.0',
   group: 'sorted-set',
   complexity: 'O(1)',
@@ -26,10 +26,10 @@ export const zcard: CommandSpec = {
 
 export const zcount: CommandSpec = {
   name: 'zcount',
-  summary: 'Returns how many members of a sorted set have scores within a range.',
+  summary: 'Counts the sorted set members in a score range.',
   since: '2.0.0',
   group: 'sorted-set',
-  complexity: 'O(log(N)) where N is the number of members in the sorted set.',
+  complexity: 'O(log(N)) for a sorted set of N members.',
   arity: 4,
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
@@ -50,10 +50,10 @@ export const zcount: CommandSpec = {
 
 export const zlexcount: CommandSpec = {
   name: 'zlexcount',
-  summary: 'Returns how many members of a sorted set are within a lexicographical range.',
+  summary: 'Counts the sorted set members in a lexicographical range.',
   since: '2.8.9',
   group: 'sorted-set',
-  complexity: 'O(log(N)) where N is the number of members in the sorted set.',
+  complexity: 'O(log(N)) for a sorted set of N members.',
   arity: 4,
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],

@@ -30,11 +30,10 @@ const NO_KEYS = new ReplyError('ERR numkeys should be greater than 0');
 const NO_COUNT = new ReplyError('ERR count should be greater than 0');
 
 const POP_KEY: KeySpec = oneKey(['RW', 'access', 'delete']);
-const ONE_COMPLEXITY =
-  'O(log(N)*M) where N is the number of members in the sorted set and M of those popped.';
-const WAIT_COMPLEXITY = 'O(log(N)) where N is the number of members in the sorted set.';
+const ONE_COMPLEXITY = 'O(log(N)*M) for a sorted set of N members and M members popped.';
+const WAIT_COMPLEXITY = 'O(log(N)) for a sorted set of N members.';
 const MANY_COMPLEXITY =
-  'O(K) + O(M*log(N)) where K is the number of keys, N of members in the sorted set and M of those popped.';
+  'O(K) + O(M*log(N)) for K keys named, a sorted set of N members and M members popped.';
 const POP_REPLY: ReplySchema = {
   oneOf: [{ arrayOf: { oneOf: ['bulk', 'double'] } }, { arrayOf: { tuple: ['bulk', 'double'] } }],
 };
@@ -45,7 +44,7 @@ const MANY_REPLY: ReplySchema = {
 
 export const zpopmin: CommandSpec = {
   name: 'zpopmin',
-  summary: 'Removes and returns the members of a sorted set with the least scores.',
+  summary: 'Pops the lowest-scoring members of a sorted set.',
   since: '5.0.0',
   group: 'sorted-set',
   complexity: ONE_COMPLEXITY,
@@ -61,7 +60,7 @@ export const zpopmin: CommandSpec = {
 
 export const zpopmax: CommandSpec = {
   name: 'zpopmax',
-  summary: 'Removes and returns the members of a sorted set with the greatest scores.',
+  summary: 'Pops the highest-scoring members of a sorted set.',
   since: '5.0.0',
   group: 'sorted-set',
   complexity: ONE_COMPLEXITY,
@@ -77,7 +76,7 @@ export const zpopmax: CommandSpec = {
 
 export const zmpop: CommandSpec = {
   name: 'zmpop',
-  summary: 'Removes and returns members from an end of the first sorted set that is there.',
+  summary: 'Pops the lowest- or highest-scoring members of the first non-empty sorted set.',
   since: '7.0.0',
   group: 'sorted-set',
   complexity: MANY_COMPLEXITY,
@@ -94,7 +93,8 @@ export const zmpop: CommandSpec = {
 
 export const bzpopmin: CommandSpec = {
   name: 'bzpopmin',
-  summary: 'Removes and returns the member with the least score; waits until there is one.',
+  summary:
+    'Pops the lowest-scoring member of the first non-empty sorted set, blocking while all are empty.',
   since: '5.0.0',
   group: 'sorted-set',
   complexity: WAIT_COMPLEXITY,
@@ -102,7 +102,7 @@ export const bzpopmin: CommandSpec = {
   flags: ['write', 'fast', 'blocking'],
   keys: [{ ...POP_KEY, find: { lastKey: -2, step: 1, limit: 0 } }],
   args: [KEYS, { name: 'timeout', type: 'double' }],
-  history: [['6.0.0', '`timeout` is a double instead of an integer.']],
+  history: [['6.0.0', '`timeout` may have a fractional part.']],
   reply: WAIT_REPLY,
   run(call: Call) {
     popOrWait(call, false);
@@ -111,7 +111,8 @@ export const bzpopmin: CommandSpec = {
 
 export const bzpopmax: CommandSpec = {
   name: 'bzpopmax',
-  summary: 'Removes and returns the member with the greatest score; waits until there is one.',
+  summary:
+    'Pops the highest-scoring member of the first non-empty sorted set, blocking while all are empty.',
   since: '5.0.0',
   group: 'sorted-set',
   complexity: WAIT_COMPLEXITY,
@@ -119,7 +120,7 @@ export const bzpopmax: CommandSpec = {
   flags: ['write', 'fast', 'blocking'],
   keys: [{ ...POP_KEY, find: { lastKey: -2, step: 1, limit: 0 } }],
   args: [KEYS, { name: 'timeout', type: 'double' }],
-  history: [['6.0.0', '`timeout` is a double instead of an integer.']],
+  history: [['6.0.0', '`timeout` may have a fractional part.']],
   reply: WAIT_REPLY,
   run(call: Call) {
     popOrWait(call, true);
@@ -128,7 +129,7 @@ export const bzpopmax: CommandSpec = {
 
 export const bzmpop: CommandSpec = {
   name: 'bzmpop',
-  summary: 'As ZMPOP, but waits until there is a member.',
+  summary: 'Like ZMPOP, but blocks while all sorted sets are empty.',
   since: '7.0.0',
   group: 'sorted-set',
   complexity: MANY_COMPLEXITY,

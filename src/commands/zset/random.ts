@@ -36,7 +36,7 @@ export const zrandmember: CommandSpec = {
   summary: 'Returns random members of a sorted set.',
   since: '6.2.0',
   group: 'sorted-set',
-  complexity: 'O(N) where N is the number of members returned',
+  complexity: 'O(N) for N members returned.',
   arity: -2,
   flags: ['readonly'],
   keys: [READ_KEY],

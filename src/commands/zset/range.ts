@@ -68,8 +68,7 @@ interface FoundRange {
   count: number;
 }
 
-const COMPLEXITY =
-  'O(log(N)+M) where N is the number of members in the sorted set and M of those returned.';
+const COMPLEXITY = 'O(log(N)+M) for a sorted set of N members and M members returned.';
 const MIN: ArgSpec = { name: 'min', type: 'string' };
 const MAX: ArgSpec = { name: 'max', type: 'string' };
 const MIN_SCORE: ArgSpec = { name: 'min', type: 'double' };
@@ -87,7 +86,7 @@ const REV: ArgSpec = { name: 'rev', type: 'pure-token', token: 'REV', optional: 
 
 export const zrange: CommandSpec = {
   name: 'zrange',
-  summary: 'Returns the members of a sorted set within a range of ranks, scores or members.',
+  summary: 'Returns sorted set members by rank, score or lexicographical range.',
   since: '1.2.0',
   group: 'sorted-set',
   complexity: COMPLEXITY,
@@ -112,10 +111,10 @@ export const zrange: CommandSpec = {
 
 export const zrangestore: CommandSpec = {
   name: 'zrangestore',
-  summary: 'Stores the members of a sorted set within a range in another key.',
+  summary: 'Like ZRANGE, but stores the result in another key.',
   since: '6.2.0',
   group: 'sorted-set',
-  complexity: 'O(log(N)+M) where N is the number of members in the source and M of those stored.',
+  complexity: 'O(log(N)+M) for a source of N members, with M of those stored.',
   arity: -5,
   flags: ['write', 'denyoom'],
   keys: [oneKey(['OW', 'update']), oneKey(['RO', 'access'], 2)],
@@ -152,7 +151,7 @@ export const zrangestore: CommandSpec = {
 
 export const zrevrange: CommandSpec = {
   name: 'zrevrange',
-  summary: 'Returns the members of a sorted set within a range of ranks, the greatest first.',
+  summary: 'Returns sorted set members by rank, highest score first.',
   since: '1.2.0',
   group: 'sorted-set',
   complexity: COMPLEXITY,
@@ -170,7 +169,7 @@ export const zrevrange: CommandSpec = {
 
 export const zrangebyscore: CommandSpec = {
   name: 'zrangebyscore',
-  summary: 'Returns the members of a sorted set within a range of scores.',
+  summary: 'Returns sorted set members by score range, lowest first.',
   since: '1.0.5',
   group: 'sorted-set',
   complexity: COMPLEXITY,
@@ -189,7 +188,7 @@ export const zrangebyscore: CommandSpec = {
 
 export const zrevrangebyscore: CommandSpec = {
   name: 'zrevrangebyscore',
-  summary: 'Returns the members of a sorted set within a range of scores, the greatest first.',
+  summary: 'Returns sorted set members by score range, highest first.',
   since: '2.2.0',
   group: 'sorted-set',
   complexity: COMPLEXITY,
@@ -208,7 +207,7 @@ export const zrevrangebyscore: CommandSpec = {
 
 export const zrangebylex: CommandSpec = {
   name: 'zrangebylex',
-  summary: 'Returns the members of a sorted set within a lexicographical range.',
+  summary: 'Returns sorted set members by lexicographical range, in ascending order.',
   since: '2.8.9',
   group: 'sorted-set',
   complexity: COMPLEXITY,
@@ -226,7 +225,7 @@ export const zrangebylex: CommandSpec = {
 
 export const zrevrangebylex: CommandSpec = {
   name: 'zrevrangebylex',
-  summary: 'Returns the members of a sorted set within a lexicographical range, the last first.',
+  summary: 'Returns sorted set members by lexicographical range, in descending order.',
   since: '2.8.9',
   group: 'sorted-set',
   complexity: COMPLEXITY,

@@ -10,15 +10,14 @@ import { writer } from './scratch.js';
 import { KEY, MEMBER, MEMBERS } from './specs.js';
 
 const REMOVE_KEY: KeySpec = oneKey(['RW', 'delete']);
-const RANGE_COMPLEXITY =
-  'O(log(N)+M) where N is the number of members in the sorted set and M the number of those removed.';
+const RANGE_COMPLEXITY = 'O(log(N)+M) for a sorted set of N members and M members to remove.';
 
 export const zrem: CommandSpec = {
   name: 'zrem',
   summary: 'Removes members from a sorted set.',
   since: '1.2.0',
   group: 'sorted-set',
-  complexity: 'O(M*log(N)) where N is the number of members in the set and M of those to remove.',
+  complexity: 'O(M*log(N)) for a sorted set of N members and M members to remove.',
   arity: -3,
   flags: ['write', 'fast'],
   keys: [REMOVE_KEY],
@@ -50,7 +49,7 @@ export const zrem: CommandSpec = {
 
 export const zremrangebyrank: CommandSpec = {
   name: 'zremrangebyrank',
-  summary: 'Removes the members of a sorted set within a range of ranks.',
+  summary: 'Deletes sorted set members by rank range.',
   since: '2.0.0',
   group: 'sorted-set',
   complexity: RANGE_COMPLEXITY,
@@ -78,7 +77,7 @@ export const zremrangebyrank: CommandSpec = {
 
 export const zremrangebyscore: CommandSpec = {
   name: 'zremrangebyscore',
-  summary: 'Removes the members of a sorted set within a range of scores.',
+  summary: 'Deletes sorted set members by score range.',
   since: '1.2.0',
   group: 'sorted-set',
   complexity: RANGE_COMPLEXITY,
@@ -102,7 +101,7 @@ export const zremrangebyscore: CommandSpec = {
 
 export const zremrangebylex: CommandSpec = {
   name: 'zremrangebylex',
-  summary: 'Removes the members of a sorted set within a lexicographical range.',
+  summary: 'Deletes sorted set members by lexicographical range.',
   since: '2.8.9',
   group: 'sorted-set',
   complexity: RANGE_COMPLEXITY,

@@ -26,10 +26,10 @@ import { KEY, READ_KEY } from './specs.js';
 
 export const zscan: CommandSpec = {
   name: 'zscan',
-  summary: 'Returns the members of a sorted set and their scores, some at each call.',
+  summary: 'Iterates over a sorted set with a cursor, returning members and scores.',
   since: '2.8.0',
   group: 'sorted-set',
-  complexity: 'O(1) for each call; O(N) for all, where N is the number of members.',
+  complexity: 'O(1) per call; O(N) for a full iteration over N members.',
   arity: -3,
   flags: ['readonly'],
   keys: [READ_KEY],

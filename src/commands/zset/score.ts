@@ -36,7 +36,7 @@ export const zmscore: CommandSpec = {
   summary: "Returns the scores of a sorted set's members.",
   since: '6.2.0',
   group: 'sorted-set',
-  complexity: 'O(N) where N is the number of members asked for.',
+  complexity: 'O(N) for N members asked for.',
   arity: -3,
   flags: ['readonly', 'fast'],
   keys: [READ_KEY],
@@ -52,7 +52,7 @@ export const zmscore: CommandSpec = {
 
 export const zrank: CommandSpec = {
   name: 'zrank',
-  summary: 'Returns the rank of a member of a sorted set, from the least score on.',
+  summary: "Returns a sorted set member's rank, counting from the lowest score.",
   since: '2.0.0',
   group: 'sorted-set',
   complexity: 'O(log(N))',
@@ -70,7 +70,7 @@ export const zrank: CommandSpec = {
 
 export const zrevrank: CommandSpec = {
   name: 'zrevrank',
-  summary: 'Returns the rank of a member of a sorted set, from the greatest score on.',
+  summary: "Returns a sorted set member's rank, counting from the highest score.",
   since: '2.0.0',
   group: 'sorted-set',
   complexity: 'O(log(N))',

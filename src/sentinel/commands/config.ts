@@ -130,7 +130,7 @@ const debug: CommandSpec = {
 const simulateFailure: CommandSpec = {
   ...COMMON,
   name: 'simulate-failure',
-  summary: 'For tests: has this Sentinel end in the middle of a failover.',
+  summary: 'For tests: makes this Sentinel crash at a chosen step of a failover.',
   since: '3.2.0',
   arity: -3,
   args: [{ name: 'mode', type: 'string', multiple: true }],

@@ -33,7 +33,7 @@ export function sentinelCommands(): CommandSpec[] {
   const sentinel: CommandSpec = {
     ...COMMON,
     name: 'sentinel',
-    summary: 'A container for commands of a Sentinel.',
+    summary: 'Inspects and controls this Sentinel and the masters that it monitors.',
     arity: -2,
     reply: 'any',
     subcommands: [...subcommands, { ...help, group: 'sentinel' }],

@@ -27,7 +27,7 @@ const NO_SUCH_PORT = new ReplyError('ERR Invalid port number.');
 const monitor: CommandSpec = {
   ...COMMON,
   name: 'monitor',
-  summary: 'Begins to watch a master.',
+  summary: 'Starts monitoring a master.',
   arity: 6,
   args: [{ name: 'name', type: 'string' }, ...ADDRESS, { name: 'quorum', type: 'integer' }],
   reply: 'OK',
@@ -52,7 +52,7 @@ const monitor: CommandSpec = {
 const remove: CommandSpec = {
   ...COMMON,
   name: 'remove',
-  summary: 'Stops watching a master.',
+  summary: 'Stops monitoring a master.',
   arity: 3,
   args: [MASTER_NAME],
   reply: 'OK',
@@ -65,7 +65,7 @@ const remove: CommandSpec = {
 const set: CommandSpec = {
   ...COMMON,
   name: 'set',
-  summary: 'Changes how a master is watched.',
+  summary: 'Changes the monitoring options of a master.',
   arity: -5,
   args: [MASTER_NAME, pairs('option')],
   reply: 'OK',
@@ -82,7 +82,7 @@ const set: CommandSpec = {
 const reset: CommandSpec = {
   ...COMMON,
   name: 'reset',
-  summary: 'Forgets the replicas and Sentinels of all masters whose name matches.',
+  summary: 'Resets the masters that match a pattern, forgetting their replicas and Sentinels.',
   arity: 3,
   args: [{ name: 'pattern', type: 'pattern' }],
   reply: 'integer',
@@ -101,7 +101,7 @@ const prune: CommandSpec = {
   ...COMMON,
   name: 'prune',
   summary:
-    'Forgets the replicas and Sentinels of a master that have been down for an hour, or for so long.',
+    "Forgets a master's replicas and Sentinels that have been down for the given time (default: one hour).",
   since: '9.0.0',
   arity: -3,
   args: [MASTER_NAME, { name: 'milliseconds', type: 'integer', optional: true }],
@@ -119,7 +119,7 @@ const failover: CommandSpec = {
   ...COMMON,
   name: 'failover',
   summary:
-    'Has a replica take the place of a master: at once, or after an election and without loss.',
+    'Forces a failover at once; with COORDINATED, after an election and without losing writes.',
   arity: -3,
   args: [
     MASTER_NAME,

@@ -25,7 +25,7 @@ function replyInstances(call: Call, instances: readonly Instance[]): void {
 const masters: CommandSpec = {
   ...COMMON,
   name: 'masters',
-  summary: 'Lists the masters that are watched.',
+  summary: 'Lists the monitored masters with their state.',
   arity: 2,
   reply: INSTANCES,
   run(call: Call) {
@@ -39,7 +39,7 @@ const masters: CommandSpec = {
 const master: CommandSpec = {
   ...OF_MASTER,
   name: 'master',
-  summary: 'Tells how a master is.',
+  summary: 'Returns the state and settings of one master.',
   reply: { mapOf: 'bulk' },
   run(call: Call) {
     replyFields(call.reply, instanceFields(sentinelOf(call).state.view, groupOf(call).master));
@@ -63,7 +63,7 @@ const replicas: CommandSpec = {
 const sentinels: CommandSpec = {
   ...OF_MASTER,
   name: 'sentinels',
-  summary: 'Lists the other Sentinels that watch a master.',
+  summary: 'Lists the other Sentinels that monitor a master.',
   reply: INSTANCES,
   run(call: Call) {
     replyInstances(call, groupOf(call).peers);
@@ -73,7 +73,7 @@ const sentinels: CommandSpec = {
 const masterAddress: CommandSpec = {
   ...OF_MASTER,
   name: 'get-master-addr-by-name',
-  summary: 'Returns host and port of a master.',
+  summary: 'Returns the current host and port of a master.',
   reply: { oneOf: ['null', { tuple: ['bulk', 'bulk'] }] },
   run(call: Call) {
     const { view } = sentinelOf(call).state;
@@ -86,7 +86,7 @@ const masterAddress: CommandSpec = {
 const isMasterDown: CommandSpec = {
   ...COMMON,
   name: 'is-master-down-by-addr',
-  summary: 'Says whether a master is down, and gives a vote. Sentinels use it among themselves.',
+  summary: 'Internal: reports whether a master is SDOWN here, and votes for a failover leader.',
   arity: 6,
   args: [...ADDRESS, { name: 'current-epoch', type: 'integer' }, { name: 'runid', type: 'string' }],
   reply: { tuple: ['integer', 'bulk', 'integer'] },
@@ -110,7 +110,8 @@ const isMasterDown: CommandSpec = {
 const ckquorum: CommandSpec = {
   ...OF_MASTER,
   name: 'ckquorum',
-  summary: 'Says whether enough Sentinels answer to fail a master over.',
+  summary:
+    'Checks whether enough Sentinels are reachable for the quorum and to authorize a failover.',
   reply: 'status',
   run(call: Call) {
     const { majority, options, usableVoters } = groupOf(call);
@@ -127,7 +128,7 @@ const ckquorum: CommandSpec = {
 const infoCache: CommandSpec = {
   ...COMMON,
   name: 'info-cache',
-  summary: 'Returns the last INFO of masters and of their replicas, each with its age.',
+  summary: 'Returns the cached INFO replies of masters and their replicas, each with its age.',
   since: '3.2.0',
   arity: -3,
   args: [{ name: 'nodename', type: 'string', multiple: true }],
@@ -165,7 +166,7 @@ const myid: CommandSpec = {
 const pendingScripts: CommandSpec = {
   ...COMMON,
   name: 'pending-scripts',
-  summary: 'Lists the scripts that run or wait.',
+  summary: 'Lists the notification and reconfiguration scripts that are running or queued.',
   arity: 2,
   reply: { arrayOf: { mapOf: 'any' } },
   run(call: Call) {

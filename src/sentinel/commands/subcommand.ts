@@ -19,7 +19,7 @@ export const ADDRESS: readonly ArgSpec[] = [
 export const COMMON = {
   since: '2.8.4',
   group: 'sentinel',
-  complexity: 'O(N) where N is the number of instances concerned',
+  complexity: 'O(N) for N instances involved.',
   flags: ['admin', 'sentinel', 'only_sentinel'],
 } as const satisfies Partial<CommandSpec>;
 

@@ -148,28 +148,30 @@ class OptionLines {
 
 /** What `--help` prints. */
 export const HELP_TEXT = `Usage: respd [FILE] [--directive value ...] [-]
-       respd FILE --sentinel         a Sentinel
-       respd cli [COMMAND ...]       a client; see respd cli --help
-       respd cluster                 a whole cluster; see respd cluster --help
+       respd FILE --sentinel         run as a Sentinel
+       respd cli [COMMAND ...]       command-line client; see respd cli --help
+       respd cluster                 run a local cluster; see respd cluster --help
        respd --version
 
-FILE is a redis.conf. Options override it, and are named like its directives; "-" as the
-first or last argument reads more of them from standard input.
+FILE is a redis.conf. Any directive can be given as an option, which overrides the file.
+With "-" as the first or last argument, more directives are read from standard input.
 
 Options that Redis does not have:
-  --tls                     the port speaks TLS, with a certificate made on the spot
-  --http-port PORT          a page, /metrics and /health; see also --http-bind, --http-hosts
-  --http-write yes          the page may run commands and change keys
-  --http-token TOKEN        commands by HTTP, for @upstash/redis; as --http-token-user
-  --log-format json         the log as lines of JSON
-  --rdb-version N           dumps that an older Redis can read
+  --tls                     serve TLS on the port, with a generated self-signed certificate
+  --http-port PORT          serve the web UI, /metrics and /health; see also --http-bind
+                            and --http-hosts
+  --http-write yes          let the web UI run commands and change keys
+  --http-token TOKEN        enable the REST API for @upstash/redis, with the permissions
+                            of --http-token-user
+  --log-format json         write the server log as JSON lines
+  --rdb-version N           write RDB files that an older Redis can read
   --replica-refuse-empty-master yes
-                            a replica keeps its data if its master has lost them
-  --cluster-one-host yes    clients are sent on at the address by which they have come
+                            keep a replica's data if its master comes back empty
+  --cluster-one-host yes    redirect cluster clients to the host that they connected to
 
 Examples:
-       respd                         (port 6379; data are kept in ./dump.rdb)
-       respd --port 7777 --save ""   (nothing is kept)
+       respd                         (port 6379; data is saved to ./dump.rdb)
+       respd --port 7777 --save ""   (no persistence)
        respd --appendonly yes --http-port 8080
        respd --maxmemory 128mb --maxmemory-policy allkeys-lru
        respd --port 6380 --replicaof 127.0.0.1 6379

@@ -18,7 +18,7 @@ export const commandDocs: CommandSpec = {
   summary: 'Returns the documentation of one, several or all commands.',
   since: '7.0.0',
   group: 'server',
-  complexity: 'O(N) where N is the number of commands to look up',
+  complexity: 'O(N) for N commands described.',
   arity: -2,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],

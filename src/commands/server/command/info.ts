@@ -54,10 +54,10 @@ const KEY_FLAGS: readonly KeyFlag[] = [
 
 export const commandInfo: CommandSpec = {
   name: 'info',
-  summary: 'Describes one, several or all commands.',
+  summary: 'Returns the arity, flags, key positions and ACL categories of commands.',
   since: '2.8.13',
   group: 'server',
-  complexity: 'O(N) where N is the number of commands to look up',
+  complexity: 'O(N) for N commands described.',
   arity: -2,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],

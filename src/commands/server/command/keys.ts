@@ -21,10 +21,10 @@ const ARGUMENTS: readonly ArgSpec[] = [
 
 export const commandGetKeys: CommandSpec = {
   name: 'getkeys',
-  summary: 'Finds the keys among the arguments of a command.',
+  summary: 'Returns the arguments of a given command that are keys.',
   since: '2.8.13',
   group: 'server',
-  complexity: 'O(N) where N is the number of arguments to the command',
+  complexity: 'O(N) for N arguments.',
   arity: -3,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],
@@ -40,10 +40,10 @@ export const commandGetKeys: CommandSpec = {
 
 export const commandGetKeysAndFlags: CommandSpec = {
   name: 'getkeysandflags',
-  summary: 'Finds the keys among the arguments of a command, and what it does to each.',
+  summary: 'Returns the arguments of a given command that are keys, each with its access flags.',
   since: '7.0.0',
   group: 'server',
-  complexity: 'O(N) where N is the number of arguments to the command',
+  complexity: 'O(N) for N arguments.',
   arity: -3,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],

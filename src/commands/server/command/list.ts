@@ -13,7 +13,7 @@ export const commandList: CommandSpec = {
   summary: 'Returns the names of commands.',
   since: '7.0.0',
   group: 'server',
-  complexity: 'O(N) where N is the total number of Redis commands',
+  complexity: 'O(N) for N commands in the command table.',
   arity: -2,
   flags: ['loading', 'stale', 'sentinel'],
   categories: ['connection'],

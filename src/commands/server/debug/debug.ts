@@ -103,10 +103,10 @@ const OUT_OF_MEMORY = { kind: 'out of memory', bytes: TOO_MUCH_BYTES } as const;
 
 export const debug: CommandSpec = {
   name: 'debug',
-  summary: 'Commands for tests of the server.',
+  summary: 'For tests: inspects server internals and injects faults.',
   since: '1.0.0',
   group: 'server',
-  complexity: 'Depends on subcommand.',
+  complexity: 'See each subcommand.',
   arity: -2,
   flags: ['admin', 'noscript', 'loading', 'stale', 'protected'],
   docFlags: ['syscmd'],

@@ -148,8 +148,8 @@ export function debug(call: Call): void {
   const { args, reply } = call;
   if (args.is(1, 'HELP')) {
     reply.bulkTexts([
-      'MEMORY <key> [path] - the bytes that a value takes',
-      'HELP                - these lines',
+      'MEMORY <key> [path] - memory usage of a value, in bytes',
+      'HELP                - this help',
     ]);
     return;
   }

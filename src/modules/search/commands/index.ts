@@ -6,13 +6,13 @@ import { searchHandlers } from './handlers.js';
 
 type Kind = Omit<ShortDeclaration, 'syntax' | 'arity' | 'summary'>;
 
-const complexity = 'O(N) where N is the number of arguments, or of items returned.';
+const complexity = 'O(N) for N arguments or items returned.';
 const ADDS: Kind = { flags: ['write', 'denyoom'], reply: 'OK', complexity };
 const REMOVES: Kind = { ...ADDS, flags: ['write'] };
 const READS: Kind = { flags: ['readonly'], reply: 'any', complexity };
 const SEARCHES: Kind = {
   ...READS,
-  complexity: 'O(N) where N is the number of documents or words that may match.',
+  complexity: 'O(N) for N candidate documents or terms.',
 };
 const CONFIGURES: Kind = { ...READS, flags: ['admin', 'noscript'] };
 const COMMON = '[TIMEOUT timeout:int] [PARAMS count:int (name value)...]';
@@ -40,7 +40,7 @@ function repeatable(suffix: string, plain: ShortDeclaration): ShortDeclaration[]
     ...replicated({
       ...plain,
       syntax,
-      summary: `${plain.summary} It is no error if that is done already.`,
+      summary: `${plain.summary} Succeeds without effect if that is already done.`,
     }),
   ];
 }
@@ -83,12 +83,12 @@ export const searchCommands = declareCommands(
         },
         -2,
         'FT.DROPINDEX index [DD]',
-        'Removes an index, and with DD its documents.',
+        'Drops an index; DD also deletes its documents.',
       ),
     ),
     ...repeatable(
       'IFNX',
-      command(ADDS, 3, 'FT.ALIASADD alias index', 'Gives an index another name.'),
+      command(ADDS, 3, 'FT.ALIASADD alias index', 'Adds an alias for an index.'),
     ),
     ...repeatable('IFX', command(REMOVES, 2, 'FT.ALIASDEL alias', 'Removes an alias.')),
     ...[
@@ -97,19 +97,19 @@ export const searchCommands = declareCommands(
         ADDS,
         -4,
         'FT.SYNUPDATE index group [SKIPINITIALSCAN] term...',
-        'Adds words to a group of synonyms.',
+        'Adds terms to a synonym group.',
       ),
       command(
         { ...ADDS, reply: 'integer' },
         -3,
         'FT.DICTADD dict term...',
-        'Adds words to a dictionary.',
+        'Adds terms to a spellcheck dictionary.',
       ),
       command(
         { ...REMOVES, reply: 'integer' },
         -3,
         'FT.DICTDEL dict term...',
-        'Removes words from a dictionary.',
+        'Removes terms from a spellcheck dictionary.',
       ),
     ].flatMap(replicated),
     command(READS, 2, 'FT.ALIASLIST index', 'Returns the aliases of an index.'),
@@ -119,14 +119,14 @@ export const searchCommands = declareCommands(
       'FT._LIST',
       'Returns the names of all indexes.',
     ),
-    command(READS, 2, 'FT.INFO index', 'Returns the definition and the sizes of an index.'),
+    command(READS, 2, 'FT.INFO index', 'Returns the schema and statistics of an index.'),
     command(READS, 2, 'FT.SYNDUMP index', 'Returns all synonyms with their groups.'),
-    command(READS, 2, 'FT.DICTDUMP dict', 'Returns the words of a dictionary.'),
+    command(READS, 2, 'FT.DICTDUMP dict', 'Returns the terms in a spellcheck dictionary.'),
     command(
       { ...READS, categories: ['dangerous'] },
       3,
       'FT.TAGVALS index field',
-      'Returns all tags of a field.',
+      'Returns the distinct values of a TAG field.',
     ),
     command(
       SEARCHES,
@@ -144,7 +144,7 @@ export const searchCommands = declareCommands(
       -3,
       `FT.AGGREGATE index query [VERBATIM] [ADDSCORES] [WITHCOUNT] ${STEPS} ` +
         `[WITHCURSOR [COUNT size:int] [MAXIDLE ms:int]] [SCORER scorer] ${COMMON} ${DIALECT}`,
-      'Groups, computes and sorts over the documents that match a query.',
+      'Runs a pipeline of grouping, computing and sorting steps over the results of a query.',
     ),
     command(
       SEARCHES,
@@ -152,63 +152,73 @@ export const searchCommands = declareCommands(
       'FT.HYBRID index (SEARCH query [SCORER scorer] [YIELD_SCORE_AS name]) ' +
         '(VSIM field vector [(KNN|RANGE) count:int arg...] [FILTER filter] [YIELD_SCORE_AS name]) ' +
         `[COMBINE (RRF|LINEAR) count:int [arg]...] ${STEPS} [NOSORT] ${COMMON}`,
-      'Ranks documents by text and by vector together.',
+      'Ranks documents by combining a text search with a vector search.',
     ),
     command(
       SEARCHES,
       -5,
       'FT.PROFILE index (SEARCH|AGGREGATE|HYBRID) [LIMITED] QUERY arg...',
-      'Runs a query and tells how long it took.',
+      'Runs a query and returns its results with timings.',
     ),
-    command(READS, -3, `FT.EXPLAIN index query ${DIALECT}`, 'Shows how a query is understood.'),
+    command(READS, -3, `FT.EXPLAIN index query ${DIALECT}`, 'Returns the parsed form of a query.'),
     command(
       READS,
       -3,
       `FT.EXPLAINCLI index query ${DIALECT}`,
-      'Shows how a query is understood, as lines.',
+      'Like FT.EXPLAIN, as an array of lines.',
     ),
     command(
       SEARCHES,
       -3,
       `FT.SPELLCHECK index query [DISTANCE distance:int] [TERMS (INCLUDE|EXCLUDE) dict]... ${DIALECT}`,
-      'Proposes corrections for the unknown words of a query.',
+      'Suggests corrections for misspelled query terms.',
     ),
     command(
       { ...ADDS, reply: 'integer' },
       -4,
       'FT.SUGADD key string score:double [INCR] [PAYLOAD payload]',
-      'Adds a suggestion.',
+      'Adds a string to an autocomplete dictionary.',
     ),
-    command({ ...REMOVES, reply: 'integer' }, 3, 'FT.SUGDEL key string', 'Removes a suggestion.'),
+    command(
+      { ...REMOVES, reply: 'integer' },
+      3,
+      'FT.SUGDEL key string',
+      'Removes a string from an autocomplete dictionary.',
+    ),
     command(
       { ...READS, reply: 'integer', complexity: 'O(1)' },
       2,
       'FT.SUGLEN key',
-      'Returns the number of suggestions.',
+      'Counts the strings in an autocomplete dictionary.',
     ),
     command(
       SEARCHES,
       -3,
       'FT.SUGGET key prefix [FUZZY] [WITHSCORES] [WITHPAYLOADS] [MAX max:int]',
-      'Returns the best suggestions for a prefix.',
+      'Returns the best autocomplete suggestions for a prefix.',
     ),
     {
       ...command(
         { ...READS, flags: [] },
         -2,
         'FT.CURSOR',
-        'Commands for the cursors of FT.AGGREGATE.',
+        'Reads and deletes FT.AGGREGATE cursors.',
       ),
       subcommands: [
-        command(READS, -4, 'READ index cursor:int [COUNT size:int]', 'Returns the next rows.'),
-        command(READS, 4, 'DEL index cursor:int', 'Ends a cursor.'),
+        command(
+          READS,
+          -4,
+          'READ index cursor:int [COUNT size:int]',
+          'Returns the next batch of rows from a cursor.',
+        ),
+        command(READS, 4, 'DEL index cursor:int', 'Deletes a cursor.'),
       ],
     },
     {
-      ...command({ ...READS, flags: [] }, -2, 'FT.CONFIG', 'Commands for the settings of search.'),
+      ...command({ ...READS, flags: [] }, -2, 'FT.CONFIG', 'Reads and changes search options.'),
       subcommands: [
-        command(CONFIGURES, 3, 'GET option', 'Returns settings of search.'),
-        command(CONFIGURES, 4, 'SET option value', 'Changes a setting of search.'),
+        command(CONFIGURES, 3, 'GET option', 'Returns the values of search options.'),
+        command(CONFIGURES, 4, 'SET option value', 'Sets a search option.'),
       ],
     },
   ],

@@ -21,9 +21,9 @@ const FAST_READ = ['readonly', 'fast'] as const;
 const MERGED = [oneKey(['RW', 'access', 'update']), countedKeys(['RO', 'access'], 2)];
 
 const BY_ITEMS = 'O(1) for each item';
-const BY_LAYERS = 'O(1) for each item and each layer of the filter';
-const BY_SIZE = 'O(N) where N is the size of the sketch';
-const BY_SIZE_EACH = 'O(N) for each argument, where N is the size of the sketch';
+const BY_LAYERS = 'O(1) for each item and each sub-filter';
+const BY_SIZE = 'O(N) for a sketch of N bytes';
+const BY_SIZE_EACH = 'O(N) per argument, for a sketch of N bytes';
 
 const BOOLEANS = { arrayOf: 'boolean' } as const;
 const INTEGERS = { arrayOf: 'integer' } as const;
@@ -64,7 +64,7 @@ const bloomCommands = family('bloom', () => onDemand(bloomHandlers), [
   {
     syntax:
       'BF.INSERT key [CAPACITY capacity:int] [ERROR error:double] [EXPANSION expansion:int] [NOCREATE] [NONSCALING] ITEMS item...',
-    summary: 'Adds items to a Bloom filter, and says how to create it.',
+    summary: 'Adds items to a Bloom filter, with options for creating it.',
     complexity: BY_LAYERS,
     arity: -4,
     flags: WRITE,
@@ -72,7 +72,7 @@ const bloomCommands = family('bloom', () => onDemand(bloomHandlers), [
   },
   {
     syntax: 'BF.EXISTS key item',
-    summary: 'Tells whether a Bloom filter may hold an item.',
+    summary: 'Checks whether a Bloom filter may contain an item.',
     complexity: BY_LAYERS,
     arity: 3,
     flags: FAST_READ,
@@ -80,7 +80,7 @@ const bloomCommands = family('bloom', () => onDemand(bloomHandlers), [
   },
   {
     syntax: 'BF.MEXISTS key item...',
-    summary: 'Tells which items a Bloom filter may hold.',
+    summary: 'Checks, for each item, whether a Bloom filter may contain it.',
     complexity: BY_LAYERS,
     arity: -3,
     flags: FAST_READ,
@@ -88,7 +88,7 @@ const bloomCommands = family('bloom', () => onDemand(bloomHandlers), [
   },
   {
     syntax: 'BF.CARD key',
-    summary: 'Counts the items that were new to a Bloom filter.',
+    summary: 'Returns the number of items added to a Bloom filter, without detected duplicates.',
     complexity: 'O(1)',
     arity: 2,
     flags: FAST_READ,
@@ -104,7 +104,7 @@ const bloomCommands = family('bloom', () => onDemand(bloomHandlers), [
   },
   {
     syntax: 'BF.DEBUG key',
-    summary: 'Describes the layers of a Bloom filter.',
+    summary: 'Describes the sub-filters of a Bloom filter.',
     complexity: 'O(1)',
     arity: 2,
     flags: FAST_READ,
@@ -112,7 +112,7 @@ const bloomCommands = family('bloom', () => onDemand(bloomHandlers), [
   },
   {
     syntax: 'BF.SCANDUMP key iterator:int',
-    summary: 'Returns the next chunk of a Bloom filter.',
+    summary: 'Serializes the next chunk of a Bloom filter, for BF.LOADCHUNK.',
     complexity: BY_SIZE,
     arity: 3,
     flags: FAST_READ,
@@ -120,7 +120,7 @@ const bloomCommands = family('bloom', () => onDemand(bloomHandlers), [
   },
   {
     syntax: 'BF.LOADCHUNK key iterator:int data',
-    summary: 'Restores a chunk of a Bloom filter.',
+    summary: 'Loads a chunk that BF.SCANDUMP returned.',
     complexity: BY_SIZE,
     arity: 4,
     flags: WRITE,
@@ -149,7 +149,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.ADDNX key item',
-    summary: 'Adds an item to a cuckoo filter if it is new.',
+    summary: 'Adds an item to a cuckoo filter unless it seems to be present.',
     complexity: BY_LAYERS,
     arity: 3,
     flags: WRITE,
@@ -165,7 +165,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.INSERTNX key [CAPACITY capacity:int] [NOCREATE] ITEMS item...',
-    summary: 'Adds the items that are new to a cuckoo filter.',
+    summary: 'Adds items to a cuckoo filter, skipping those that seem to be present.',
     complexity: BY_LAYERS,
     arity: -4,
     flags: WRITE,
@@ -173,7 +173,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.EXISTS key item',
-    summary: 'Tells whether a cuckoo filter may hold an item.',
+    summary: 'Checks whether a cuckoo filter may contain an item.',
     complexity: BY_LAYERS,
     arity: 3,
     flags: FAST_READ,
@@ -181,7 +181,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.MEXISTS key item...',
-    summary: 'Tells which items a cuckoo filter may hold.',
+    summary: 'Checks, for each item, whether a cuckoo filter may contain it.',
     complexity: BY_LAYERS,
     arity: -3,
     flags: FAST_READ,
@@ -189,7 +189,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.COUNT key item',
-    summary: 'Estimates how often a cuckoo filter holds an item.',
+    summary: 'Estimates how many copies of an item a cuckoo filter contains.',
     complexity: BY_LAYERS,
     arity: 3,
     flags: FAST_READ,
@@ -197,7 +197,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.DEL key item',
-    summary: 'Removes an item from a cuckoo filter once.',
+    summary: 'Removes one copy of an item from a cuckoo filter.',
     complexity: BY_LAYERS,
     arity: 3,
     flags: ['write', 'fast'],
@@ -205,7 +205,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.COMPACT key',
-    summary: 'Moves the items of a cuckoo filter into fewer layers.',
+    summary: 'Moves the items of a cuckoo filter into fewer sub-filters.',
     complexity: BY_SIZE,
     arity: 2,
     flags: ['write'],
@@ -229,7 +229,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.SCANDUMP key iterator:int',
-    summary: 'Returns the next chunk of a cuckoo filter.',
+    summary: 'Serializes the next chunk of a cuckoo filter, for CF.LOADCHUNK.',
     complexity: BY_SIZE,
     arity: 3,
     flags: FAST_READ,
@@ -237,7 +237,7 @@ const cuckooCommands = family('cuckoo', () => onDemand(cuckooHandlers), [
   },
   {
     syntax: 'CF.LOADCHUNK key iterator:int data',
-    summary: 'Restores a chunk of a cuckoo filter.',
+    summary: 'Loads a chunk that CF.SCANDUMP returned.',
     complexity: BY_SIZE,
     arity: 4,
     flags: WRITE,
@@ -266,7 +266,7 @@ const countMinCommands = family('cms', () => onDemand(countMinHandlers), [
   },
   {
     syntax: 'CMS.INCRBY key (item increment:int)...',
-    summary: 'Raises the counts of items.',
+    summary: 'Increments the counts of items in a count-min sketch.',
     complexity: BY_ITEMS,
     arity: -4,
     flags: WRITE,
@@ -274,7 +274,7 @@ const countMinCommands = family('cms', () => onDemand(countMinHandlers), [
   },
   {
     syntax: 'CMS.QUERY key item...',
-    summary: 'Estimates the counts of items.',
+    summary: 'Estimates the counts of items in a count-min sketch.',
     complexity: BY_ITEMS,
     arity: -3,
     flags: READ,
@@ -312,7 +312,7 @@ const topKCommands = family('topk', () => onDemand(topKHandlers), [
   },
   {
     syntax: 'TOPK.ADD key item...',
-    summary: 'Counts items, and returns those that leave the list.',
+    summary: 'Adds items to a top-k list, and returns the items that they displace.',
     complexity: BY_SIZE_EACH,
     arity: -3,
     flags: WRITE,
@@ -320,7 +320,8 @@ const topKCommands = family('topk', () => onDemand(topKHandlers), [
   },
   {
     syntax: 'TOPK.INCRBY key (item increment:int)...',
-    summary: 'Raises the counts of items, and returns those that leave the list.',
+    summary:
+      'Increments the counts of items in a top-k list, and returns the items that they displace.',
     complexity: BY_SIZE_EACH,
     arity: -4,
     flags: WRITE,
@@ -328,7 +329,7 @@ const topKCommands = family('topk', () => onDemand(topKHandlers), [
   },
   {
     syntax: 'TOPK.QUERY key item...',
-    summary: 'Tells which items are in a top-k list.',
+    summary: 'Checks, for each item, whether it is in a top-k list.',
     complexity: BY_SIZE_EACH,
     arity: -3,
     flags: READ,
@@ -336,7 +337,7 @@ const topKCommands = family('topk', () => onDemand(topKHandlers), [
   },
   {
     syntax: 'TOPK.COUNT key item...',
-    summary: 'Estimates the counts of items.',
+    summary: 'Estimates the counts of items in a top-k list.',
     complexity: BY_SIZE_EACH,
     arity: -3,
     flags: READ,
@@ -391,7 +392,7 @@ const tDigestCommands = family('tdigest', () => onDemand(tDigestHandlers), [
   {
     syntax:
       'TDIGEST.MERGE destination:key numkeys:int source:key... [COMPRESSION compression:int] [OVERRIDE]',
-    summary: 'Joins t-digests.',
+    summary: 'Merges t-digests into one.',
     complexity: BY_SIZE,
     arity: -4,
     flags: WRITE,
@@ -409,7 +410,7 @@ const tDigestCommands = family('tdigest', () => onDemand(tDigestHandlers), [
   },
   {
     syntax: 'TDIGEST.MAX key',
-    summary: 'Returns the biggest observation.',
+    summary: 'Returns the largest observation.',
     complexity: 'O(1)',
     arity: 2,
     flags: READ,
@@ -427,7 +428,7 @@ const tDigestCommands = family('tdigest', () => onDemand(tDigestHandlers), [
   },
   {
     syntax: 'TDIGEST.CDF key value:double...',
-    summary: 'Estimates the share of observations below each value.',
+    summary: 'Estimates the fraction of observations below each value.',
     complexity: BY_SIZE_EACH,
     arity: -3,
     flags: READ,
@@ -463,7 +464,7 @@ const tDigestCommands = family('tdigest', () => onDemand(tDigestHandlers), [
   },
   {
     syntax: 'TDIGEST.BYREVRANK key reverse_rank:int...',
-    summary: 'Estimates the values at ranks, from the biggest.',
+    summary: 'Estimates the values at ranks, from the largest.',
     complexity: BY_SIZE_EACH,
     arity: -3,
     flags: READ,

@@ -24,10 +24,9 @@ const BOTH = [oneKey(CHANGED), oneKey(CHANGED, 2)];
 const COUNTED = [countedKeys(['RO', 'access'], 1)];
 
 const ADDING =
-  'O(1) for each sample at the end, and each rule. An older one rewrites its chunk and buckets.';
-const IN_RANGE =
-  'O(N+C) where N is the number of samples in the range and C is the size of a chunk.';
-const MATCHING = 'O(N*log(N)) where N is the number of series that pass the narrowest filter.';
+  'O(1) per appended sample and compaction rule. An out-of-order sample rewrites its chunk and buckets.';
+const IN_RANGE = 'O(N+C) for N samples in the range and a chunk size of C bytes.';
+const MATCHING = 'O(N*log(N)) for N series that pass the most selective filter.';
 
 export const seriesCommands = declareCommands(FAMILY, [
   {
@@ -42,14 +41,14 @@ export const seriesCommands = declareCommands(FAMILY, [
   {
     syntax: `TS.ALTER key ${SETTINGS}`,
     summary: 'Changes the settings or labels of a time series.',
-    complexity: 'O(N) where N is the number of labels named.',
+    complexity: 'O(N) for N labels named.',
     arity: -2,
     flags: ['write', 'denyoom'],
     reply: 'OK',
   },
   {
     syntax: `TS.ADD key timestamp value:double [ON_DUPLICATE policy] ${CREATION}`,
-    summary: 'Adds a sample to a time series, which is created if need be.',
+    summary: 'Adds a sample to a time series, creating the series if needed.',
     complexity: ADDING,
     arity: -4,
     flags: ['write', 'denyoom'],
@@ -57,7 +56,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: 'TS.MADD (key timestamp value:double)...',
-    summary: 'Adds samples to time series that exist.',
+    summary: 'Adds samples to existing time series.',
     complexity: ADDING,
     arity: -4,
     flags: ['write', 'denyoom'],
@@ -66,7 +65,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.INCRBY key value:double [TIMESTAMP timestamp] ${CREATION}`,
-    summary: 'Adds a sample that is so much above the last one.',
+    summary: 'Adds a sample whose value is the latest value plus an increment.',
     complexity: ADDING,
     arity: -3,
     flags: ['write', 'denyoom'],
@@ -74,7 +73,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.DECRBY key value:double [TIMESTAMP timestamp] ${CREATION}`,
-    summary: 'Adds a sample that is so much below the last one.',
+    summary: 'Adds a sample whose value is the latest value minus a decrement.',
     complexity: ADDING,
     arity: -3,
     flags: ['write', 'denyoom'],
@@ -92,7 +91,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   {
     syntax:
       'TS.CREATERULE source:key destination:key (AGGREGATION aggregator) bucket:int [align:int]',
-    summary: 'Has buckets of one time series written to another.',
+    summary: 'Creates a compaction rule that downsamples one time series into another.',
     complexity: 'O(1)',
     arity: -6,
     flags: ['write', 'denyoom'],
@@ -102,7 +101,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: 'TS.DELETERULE source:key destination:key',
-    summary: 'Ends a compaction rule.',
+    summary: 'Deletes a compaction rule.',
     complexity: 'O(1)',
     arity: 3,
     flags: ['write'],
@@ -113,7 +112,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   {
     syntax: 'TS.INFO key [DEBUG]',
     summary: 'Returns the settings and sizes of a time series.',
-    complexity: 'O(N) where N is the number of chunks.',
+    complexity: 'O(N) for N chunks.',
     arity: -2,
     flags: ['readonly'],
     reply: { mapOf: 'any' },
@@ -130,7 +129,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: 'TS.READ key from [BLOCK milliseconds:int min-count:int] [MAX_COUNT count:int]',
-    summary: 'Returns the samples from a timestamp on, or waits for them.',
+    summary: 'Returns the samples starting at a timestamp, optionally blocking until they arrive.',
     complexity: IN_RANGE,
     arity: -3,
     flags: ['readonly', 'blocking'],
@@ -139,7 +138,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.RANGE key ${RANGE}`,
-    summary: 'Returns a range of samples or buckets.',
+    summary: 'Returns the samples in a time range, optionally aggregated into buckets.',
     complexity: IN_RANGE,
     arity: -4,
     flags: ['readonly'],
@@ -147,7 +146,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.REVRANGE key ${RANGE}`,
-    summary: 'Returns a range of samples or buckets, the newest first.',
+    summary: 'Like TS.RANGE, newest first.',
     complexity: IN_RANGE,
     arity: -4,
     flags: ['readonly'],
@@ -156,7 +155,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.NRANGE numkeys:int key... ${RANGE}`,
-    summary: 'Returns a range of several time series side by side.',
+    summary: 'Returns a time range of several series, joined by timestamp.',
     complexity: IN_RANGE,
     arity: -5,
     flags: ['readonly'],
@@ -166,7 +165,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.NREVRANGE numkeys:int key... ${RANGE}`,
-    summary: 'Returns a range of several time series side by side, the newest first.',
+    summary: 'Like TS.NRANGE, newest first.',
     complexity: IN_RANGE,
     arity: -5,
     flags: ['readonly'],
@@ -176,7 +175,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.MRANGE ${RANGE_BY_LABELS}`,
-    summary: 'Returns a range of each time series with certain labels.',
+    summary: 'Returns a time range of each series that matches a label filter.',
     complexity: IN_RANGE,
     arity: -4,
     flags: ['readonly'],
@@ -184,7 +183,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.MREVRANGE ${RANGE_BY_LABELS}`,
-    summary: 'Returns a range of each time series with certain labels, the newest first.',
+    summary: 'Like TS.MRANGE, newest first.',
     complexity: IN_RANGE,
     arity: -4,
     flags: ['readonly'],
@@ -193,7 +192,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: `TS.MGET [LATEST] ${BY_LABELS}`,
-    summary: 'Returns the last sample of each time series with certain labels.',
+    summary: 'Returns the latest sample of each series that matches a label filter.',
     complexity: MATCHING,
     arity: -3,
     flags: ['readonly'],
@@ -201,7 +200,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: 'TS.QUERYINDEX filter...',
-    summary: 'Returns the keys of the time series with certain labels.',
+    summary: 'Returns the keys of the series that match a label filter.',
     complexity: MATCHING,
     arity: -2,
     flags: ['readonly'],
@@ -209,7 +208,7 @@ export const seriesCommands = declareCommands(FAMILY, [
   },
   {
     syntax: 'TS.QUERYLABELS (LABELS|VALUES label) [FILTER filter...]',
-    summary: 'Returns the names of labels, or the values of one.',
+    summary: 'Lists label names, or the values of one label.',
     complexity: MATCHING,
     arity: -2,
     flags: ['readonly'],

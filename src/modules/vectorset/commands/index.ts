@@ -5,7 +5,7 @@ import { onDemand } from '../../../platform/on-demand.js';
 import { vectorSetHandlers } from './handlers.js';
 
 const VECTOR = 'FP32 blob|VALUES dimensions:int coordinate:double...';
-const WALK = { since: '8.0.0', complexity: 'O(log(N)) where N is the size of the set.' };
+const WALK = { since: '8.0.0', complexity: 'O(log(N)) for a set of N elements.' };
 const OF_ELEMENT = { ...WALK, flags: ['readonly', 'fast'] } as const;
 const OF_SET = { ...OF_ELEMENT, complexity: 'O(1)', arity: 2 };
 
@@ -19,7 +19,7 @@ export const vectorSetCommands = declareCommands(
     {
       ...WALK,
       syntax: `VADD key [REDUCE dim:int] (${VECTOR}) element [CAS] [NOQUANT|Q8|BIN] [EF candidates:int] [SETATTR attribute] [M links:int]`,
-      summary: 'Adds an element to a vector set, or gives it another vector.',
+      summary: 'Adds an element to a vector set, or replaces its vector.',
       arity: -5,
       flags: ['write', 'denyoom'],
       reply: 'boolean',
@@ -27,7 +27,7 @@ export const vectorSetCommands = declareCommands(
     {
       ...WALK,
       syntax: 'VREM key element',
-      summary: 'Removes an element; the vector set goes with its last one.',
+      summary: 'Removes a vector set element. An empty set is deleted.',
       arity: 3,
       flags: ['write'],
       reply: 'boolean',
@@ -68,7 +68,7 @@ export const vectorSetCommands = declareCommands(
     {
       ...WALK,
       syntax: 'VSETATTR key element attribute',
-      summary: 'Sets the attribute of an element; an empty one removes it.',
+      summary: 'Sets the JSON attribute of an element; an empty string removes it.',
       arity: 4,
       flags: ['write', 'fast'],
       reply: 'boolean',
@@ -76,14 +76,14 @@ export const vectorSetCommands = declareCommands(
     {
       ...OF_ELEMENT,
       syntax: 'VGETATTR key element',
-      summary: 'Returns the attribute of an element.',
+      summary: 'Returns the JSON attribute of an element.',
       arity: 3,
       reply: { oneOf: ['null', 'bulk'] },
     },
     {
       ...OF_ELEMENT,
       syntax: 'VLINKS key element [WITHSCORES]',
-      summary: 'Returns the neighbours of an element on each level of the graph.',
+      summary: "Returns an element's neighbors in each layer of the HNSW graph.",
       arity: -3,
       reply: { oneOf: ['null', { arrayOf: 'any' }] },
     },
@@ -91,7 +91,7 @@ export const vectorSetCommands = declareCommands(
       syntax: 'VRANDMEMBER key [count:int]',
       summary: 'Returns random elements of a vector set.',
       since: '8.0.0',
-      complexity: 'O(N) where N is the number of elements returned.',
+      complexity: 'O(N) for N elements returned.',
       arity: -2,
       flags: ['readonly'],
       tips: ['nondeterministic_output'],
@@ -100,7 +100,7 @@ export const vectorSetCommands = declareCommands(
     {
       ...WALK,
       syntax: 'VISMEMBER key element',
-      summary: 'Tells whether a vector set has an element.',
+      summary: 'Checks whether a vector set contains an element.',
       since: '8.2.0',
       arity: 3,
       flags: ['readonly'],
@@ -108,10 +108,9 @@ export const vectorSetCommands = declareCommands(
     },
     {
       syntax: 'VRANGE key start end [count:int]',
-      summary: 'Returns elements of a vector set in the order of their names.',
+      summary: 'Returns the elements of a vector set in a lexicographical range.',
       since: '8.4.0',
-      complexity:
-        'O(log(N)+M) where N is the size of the set and M the number of elements returned.',
+      complexity: 'O(log(N)+M) for a set of N elements and M elements returned.',
       arity: -4,
       flags: ['readonly'],
       reply: { arrayOf: 'bulk' },
