@@ -12,7 +12,7 @@
  * of their bytes; the prefixes too have their turn in that order, as in Redis.
  */
 import { Arena } from './memory/arena.js';
-import { NOT_FOUND, Rax } from './rax/$1.js';
+import { NOT_FOUND, Rax } from './rax/rax.js';
 
 /** @typeParam C what stands for a client that listens, @typeParam M for one that changes keys */
 export class Prefix<C, M> {

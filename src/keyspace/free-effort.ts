@@ -3,7 +3,7 @@
  * decides whether a value is freed by another thread. Here no value is freed at once that is big; the
  * number only says which are counted as freed lazily (INFO's lazyfreed_objects).
  */
-import type { Quicklist } from '../datastructs/quicklist/$1.js';
+import type { Quicklist } from '../datastructs/quicklist/quicklist.js';
 import type { Database } from './database.js';
 import type { HashTable } from './hash/hash-table.js';
 import { Kind } from './kinds.js';

@@ -5,7 +5,7 @@
  */
 
 import type { Server } from '../../src/app/server.js';
-import type { Rax } from '../../src/datastructs/rax/$1.js';
+import type { Rax } from '../../src/datastructs/rax/rax.js';
 import type { Client } from '../../src/server/clients/client.js';
 import type { OutputBudget } from '../../src/server/clients/output-budget.js';
 import type { OutputQueue } from '../../src/server/clients/output-queue.js';

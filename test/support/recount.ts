@@ -19,8 +19,8 @@ import {
   SEGMENT_SHIFT,
 } from '../../src/datastructs/memory/arena.js';
 import { readUint32 } from '../../src/datastructs/memory/uint32.js';
-import { Quicklist } from '../../src/datastructs/quicklist/$1.js';
-import type { Rax } from '../../src/datastructs/rax/$1.js';
+import { Quicklist } from '../../src/datastructs/quicklist/quicklist.js';
+import type { Rax } from '../../src/datastructs/rax/rax.js';
 import { KEY, NodeView, nodeBytes, slotCount } from '../../src/datastructs/rax/node.js';
 import type { Pages } from '../../src/datastructs/skiplist/pages.js';
 import type { Database } from '../../src/keyspace/database.js';

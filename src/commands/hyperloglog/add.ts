@@ -9,7 +9,7 @@ import {
   isDense,
   mergeInto,
   Outcome,
-} from '../../datastructs/hyperloglog/$1.js';
+} from '../../datastructs/hyperloglog/hyperloglog.js';
 import { EventClass } from '../../keyspace/events.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

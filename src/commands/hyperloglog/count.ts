@@ -12,7 +12,7 @@ import {
   emptyRegisters,
   hasCount,
   mergeInto,
-} from '../../datastructs/hyperloglog/$1.js';
+} from '../../datastructs/hyperloglog/hyperloglog.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { allKeys } from '../key-specs.js';

@@ -4,7 +4,7 @@ import {
   describeRuns,
   isDense,
   REGISTERS,
-} from '../../datastructs/hyperloglog/$1.js';
+} from '../../datastructs/hyperloglog/hyperloglog.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

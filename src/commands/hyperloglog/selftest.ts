@@ -14,7 +14,7 @@ import {
   isDense,
   REGISTERS,
   setDenseRegister,
-} from '../../datastructs/hyperloglog/$1.js';
+} from '../../datastructs/hyperloglog/hyperloglog.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

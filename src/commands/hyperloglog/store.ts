@@ -3,7 +3,11 @@
  * written back when an edit has moved them to other bytes.
  */
 
-import { EMPTY_HYPERLOGLOG, HyperLogLog, isHyperLogLog } from '../../datastructs/hyperloglog/$1.js';
+import {
+  EMPTY_HYPERLOGLOG,
+  HyperLogLog,
+  isHyperLogLog,
+} from '../../datastructs/hyperloglog/hyperloglog.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { isString, Kind } from '../../keyspace/kinds.js';
 import { WRONG_TYPE } from '../../resp/errors.js';

@@ -3,8 +3,8 @@
  * they go to the log.
  */
 import { Listpack } from '../../datastructs/listpack.js';
-import type { Quicklist } from '../../datastructs/quicklist/$1.js';
 import { PACKED_THRESHOLD } from '../../datastructs/quicklist/limits.js';
+import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
 import type { Database } from '../../keyspace/database.js';
 import { FIELD_SLOT_BYTES } from '../../keyspace/hash/hash-fields.js';
 import { InlineValue } from '../../keyspace/inline-value.js';

@@ -4,8 +4,9 @@
  *
  * An entry that has been deleted from the stream since can't be claimed; it stops being pending.
  */
-import { NOT_FOUND } from '../../datastructs/rax/$1.js';
+
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import { NOT_FOUND } from '../../datastructs/rax/rax.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import { passEntry } from '../../keyspace/stream/lag.js';

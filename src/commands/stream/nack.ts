@@ -1,5 +1,5 @@
 /** XNACK: a consumer gives entries back. They stay pending, for nobody, and any claim takes them at once. */
-import { NOT_FOUND } from '../../datastructs/rax/$1.js';
+import { NOT_FOUND } from '../../datastructs/rax/rax.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { minus } from '../../keyspace/stream/counter.js';
 import { hasEntry } from '../../keyspace/stream/edges.js';

@@ -13,8 +13,8 @@
  * neighbour of the key they stood on, whether that is still there or not.
  */
 import { sameBytes } from '../memory/move-bytes.js';
-import type { Rax } from './$1.js';
 import { KEY, lowerBound, NodeView, RUN, slotCount } from './node.js';
+import type { Rax } from './rax.js';
 
 const FIRST_DEPTH = 16;
 const FIRST_KEY_BYTES = 32;

@@ -10,8 +10,8 @@
  */
 import { Listpack } from '../../datastructs/listpack.js';
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
-import { ListEnd, type Quicklist } from '../../datastructs/quicklist/$1.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
+import { ListEnd, type Quicklist } from '../../datastructs/quicklist/quicklist.js';
 import { INT64_MAX_LENGTH, parseInteger } from '../../text/int64.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';

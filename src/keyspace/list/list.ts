@@ -11,14 +11,14 @@
 
 import { EMPTY_LISTPACK_BYTES, Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
-import { ListEnd, Quicklist } from '../../datastructs/quicklist/$1.js';
 import { exceedsNode, maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
+import { ListEnd, Quicklist } from '../../datastructs/quicklist/quicklist.js';
 import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import { Kind } from '../kinds.js';
 
-export { ListEnd } from '../../datastructs/quicklist/$1.js';
+export { ListEnd } from '../../datastructs/quicklist/quicklist.js';
 
 export class List {
   /** Set while the list is a quicklist. */

@@ -14,8 +14,8 @@
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
-import { NOT_FOUND, Rax } from '../../datastructs/rax/$1.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
 import type { Counter } from './counter.js';
 import { evacuateTree } from './evacuate-tree.js';
 import type { StreamHome } from './home.js';

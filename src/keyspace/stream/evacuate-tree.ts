@@ -1,6 +1,7 @@
 /** How a radix tree of a stream leaves segments that are being emptied: see OwnedObject.evacuate. */
-import type { Rax } from '../../datastructs/rax/$1.js';
+
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import type { Rax } from '../../datastructs/rax/rax.js';
 
 /**
  * Moves a tree's nodes, so many keys with each step; between two steps the tree may change.

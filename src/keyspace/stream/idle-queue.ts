@@ -7,8 +7,8 @@
  */
 
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
-import { Rax } from '../../datastructs/rax/$1.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import { Rax } from '../../datastructs/rax/rax.js';
 import type { StreamHome } from './home.js';
 import {
   deliveryTime,

@@ -3,8 +3,8 @@
  * the things themselves; a thing's number in the table is what others may remember it by.
  */
 import type { Arena } from '../../datastructs/memory/arena.js';
-import { NOT_FOUND, Rax } from '../../datastructs/rax/$1.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
 
 export interface Named {
   readonly name: Uint8Array;

@@ -12,7 +12,7 @@ import { ByteRange, type ByteStore } from '../../datastructs/memory/byte-store.j
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { HoldsValue } from '../../datastructs/memory/scratch.js';
 import { readUint32 } from '../../datastructs/memory/uint32.js';
-import type { Rax } from '../../datastructs/rax/$1.js';
+import type { Rax } from '../../datastructs/rax/rax.js';
 import type { StreamHome } from './home.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
 

@@ -26,8 +26,8 @@ import {
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { readUint32 } from '../../datastructs/memory/uint32.js';
-import { NOT_FOUND, Rax } from '../../datastructs/rax/$1.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { BigArray, OwnedObject } from '../object-table.js';
 import { CONSUMER_BYTES, ConsumerGroup, GROUP_BYTES } from './consumer-group.js';

@@ -13,7 +13,7 @@
 import { Dict, POPS_AHEAD, PREFETCH_SIZE, type TableOwner } from '../../datastructs/dict.js';
 import type { SipHasher } from '../../datastructs/hashing/siphash.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
-import { SkipList } from '../../datastructs/skiplist/$1.js';
+import { SkipList } from '../../datastructs/skiplist/skiplist.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
 import type { MemberBound, MemberRange, ScoreRange, Zset } from './zset.js';

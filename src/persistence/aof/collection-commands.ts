@@ -7,8 +7,8 @@
  * when it goes on.
  */
 import { Listpack } from '../../datastructs/listpack.js';
-import type { Quicklist } from '../../datastructs/quicklist/$1.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
+import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
 import type { HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import type { DictSet } from '../../keyspace/set/dict-set.js';

@@ -17,7 +17,7 @@
  */
 import { Listpack } from '../../datastructs/listpack.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
-import type { Quicklist } from '../../datastructs/quicklist/$1.js';
+import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';

@@ -20,8 +20,8 @@
  */
 
 import { scratch } from '../../datastructs/memory/scratch.js';
-import type { Rax } from '../../datastructs/rax/$1.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import type { Rax } from '../../datastructs/rax/rax.js';
 import {
   type Consumer,
   type ConsumerGroup,

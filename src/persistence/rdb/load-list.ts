@@ -5,9 +5,9 @@
 
 import { Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
-import type { Quicklist } from '../../datastructs/quicklist/$1.js';
-import { ListEnd } from '../../datastructs/quicklist/$1.js';
 import { exceedsNode, maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
+import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
+import { ListEnd } from '../../datastructs/quicklist/quicklist.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { newQuicklist } from '../../keyspace/list/list.js';

@@ -2,7 +2,7 @@
  * Reads streams (see walk-stream.ts for what follows what). Each stage reads one item at a time and
  * says which stage comes next, so that reading may stop for more bytes between any two items.
  */
-import { NOT_FOUND } from '../../datastructs/rax/$1.js';
+import { NOT_FOUND } from '../../datastructs/rax/rax.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';

@@ -9,8 +9,9 @@
  * Only the check tools and a repair look ahead like that. A client can choose names that resemble an ID, and an
  * ordinary load must accept every sound file.
  */
-import { NOT_FOUND } from '../../datastructs/rax/$1.js';
+
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import { NOT_FOUND } from '../../datastructs/rax/rax.js';
 import type { ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { hasEntry } from '../../keyspace/stream/edges.js';
 import type { Stream } from '../../keyspace/stream/stream.js';

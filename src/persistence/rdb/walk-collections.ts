@@ -5,8 +5,8 @@
  */
 import type { Dict } from '../../datastructs/dict.js';
 import { Listpack } from '../../datastructs/listpack.js';
-import type { Quicklist } from '../../datastructs/quicklist/$1.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
+import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import type { LargeString } from '../../keyspace/object-table.js';
 import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';

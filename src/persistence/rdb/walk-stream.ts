@@ -10,8 +10,8 @@
  * What is in brackets came with versions 2 to 5 of the format.
  */
 import type { Arena } from '../../datastructs/memory/arena.js';
-import type { Rax } from '../../datastructs/rax/$1.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import type { Rax } from '../../datastructs/rax/rax.js';
 import type { EncodingLimits } from '../../keyspace/encoding-limits.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { Idempotency } from '../../keyspace/stream/idempotency.js';

@@ -14,8 +14,8 @@
  */
 import { Arena } from '../../datastructs/memory/arena.js';
 import type { MemoryMeter } from '../../datastructs/memory/memory-meter.js';
-import { NOT_FOUND, Rax } from '../../datastructs/rax/$1.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
+import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
 
 /** The clients of a key: one number, or several. */
 export type Owners = number | ReadonlySet<number>;

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { hashElement, hashedIndex, hashedRank } from '../../../src/datastructs/hyperloglog/hash.js';
 import {
   cacheCount,
   cachedCount,
@@ -19,8 +20,7 @@ import {
   Outcome,
   REGISTERS,
   setDenseRegister,
-} from '../../../src/datastructs/hyperloglog/$1.js';
-import { hashElement, hashedIndex, hashedRank } from '../../../src/datastructs/hyperloglog/hash.js';
+} from '../../../src/datastructs/hyperloglog/hyperloglog.js';
 
 const SPARSE_MAX = 3000;
 /** Six standard errors. */

@@ -3,9 +3,9 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LISTPACK_HEADER_BYTES, Listpack } from '../../../src/datastructs/listpack.js';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
-import { ListEnd, Quicklist } from '../../../src/datastructs/quicklist/$1.js';
 import { PACKED_THRESHOLD } from '../../../src/datastructs/quicklist/limits.js';
 import { NodeView } from '../../../src/datastructs/quicklist/nodes.js';
+import { ListEnd, Quicklist } from '../../../src/datastructs/quicklist/quicklist.js';
 
 interface Settings {
   fill?: number;

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
-import { NOT_FOUND, Rax } from '../../../src/datastructs/rax/$1.js';
 import { RaxIterator } from '../../../src/datastructs/rax/iterator.js';
+import { NOT_FOUND, Rax } from '../../../src/datastructs/rax/rax.js';
 
 /** Short keys over few letters share beginnings; ids share eight bytes and more. */
 const key = fc.oneof(

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { Dict } from '../../../src/datastructs/dict.js';
 import { SipHasher } from '../../../src/datastructs/hashing/siphash.js';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
-import { SkipList } from '../../../src/datastructs/skiplist/$1.js';
+import { SkipList } from '../../../src/datastructs/skiplist/skiplist.js';
 import { seeded } from '../../support/seeded.js';
 
 const hasher = new SipHasher(1, 2);

@@ -2,8 +2,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
-import { NOT_FOUND } from '../../../src/datastructs/rax/$1.js';
 import { RaxIterator } from '../../../src/datastructs/rax/iterator.js';
+import { NOT_FOUND } from '../../../src/datastructs/rax/rax.js';
 import { EncodingLimits } from '../../../src/keyspace/encoding-limits.js';
 import { deleteEntry, lastEntryId, updateFirstId } from '../../../src/keyspace/stream/edges.js';
 import { EntryCursor } from '../../../src/keyspace/stream/entry-cursor.js';
