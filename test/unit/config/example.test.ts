@@ -1,6 +1,6 @@
 /**
- * redis.conf.example is written from the declarations: this test holds it against them, and
- * `npx vitest run test/unit/config/example.test.ts --update` writes it anew.
+ * redis.conf.example is generated from the directive declarations. This test checks that it is up to date, and
+ * `npx vitest run test/unit/config/example.test.ts --update` regenerates it.
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -16,40 +16,46 @@ import { MemoryFiles, makeConfig } from './memory-files.js';
 const PATH = fileURLToPath(new URL('../../../redis.conf.example', import.meta.url));
 const WIDTH = 96;
 
-const HEAD = `# respd: all directives, each with what it is for and its default
+const HEAD = `# Example configuration for respd. Every directive is set to its default value.
 #
-# Start the server with a file like this one as its first argument:
+# To use a config file, pass its path as the first argument:
 #
 #     respd /path/to/redis.conf
 #
-# A line is a directive: its name, then its values, separated by blanks. A value with blanks in it
-# stands in quotes ("with \\n, \\" and \\x00 escapes" or 'as it is'); "" is the empty text. Sizes take
-# a unit in any case: 1k is 1000 bytes, 1kb is 1024; likewise m, mb, g and gb. The last line about
-# a directive wins. A line that begins with "#" is a comment. One behind a directive has blanks
-# around its "#"; behind a password or a user there can be none.
+# Syntax:
 #
-# Everything here may also be given on the command line (--port 7000), most of it be changed while
-# the server runs (CONFIG SET), and be written back to the file (CONFIG REWRITE); what can only be
-# set at the start says so.
+# - Each line has a directive name and its arguments, separated by spaces.
+# - Quote an argument that contains spaces. Double quotes support escapes such as \\n, \\" and
+#   \\x00, and single quotes keep the text literal. "" is the empty string.
+# - Sizes take a case-insensitive unit. k, m and g are powers of 1000; kb, mb and gb are powers
+#   of 1024.
+# - If a directive appears more than once, the last line wins. The exception is save, whose lines
+#   add up.
+# - A line that starts with "#" is a comment. A comment can also follow a directive, with a space
+#   on both sides of the "#". That is not allowed after a password or on a user line.
+#
+# Every directive is also a command-line option (--port 7000). CONFIG SET changes a directive on
+# a running server, unless it is marked "Startup only". CONFIG REWRITE saves the current values to
+# the config file.
 
-# ---------------------------------------------------------------------------------- Other files
+# ------------------------------------------------------------------------ Including other files
 
-# include reads another file at this place; its path is relative to dir, and may be a pattern that
-# matches several files or none.
+# include reads another config file at this point. A relative path is resolved against dir. The
+# path may be a glob pattern, which can match any number of files, including none.
 #
 # include /etc/redis/local.conf
 # include /etc/redis/conf.d/*.conf
 
-# ------------------------------------------------------------------------- Users and commands
+# --------------------------------------------------------------- ACL users and renamed commands
 
-# user declares a user with its access rules, unless an aclfile does. rename-command gives a
-# command another name, or takes it away ("").
+# user defines an ACL user and its permissions. Use either user lines or an aclfile, not both.
+# rename-command gives a command a new name, or disables it if the new name is "".
 #
 # user alice on >secret ~cache:* +@read +@write -@dangerous
 # rename-command FLUSHALL ""
 `;
 
-/** What says a default that CONFIG REWRITE says by leaving the directive out. */
+/** The defaults that CONFIG REWRITE expresses by omitting the directive. */
 const LEFT_OUT: Readonly<Record<string, string>> = {
   bind: '* -::*',
   'http-bind': '127.0.0.1 -::1',
@@ -67,15 +73,15 @@ function comment(text: string): string {
   return lines.join('\n');
 }
 
-/** @param saysInert whether to say so if it has no effect; a note does that in its own words */
+/** @param saysInert whether to mention that a directive has no effect, unless its note already does */
 function entry(name: string, directive: AnyDirective, saysInert: boolean): string {
   const isInert = saysInert && directive.inert && directive.note === undefined;
   const remarks = [
     directive.about,
-    directive.immutable ? 'Only at the start.' : '',
-    directive.alias === undefined ? '' : `Also called ${directive.alias}.`,
     directive.note ?? '',
-    isInert ? 'No effect yet.' : '',
+    isInert ? 'No effect in respd.' : '',
+    directive.immutable ? 'Startup only.' : '',
+    directive.alias === undefined ? '' : `Alias: ${directive.alias}.`,
   ];
   const text = comment(remarks.filter((remark) => remark !== '').join(' '));
   const lines = defaultLines(name).map((line) => `${name} ${line}\n`);

@@ -1,4 +1,4 @@
-/** Cluster mode: the nodes' ports, names and time limits, and what happens when some fail. */
+/** Cluster directives: ports, announced addresses, timeouts and failover. */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
 import { someOf } from '../types/keywords.js';
 import { ANY_SIZE, integer, memory, oneOf, optionalText, text, yesNo } from '../types/scalar.js';
@@ -9,83 +9,94 @@ const PORT = { min: 0, max: 65535 };
 
 export const clusterDirectives = {
   'cluster-enabled': yesNo('no', {
-    about: 'Be a node of a cluster.',
+    about: 'Runs the server as a node of a cluster.',
     immutable: true,
   }),
   'cluster-config-file': text('nodes.conf', {
-    about: 'File in dir that the node keeps its view of the cluster in. Not to be edited.',
+    about: 'The file in dir in which the node stores its view of the cluster. Do not edit it.',
     immutable: true,
   }),
   'cluster-node-timeout': integer({ min: 0, max: LONG_MAX }, 15000, {
     unit: 'milliseconds',
-    about: 'Milliseconds of silence after which a node counts as failing.',
+    about:
+      'Milliseconds without a reply after which another node is marked PFAIL (possibly ' +
+      'failing).',
   }),
   'cluster-ping-interval': integer({ min: 0, max: LONG_MAX }, 0, {
     unit: 'milliseconds',
-    about: 'For tests: milliseconds between two PINGs to a node. 0 follows the timeout.',
+    about:
+      'For tests: milliseconds between PINGs to a node. 0 derives the interval from ' +
+      'cluster-node-timeout.',
     hidden: true,
   }),
   'cluster-port': integer(PORT, 0, {
-    about: 'Port of the cluster bus. 0 is the port of the clients plus 10000.',
+    about: 'The port of the cluster bus. 0 uses the client port plus 10000.',
     immutable: true,
   }),
   'cluster-replica-validity-factor': integer(COUNT, 10, {
     alias: 'cluster-slave-validity-factor',
     about:
-      'A replica that was cut off for so many node timeouts does not take over. 0 lets it ' +
-      'always try.',
+      'A replica does not start an automatic failover if it has been disconnected from its ' +
+      'master for more than about this many times cluster-node-timeout. 0 always allows the ' +
+      'failover.',
   }),
   'cluster-migration-barrier': integer(COUNT, 1, {
-    about: 'How many working replicas a master keeps before one may move to a bare master.',
+    about:
+      'The number of working replicas that a master must keep before another of its replicas ' +
+      'may migrate to a master that has none.',
   }),
   'cluster-allow-replica-migration': yesNo('yes', {
-    about: 'Let replicas move to masters that have none.',
+    about: 'Lets replicas migrate automatically to masters that have no replica.',
   }),
   'cluster-require-full-coverage': yesNo('yes', {
-    about: 'Stop answering when a slot is served by nobody.',
+    about:
+      'Rejects commands on keys with CLUSTERDOWN while any slot is unserved. With no, the ' +
+      'other slots stay available.',
   }),
   'cluster-replica-no-failover': yesNo('no', {
     alias: 'cluster-slave-no-failover',
-    about: 'Never take over by itself as a replica.',
+    about: 'Prevents this replica from starting an automatic failover.',
   }),
   'cluster-allow-reads-when-down': yesNo('no', {
-    about: 'Answer reads while the cluster is down.',
+    about: 'Serves reads while the cluster is down.',
   }),
   'cluster-allow-pubsubshard-when-down': yesNo('yes', {
-    about: 'Serve sharded channels while the cluster is down.',
+    about: 'Serves sharded pub/sub while the cluster is down.',
   }),
   'cluster-link-sendbuf-limit': memory(ANY_SIZE, 0, {
-    about: 'Drop the link to a node when more than this waits to be sent. 0 is no limit.',
+    about: 'Closes a cluster bus link whose send buffer exceeds this size. 0 means no limit.',
   }),
   'cluster-announce-ip': optionalText({
-    about: 'Address that other nodes and clients are told, behind NAT for instance.',
+    about: 'The IP address to advertise to other nodes and clients, for example behind NAT.',
   }),
   'cluster-announce-port': integer(PORT, 0, {
-    about: 'Port of the clients that others are told. 0 is the real one.',
+    about: 'The client port to advertise. 0 uses the real port.',
   }),
   'cluster-announce-tls-port': integer(PORT, 0, {
-    about: 'TLS port of the clients that others are told. 0 is the real one.',
+    about: 'The TLS client port to advertise. 0 uses the real port.',
   }),
   'cluster-announce-bus-port': integer(PORT, 0, {
-    about: 'Port of the cluster bus that others are told. 0 is the real one.',
+    about: 'The cluster bus port to advertise. 0 uses the real port.',
   }),
   'cluster-announce-hostname': optionalText(
-    { about: 'Host name that others are told.' },
+    { about: 'The host name to advertise.' },
     { check: checkHostName },
   ),
   'cluster-announce-human-nodename': optionalText(
-    { about: 'Name of this node in the logs of all.' },
+    { about: 'A readable name for this node, which appears in the logs of all nodes.' },
     { check: checkNodeName },
   ),
   'cluster-one-host': yesNo('no', {
     about:
-      'All nodes are on this host: a client is sent to the others at the address by which it has ' +
-      'reached this one.',
+      'Declares that all nodes run on this host. A client is then redirected to other nodes at ' +
+      'the address that it used to reach this one.',
   }),
   'cluster-slot-stats-enabled': someOf(['no', 'yes', 'cpu', 'net', 'mem'], 'no', {
-    about: 'What CLUSTER SLOT-STATS tells besides keys: time, traffic, memory, or all three (yes).',
+    about:
+      'The metrics that CLUSTER SLOT-STATS reports besides key counts: any of cpu, net and ' +
+      'mem, or yes for all three.',
   }),
   'cluster-preferred-endpoint-type': oneOf(['ip', 'hostname', 'unknown-endpoint'], 'ip', {
-    about: 'What clients are sent to other nodes by.',
+    about: 'How redirects and CLUSTER SLOTS identify a node: ip, hostname or unknown-endpoint.',
   }),
 };

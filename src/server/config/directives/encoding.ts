@@ -1,4 +1,4 @@
-/** Up to which size collections keep their compact encodings, and how the tables behave. */
+/** Encoding directives: the size limits of compact encodings, and other settings of the data types. */
 
 import { IDMP_DURATION_MAX_S, IDMP_SIZE_MAX } from '../../../keyspace/stream/idempotency.js';
 import { INT_MAX, INT_MIN, LONG_MAX } from '../c-numbers.js';
@@ -10,56 +10,66 @@ const BYTES = { min: 0, max: LONG_MAX, isUnsigned: true };
 export const encodingDirectives = {
   'hash-max-listpack-entries': integer(ELEMENTS, 512, {
     alias: 'hash-max-ziplist-entries',
-    about: 'A hash with more fields than this becomes a table.',
+    about: 'A hash with more fields than this is converted from a listpack to a hash table.',
   }),
   'hash-max-listpack-value': memory(BYTES, 64, {
     alias: 'hash-max-ziplist-value',
-    about: 'A hash with a longer field or value than this becomes a table.',
+    about:
+      'A hash is converted to a hash table if a field or value is longer than this many bytes.',
   }),
   'list-max-listpack-size': integer({ min: INT_MIN, max: INT_MAX }, -2, {
     alias: 'list-max-ziplist-size',
     about:
-      'Size of a node of a list: a number of elements, or -1 to -5 for 4, 8, 16, 32 or 64 KiB.',
+      'The maximum size of one quicklist node of a list. A positive value counts elements. -1 ' +
+      'to -5 mean 4, 8, 16, 32 and 64 KiB.',
   }),
   'list-compress-depth': integer({ min: 0, max: INT_MAX }, 0, {
-    about: 'How many nodes at either end of a list stay uncompressed. 0 compresses none.',
+    about:
+      'The number of quicklist nodes at each end of a list that stay uncompressed. 0 disables ' +
+      'compression.',
   }),
   'set-max-intset-entries': integer(ELEMENTS, 512, {
-    about: 'A set of integers with more elements than this becomes a table.',
+    about:
+      'A set of integers with more members than this is converted from an intset to a hash ' +
+      'table.',
   }),
   'set-max-listpack-entries': integer(ELEMENTS, 128, {
-    about: 'Any other set with more elements than this becomes a table.',
+    about:
+      'Any other set with more members than this is converted from a listpack to a hash table.',
   }),
   'set-max-listpack-value': integer(ELEMENTS, 64, {
-    about: 'A set with a longer element than this becomes a table.',
+    about: 'A set is converted to a hash table if a member is longer than this many bytes.',
   }),
   'zset-max-listpack-entries': integer(ELEMENTS, 128, {
     alias: 'zset-max-ziplist-entries',
-    about: 'A sorted set with more elements than this becomes a skip list.',
+    about: 'A sorted set with more members than this is converted from a listpack to a skip list.',
   }),
   'zset-max-listpack-value': memory(BYTES, 64, {
     alias: 'zset-max-ziplist-value',
-    about: 'A sorted set with a longer element than this becomes a skip list.',
+    about: 'A sorted set is converted to a skip list if a member is longer than this many bytes.',
   }),
   'hll-sparse-max-bytes': memory(BYTES, 3000, {
-    about: 'A HyperLogLog longer than this becomes dense.',
+    about: 'A HyperLogLog larger than this is converted from the sparse to the dense encoding.',
   }),
   'stream-node-max-bytes': memory(BYTES, 4096, {
-    about: 'The most bytes in one node of a stream. 0 is no limit.',
+    about: 'The maximum size of one node of a stream. 0 means no limit.',
   }),
   'stream-node-max-entries': integer({ min: 0, max: LONG_MAX }, 100, {
-    about: 'The most entries in one node of a stream. 0 is no limit.',
+    about: 'The maximum number of entries in one node of a stream. 0 means no limit.',
   }),
   'json-max-write-steps': integer({ min: 0, max: LONG_MAX }, 30_000, {
-    about: 'The most steps of a JSON write whose path may match many values. 0 is no limit.',
+    about:
+      'The maximum work of a JSON write whose path can match many values. One step visits one ' +
+      'value. A write above the limit fails and changes nothing. 0 means no limit. See ' +
+      'docs/json.md.',
   }),
   'stream-idmp-duration': integer({ min: 1, max: IDMP_DURATION_MAX_S }, 100, {
-    about: 'Seconds for which XADD IDMP knows a message again.',
+    about: 'Seconds for which XADD IDMP remembers a message, to detect duplicates.',
   }),
   'stream-idmp-maxsize': integer({ min: 1, max: IDMP_SIZE_MAX }, 100, {
-    about: 'How many messages of each producer XADD IDMP knows again.',
+    about: 'The number of recent messages per producer that XADD IDMP deduplicates against.',
   }),
   activerehashing: yesNo('yes', {
-    about: 'Spend a little time on growing tables even while no command comes.',
+    about: 'Continues resizing hash tables in the background, not only during commands.',
   }),
 };

@@ -1,4 +1,4 @@
-/** How the process starts, stops, is supervised, and where it writes its log. */
+/** General directives: startup, shutdown, supervision and the server log. */
 import { REDIS_VERSION } from '../../../platform/version.js';
 import { INT_MAX } from '../c-numbers.js';
 import { shutdownWords } from '../types/list.js';
@@ -7,51 +7,64 @@ import { checkLocale, checkProcTitle, checkVersion, checkZone } from '../value-c
 
 export const generalDirectives = {
   daemonize: yesNo('no', {
-    about: 'Go on in the background after the start.',
+    about: 'Detaches from the terminal and runs in the background.',
     immutable: true,
   }),
   supervised: oneOf(['upstart', 'systemd', 'auto', 'no'], 'no', {
-    about: 'The service manager to tell when the server is ready; auto looks at the environment.',
+    about:
+      'The service manager to notify when the server is ready: systemd, upstart, no, or auto ' +
+      'to detect it from the environment.',
     immutable: true,
   }),
   pidfile: optionalText({
-    about: 'File that holds the process id while the server runs.',
+    about: 'A file that holds the process ID while the server runs.',
     immutable: true,
   }),
   'redis-version': text(
     REDIS_VERSION,
     {
       about:
-        'The version that INFO, HELLO and scripts tell. Some clients choose their commands by it.',
+        'The Redis version that INFO, HELLO and scripts report. Some clients choose their ' +
+        'commands by it.',
       immutable: true,
       hidden: true,
     },
     { check: checkVersion },
   ),
   'availability-zone': optionalText(
-    { about: 'The zone that INFO and HELLO tell, for clients that read from a replica nearby.' },
+    {
+      about:
+        'The availability zone that INFO and HELLO report, for clients that prefer a nearby ' +
+        'replica.',
+    },
     { check: checkZone },
   ),
   loglevel: oneOf(['debug', 'verbose', 'notice', 'warning', 'nothing'], 'notice', {
-    about: 'The least important messages that are still logged.',
+    about: 'The minimum level of the server log: debug, verbose, notice, warning or nothing.',
   }),
   logfile: text('', {
-    about: 'File to append the log to. "" is standard output, or nowhere when daemonized.',
+    about:
+      'The file to append the server log to. "" logs to standard output, or nowhere with ' +
+      'daemonize yes.',
     immutable: true,
   }),
   'log-format': oneOf(['redis', 'json', 'legacy'], 'redis', {
-    about: 'Form of log lines: as Redis writes them, or JSON objects. legacy is the same as redis.',
+    about:
+      'The format of the server log: redis for Redis-style lines, or json for one JSON object ' +
+      'per line. legacy is the same as redis.',
   }),
   'syslog-enabled': yesNo('no', {
     inert: true,
-    about: 'Send the log to the system log as well.',
-    note: 'Node.js has no access to syslog; run under a service manager that collects stdout.',
+    about: 'In Redis, also sends the server log to syslog.',
+    note:
+      'No effect in respd, because Node.js has no syslog API. Use a service manager that ' +
+      'collects standard output.',
     immutable: true,
   }),
   'syslog-ident': text('redis', {
     inert: true,
-    about: 'Name that the messages bear in the system log.',
-    note: 'See syslog-enabled.',
+    about: 'In Redis, the program name in syslog messages.',
+    note: 'No effect in respd; see syslog-enabled.',
     immutable: true,
   }),
   'syslog-facility': oneOf(
@@ -59,52 +72,52 @@ export const generalDirectives = {
     'local0',
     {
       inert: true,
-      about: 'Facility that the messages go to in the system log.',
-      note: 'See syslog-enabled.',
+      about: 'In Redis, the facility of syslog messages.',
+      note: 'No effect in respd; see syslog-enabled.',
       immutable: true,
     },
   ),
   'crash-log-enabled': yesNo('yes', {
-    about: 'Write a report to the log when the server crashes.',
+    about: 'Writes a crash report to the server log.',
   }),
   'hide-user-data-from-log': yesNo('no', {
-    about: 'Leave the arguments of commands out of that report. Redis knows it from 7.4 on.',
+    about: 'Omits command arguments from the crash report. Redis has this directive since 7.4.',
   }),
   'crash-memcheck-enabled': yesNo('yes', {
     inert: true,
-    about: 'Test the memory when the server crashes.',
-    note: 'A JavaScript program cannot test memory: kept and shown, without effect.',
+    about: 'In Redis, runs a memory test after a crash.',
+    note: 'No effect in respd, because JavaScript cannot test memory.',
   }),
   'use-exit-on-panic': yesNo('no', {
     inert: true,
-    about: 'Exit after a failed assertion in place of an abort with a core dump.',
+    about: 'In Redis, exits after a failed assertion instead of aborting.',
     hidden: true,
   }),
   'watchdog-period': integer({ min: 0, max: INT_MAX }, 0, {
     unit: 'milliseconds',
     inert: true,
-    about: 'Log where the server hangs when it does so for this many milliseconds.',
-    note: 'A single JavaScript thread cannot look at itself while it hangs: without effect.',
+    about: 'In Redis, logs a stack trace when the server is stuck for this many milliseconds.',
+    note: 'No effect in respd, because a blocked JavaScript thread cannot inspect itself.',
     hidden: true,
   }),
   databases: integer({ min: 1, max: INT_MAX }, 16, {
-    about: 'How many databases SELECT can choose from. In cluster mode there is one.',
+    about: 'The number of databases for SELECT. Cluster mode always has one.',
     immutable: true,
   }),
   'always-show-logo': yesNo('no', {
-    about: 'Start the log with a logo even when it does not go to a terminal.',
+    about: 'Prints the startup logo even if the server log does not go to a terminal.',
     immutable: true,
   }),
   'set-proc-title': yesNo('yes', {
-    about: 'Show what the server does in its process title.',
+    about: 'Sets the process title, as shown by ps, from proc-title-template.',
     immutable: true,
   }),
   'proc-title-template': text(
     '{title} {listen-addr} {server-mode}',
     {
       about:
-        'Form of the process title. Variables: {title}, {listen-addr}, {server-mode}, {port}, ' +
-        '{tls-port}, {unixsocket}, {config-file}.',
+        'The template of the process title. Variables: {title}, {listen-addr}, {server-mode}, ' +
+        '{port}, {tls-port}, {unixsocket}, {config-file}.',
     },
     { check: checkProcTitle },
   ),
@@ -112,29 +125,31 @@ export const generalDirectives = {
     '',
     {
       inert: true,
-      about: 'Locale that SORT with ALPHA compares texts by. "" takes it from the environment.',
+      about:
+        'In Redis, the locale that SORT ALPHA compares strings in. "" takes it from the ' +
+        'environment.',
     },
     { check: checkLocale },
   ),
   hz: integer({ min: 0, max: INT_MAX, clampTo: [1, 500] }, 10, {
-    about: 'How many times a second the background work runs, from 1 to 500.',
+    about: 'How many times per second background tasks such as active expiry run, from 1 to 500.',
   }),
   'dynamic-hz': yesNo('yes', {
     inert: true,
-    about: 'Let hz rise while many clients are connected.',
+    about: 'In Redis, raises hz when many clients are connected.',
   }),
   'shutdown-timeout': integer({ min: 0, max: INT_MAX }, 10, {
     unit: 'seconds',
-    about: 'Seconds that a shutdown waits for replicas which lag behind.',
+    about: 'The maximum seconds that a shutdown is delayed while replicas are behind.',
   }),
   'shutdown-on-sigint': shutdownWords({
-    about: 'How SIGINT shuts down: default, or words of save, nosave, now, force.',
+    about: 'The SHUTDOWN flags to use on SIGINT: default, or any of save, nosave, now and force.',
   }),
   'shutdown-on-sigterm': shutdownWords({
-    about: 'How SIGTERM shuts down: default, or words of save, nosave, now, force.',
+    about: 'The SHUTDOWN flags to use on SIGTERM: default, or any of save, nosave, now and force.',
   }),
   'ignore-warnings': text('', {
     inert: true,
-    about: 'Names of warnings at the start that are not to stop it, separated by blanks.',
+    about: 'In Redis, a space-separated list of startup warnings that should not stop the server.',
   }),
 };

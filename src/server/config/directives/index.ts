@@ -1,9 +1,9 @@
 /**
- * All directives: the table that everything else about configuration is derived from.
+ * The table of all directives, from which the rest of the configuration code is derived.
  *
- * The groups are the chapters of redis.conf.example, in its order. `DirectiveValues` is the type
- * of `config.values`, `DirectiveOptions` the one of createServer's options; both are computed
- * from the declarations, so neither can be out of date.
+ * The groups are the sections of redis.conf.example, in order. `DirectiveValues` is the type of
+ * `config.values`, and `DirectiveOptions` is the type of createServer's options. Both are computed from the
+ * declarations, so they cannot get out of date.
  */
 import type { AnyDirective, NaturalOf, ValueOf } from '../directive.js';
 import { clusterDirectives } from './cluster.js';
@@ -21,10 +21,10 @@ import { systemDirectives } from './system.js';
 import { seriesDirectives } from './timeseries.js';
 import { tlsDirectives } from './tls.js';
 
-/** A chapter of directives. */
+/** A section of redis.conf.example. */
 export interface DirectiveGroup {
   readonly title: string;
-  /** What has to be known of all of them; says then, too, which have no effect yet. */
+  /** An introduction to the section. If present, it must also name the directives that have no effect. */
   readonly note?: string;
   readonly directives: Readonly<Record<string, AnyDirective>>;
 }
@@ -33,24 +33,24 @@ export const DIRECTIVE_GROUPS: readonly DirectiveGroup[] = [
   { title: 'Network', directives: networkDirectives },
   { title: 'TLS', directives: tlsDirectives },
   { title: 'General', directives: generalDirectives },
-  { title: 'Snapshots', directives: snapshotDirectives },
-  { title: 'Append-only file', directives: appendOnlyDirectives },
+  { title: 'RDB snapshots', directives: snapshotDirectives },
+  { title: 'Append-only file (AOF)', directives: appendOnlyDirectives },
   { title: 'Replication', directives: replicationDirectives },
   { title: 'Security', directives: securityDirectives },
-  { title: 'Memory', directives: memoryDirectives },
+  { title: 'Memory and eviction', directives: memoryDirectives },
   { title: 'Lazy freeing', directives: lazyFreeDirectives },
   { title: 'Defragmentation', directives: defragDirectives },
-  { title: 'Encodings', directives: encodingDirectives },
-  { title: 'Scripts', directives: scriptingDirectives },
+  { title: 'Encodings and data types', directives: encodingDirectives },
+  { title: 'Lua scripts', directives: scriptingDirectives },
   {
     title: 'Cluster',
     directives: clusterDirectives,
   },
-  { title: 'Slow log, latency, events', directives: observeDirectives },
+  { title: 'Slow log, latency and keyspace notifications', directives: observeDirectives },
   { title: 'Bloom and cuckoo filters', directives: sketchDirectives },
   { title: 'Time series', directives: seriesDirectives },
   { title: 'Search', directives: searchDirectives },
-  { title: 'System', directives: systemDirectives },
+  { title: 'Threads and operating system', directives: systemDirectives },
 ];
 
 export const DIRECTIVES = {
@@ -76,18 +76,21 @@ export const DIRECTIVES = {
 
 type Directives = typeof DIRECTIVES;
 export type DirectiveName = keyof Directives;
-/** Every directive's value, by its first name. */
+/** The value of every directive, by primary name. */
 export type DirectiveValues = { [Name in DirectiveName]: ValueOf<Directives[Name]> };
-/** What createServer takes: any directive by its first name, in any form that is natural. */
+/**
+ * The redis.conf directives as options of createServer, by primary name. A value is a string as in
+ * redis.conf, or the matching JavaScript value: `maxmemory: '100mb'`, `appendonly: true`.
+ */
 export type DirectiveOptions = { [Name in DirectiveName]?: NaturalOf<Directives[Name]> };
 
-/** One name that a directive answers to. */
+/** One of a directive's names: the primary name or an alias. */
 export interface RegisteredName {
   readonly name: string;
   readonly primary: DirectiveName;
   readonly directive: AnyDirective;
   readonly isPrimary: boolean;
-  /** Whether CONFIG GET shows it to a pattern. */
+  /** Whether CONFIG GET lists this name for a glob pattern. */
   readonly isListed: boolean;
 }
 
@@ -99,22 +102,22 @@ const REGISTERED: ReadonlyMap<string, RegisteredName> = new Map(
   ),
 );
 
-/** The directive of that name, in any case of letters, an alias included. */
+/** Looks up a directive by its name or an alias, ignoring case. */
 export function findDirective(name: string): RegisteredName | undefined {
   return REGISTERED.get(name.toLowerCase());
 }
 
-/** Every name there is: each directive's first one, then its others. */
+/** All names: each directive's primary name, followed by its aliases. */
 export function registeredNames(): IterableIterator<RegisteredName> {
   return REGISTERED.values();
 }
 
-/** Directives that nothing looks at so far. */
+/** The directives that are accepted but have no effect. */
 export const INERT_DIRECTIVES = (Object.keys(DIRECTIVES) as DirectiveName[]).filter(
   (name) => (DIRECTIVES[name] as AnyDirective).inert,
 );
 
-/** Whether CONFIG SET's value of that name must not be shown to anyone. */
+/** Whether the value of this directive must be redacted in CONFIG SET. */
 export function isSensitive(name: string): boolean {
   return findDirective(name)?.directive.sensitive === true;
 }

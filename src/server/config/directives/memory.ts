@@ -1,4 +1,4 @@
-/** The memory limit, what is evicted at it, expiry, lazy freeing, defragmentation, tracking. */
+/** Memory directives: `maxmemory` and eviction, expiry, client tracking, lazy freeing and defragmentation. */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
 import { ANY_SIZE, integer, memory, memoryOrPercent, oneOf, yesNo } from '../types/scalar.js';
 
@@ -7,7 +7,9 @@ const MIB = 1024 ** 2;
 
 export const memoryDirectives = {
   maxmemory: memory(ANY_SIZE, 0, {
-    about: 'The most memory that data may take. 0 is no limit.',
+    about:
+      'The memory limit for data. When it is reached, maxmemory-policy applies. 0 means no ' +
+      'limit.',
   }),
   'maxmemory-policy': oneOf(
     [
@@ -25,94 +27,99 @@ export const memoryDirectives = {
     'noeviction',
     {
       about:
-        'What goes when memory is full: the key used longest ago (lru), written longest ago (lrm), ' +
-        'used least (lfu), a ' +
-        'random one, the one that expires next (ttl), of all keys or of those that expire ' +
-        '(volatile); or nothing, and writes fail.',
+        'The eviction policy at maxmemory. With noeviction, writes that need more memory fail. ' +
+        'allkeys-lru evicts the least recently used key, allkeys-lfu the least frequently used, ' +
+        'allkeys-lrm the least recently modified, and allkeys-random any key. volatile-lru, ' +
+        'volatile-lfu, volatile-lrm and volatile-random do the same among keys that have a TTL. ' +
+        'volatile-ttl evicts the key that expires soonest.',
     },
   ),
   'maxmemory-samples': integer({ min: 1, max: INT_MAX }, 5, {
-    about: 'How many keys are compared to find one to evict: more is more exact and slower.',
+    about:
+      'The number of keys sampled for each eviction. More samples are more accurate and slower.',
   }),
   'maxmemory-eviction-tenacity': integer({ min: 0, max: 100 }, 10, {
-    about: 'How long eviction may hold up clients, from 0 (little) to 100 (until it is done).',
+    about:
+      'How long eviction may delay clients, from 0 (as little as possible) to 100 (until ' +
+      'memory is below the limit).',
   }),
   'replica-ignore-maxmemory': yesNo('yes', {
     alias: 'slave-ignore-maxmemory',
-    about: 'Leave eviction to the master.',
+    about: 'A replica does not evict keys itself, and leaves eviction to its master.',
   }),
   'maxmemory-clients': memoryOrPercent({ maxPercent: 100, max: LONG_MAX }, 0, {
     about:
-      'The most memory that all clients together may take, or a percentage of maxmemory; the ' +
-      'biggest are closed above it. 0 is no limit.',
+      'The memory limit for all client connections together, as a size or a percentage of ' +
+      'maxmemory. Above it, the clients that use the most are disconnected. 0 means no limit.',
   }),
   'active-expire-effort': integer({ min: 1, max: 10 }, 1, {
-    about: 'How hard to look for expired keys, from 1 to 10.',
+    about: 'How much CPU the background search for expired keys may use, from 1 to 10.',
   }),
   'lfu-log-factor': integer(COUNT, 10, {
-    about: 'How slowly the use counter of a key grows under an lfu policy.',
+    about:
+      'With an LFU policy, a higher factor makes the access counter of a key grow more slowly.',
   }),
   'lfu-decay-time': integer(COUNT, 1, {
     unit: 'minutes',
-    about: 'Minutes after which the use counter of a key is lowered by one. 0 never does.',
+    about: 'Minutes after which the LFU counter of an unused key is decremented. 0 disables decay.',
   }),
   'tracking-table-max-keys': integer({ min: 0, max: LONG_MAX, isUnsigned: true }, 1000000, {
-    about: 'How many keys are remembered for client-side caching. 0 is no limit.',
+    about: 'The maximum number of keys tracked for client-side caching. 0 means no limit.',
   }),
 };
 
 export const lazyFreeDirectives = {
   'lazyfree-lazy-eviction': yesNo('no', {
-    about: 'Free evicted values later.',
+    about: 'Frees evicted values in the background.',
   }),
   'lazyfree-lazy-expire': yesNo('no', {
-    about: 'Free expired values later.',
+    about: 'Frees expired values in the background.',
   }),
   'lazyfree-lazy-server-del': yesNo('no', {
-    about: 'Free values later that a command replaces, such as RENAME.',
+    about: 'Frees values in the background when a command such as RENAME replaces them.',
     note:
-      'respd never frees big values at once; this decides only whether such a deletion is propagated ' +
-      'as UNLINK or as DEL.',
+      'respd always frees large replaced values incrementally, so this only selects whether ' +
+      'such a deletion is propagated as UNLINK or DEL.',
   }),
   'replica-lazy-flush': yesNo('no', {
     alias: 'slave-lazy-flush',
-    about: 'Free the old data later when a replica gets a new snapshot.',
+    about: 'Frees the old dataset of a replica in the background during a full sync.',
   }),
   'lazyfree-lazy-user-del': yesNo('no', {
-    about: 'Let DEL do what UNLINK does.',
+    about: 'Makes DEL behave like UNLINK.',
   }),
   'lazyfree-lazy-user-flush': yesNo('no', {
-    about: 'Let FLUSHDB and FLUSHALL be ASYNC when they do not say.',
+    about: 'Makes ASYNC the default mode of FLUSHDB and FLUSHALL.',
   }),
 };
 
 export const defragDirectives = {
   activedefrag: yesNo('no', {
-    about: 'Move values together while the server runs, so that memory can be given back.',
+    about: 'Compacts values in the background, so that fragmented memory can be released.',
     alsoRead: ['active-defrag-enabled'],
   }),
   'active-defrag-ignore-bytes': memory({ min: 1, max: LONG_MAX, isUnsigned: true }, 100 * MIB, {
-    about: 'Start only when at least this much memory is wasted.',
+    about: 'Defragmentation starts only if fragmentation wastes at least this much memory.',
   }),
   'active-defrag-threshold-lower': integer({ min: 0, max: 1000 }, 10, {
-    about: 'Start only when at least this percentage of memory is wasted.',
+    about: 'Defragmentation starts only if fragmentation is at least this percentage.',
   }),
   'active-defrag-threshold-upper': integer({ min: 0, max: 1000 }, 100, {
-    about: 'The percentage of waste at which it works as hard as it may.',
+    about: 'The fragmentation percentage at which defragmentation uses active-defrag-cycle-max.',
   }),
   'active-defrag-cycle-min': integer({ min: 1, max: 99 }, 1, {
-    about: 'Percentage of CPU time it takes at the lower threshold.',
+    about: 'The percentage of CPU time for defragmentation at the lower threshold.',
   }),
   'active-defrag-cycle-max': integer({ min: 1, max: 99 }, 25, {
-    about: 'Percentage of CPU time it takes at the upper threshold.',
+    about: 'The percentage of CPU time for defragmentation at the upper threshold.',
   }),
   'active-defrag-max-scan-fields': integer({ min: 1, max: LONG_MAX }, 1000, {
     inert: true,
-    about: 'Collections with more elements than this are worked on in steps of their own.',
+    about: 'In Redis, collections with more elements than this are defragmented in separate steps.',
   }),
   'jemalloc-bg-thread': yesNo('yes', {
     inert: true,
-    about: 'Let the allocator give memory back to the system in a thread of its own.',
-    note: 'respd does not use jemalloc: kept and shown, without effect.',
+    about: 'In Redis, lets jemalloc release memory from a background thread.',
+    note: 'No effect in respd, which does not use jemalloc.',
   }),
 };

@@ -1,4 +1,4 @@
-/** Where the server listens, how many clients it takes, and what it grants each of them. */
+/** Network directives: listening addresses, client limits and the HTTP port. */
 import { INT_MAX, LONG_MAX, UINT_MAX } from '../c-numbers.js';
 import { addresses, bufferLimits } from '../types/list.js';
 import { integer, memory, octal, optionalText, text, yesNo } from '../types/scalar.js';
@@ -9,51 +9,58 @@ const MIB = 1024 ** 2;
 export const networkDirectives = {
   bind: addresses(['*', '-::*'], {
     about:
-      'Addresses to listen on. One with a "-" before it may be missing on this machine; ' +
-      '"*" is every IPv4 address, "::*" every IPv6 address; "" opens no TCP port.',
+      'The addresses to listen on. "*" is every IPv4 address, and "::*" is every IPv6 address. ' +
+      'An address with a "-" prefix is skipped if this machine does not have it. "" opens no ' +
+      'TCP port.',
     alwaysApplies: true,
   }),
   'bind-source-addr': optionalText({
-    about: 'Address that outgoing connections (to a master or to cluster nodes) come from.',
+    about:
+      'The local address for outgoing connections, such as those to a master or to cluster ' +
+      'nodes.',
   }),
   port: integer(PORT, 6379, {
-    about: 'TCP port to listen on. 0 opens none.',
+    about: 'The TCP port to listen on. 0 disables plain TCP.',
   }),
   'protected-mode': yesNo('yes', {
-    about: 'Refuse clients of other machines as long as the default user has no password.',
+    about: 'Rejects clients from other machines while the default user has no password.',
   }),
   'tcp-backlog': integer({ min: 0, max: INT_MAX }, 511, {
-    about: 'How many connections must be able to wait until they are accepted.',
-    note: 'respd lets as many wait as the system allows, and warns if that is fewer.',
+    about: 'The required length of the queue of connections that wait to be accepted.',
+    note:
+      'respd uses the longest queue that the system allows, and logs a warning if that is ' +
+      'shorter.',
     immutable: true,
   }),
   unixsocket: optionalText({
-    about: 'Path of a Unix socket to listen on as well.',
+    about: 'The path of a Unix socket to listen on, in addition to any ports.',
     immutable: true,
   }),
   unixsocketperm: octal(0o777, 0, {
-    about: 'File mode of the Unix socket, in octal. 0 leaves what the system gives it.',
+    about: 'The permissions of the Unix socket, in octal. 0 keeps the system default.',
     immutable: true,
   }),
   timeout: integer({ min: 0, max: INT_MAX }, 0, {
     unit: 'seconds',
-    about: 'Close a client that was silent for so many seconds. 0 never does.',
+    about: 'Disconnects a client that has been idle for this many seconds. 0 disables the timeout.',
   }),
   'tcp-keepalive': integer({ min: 0, max: INT_MAX }, 300, {
     unit: 'seconds',
-    about: 'Seconds of silence after which TCP asks whether the other side is still there.',
+    about: 'Seconds of inactivity after which TCP keepalive probes are sent, to detect dead peers.',
   }),
   'socket-mark-id': integer({ min: 0, max: UINT_MAX, isUnsigned: true }, 0, {
     inert: true,
-    about: 'Mark (SO_MARK) on the listening sockets, for routing rules of the system.',
-    note: 'Node.js cannot mark a socket: kept and shown, without effect.',
+    about: 'In Redis, the SO_MARK value of listening sockets, for routing and firewall rules.',
+    note: 'No effect in respd, because Node.js cannot set SO_MARK.',
     immutable: true,
   }),
   maxclients: integer({ min: 1, max: UINT_MAX, isUnsigned: true }, 10000, {
-    about: 'How many clients may be connected at once; the next one is told so and closed.',
+    about:
+      'The maximum number of connected clients. Further connections get an error and are ' +
+      'closed.',
   }),
   'client-query-buffer-limit': memory({ min: MIB, max: LONG_MAX, isUnsigned: true }, 1024 ** 3, {
-    about: 'Close a client whose unfinished request has grown to so many bytes.',
+    about: 'Disconnects a client whose unprocessed input exceeds this size.',
   }),
   'client-output-buffer-limit': bufferLimits(
     {
@@ -63,34 +70,38 @@ export const networkDirectives = {
     },
     {
       about:
-        'Close a client that does not read its replies: at once above the hard limit, after so ' +
-        'many seconds above the soft one. Classes: normal, replica, pubsub. 0 is no limit.',
+        'Disconnects a client that reads its replies too slowly. The arguments are the client ' +
+        'class (normal, replica or pubsub), a hard limit, a soft limit and a number of seconds. ' +
+        'A client is disconnected when its output buffer reaches the hard limit, or stays above ' +
+        'the soft limit for that long. 0 means no limit.',
     },
   ),
   'http-port': integer(PORT, 0, {
     about:
-      'Port for HTTP: /metrics for Prometheus, /health, and a page that shows what the server ' +
-      'does. 0 opens none.',
+      'The HTTP port for the web UI, Prometheus metrics (/metrics) and the health check ' +
+      '(/health). 0 disables HTTP.',
   }),
   'http-bind': addresses(['127.0.0.1', '-::1'], {
-    about: 'Addresses for http-port, written as in bind. HTTP is not encrypted.',
+    about: 'The addresses for http-port, in the syntax of bind. HTTP traffic is not encrypted.',
   }),
   'http-hosts': text('', {
     about:
-      'Host names, with blanks between them, by which browsers may call the page, besides localhost, ' +
-      'addresses and the name of this machine.',
+      'Additional host names, separated by spaces, under which browsers may open the web UI. ' +
+      'localhost, IP addresses and the name of this machine are always allowed.',
   }),
   'http-write': yesNo('no', {
-    about: 'Whether the page may run commands and change keys, as far as its user may.',
+    about: 'Lets the web UI run commands and modify keys, within the ACL permissions of its user.',
   }),
   'http-token': optionalText({
     about:
-      'Who shows this token may send commands to http-port, in the REST form of Upstash. Without ' +
-      'one, nobody may.',
+      'The token that authorizes commands on http-port through the Upstash-compatible REST ' +
+      'API. "" disables that API.',
     sensitive: true,
   }),
-  'http-token-user': text('default', { about: 'The user whose rights http-token gives.' }),
+  'http-token-user': text('default', {
+    about: 'The ACL user that requests with http-token run as.',
+  }),
   'proto-max-bulk-len': memory({ min: MIB, max: LONG_MAX }, 512 * MIB, {
-    about: 'The longest single argument that a request may hold.',
+    about: 'The maximum size of one argument in a request.',
   }),
 };

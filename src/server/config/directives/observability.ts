@@ -1,4 +1,4 @@
-/** What the server tells about itself: slow log, latency, keyspace events; and long scripts. */
+/** Monitoring directives (slow log, latency, keyspace notifications), and the threshold for slow scripts. */
 import { LONG_MAX } from '../c-numbers.js';
 import { notificationClasses, percentiles } from '../types/list.js';
 import { integer, yesNo } from '../types/scalar.js';
@@ -7,7 +7,9 @@ export const scriptingDirectives = {
   'busy-reply-threshold': integer({ min: 0, max: LONG_MAX }, 5000, {
     unit: 'milliseconds',
     alias: 'lua-time-limit',
-    about: 'Milliseconds after which a script that still runs makes others get -BUSY.',
+    about:
+      'Milliseconds after which a running script causes other clients to get BUSY errors. The ' +
+      'script is not stopped.',
   }),
 };
 
@@ -15,40 +17,49 @@ export const observeDirectives = {
   'slowlog-log-slower-than': integer({ min: -1, max: LONG_MAX }, 10000, {
     unit: 'microseconds',
     alsoRead: ['commandlog-execution-slower-than'],
-    about: 'Note commands that took more microseconds than this. 0 notes all, -1 none.',
+    about:
+      'Records a command in the slow log if it takes more than this many microseconds. 0 ' +
+      'records every command, and -1 disables the slow log.',
   }),
   'slowlog-max-len': integer({ min: 0, max: LONG_MAX }, 128, {
     alsoRead: ['commandlog-slow-execution-max-len'],
-    about: 'How many of them are remembered.',
+    about: 'The maximum number of entries in the slow log.',
   }),
   'commandlog-request-larger-than': integer({ min: -1, max: LONG_MAX }, -1, {
-    about: 'Note requests of at least so many bytes, for COMMANDLOG. -1 notes none.',
+    about:
+      'Records a command in COMMANDLOG if its request has at least this many bytes. -1 ' +
+      'disables it.',
   }),
   'commandlog-large-request-max-len': integer({ min: 0, max: LONG_MAX }, 128, {
-    about: 'How many large requests are remembered.',
+    about: 'The maximum number of large requests in COMMANDLOG.',
   }),
   'commandlog-reply-larger-than': integer({ min: -1, max: LONG_MAX }, -1, {
-    about: 'Note replies of at least so many bytes, for COMMANDLOG. -1 notes none.',
+    about:
+      'Records a command in COMMANDLOG if its reply has at least this many bytes. -1 disables ' +
+      'it.',
   }),
   'commandlog-large-reply-max-len': integer({ min: 0, max: LONG_MAX }, 128, {
-    about: 'How many large replies are remembered.',
+    about: 'The maximum number of large replies in COMMANDLOG.',
   }),
   'latency-monitor-threshold': integer({ min: 0, max: LONG_MAX }, 0, {
     unit: 'milliseconds',
-    about: 'Note events that took at least so many milliseconds. 0 notes none.',
+    about:
+      'Records events for the LATENCY command if they take at least this many milliseconds. 0 ' +
+      'disables the latency monitor.',
   }),
   'latency-tracking': yesNo('yes', {
-    about: 'Measure how long each command takes, for INFO latencystats.',
+    about: 'Tracks the latency of each command, for INFO latencystats.',
   }),
   'latency-tracking-info-percentiles': percentiles([50, 99, 99.9], {
-    about: 'The percentiles that INFO latencystats shows. "" shows none.',
+    about: 'The percentiles that INFO latencystats reports. "" reports none.',
   }),
   'notify-keyspace-events': notificationClasses('', {
     about:
-      'Which events are published. Where: K (channel per key), E (channel per event), ' +
-      'S, T, I, V (channels that tell the fields of hashes). Which: ' +
-      'g generic, $ string, l list, s set, h hash, z sorted set, x expired, e evicted, ' +
-      't stream, d module, a array, n new key, m missed key, o overwritten, c changed type; ' +
-      'A is g$lshzxetda.',
+      'The keyspace notifications to publish, as a string of flags. "" disables them. Channel ' +
+      'flags: K keyspace, E keyevent, and S, T, I and V for hash fields (see ' +
+      'docs/newer-commands.md). Event flags: g generic, $ string, l list, s set, h hash, z ' +
+      'sorted set, x expired, e evicted, t stream, d module, a array, n new key, m key miss, o ' +
+      'overwritten, c type changed. A is short for g$lshzxetda. For example, Ex publishes ' +
+      'expiry events.',
   }),
 };

@@ -1,4 +1,4 @@
-/** Snapshots (RDB files) and the append-only file: when they are written, and how safely. */
+/** Persistence directives: RDB snapshots and the AOF. */
 import { INT_MAX, INT_MIN, LONG_MAX } from '../c-numbers.js';
 import { directory, savePoints } from '../types/list.js';
 import { integer, memory, oneOf, text, yesNo } from '../types/scalar.js';
@@ -15,118 +15,138 @@ export const snapshotDirectives = {
     ],
     {
       about:
-        'When to save a snapshot: pairs of seconds and changes, any of which is enough; in one ' +
-        'line or in several. "" saves none.',
+        'The save points, as pairs of seconds and changes, on one line or several. An RDB file ' +
+        'is saved when, for any pair, that many seconds have passed and that many changes were ' +
+        'made since the last save. "" disables automatic saves.',
     },
   ),
   'stop-writes-on-bgsave-error': yesNo('yes', {
-    about: 'Refuse writes while the last snapshot failed, so that somebody notices.',
+    about:
+      'Rejects writes with a MISCONF error after a background save has failed, until a save ' +
+      'succeeds.',
   }),
   rdbcompression: yesNo('yes', {
-    about: 'Compress long texts in snapshots.',
+    about: 'Compresses long strings in RDB files with LZF.',
   }),
   rdbchecksum: yesNo('yes', {
-    about: 'End snapshots with a checksum, and check it when one is loaded.',
+    about: 'Writes a CRC64 checksum at the end of RDB files, and verifies it when loading.',
     immutable: true,
   }),
   'rdb-version': oneOf(['auto', '9', '10', '11', '12'], 'auto', {
     about:
-      'Version of the format in which snapshots are written: 9 for Redis 5 and 6, 10 for 7.0, 11 for ' +
-      '7.2, 12 for 7.4. auto: the oldest from 10 on that has all that is to be saved. 9 and 10 drop fields ' +
-      'of streams, with a warning. Replicas that do not send their version get this one.',
+      'The RDB format version to write: 9 for Redis 5 and 6, 10 for 7.0, 11 for 7.2, or 12 for ' +
+      '7.4. auto picks the oldest version, from 10 up, that can hold the data. Versions 9 and ' +
+      '10 drop some stream metadata, and log a warning. Replicas that do not report their ' +
+      'version also get this format.',
   }),
   'rdb-repair-streams': yesNo('no', {
     about:
-      'Load an RDB file or AOF base in which the pending lists of a consumer group are inconsistent, ' +
-      'and log each group that is repaired.',
+      'Loads an RDB file or AOF base file even if the pending entries lists of a consumer ' +
+      'group are inconsistent. Each repaired group is logged.',
   }),
   'sanitize-dump-payload': oneOf(['no', 'yes', 'clients'], 'no', {
     about:
-      'Check the inner structure of everything that comes in by RDB or RESTORE. clients: only ' +
-      'of what a client sends, not of what a master or a file does.',
+      'Checks values in RDB files and RESTORE payloads for duplicate members: no, yes, or ' +
+      'clients for only the payloads that clients send. respd always validates their ' +
+      'structure, whatever this is set to.',
   }),
   dbfilename: text(
     'dump.rdb',
-    { about: 'Name of the snapshot in dir.', protected: true },
+    { about: 'The name of the RDB file in dir.', protected: true },
     { check: checkDbFileName },
   ),
   'rdb-del-sync-files': yesNo('no', {
-    about: 'Delete snapshots that were only made to synchronize, when persistence is off.',
+    about:
+      'Deletes RDB files that were created only for a full sync, if both save and appendonly ' +
+      'are off.',
   }),
   dir: directory('./', {
-    about: 'Directory of all data files. Paths in other directives are relative to it.',
+    about:
+      'The directory for all data files. Relative paths in other directives are resolved ' +
+      'against it.',
     protected: true,
     denyWhileLoading: true,
   }),
   'rdb-save-incremental-fsync': yesNo('yes', {
-    about: 'Have the system write a growing snapshot to disk bit by bit, not all at the end.',
+    about: 'Calls fsync periodically while an RDB file is written, instead of only at the end.',
   }),
   'rdb-key-save-delay': integer({ min: INT_MIN, max: INT_MAX }, 0, {
-    about: 'For tests: microseconds of pause after each saved key; -n pauses after one in n.',
+    about: 'For tests: microseconds to pause after saving each key. -n pauses after one key in n.',
     hidden: true,
   }),
   'key-load-delay': integer({ min: INT_MIN, max: INT_MAX }, 0, {
-    about: 'For tests: microseconds of pause after each loaded key; -n pauses after one in n.',
+    about: 'For tests: microseconds to pause after loading each key. -n pauses after one key in n.',
     hidden: true,
   }),
   'loading-process-events-interval-bytes': integer({ min: 1024, max: INT_MAX }, 2 * MIB, {
-    about: 'Serve clients each time so many bytes were loaded.',
+    about: 'While loading, serves clients each time this many bytes have been read.',
     hidden: true,
   }),
 };
 
 export const appendOnlyDirectives = {
   appendonly: yesNo('no', {
-    about: 'Write each change to a log that is replayed at the start.',
+    about:
+      'Enables the append-only file (AOF), which records every write and is replayed at ' +
+      'startup.',
     denyWhileLoading: true,
   }),
   appendfilename: text(
     'appendonly.aof',
-    { about: 'First part of the names of the append-only files.', immutable: true },
+    { about: 'The prefix of the AOF file names.', immutable: true },
     { check: checkAofFileName },
   ),
   appenddirname: text(
     'appendonlydir',
-    { about: 'Directory of the append-only files, in dir.', immutable: true },
+    { about: 'The subdirectory of dir that holds the AOF files.', immutable: true },
     { check: checkDirName('appenddirname') },
   ),
   backupdirname: text(
     'backupdir',
-    { about: 'Directory of the files of BACKUP, in dir.', immutable: true, hidden: true },
+    {
+      about: 'The subdirectory of dir that holds the files of the BACKUP command.',
+      immutable: true,
+      hidden: true,
+    },
     { check: checkDirName('backupdirname') },
   ),
   'backup-sealed-ttl': integer({ min: 0, max: INT_MAX }, 0, {
     unit: 'seconds',
-    about: 'Seconds after which a sealed backup is removed. 0 keeps it until BACKUP CLEANUP.',
+    about: 'Seconds after which a sealed backup is deleted. 0 keeps it until BACKUP CLEANUP.',
   }),
   appendfsync: oneOf(['everysec', 'always', 'no'], 'everysec', {
     about:
-      'When the log is forced to disk: before each reply (always), once a second, or when the ' +
-      'system does so by itself (no).',
+      'When to fsync the AOF: always (before replying to a write), everysec (once per second), ' +
+      'or no (the operating system decides).',
   }),
   'no-appendfsync-on-rewrite': yesNo('no', {
-    about: 'Do not force the log to disk while a snapshot or a rewrite keeps the disk busy.',
+    about: 'Skips fsync of the AOF while a background save or an AOF rewrite is running.',
   }),
   'auto-aof-rewrite-percentage': integer({ min: 0, max: INT_MAX }, 100, {
-    about: 'Rewrite the log when it has grown by this much since the last time. 0 never does.',
+    about:
+      'Rewrites the AOF when it has grown by this percentage since the last rewrite. 0 ' +
+      'disables automatic rewrites.',
   }),
   'auto-aof-rewrite-min-size': memory({ min: 0, max: LONG_MAX }, 64 * MIB, {
-    about: 'The size from which the log is rewritten by itself.',
+    about: 'The minimum size of the AOF for an automatic rewrite.',
   }),
   'aof-load-truncated': yesNo('yes', {
-    about: 'Load a log whose end was torn off (by a power cut, say), and tell so.',
+    about:
+      'Loads an AOF whose last command is incomplete, as after a power failure, and logs a ' +
+      'warning. With no, the server refuses to start.',
   }),
   'aof-use-rdb-preamble': yesNo('yes', {
-    about: 'Let a rewritten log begin with a snapshot, which is smaller and loads faster.',
+    about:
+      'Writes the AOF base file in RDB format, which is smaller and loads faster than commands.',
   }),
   'aof-timestamp-enabled': yesNo('no', {
-    about: 'Note the time in the log, so that it can be cut off at a point in time.',
+    about: 'Writes timestamps to the AOF, so that it can be truncated for point-in-time recovery.',
   }),
   'aof-rewrite-incremental-fsync': yesNo('yes', {
-    about: 'Have the system write a rewritten log to disk bit by bit, not all at the end.',
+    about: 'Calls fsync periodically during an AOF rewrite, instead of only at the end.',
   }),
   'aof-disable-auto-gc': yesNo('no', {
-    about: 'For tests: keep the files of the log that a rewrite left behind.',
+    about: 'For tests: keeps the old AOF files after a rewrite.',
     hidden: true,
   }),
 };

@@ -1,4 +1,4 @@
-/** Masters and replicas: who follows whom, how they synchronize, and what a replica may do. */
+/** Replication directives: the master's address, full and partial sync, and the behavior of replicas. */
 import { INT_MAX, LONG_MAX } from '../c-numbers.js';
 import { masterAddress } from '../types/list.js';
 import { integer, memory, oneOf, optionalText, yesNo } from '../types/scalar.js';
@@ -10,102 +10,122 @@ const PORT = { min: 0, max: 65535 };
 export const replicationDirectives = {
   replicaof: masterAddress({
     alias: 'slaveof',
-    about: 'Be a replica of the server at this host and port. At run time: REPLICAOF.',
+    about:
+      'Makes the server a replica of the master at this host and port. At run time, use the ' +
+      'REPLICAOF command.',
     immutable: true,
   }),
   masterauth: optionalText({
     alsoRead: ['primaryauth'],
-    about: 'Password that a replica gives to its master.',
+    about: 'The password that a replica uses to authenticate with its master.',
     sensitive: true,
   }),
   masteruser: optionalText({
     alsoRead: ['primaryuser'],
-    about: 'User as whom a replica logs in to its master. "" is the default user.',
+    about: 'The ACL user that a replica authenticates as. "" is the default user.',
     sensitive: true,
   }),
   'replica-serve-stale-data': yesNo('yes', {
     alias: 'slave-serve-stale-data',
-    about: 'Answer clients with what is there while the master cannot be reached.',
+    about: 'Lets a replica serve possibly outdated data while its link to the master is down.',
   }),
   'replica-read-only': yesNo('yes', {
     alias: 'slave-read-only',
-    about: 'Refuse writes of clients on a replica.',
+    about: 'Rejects writes from clients on a replica.',
   }),
   'repl-diskless-sync': yesNo('yes', {
-    about: 'Send the snapshot of a full synchronization to replicas without a file.',
+    about: 'Streams the RDB data of a full sync directly to the replicas, without writing a file.',
   }),
   'repl-diskless-sync-delay': integer(COUNT, 5, {
     unit: 'seconds',
-    about: 'Seconds to wait for more replicas before such a snapshot starts.',
+    about: 'Seconds to wait before a diskless full sync, so that more replicas can share it.',
   }),
   'repl-diskless-sync-max-replicas': integer(COUNT, 0, {
-    about: 'Do not wait any longer once so many replicas wait. 0 always waits.',
+    about:
+      'Starts a diskless full sync early once this many replicas are waiting. 0 always waits ' +
+      'for the whole delay.',
   }),
   'repl-diskless-load': oneOf(['disabled', 'on-empty-db', 'swapdb', 'flushdb'], 'disabled', {
     about:
-      'Load the snapshot of a master straight from the socket: never, when there is no data ' +
-      'yet, or beside the old data, which goes on being served (swapdb).',
-    note: 'flushdb does what on-empty-db does: old data go only when the new have come whole.',
+      'Whether a replica loads a full sync directly from the socket: disabled (it writes an ' +
+      'RDB file first), on-empty-db (only if it has no data), or swapdb (it keeps serving the ' +
+      'old data from memory until the load is complete).',
+    note:
+      'In respd, flushdb is the same as on-empty-db: old data is dropped only after the new ' +
+      'data has arrived completely.',
     denyWhileLoading: true,
   }),
   'replica-refuse-empty-master': yesNo('no', {
     about:
-      'Keep the own keys when the master has none: one that has lost its data, and comes back empty, then ' +
-      'takes nothing from its replicas. They ask again until it has keys, or this is no.',
+      'Makes a replica that has keys refuse a full sync from a master that has none. This ' +
+      'protects the data if the master restarts empty. The replica retries until the master ' +
+      'has keys, or this directive is set to no.',
   }),
   'repl-ping-replica-period': integer({ min: 1, max: INT_MAX }, 10, {
     unit: 'seconds',
     alias: 'repl-ping-slave-period',
-    about: 'Seconds between two PINGs from a master to its replicas.',
+    about: 'Seconds between the PINGs that a master sends to its replicas.',
   }),
   'repl-timeout': integer({ min: 1, max: INT_MAX }, 60, {
     unit: 'seconds',
-    about: 'Seconds of silence after which master and replica give each other up.',
+    about: 'Seconds without traffic after which a master or replica closes the replication link.',
   }),
   'repl-disable-tcp-nodelay': yesNo('no', {
-    about: 'Let TCP gather what goes to replicas: fewer packets, more delay.',
+    about:
+      "Enables Nagle's algorithm on replication links, for fewer packets and more replication " +
+      'lag.',
   }),
   'repl-backlog-size': memory(
     { min: 1, max: LONG_MAX, clampTo: [LEAST_BACKLOG_BYTES, Number.MAX_SAFE_INTEGER] },
     1024 ** 2,
     {
-      about: 'How many bytes of past changes are kept for replicas that come back; 16kb at least.',
+      about:
+        'The size of the replication backlog, which lets a reconnecting replica do a partial ' +
+        'resync. The minimum is 16kb.',
     },
   ),
   'repl-backlog-ttl': integer({ min: 0, max: LONG_MAX }, 3600, {
     unit: 'seconds',
-    about: 'Seconds without any replica after which these bytes are dropped. 0 never does.',
+    about:
+      'Seconds without any replica after which a master frees the backlog. 0 keeps it forever.',
   }),
   'replica-priority': integer(COUNT, 100, {
     alias: 'slave-priority',
-    about: 'Sentinels promote the replica with the lowest number; with 0 never this one.',
+    about:
+      'Sentinel prefers to promote the replica with the lowest priority number. A replica with ' +
+      '0 is never promoted.',
   }),
   'propagation-error-behavior': oneOf(['ignore', 'panic', 'panic-on-replicas'], 'ignore', {
     about:
-      'Whether a command that fails on a replica, or in the AOF, ends the server. With ignore, a ' +
-      'replica goes on and resynchronizes.',
+      'The reaction to a command that fails in the replication stream or the AOF: ignore, ' +
+      'panic (stop the server), or panic-on-replicas. With ignore, a replica keeps running and ' +
+      'resynchronizes.',
   }),
   'replica-ignore-disk-write-errors': yesNo('no', {
-    about: 'Take commands of the master although the own disk cannot be written.',
+    about: 'Lets a replica keep applying commands from its master when it cannot write to disk.',
   }),
   'replica-announced': yesNo('yes', {
-    about: 'Let sentinels show this replica to clients.',
+    about: 'Lets Sentinel list this replica to clients.',
   }),
   'min-replicas-to-write': integer(COUNT, 0, {
     alias: 'min-slaves-to-write',
-    about: 'Refuse writes when fewer replicas than this are in time. 0 never does.',
+    about:
+      'Rejects writes unless at least this many replicas are connected and within ' +
+      'min-replicas-max-lag. 0 disables the check.',
   }),
   'min-replicas-max-lag': integer(COUNT, 10, {
     unit: 'seconds',
     alias: 'min-slaves-max-lag',
-    about: 'Seconds since its last word up to which a replica counts as in time.',
+    about:
+      'The maximum seconds since its last acknowledgment for a replica to count toward ' +
+      'min-replicas-to-write.',
   }),
   'replica-announce-ip': optionalText({
     alias: 'slave-announce-ip',
-    about: 'Address that a replica gives its master, behind NAT for instance.',
+    about: 'The IP address that a replica reports to its master, for example behind NAT.',
   }),
   'replica-announce-port': integer(PORT, 0, {
     alias: 'slave-announce-port',
-    about: 'Port that a replica gives its master. 0 is the port it listens on.',
+    about: 'The port that a replica reports to its master. 0 uses the listening port.',
   }),
 };

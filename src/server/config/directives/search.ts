@@ -1,4 +1,4 @@
-/** Search (FT.*). FT.CONFIG knows these by other names. */
+/** Search directives (FT.*). FT.CONFIG exposes them under different names. */
 import { integer, oneOf } from '../types/scalar.js';
 
 const MAX = 2 ** 31;
@@ -6,24 +6,26 @@ const MAX = 2 ** 31;
 export const searchDirectives = {
   'search-timeout': integer({ min: 0, max: MAX }, 500, {
     unit: 'milliseconds',
-    about: 'Milliseconds that a query may look for documents. 0 is no limit.',
+    about: 'The time limit of a query, in milliseconds. 0 means no limit.',
   }),
   'search-on-timeout': oneOf(['return', 'fail'], 'return', {
-    about: 'Whether a query then returns what it has found, or fails.',
+    about:
+      'The result of a query that times out: return gives partial results, which only RESP3 ' +
+      'marks with a warning, and fail gives an error.',
   }),
   'search-default-dialect': integer({ min: 1, max: 4 }, 1, {
-    about: 'The dialect of a query that names none.',
+    about: 'The dialect of queries that have no DIALECT option.',
   }),
   'search-min-prefix': integer({ min: 1, max: MAX }, 2, {
-    about: 'The fewest bytes in a prefix, such as ab*.',
+    about: 'The minimum length in bytes of a prefix query such as ab*.',
   }),
   'search-max-prefix-expansions': integer({ min: 1, max: MAX }, 200, {
-    about: 'The most words that a prefix or pattern stands for.',
+    about: 'The maximum number of terms that a prefix or wildcard pattern expands to.',
   }),
   'search-max-search-results': integer({ min: 0, max: MAX }, 1000000, {
-    about: 'The highest LIMIT of FT.SEARCH.',
+    about: 'The maximum LIMIT of FT.SEARCH.',
   }),
   'search-max-aggregate-results': integer({ min: 0, max: MAX }, MAX, {
-    about: 'The highest LIMIT of FT.AGGREGATE.',
+    about: 'The maximum LIMIT of FT.AGGREGATE.',
   }),
 };

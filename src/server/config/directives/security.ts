@@ -1,4 +1,4 @@
-/** Passwords, users, and which dangerous commands may be used by whom. */
+/** Security directives: passwords, ACLs, and access to dangerous commands. */
 import { LONG_MAX } from '../c-numbers.js';
 import { integer, oneOf, optionalText, text } from '../types/scalar.js';
 
@@ -6,30 +6,30 @@ const WHO = ['no', 'yes', 'local'] as const;
 
 export const securityDirectives = {
   requirepass: optionalText({
-    about: 'Password of the default user.',
+    about: 'The password of the default user.',
     sensitive: true,
   }),
   aclfile: text('', {
-    about: 'File that holds the users, in place of user lines in this one.',
+    about: 'A file that defines the ACL users, instead of user lines in this file.',
     immutable: true,
   }),
   'acllog-max-len': integer({ min: 0, max: LONG_MAX }, 128, {
-    about: 'How many refused accesses ACL LOG remembers.',
+    about: 'The maximum number of entries in the ACL log.',
   }),
   'acl-pubsub-default': oneOf(['allchannels', 'resetchannels'], 'resetchannels', {
-    about: 'Whether a new user may use every channel or none.',
+    about: 'The initial pub/sub permissions of a new user: allchannels, or resetchannels for none.',
   }),
   'enable-protected-configs': oneOf(WHO, 'no', {
-    about: 'Who may change dir and dbfilename at run time; local is who connects from here.',
+    about: 'Allows CONFIG SET of dir and dbfilename: no, yes, or local for only local connections.',
     immutable: true,
   }),
   'enable-debug-command': oneOf(WHO, 'no', {
-    about: 'Who may use DEBUG.',
+    about: 'Allows the DEBUG command: no, yes, or local for only local connections.',
     immutable: true,
   }),
   'enable-module-command': oneOf(WHO, 'no', {
-    about: 'Who may use MODULE.',
-    note: 'respd cannot load modules, which are programs in C.',
+    about: 'Allows MODULE LOAD and MODULE UNLOAD: no, yes, or local for only local connections.',
+    note: 'respd cannot load C modules, so MODULE LOAD fails in any case.',
     immutable: true,
   }),
 };

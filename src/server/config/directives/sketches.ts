@@ -1,4 +1,4 @@
-/** How Bloom and cuckoo filters are made when a command does not say it. Error texts are RedisBloom's. */
+/** The defaults for new Bloom and cuckoo filters. The error texts match RedisBloom's. */
 import { type Directive, type Kind, Refusal } from '../directive.js';
 import type { NumberNatural } from '../types/scalar.js';
 
@@ -6,7 +6,7 @@ type NumberKind = Kind<number, number, NumberNatural>;
 type Entry<Name extends string> = Record<Name, Directive<number, number, NumberNatural>>;
 type Lookup = (name: string) => unknown;
 
-/** @param take gives what is stored, or the range that the value is not in */
+/** @param take returns the value to store, or the allowed range as a string if the value is outside it */
 function numeric<Name extends string>(
   name: Name,
   fallback: number,
@@ -49,44 +49,54 @@ export const sketchDirectives = {
   ...numeric(
     'bf-error-rate',
     0.01,
-    'The share of false positives of a Bloom filter. More than 0.25 counts as 0.25.',
+    'The false positive rate of a Bloom filter that is created implicitly. Values above 0.25 ' +
+      'are reduced to 0.25.',
     /^[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i,
     (rate) => (rate > 0 && rate < 1 ? Math.min(rate, 0.25) : '(0.000000, 1.000000)'),
   ),
-  ...whole('bf-initial-size', 100, 'Items that a new Bloom filter has room for.', () => [
-    1,
-    2 ** 30,
-  ]),
+  ...whole(
+    'bf-initial-size',
+    100,
+    'The capacity of a Bloom filter that is created implicitly.',
+    () => [1, 2 ** 30],
+  ),
   ...whole(
     'bf-expansion-factor',
     2,
-    'A full Bloom filter gets a layer so many times as big as its last. 0: it does not grow.',
+    'When a Bloom filter is full, it adds a sub-filter this many times as large as the last ' +
+      'one. 0 disables growth.',
     () => [0, 32768],
   ),
-  ...whole('cf-bucket-size', 2, 'Items in one bucket of a cuckoo filter.', (lookup) => [
-    1,
-    Math.min(255, Number(lookup('cf-initial-size')) >> 1),
-  ]),
-  ...whole('cf-initial-size', 1024, 'Items that a new cuckoo filter has room for.', (lookup) => [
-    2 * Number(lookup('cf-bucket-size')),
-    2 ** 30,
-  ]),
+  ...whole(
+    'cf-bucket-size',
+    2,
+    'The default number of items per bucket of a cuckoo filter.',
+    (lookup) => [1, Math.min(255, Number(lookup('cf-initial-size')) >> 1)],
+  ),
+  ...whole(
+    'cf-initial-size',
+    1024,
+    'The capacity of a cuckoo filter that is created implicitly.',
+    (lookup) => [2 * Number(lookup('cf-bucket-size')), 2 ** 30],
+  ),
   ...whole(
     'cf-max-iterations',
     20,
-    'Items that a cuckoo filter moves to make room, before it counts as full.',
+    'The number of items that a cuckoo filter relocates for an insert before it counts as ' +
+      'full.',
     () => [1, 65535],
   ),
   ...whole(
     'cf-expansion-factor',
     1,
-    'A full cuckoo filter gets a layer so many times as big as its last. 0: it does not grow.',
+    'When a cuckoo filter is full, it adds a sub-filter this many times as large as the last ' +
+      'one. 0 disables growth.',
     () => [0, 32768],
   ),
   ...whole(
     'cf-max-expansions',
     32,
-    'A cuckoo filter with so many layers takes no more items.',
+    'A cuckoo filter with this many sub-filters accepts no more items.',
     () => [1, 65536],
   ),
 };

@@ -1,72 +1,78 @@
-/** Threads, processors and the kernel: what an operating system lets a server ask for. */
+/** System directives: threads, CPU affinity and kernel settings. */
 import { oomScores } from '../types/list.js';
 import { integer, oneOf, optionalText, yesNo } from '../types/scalar.js';
 
-const NO_AFFINITY = 'Node.js cannot choose processors (use taskset): without effect.';
+const NO_AFFINITY = 'No effect in respd, because Node.js cannot set CPU affinity. Use taskset.';
 
 export const systemDirectives = {
   'io-threads': integer({ min: 1, max: 128 }, 1, {
     about:
-      'Threads that serve clients: the main one runs commands, the others read and write sockets.',
-    note: 'More than 1 needs Node.js 26.6 or later, or 24.20 or a later 24.',
+      'The number of threads that serve clients. The main thread runs commands, and the others ' +
+      'read and write sockets.',
+    note:
+      'A value above 1 requires Node.js 24.20 or a later 24.x, or 26.6 or later, and is not ' +
+      'supported on Windows.',
     immutable: true,
   }),
   'io-threads-do-reads': yesNo('no', {
     inert: true,
-    about: 'Let these threads read and parse too.',
-    note: 'In respd they always read, and never parse: without effect.',
+    about: 'In Redis, lets I/O threads also read and parse requests.',
+    note: 'No effect in respd, whose I/O threads always read and never parse.',
     immutable: true,
   }),
   'vset-force-single-threaded-execution': yesNo('no', {
     inert: true,
-    about: 'Keep the work on vector sets in the main thread.',
-    note: 'In respd it is always there: without effect.',
+    about: 'In Redis, runs vector set commands on the main thread only.',
+    note: 'No effect in respd, which always does so.',
   }),
   'oom-score-adj': oneOf(
     ['no', 'yes', 'absolute'],
     'no',
     {
       about:
-        'Tell the Linux kernel which process to end first when memory runs out: by numbers ' +
-        'added to the present score (yes or relative), or by the numbers themselves.',
+        'Adjusts the score that the Linux OOM killer uses to choose a process. yes or relative ' +
+        'adds oom-score-adj-values to the initial score, absolute sets those values, and no ' +
+        'leaves the score unchanged.',
     },
     { relative: 'yes' },
     ['no', 'yes', 'relative', 'absolute'],
   ),
   'oom-score-adj-values': oomScores([0, 200, 800], {
-    about: 'These numbers, for a master, a replica, and a background process.',
+    about: 'The OOM score adjustments for a master, a replica and a background save process.',
   }),
   'disable-thp': yesNo('yes', {
     inert: true,
-    about: 'Ask the kernel for no transparent huge pages.',
-    note: 'respd never forks its memory, so huge pages do it no harm: without effect.',
+    about: 'In Redis, disables transparent huge pages for the process.',
+    note:
+      'No effect in respd, which does not fork for snapshots and so is not slowed by huge ' +
+      'pages.',
     immutable: true,
   }),
   server_cpulist: optionalText({
     inert: true,
     alsoRead: ['server-cpulist'],
-    about: 'Processors that the server may run on.',
+    about: 'In Redis, the CPU affinity of the server.',
     note: NO_AFFINITY,
     immutable: true,
   }),
   bio_cpulist: optionalText({
     inert: true,
     alsoRead: ['bio-cpulist'],
-    about: 'Processors that background threads may run on.',
+    about: 'In Redis, the CPU affinity of background threads.',
     note: NO_AFFINITY,
     immutable: true,
   }),
   aof_rewrite_cpulist: optionalText({
     inert: true,
     alsoRead: ['aof-rewrite-cpulist'],
-    about: 'Processors that a rewrite of the append-only file may run on.',
+    about: 'In Redis, the CPU affinity of an AOF rewrite.',
     note: NO_AFFINITY,
     immutable: true,
   }),
   bgsave_cpulist: optionalText({
     inert: true,
     alsoRead: ['bgsave-cpulist'],
-    about: 'Processors that the saving of a snapshot may run on.',
+    about: 'In Redis, the CPU affinity of a background save.',
     note: NO_AFFINITY,
     immutable: true,
   }),

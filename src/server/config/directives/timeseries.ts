@@ -1,4 +1,4 @@
-/** What a new time series gets, unless its command says otherwise. */
+/** Time series directives: the defaults for a new series. */
 
 import { integer, oneOf, text } from '../types/scalar.js';
 import {
@@ -13,23 +13,33 @@ const ANY_TIME = { min: 0, max: Number.MAX_SAFE_INTEGER };
 export const seriesDirectives = {
   'ts-retention-policy': integer(ANY_TIME, 0, {
     unit: 'milliseconds',
-    about: 'How many milliseconds before its last sample a new series keeps. 0 keeps all.',
+    about:
+      'The default RETENTION of a new series, in milliseconds before its latest sample. 0 ' +
+      'keeps all samples.',
   }),
   'ts-duplicate-policy': oneOf(DUPLICATE_POLICIES, 'block', {
-    about: 'What a new series does with a second sample for one timestamp.',
+    about:
+      'The default DUPLICATE_POLICY of a new series, for two samples with the same timestamp: ' +
+      'block, last, first, min, max or sum.',
   }),
-  'ts-encoding': oneOf(ENCODINGS, 'compressed', { about: 'How a new series stores its samples.' }),
+  'ts-encoding': oneOf(ENCODINGS, 'compressed', {
+    about: 'The default ENCODING of a new series: compressed or uncompressed.',
+  }),
   'ts-chunk-size-bytes': integer(CHUNK_BYTES, 4096, {
-    about: 'The size of its chunks. It is rounded up to a multiple of 8.',
+    about: 'The default CHUNK_SIZE of a new series. It is rounded up to a multiple of 8.',
   }),
   'ts-ignore-max-time-diff': integer(ANY_TIME, 0, {
     unit: 'milliseconds',
     about:
-      'With the policy "last", ignore a similar sample up to so many milliseconds after the last one.',
+      'With the duplicate policy last, a sample is ignored if it is at most this many ' +
+      'milliseconds after the latest sample, and its value is within ts-ignore-max-val-diff.',
   }),
   'ts-ignore-max-val-diff': text(
     '0',
-    { about: 'By how much the value of such a sample may differ.' },
+    {
+      about:
+        'The maximum difference in value for a sample to be ignored; see ts-ignore-max-time-diff.',
+    },
     {
       check: (value) =>
         value !== '' && Number(value) >= 0 ? undefined : 'argument must be a number, 0 or more',
@@ -39,8 +49,9 @@ export const seriesDirectives = {
     '',
     {
       about:
-        'Rules for each series that its first sample creates, such as avg:1M:1d;max:1h:0m. ' +
-        'Each is aggregator:bucket:retention, and perhaps :alignment. Units: m (milliseconds), s, M, h, d.',
+        'The compaction rules for each series that is created implicitly by its first sample, ' +
+        'such as avg:1M:1d;max:1h:0m. A rule is aggregator:bucket:retention, with an optional ' +
+        ':alignment. The units are m (milliseconds), s, M (minutes), h and d.',
     },
     {
       check: (value) =>
@@ -48,8 +59,8 @@ export const seriesDirectives = {
     },
   ),
   'ts-num-threads': integer({ min: 1, max: 16 }, 3, {
-    about: 'Threads for queries over all nodes of a cluster.',
+    about: 'In Redis, the number of threads for queries across a cluster.',
     inert: true,
-    note: 'In respd each node answers for its own keys: without effect.',
+    note: 'No effect in respd, where each node answers only for its own keys.',
   }),
 };

@@ -1,76 +1,76 @@
-/** Encrypted connections: certificates, what clients must show, and which ciphers are used. */
+/** TLS directives: certificates, client authentication, protocols and ciphers. */
 import { INT_MAX } from '../c-numbers.js';
 import { integer, oneOf, optionalText, yesNo } from '../types/scalar.js';
 
 export const tlsDirectives = {
   'tls-port': integer({ min: 0, max: 65535 }, 0, {
-    about: 'Port to listen on for TLS. 0 opens none.',
+    about: 'The port for TLS connections. 0 disables it.',
   }),
   'tls-cert-file': optionalText({
-    about: 'Certificate (PEM) that the server shows.',
+    about: 'The server certificate, in PEM format.',
     alwaysApplies: true,
   }),
   'tls-key-file': optionalText({
-    about: 'Private key (PEM) of this certificate.',
+    about: 'The private key for tls-cert-file, in PEM format.',
     alwaysApplies: true,
   }),
   'tls-key-file-pass': optionalText({
-    about: 'Password of this key.',
+    about: 'The passphrase of tls-key-file.',
     sensitive: true,
   }),
   'tls-client-cert-file': optionalText({
-    about: 'Certificate for outgoing connections. "" takes the one of the server.',
+    about: 'The certificate for outgoing connections, such as replication. "" uses tls-cert-file.',
     alwaysApplies: true,
   }),
   'tls-client-key-file': optionalText({
-    about: 'Private key of this certificate.',
+    about: 'The private key for tls-client-cert-file.',
     alwaysApplies: true,
   }),
   'tls-client-key-file-pass': optionalText({
-    about: 'Password of this key.',
+    about: 'The passphrase of tls-client-key-file.',
     sensitive: true,
   }),
   'tls-dh-params-file': optionalText({
-    about: 'Parameters for Diffie-Hellman key exchange, for old clients.',
+    about: 'Diffie-Hellman parameters, for old clients that need DHE key exchange.',
     alwaysApplies: true,
   }),
   'tls-ca-cert-file': optionalText({
-    about: 'Certificates of the authorities that clients and peers are checked by.',
+    about: 'The CA certificates that are used to verify clients and peers.',
     alwaysApplies: true,
   }),
   'tls-ca-cert-dir': optionalText({
-    about: 'Directory of such certificates.',
+    about: 'A directory of CA certificates, as an alternative to tls-ca-cert-file.',
     alwaysApplies: true,
   }),
   'tls-auth-clients': oneOf(['no', 'yes', 'optional'], 'yes', {
-    about: 'Whether clients must, may (optional) or need not show a certificate.',
+    about: 'Whether clients must present a certificate (mutual TLS): yes, no or optional.',
   }),
   'tls-replication': yesNo('no', {
-    about: 'Use TLS to the master.',
+    about: 'Uses TLS for the connection to the master.',
   }),
   'tls-cluster': yesNo('no', {
-    about: 'Use TLS on the cluster bus, and for MIGRATE.',
+    about: 'Uses TLS for the cluster bus and for MIGRATE.',
   }),
   'tls-protocols': optionalText({
-    about: 'Versions of TLS to speak, such as "TLSv1.2 TLSv1.3". "" takes the usual ones.',
+    about: 'The allowed TLS versions, such as "TLSv1.2 TLSv1.3". "" uses the defaults.',
   }),
   'tls-ciphers': optionalText({
-    about: 'Ciphers for TLS 1.2, as OpenSSL lists them.',
+    about: 'The allowed ciphers for TLS 1.2, as an OpenSSL cipher list.',
   }),
   'tls-ciphersuites': optionalText({
-    about: 'Ciphers for TLS 1.3.',
+    about: 'The allowed cipher suites for TLS 1.3.',
   }),
   'tls-prefer-server-ciphers': yesNo('no', {
-    about: "Choose by the server's order of ciphers, not the client's.",
+    about: "Chooses the cipher by the server's order of preference instead of the client's.",
   }),
   'tls-session-caching': yesNo('yes', {
-    about: 'Let clients resume sessions, which saves work when they connect again.',
+    about: 'Enables TLS session resumption, which makes reconnecting cheaper.',
   }),
   'tls-session-cache-size': integer({ min: 0, max: INT_MAX }, 20480, {
-    about: 'How many sessions are remembered. 0 is no limit.',
+    about: 'The maximum number of cached TLS sessions. 0 means no limit.',
   }),
   'tls-session-cache-timeout': integer({ min: 0, max: INT_MAX }, 300, {
     unit: 'seconds',
-    about: 'Seconds for which a session is remembered.',
+    about: 'Seconds for which a TLS session stays cached.',
   }),
 };
