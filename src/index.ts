@@ -1,12 +1,14 @@
 /**
- * respd as a library: a server inside your own process, for tests and tools.
+ * respd as a library: Redis-compatible servers, clusters and Sentinel deployments inside your own process,
+ * for tests and tools.
  *
  *     import { createServer } from 'respd';
- *     const server = await createServer({ port: 0 });
- *     // … connect any Redis client to server.url …
+ *     const server = await createServer();
+ *     // Connect any Redis client to server.url.
  *     await server.close();
  *
- * Every server has data, clock and log of its own; a process can hold many.
+ * Each server has its own data, clock and log, so one process can run many. docs/api.md is the reference for
+ * everything exported here; test/docs/api.test.ts checks that it is complete.
  */
 
 export { createServer } from './library/create-server.js';

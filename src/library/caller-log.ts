@@ -1,13 +1,13 @@
 /**
- * Log lines for whoever called createServer: their object has Redis's four levels, or those of
- * `console` and of the loggers that are made like it.
+ * Adapts the `log` option to the server's logger. The caller's object may have Redis's four log levels as
+ * methods, or the method names of `console` and similar loggers.
  */
 import type { Log } from '../server/api/log.js';
 import { ConfigError } from '../server/config/config-error.js';
 import type { ServerLog } from '../server/log.js';
 import { silentLog } from '../server/silent-log.js';
 
-/** Each method is one of the server's levels, or stands in for one. */
+/** A logger with any of Redis's levels (`debug`, `verbose`, `notice`, `warning`), or one like `console`. */
 export type CallerLog = Partial<Log> | ConsoleLike;
 
 export interface ConsoleLike {
@@ -18,14 +18,14 @@ export interface ConsoleLike {
 
 type Level = keyof Log;
 
-/** Where lines of a level go: the first of these methods that there is. */
+/** The method names to try for each log level, in order of preference. */
 const METHODS: Readonly<Record<Level, readonly string[]>> = {
   debug: ['debug'],
   verbose: ['verbose', 'debug'],
   notice: ['notice', 'info', 'log'],
   warning: ['warning', 'warn', 'error'],
 };
-/** `loglevel`, and the levels that it lets through. */
+/** The levels that each value of `loglevel` enables. */
 const SHOWN: Readonly<Record<string, readonly Level[]>> = {
   debug: ['debug', 'verbose', 'notice', 'warning'],
   verbose: ['verbose', 'notice', 'warning'],
@@ -35,9 +35,10 @@ const SHOWN: Readonly<Record<string, readonly Level[]>> = {
 };
 
 /**
- * @param loglevel what is to be seen; undefined: all
- * @param sender stands before each line
- * @throws ConfigError if it is no log
+ * Builds the server's logger from the `log` option.
+ * @param loglevel the minimum level; undefined enables all levels
+ * @param sender a prefix for each line, such as a node's name
+ * @throws ConfigError if `log` has no usable method
  */
 export function logOfCaller(
   log: unknown,

@@ -10,14 +10,15 @@ import { runFirstCommands } from './testing/first-data.js';
 const STOPPED = 'a client has ended the server while its data were loaded';
 
 /**
- * Starts a server. Data that were saved in `dir` are loaded if `dir`, `dbfilename`, `save` or
- * `appendonly` are given, before it resolves; without any of them it is empty.
- * @param options every directive of redis.conf by its name (`maxmemory: '100mb'`), and those of its type.
- *   `port: 0` (the default) takes a free port; `bind` is 127.0.0.1 by default.
- * @throws ConfigError for an option that is unknown or has a bad value
- * @throws ListenError when the address can't be listened on
- * @throws TlsConfigError when there is a tls-port, and the certificates can't be used
- * @throws LoadError when there are data that can't be loaded
+ * Starts a Redis-compatible server in this process, and resolves when it is ready for clients.
+ *
+ * By default the server listens on a free port of 127.0.0.1, starts empty and writes no files. If `dir`,
+ * `dbfilename`, `save` or `appendonly` is given, it first loads any existing RDB file or AOF.
+ * @param options any redis.conf directive by name (`maxmemory: '100mb'`), and the library's own options
+ * @throws ConfigError if an option is unknown or has an invalid value
+ * @throws ListenError if the server cannot listen on an address
+ * @throws TlsConfigError if TLS is enabled and the certificates cannot be used
+ * @throws LoadError if an RDB file or AOF exists but cannot be loaded
  */
 export function createServer(options: CreateServerOptions = {}): Promise<RespdServer> {
   return keepAwake(async () => {

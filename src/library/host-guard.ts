@@ -1,10 +1,10 @@
 /**
- * Keeps errors of a server's background work from ending the process that hosts it.
+ * Prevents errors in a server's background work from crashing the host process.
  *
- * The event loop enters a server through its clock (timers, the cron, the end of a turn), through
- * callbacks of the disk and of snapshot workers, and through connections that the server has opened.
- * Each of these is wrapped here. An error is logged and becomes a process warning, since most hosts
- * pass no log; the server serves on. Errors of a client's commands are caught in server/clients.
+ * The event loop calls into a server through its clock (timers, the cron, the end of a turn), through
+ * callbacks of the disk and of snapshot workers, and through the server's outgoing connections. Each of these
+ * entry points is wrapped here. An error is logged and also emitted as a process warning, because most hosts
+ * pass no logger, and the server keeps running. Errors in client commands are caught in server/clients.
  */
 import { type Disk, nodeDisk } from '../persistence/disk.js';
 import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
@@ -16,7 +16,7 @@ import type { Dial } from '../server/network/dial.js';
 const WARNING_CODE = 'RESPD_BACKGROUND_ERROR';
 
 export class HostGuard {
-  /** The host's log, whose own errors must not reach the server either. */
+  /** The host's logger, wrapped so that its exceptions do not reach the server. */
   readonly log: ServerLog;
   private readonly throttle = new LogThrottle();
 
@@ -56,7 +56,10 @@ export class HostGuard {
     };
   }
 
-  /** A connection whose listener has thrown is closed: what it brings next would be out of step. */
+  /**
+   * Wraps outgoing connections. If a listener throws, the connection is closed, because its parser may be out
+   * of sync.
+   */
   dial(dial: Dial): Dial {
     return (target, onReady) => {
       const failed = (error: unknown) => {
@@ -77,7 +80,7 @@ export class HostGuard {
     };
   }
 
-  /** @returns the warning; undefined: the same one was given less than a minute ago */
+  /** @returns the warning's text, or undefined if the same error was reported less than a minute ago */
   private warn(what: string, error: unknown): string | undefined {
     if (!this.throttle.allows(String(error))) return undefined;
     const text = `${what}, and the server serves on: ${(error as Error | undefined)?.stack ?? error}`;

@@ -2,7 +2,7 @@ import { clearInterval, setInterval } from '../platform/timers.js';
 
 const LONG_MS = 0x7fffffff;
 
-/** Has the process go on until some work is done, also where a server alone doesn't keep it. */
+/** Keeps the process alive until `work` is done, even if the server itself does not (`keepsProcess: false`). */
 export async function keepAwake<T>(work: () => Promise<T>): Promise<T> {
   const timer = setInterval(() => {}, LONG_MS);
   try {

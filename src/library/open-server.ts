@@ -1,4 +1,7 @@
-/** From options to a server that listens. It has no data yet, and has not begun. */
+/**
+ * The first phase of starting a library server: builds it from the options and makes it listen. The caller
+ * then loads the data and starts it.
+ */
 import { Server } from '../app/server.js';
 import { NO_SHELL, ProcessLauncher } from '../persistence/snapshot/process-launcher.js';
 import { AclStartError } from '../server/acl/acl.js';
@@ -21,16 +24,16 @@ export interface OpenServer {
   readonly hasFiles: boolean;
 }
 
-/** What a server has as one of several. */
+/** The extra settings of a server that is a node of a cluster or Sentinel deployment. */
 export interface Surroundings {
-  /** Stands before each line of its log. */
+  /** The prefix of the node's log lines. */
   readonly name: string;
   readonly isSentinel: boolean;
-  /** @returns what is to open its connections to the others */
+  /** Wraps the function that opens outgoing connections, so that tests can block them. */
   dialBy(sockets: Dial): Dial;
 }
 
-/** @throws ConfigError, ListenError, TlsConfigError; nothing is left open then */
+/** @throws ConfigError, ListenError or TlsConfigError, in which case nothing is left open */
 export async function openServer(options: StartOptions, among?: Surroundings): Promise<OpenServer> {
   const { own, directives } = readOptions(options);
   const config = configOf(directives, own);
@@ -41,7 +44,7 @@ export async function openServer(options: StartOptions, among?: Surroundings): P
   }
   const manual = own.clock === 'manual' ? new ManualClock(own.startMs, onError) : undefined;
   const sockets = socketDial(config, own.keepsProcess);
-  // Without files there are no snapshots to prepare for, and so no child process.
+  // A server without persistence does not prepare for snapshots, so it starts no child process.
   const launcher = new ProcessLauncher(own.hasFiles ? undefined : NO_SHELL);
   const server = new Server({
     config,
@@ -81,7 +84,7 @@ export async function openServer(options: StartOptions, among?: Surroundings): P
   return open;
 }
 
-/** Ends it without saving. */
+/** Stops the server without saving. */
 export async function abandon({ server, web }: OpenServer): Promise<void> {
   await Promise.all([web.stop(), server.stop()]);
 }
@@ -92,7 +95,7 @@ function configOf(directives: DirectiveOptions, own: OwnOptions): Config {
   config.initialize('bind', ['127.0.0.1']);
   config.initialize('port', 0);
   config.initialize('save', []);
-  // Data in a process are few, and its replicas don't come in crowds that are worth waiting for.
+  // In-process datasets are small, so a full sync is not worth delaying for further replicas.
   config.initialize('repl-diskless-sync-delay', 0);
   for (const [name, value] of Object.entries(directives)) {
     if (value === undefined) continue;
@@ -104,7 +107,7 @@ function configOf(directives: DirectiveOptions, own: OwnOptions): Config {
     }
     config.force('databases', 1);
   }
-  // Where there are no files, a master's data need none either.
+  // Without persistence, a full sync should not write an RDB file either.
   if (!own.hasFiles && directives['repl-diskless-load'] === undefined) {
     config.initialize('repl-diskless-load', 'swapdb');
   }

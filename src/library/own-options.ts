@@ -1,5 +1,6 @@
 /**
- * What createServer takes besides directives: its type, and the checks that plain JavaScript needs.
+ * The options of `createServer` that are not directives: their type, and the validation that JavaScript
+ * callers need.
  */
 import { isTestProcess } from '../platform/test-process.js';
 import type { UserLine } from '../server/acl/acl.js';
@@ -8,51 +9,62 @@ import type { DirectiveOptions } from '../server/config/directives/index.js';
 import type { CallerLog } from './caller-log.js';
 import type { Word } from './server-types.js';
 
-/** Every directive; `port`, `tls-port` and `http-port` may be `'any'`: a free one. */
+/**
+ * Options of `createServer`: every redis.conf directive by name, and those below. Set `port`, `tls-port` or
+ * `http-port` to `'any'` for a free port.
+ */
 export interface CreateServerOptions extends DirectiveOptions {
   /**
-   * The server whose data this one is to have: `{ host: '127.0.0.1', port: 6379 }`, respd's or Redis's.
-   * It begins to follow that server at once, and to answer before all data are there: ROLE says
-   * `connected` once they are. `masterauth`, `masteruser` and `tls-replication` are how it gets in; REPLICAOF
-   * has it follow another one later, or nobody.
+   * Starts the server as a replica of a respd or Redis server: `{ host: '127.0.0.1', port: 6379 }`.
+   * `createServer` does not wait for the sync; ROLE reports `connected` when it is complete. `masterauth`,
+   * `masteruser` and `tls-replication` apply to the link, and REPLICAOF can change the master later.
    */
   replicaof?: Exclude<DirectiveOptions['replicaof'], undefined>;
   /**
-   * `'real'` (the default); `'manual'`: time stands still but for `advance`; `'date'`: time is what
-   * `Date.now()` says, so that it follows a test's fake timers. Expiry, timeouts and periodic work obey.
+   * The source of time for expiry, timeouts and background tasks.
+   * - `'real'` (default): the system clock.
+   * - `'manual'`: time stands still until `advance()` is called.
+   * - `'date'`: follows `Date.now()`, and so a test runner's fake timers.
    */
   clock?: 'real' | 'manual' | 'date';
-  /** Unix ms at which a manual clock starts; default: now. */
+  /** The Unix time in milliseconds at which a manual clock starts. Default: now. */
   startMs?: number;
-  /** Numbers in [0, 1), for repeatable runs; default: Math.random. */
+  /**
+   * The source of random numbers in [0, 1). Pass a seeded generator for repeatable runs. Default:
+   * `Math.random`.
+   */
   random?: () => number;
   /**
-   * Where log lines go: an object with `debug`, `verbose`, `notice` and `warning`, or one like
-   * `console`. Levels that it lacks fall back to its next best. Default: nowhere.
+   * Receives the server log: `console`, a similar logger, or an object with `debug`, `verbose`, `notice` and
+   * `warning`. A missing `verbose`, `notice` or `warning` falls back to `debug`, `info` or `warn`. Default:
+   * no logging.
    */
   log?: CallerLog;
-  /** Users as redis.conf has them: `'ann on >secret ~* +@all'`, one or several. */
+  /** One or more ACL users, written as in redis.conf: `'ann on >secret ~* +@all'`. */
   user?: string | readonly string[];
   /**
-   * Whether data that earlier servers have saved are loaded at the start; default: if `dir`,
-   * `dbfilename`, `save` or `appendonly` is given.
+   * Whether the server loads an RDB file or AOF at startup. Default: true if `dir`, `dbfilename`, `save` or
+   * `appendonly` is given.
    */
   files?: boolean;
   /**
-   * Whether the process goes on while the server is open; default: not where tests run, so that one
-   * which forgets `close()` ends all the same.
+   * Whether the open server keeps the process alive. Default: false under a test runner, so that a forgotten
+   * `close()` does not hang the run, and true elsewhere.
    */
   keepsProcess?: boolean;
   /**
-   * Keys to begin with. A text, a number or bytes are a string; an array is a list, an object a hash, a Set a
-   * set, and a Map of scores a sorted set.
+   * Initial keys. A string, number or Uint8Array becomes a string, an array a list, an object a hash, a Set a
+   * set, and a Map from members to scores a sorted set.
    */
   data?: Readonly<Record<string, DataValue>>;
-  /** A file of commands that are run after that: one in each line, as they are typed into redis-cli. */
+  /** The path of a file of commands to run after `data` is loaded: one per line, quoted as in redis-cli. */
   dataFile?: string;
-  /** Has `port` speak TLS, with a certificate that is made on the spot. `caFile` names its authority. */
+  /**
+   * Serves TLS instead of plain TCP, with a temporary certificate. `server.caFile` is its CA certificate, and
+   * `server.tlsPort` is the port.
+   */
   tls?: boolean;
-  /** Checks every block of memory that is freed; slow, for respd's own tests. */
+  /** Checks every freed block of memory. It is slow, and meant for respd's own tests. */
   debugArena?: boolean;
 }
 
@@ -65,9 +77,9 @@ export type DataValue =
 
 export const PORTS = ['port', 'tls-port', 'http-port'] as const;
 
-/** Who names one of these has data in files, or will have. */
+/** Giving any of these directives turns on loading from files. */
 export const OF_FILES = ['dir', 'dbfilename', 'save', 'appendonly'] as const;
-/** Directives that speak of a process of its own. */
+/** Directives that only apply to a standalone process. */
 const OF_A_PROCESS = [
   'daemonize',
   'logfile',
@@ -89,10 +101,16 @@ export interface OwnOptions {
   readonly debugArena: boolean | undefined;
 }
 
-/** The options of one start: without data, which come later, and with the directives that `tls` stands for. */
+/**
+ * The options for starting one server. The initial data is loaded later, and `tls` has been expanded to
+ * directives.
+ */
 export type StartOptions = Omit<CreateServerOptions, 'data' | 'dataFile' | 'tls'>;
 
-/** @throws ConfigError for a value that can't be meant */
+/**
+ * Validates the options and separates the directives from the library's own options.
+ * @throws ConfigError for an invalid value
+ */
 export function readOptions(options: StartOptions): {
   own: OwnOptions;
   directives: DirectiveOptions;
@@ -116,7 +134,7 @@ export function readOptions(options: StartOptions): {
   return { own, directives };
 }
 
-/** The ports that are to be free ones; to the configuration they are 0. */
+/** Returns the ports that the system should choose, and replaces `'any'` with 0 in `directives`. */
 function takeFreePorts(directives: DirectiveOptions): OwnOptions['freePorts'] {
   const { port, unixsocket, 'tls-port': tlsPort } = directives;
   const free = new Set(PORTS.filter((name) => directives[name] === 'any'));
@@ -125,7 +143,7 @@ function takeFreePorts(directives: DirectiveOptions): OwnOptions['freePorts'] {
   return free;
 }
 
-/** The directives among these that do nothing in a library. */
+/** The directives that are set but have no effect in the library. */
 export function idleDirectives(directives: DirectiveOptions): string[] {
   return OF_A_PROCESS.filter((name) => isOn(directives[name]));
 }

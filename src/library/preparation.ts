@@ -1,4 +1,7 @@
-/** What is done before the first server starts: `data` and `dataFile` are read, and `tls` gets its certificate. */
+/**
+ * The work before the first server starts: parses `data` and `dataFile` into commands, and creates the
+ * certificate for `tls: true`.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,10 +15,13 @@ export interface Prepared<Options> {
   readonly commands: readonly FirstCommand[];
 }
 
-/** One serves all servers of the process, so that clients need one authority. */
+/** All servers of the process share one certificate, so that clients need only one CA. */
 let certificate: Promise<CertificatePaths> | undefined;
 
-/** @param caller the function that has got the options @throws ConfigError */
+/**
+ * @param caller the name of the public function, for error messages
+ * @throws ConfigError
+ */
 export async function prepare<Options extends CreateServerOptions>(
   caller: string,
   options: Options,

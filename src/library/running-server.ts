@@ -1,4 +1,4 @@
-/** A server of the library that runs: `RespdServer`, carried out. */
+/** The implementation of `RespdServer`. Its members are documented in server-types.ts. */
 
 import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
@@ -29,7 +29,10 @@ import { Interception } from './testing/interception.js';
 import { until } from './until.js';
 
 const NOT_SAVED = 'The server has ended, but its data could not be saved: see its log.';
-/** Less than test runners wait for a test, so that the error tells the cause. */
+/**
+ * The default timeout of `waitFor`. It is below the usual test timeout, so that the more specific error is
+ * reported.
+ */
 const PATIENCE_MS = 4000;
 
 export class RunningServer implements RespdServer {
@@ -172,7 +175,7 @@ function withTexts(reply: Reply): CallReply {
   return typeof reply === 'number' || reply === null ? reply : String(reply);
 }
 
-/** A mistyped option would let a test pass that has tried nothing. */
+/** Rejects unknown options: a misspelled one could let a test pass without testing anything. */
 function expectNames(method: string, options: object, names: readonly string[]): void {
   if (typeof options === 'object' && Object.keys(options).every((name) => names.includes(name)))
     return;

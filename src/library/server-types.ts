@@ -1,85 +1,114 @@
-/** What createServer gives back, as a program sees it. No type of Node.js's or of the server's inside is named. */
+/**
+ * The public types of the object that `createServer` returns. They refer to no Node.js types and no internal
+ * types, so they compile without @types/node.
+ */
 
-/** A stream of Node.js's; said so that programs without its types can use ours. */
+/** A Node.js Duplex stream, declared structurally so that @types/node is not required. */
 export interface DuplexStream {
   readonly readable: boolean;
   readonly writable: boolean;
   destroy(error?: Error): unknown;
 }
 
+/** A running server: the result of `createServer`. */
 export interface RespdServer extends AsyncDisposable {
-  /** TCP port, 0 when there is none. */
+  /** The plain TCP port, or 0 if there is none, as with `tls: true`. */
   readonly port: number;
-  /** Port for TLS, 0 when there is none. */
+  /** The TLS port, or 0 if there is none. */
   readonly tlsPort: number;
-  /** Port for HTTP (metrics and the page), 0 when there is none. */
+  /** The HTTP port for metrics, the web UI and REST, or 0 if there is none. */
   readonly httpPort: number;
   /**
-   * Where clients reach it, with the password if one is set: `redis://127.0.0.1:6379`, `rediss://…`
-   * if it speaks TLS only, `unix:///path` if it has a Unix socket only.
+   * The URL for clients, including the `requirepass` password: `redis://127.0.0.1:6379`. It starts with
+   * `rediss://` if the server has only a TLS port, and with `unix://` if it has only a Unix socket.
    */
   readonly url: string;
-  /** The file of the authority by which clients can check its certificate; '' when there is none. */
+  /** The path of the CA certificate that clients can verify the server with, or '' if there is none. */
   readonly caFile: string;
   /**
-   * Ends all connections, stops listening, frees everything. With `save` or `appendonly` the data are on
-   * disk then. `await using` calls it.
-   * @throws Error when they can't be saved; the server has ended nevertheless
+   * Closes all connections and ports, and frees the data. With save points or `appendonly`, the data is on
+   * disk when the promise resolves. `await using` calls this method.
+   * @throws Error if saving fails; the server is closed anyway
    */
   close(): Promise<void>;
-  /** Moves a manual clock on. @throws Error with another clock */
+  /**
+   * Moves a manual clock forward, and runs the timeouts and background tasks that fall in that period.
+   * @throws Error without `clock: 'manual'`
+   */
   advance(ms: number): void;
-  /** Connects a stream (such as one end of a pair) as a client. */
+  /** Serves a Duplex stream, such as one end of an in-memory pair, as a client connection. */
   attach(stream: DuplexStream): void;
-  /** For ioredis, without a socket: `new Redis({ Connector: server.Connector })`. */
+  /** Connects ioredis without a socket: `new Redis({ Connector: server.Connector })`. */
   readonly Connector: new () => never;
 
-  /** Removes all keys. */
+  /** Deletes the keys of all databases, and all search indexes. */
   flush(): void;
-  /** The names of keys, sorted. @param pattern as for KEYS @param db by default 0 */
+  /**
+   * Returns the sorted names of the matching keys.
+   * @param pattern a KEYS pattern; default: `*`
+   * @param db default: 0
+   */
   keys(pattern?: string, db?: number): string[];
   /**
-   * Runs a command at once, in database 0: any that a script could call.
-   * @throws Error when that is its reply
+   * Runs a command synchronously in database 0, and returns its reply in RESP2 shape with strings decoded as
+   * UTF-8. Commands that need a connection, such as EVAL, CONFIG, MULTI and SELECT, are rejected.
+   * @throws Error if the reply is an error
    */
   call(command: string, ...args: Word[]): CallReply;
-  /** A copy of all keys and functions, in memory. */
+  /** Returns an in-memory copy of all keys, function libraries and search index definitions. */
   snapshot(): Snapshot;
-  /** Puts a copy in the place of all keys and functions. Keys have as long to live as they had then. */
+  /**
+   * Replaces all keys, function libraries and search indexes with those of a snapshot. Each key gets the TTL
+   * that it had left when the snapshot was taken.
+   */
   restore(snapshot: Snapshot): void;
-  /** @returns a list that grows by each command that clients send, until `record` is called again */
+  /**
+   * Starts recording the commands that clients send, except handshake commands such as AUTH, HELLO and INFO.
+   * @returns an array that grows with each command, until `record` is called again
+   */
   record(): string[][];
-  /** The next commands are answered with an error, and do not run. */
+  /** Makes the next matching commands return `error` (default: `ERR failed on purpose`) instead of running. */
   fail(options?: FaultOptions & { error?: string }): Fault;
-  /** The next commands wait until the fault is ended. */
+  /** Holds the next matching commands until the fault is ended. */
   hang(options?: FaultOptions): Fault;
-  /** Resolves when there are at least so many. @throws Error after `timeoutMs` of real time, by default 4,000 */
+  /**
+   * Resolves when the server has at least the given numbers of clients.
+   * @throws Error after `timeoutMs` of real time (default: 4,000)
+   */
   waitFor(counts: ClientCounts & { timeoutMs?: number }): Promise<void>;
 }
 
+/** An argument of a command. Strings are sent as UTF-8. */
 export type Word = string | number | Uint8Array;
 export type CallReply = string | number | null | CallReply[];
 
+/** An in-memory copy of a server's data: the result of `snapshot()`. */
 export interface Snapshot {
-  /** Unix ms, by the server's clock. */
+  /** The Unix time in milliseconds, by the server's clock, at which the snapshot was taken. */
   readonly takenMs: number;
 }
 
 export interface FaultOptions {
-  /** `'get'`, `'config set'`, or `'*'` for all. By default all but those by which clients connect. */
+  /**
+   * A command (`'get'`), a subcommand (`'config set'`), or `'*'` for all. Default: all except handshake
+   * commands such as AUTH, HELLO and INFO.
+   */
   command?: string;
-  /** By default 1; may be Infinity. */
+  /** The number of commands to affect, or Infinity. Default: 1. */
   times?: number;
 }
 
+/** An injected fault: the result of `fail()` or `hang()`. */
 export interface Fault extends Disposable {
-  /** No more commands meet it, and those that hang run. `using` calls it. */
+  /** Removes the fault, and lets held commands run. `using` calls this method. */
   end(): void;
 }
 
 export interface ClientCounts {
+  /** Connected clients, not counting masters and replicas. */
   connected?: number;
-  /** In BLPOP and its like, or by `hang`. */
+  /** Clients that wait in a blocking command such as BLPOP, or that `hang` holds. */
   blocked?: number;
+  /** Clients in pub/sub mode. */
   subscribed?: number;
 }

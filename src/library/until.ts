@@ -1,8 +1,11 @@
-/** Waiting in real time, whatever a test has done to its timers. */
+/** Polls for a condition in real time, even if a test has installed fake timers. */
 import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout } from '../platform/timers.js';
 
-/** Most that is waited for takes a few turns of the event loop: a timer would make each of them last 1 ms. */
+/**
+ * Most conditions hold after a few turns of the event loop. Those turns use no timer, which would add 1 ms to
+ * each.
+ */
 const EAGER_TURNS = 50;
 const LOOK_MS = 2;
 
@@ -11,9 +14,10 @@ export function nextTurn(): Promise<void> {
 }
 
 /**
- * @param lack says what is still missing; undefined: nothing
- * @param pass lets time pass between two looks
- * @throws Error, which says what was missing last
+ * Resolves when `lack` returns undefined.
+ * @param lack describes the unmet condition
+ * @param pass waits between two checks
+ * @throws Error on timeout, with the last description
  */
 export async function until(
   lack: () => string | undefined,

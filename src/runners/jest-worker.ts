@@ -1,4 +1,7 @@
-/** `setupFiles: ['respd/jest/worker']`: REDIS_URL names the server of this worker (jest.ts). */
+/**
+ * Jest's `setupFiles: ['respd/jest/worker']`: sets REDIS_URL to this worker's server, which jest.ts has
+ * started.
+ */
 import { env } from 'node:process';
 
 const url = env[`RESPD_URL_${env['JEST_WORKER_ID']}`];

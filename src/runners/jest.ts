@@ -1,7 +1,7 @@
 /**
- * `globalSetup: 'respd/jest'`: one server for all tests, at REDIS_URL; with `respd/jest/worker` among the
- * `setupFiles`, one for each worker. They end with Jest. Its workers keep nothing from one test file to the next, so
- * all servers are in the main process.
+ * Jest's `globalSetup: 'respd/jest'`: starts one server for all tests, and sets REDIS_URL. If `setupFiles`
+ * includes `respd/jest/worker`, it starts one server per worker. Jest's workers keep no state between test
+ * files, so all servers run in the main process, and end with it.
  */
 import { createServer } from '../library/create-server.js';
 
@@ -11,7 +11,7 @@ export default async function setup(
 ): Promise<void> {
   const count = setupFiles.some((path) => path.endsWith('jest-worker.cjs')) ? maxWorkers : 1;
   for (let worker = 1; worker <= count; worker++) {
-    // In watch mode this runs again and again.
+    // In watch mode the setup runs repeatedly, so existing servers are reused.
     process.env[`RESPD_URL_${worker}`] ??= (await createServer({ keepsProcess: false })).url;
   }
   process.env['REDIS_URL'] = process.env['RESPD_URL_1'];

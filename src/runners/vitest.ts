@@ -1,4 +1,4 @@
-/** `globalSetup: 'respd/vitest'`: one server for all tests, at REDIS_URL. */
+/** vitest's `globalSetup: 'respd/vitest'`: starts one server for all tests, and sets REDIS_URL. */
 import { createServer } from '../library/create-server.js';
 
 export async function setup(): Promise<() => Promise<void>> {

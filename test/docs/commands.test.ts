@@ -1,5 +1,5 @@
 /**
- * The table in docs/commands.md is made from the declarations. After a change:
+ * The table in docs/commands.md is generated from the command declarations. To regenerate it:
  * `UPDATE_DOCS=1 npx vitest run test/docs`.
  */
 

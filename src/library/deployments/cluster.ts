@@ -1,4 +1,7 @@
-/** A whole cluster in this process. */
+/**
+ * `createCluster`: a complete Redis Cluster in this process. Each node starts from a prepared nodes.conf, so
+ * no CLUSTER MEET or slot assignment is needed.
+ */
 import { firstNodesFiles } from '../../cluster/bootstrap.js';
 import type { ClusterNode } from '../../cluster/state/cluster-node.js';
 import type { ClusterView } from '../../cluster/state/view.js';
@@ -13,8 +16,9 @@ import type { CreateClusterOptions, RespdCluster, RespdNode, SlotMove } from './
 const DEFAULTS = { 'cluster-node-timeout': 2000, 'cluster-one-host': true };
 
 /**
- * Starts a cluster. It resolves when each node says `cluster_state:ok`, and each replica is in sync and listed.
- * @throws as createServer
+ * Starts a cluster in this process. Resolves when every node reports `cluster_state:ok`, and every replica is
+ * in sync and known to the other nodes.
+ * @throws the errors of `createServer`, or Error if the cluster is not ready after 30 seconds
  */
 export function createCluster(options: CreateClusterOptions = {}): Promise<RespdCluster> {
   return keepAwake(async () => {
@@ -53,7 +57,7 @@ class LocalCluster extends Deployment implements RespdCluster {
     return this.view.settings.nodeTimeoutMs;
   }
 
-  /** Of the node that is likely to know best. */
+  /** The view of the node that knows the highest config epoch, which is the most likely to be current. */
   private get view(): ClusterView {
     const views = [...this.mainSide, ...this.nodes].map(viewOf);
     const newest = ({ all }: ClusterView) => Math.max(...all.map(({ configEpoch }) => configEpoch));
@@ -148,7 +152,7 @@ function moveKey(name: Buffer, source: Member, target: Member): void {
   direct.run(['DEL', name]);
 }
 
-/** Whether a node has a link to another, and tells clients of it what that one would. */
+/** Whether `node` has an open bus link to `truth`, and sees its role and slots as `truth` itself does. */
 function knows(node: Member, truth: ClusterNode): boolean {
   const known = viewOf(node).nodes.get(truth.id);
   if (!known?.isWorking || !known.link?.isOpen || known.master?.id !== truth.master?.id)

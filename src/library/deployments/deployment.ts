@@ -1,4 +1,8 @@
-/** Several servers in one process: the network between them, their common time, and what a test can do to them. */
+/**
+ * The base class of clusters and Sentinel deployments: several servers in one process. It owns the
+ * connections between the nodes, advances their manual clocks together, and injects faults (kill, pause,
+ * partition).
+ */
 import { dateNow } from '../../platform/timers.js';
 import { ConfigError } from '../../server/config/config-error.js';
 import type { Dial } from '../../server/network/dial.js';
@@ -12,23 +16,23 @@ import { Wire } from './wire.js';
 
 const MAX_NODES = 100;
 const PATIENCE_MS = 30_000;
-/** A manual clock moves by so much, and then a request and its reply get so many turns of the event loop. */
+/** Manual clocks advance in steps of STEP_MS. After each step, the event loop runs long enough for a round trip. */
 const STEP_MS = 100;
 const TURNS_PER_STEP = 4;
-/** Of a long time only the beginning and the end are gone through in steps: each for so long, and some timeouts. */
+/** A long `advance` steps only through its start and its end, each for STEPPED_MS plus a few node timeouts. */
 const STEPPED_MS = 10_000;
 const STEPPED_TIMEOUTS = 3;
 
 export abstract class Deployment implements RespdDeployment {
   readonly nodes: Member[] = [];
   abstract readonly addresses: { host: string; port: number }[];
-  /** After how long a silent node counts as failed. */
+  /** The time after which an unresponsive node is considered failed. */
   protected abstract readonly timeoutMs: number;
-  /** What holds for each server that has data. */
+  /** The options of every data node. */
   protected readonly options: StartOptions;
   private readonly wires = new Set<Wire>();
 
-  /** @throws ConfigError */
+  /** @throws ConfigError if there are too many nodes, or an option is only for a single server */
   constructor(options: StartOptions, nodes: number) {
     if (nodes > MAX_NODES)
       throw new ConfigError('BAD_VALUE', `at most ${MAX_NODES} nodes fit into one process`);
@@ -55,14 +59,17 @@ export abstract class Deployment implements RespdDeployment {
     };
   }
 
-  /** What keeps these nodes from being settled; undefined: nothing. */
+  /** Describes why these nodes have not converged yet. Returns undefined if they have. */
   protected abstract lack(nodes: readonly Member[]): string | undefined;
-  /** Adds the nodes, and has them begin. */
+  /** Creates and starts the nodes. */
   protected abstract build(): Promise<void>;
 
-  // ---- start and end
+  // ---- startup and shutdown
 
-  /** A manual clock is not moved. If it fails, nothing is left open. */
+  /**
+   * Starts all nodes and loads the initial data, without advancing a manual clock. On failure, closes all
+   * nodes.
+   */
   async start(commands: readonly FirstCommand[]): Promise<this> {
     try {
       await this.build();
@@ -88,7 +95,7 @@ export abstract class Deployment implements RespdDeployment {
     return late && `${late.name} is behind its master`;
   }
 
-  /** @returns a node that listens, and has not begun */
+  /** @returns a node that is listening but has not been started */
   protected async add(name: string, options: StartOptions, isSentinel = false): Promise<Member> {
     const own = { ...options };
     for (const port of [...PORTS, 'cluster-port'] as const) {
@@ -138,7 +145,7 @@ export abstract class Deployment implements RespdDeployment {
     for (const wire of [...this.wires]) wire.releaseHeld();
   }
 
-  /** The nodes that run, on the larger side of any cut. */
+  /** The running nodes on the larger side of any partition. */
   protected get mainSide(): Member[] {
     const running = this.nodes.filter(({ state }) => state === 'running');
     const sides = running.map(({ unreachable }) =>
@@ -149,7 +156,7 @@ export abstract class Deployment implements RespdDeployment {
 
   // ---- faults
 
-  /** @throws TypeError */
+  /** @throws TypeError if the node does not belong to this deployment */
   protected member(node: RespdNode): Member {
     if (this.nodes.includes(node as Member)) return node as Member;
     throw new TypeError('Expected one of `nodes`.');
@@ -178,7 +185,7 @@ export abstract class Deployment implements RespdDeployment {
     if (pause === undefined) return;
     member.pause = undefined;
     inside.cron.paused = false;
-    // It has to see how much time has passed before it serves.
+    // The node must notice how much time has passed before it serves clients again.
     inside.cluster?.state.tick(inside.clock.monotonicNow());
     this.unblock();
     pause.end();
@@ -237,7 +244,7 @@ export abstract class Deployment implements RespdDeployment {
   }
 }
 
-/** @throws ConfigError */
+/** @throws ConfigError unless `count` is an integer of at least `least` */
 export function expectCount(name: string, count: number, least: number): void {
   expect(name, Number.isInteger(count) && count >= least, `a whole number, ${least} or more`);
 }

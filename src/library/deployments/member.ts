@@ -1,4 +1,7 @@
-/** One node of an installation, over all its restarts. What others keep in files, it keeps in memory. */
+/**
+ * One node of a cluster or Sentinel deployment, across all its restarts. The state that a real node keeps in
+ * files (data, nodes.conf, sentinel.conf) is carried over in memory.
+ */
 import type { Server } from '../../app/server.js';
 import { writeNodes } from '../../cluster/nodes-file.js';
 import { readDirectives, writeDirectives } from '../../sentinel/directives.js';
@@ -14,15 +17,15 @@ import type { RespdNode } from './types.js';
 export class Member implements RespdNode {
   host = '';
   port = 0;
-  /** All ports at which others reach it; 0: it has none of that kind. */
+  /** The ports that other nodes connect to. 0 means that the node has no such port. */
   ports = { port: 0, tlsPort: 0, busPort: 0 };
   server: RunningServer = undefined!;
-  /** Holds its clients while it is paused. */
+  /** The fault that holds the node's clients while it is paused. */
   pause: Fault | undefined = undefined;
-  /** The nodes that it is cut off from. */
+  /** The nodes on the other side of a partition. */
   readonly unreachable = new Set<Member>();
   private open: OpenServer = undefined!;
-  /** Of a master that was killed. A replica gets its master's. */
+  /** The data of a killed master, for its restart. A replica syncs from its master instead. */
   private data: DataCopy | undefined = undefined;
 
   constructor(
@@ -52,7 +55,7 @@ export class Member implements RespdNode {
     return this.pause === undefined ? 'running' : 'paused';
   }
 
-  /** Whether it has this master's data, and gets its writes. */
+  /** Whether this node is a replica of the given master, and its sync is complete. */
   follows({ port }: Member): boolean {
     const { master } = this.inside.replication;
     return master?.port === port && master.state === 'connected';
@@ -73,7 +76,7 @@ export class Member implements RespdNode {
 
   begin(): void {
     this.inside.begin();
-    // Not with the first run of the cron, which a manual clock holds back.
+    // Connect to the master now: with a manual clock, the cron does not run until time is advanced.
     this.inside.replication.link.cron();
   }
 

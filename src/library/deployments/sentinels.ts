@@ -1,4 +1,4 @@
-/** A master, its replicas and their Sentinels in this process. */
+/** `createSentinels`: a master, its replicas and the Sentinels that monitor them, in this process. */
 import type { Group } from '../../sentinel/state/group.js';
 import { keepAwake } from '../keep-awake.js';
 import { expect, type StartOptions } from '../own-options.js';
@@ -15,22 +15,23 @@ interface Plan {
   readonly downAfterMs: number;
 }
 
-/** Shorter than usual, as SENTINEL DEBUG would set them: a test is not to wait 10 s for the next INFO. */
+/** Shorter periods than the defaults (see SENTINEL DEBUG), so that a test need not wait 10 s for the next INFO. */
 const PERIODS = {
   'info-period': 250,
   'ping-period': 250,
   'ask-period': 250,
   'publish-period': 250,
 };
-/** In units of `down-after-milliseconds`. */
+/** `failover-timeout`, as a multiple of `down-after-milliseconds`. */
 const FAILOVER_TIMEOUT = 3;
 const MIN_FAILOVER_TIMEOUT_MS = 3000;
-/** The options that hold for the Sentinels, too. */
+/** The options that also apply to the Sentinels. */
 const SHARED = /^(bind|clock|keepsProcess|log|loglevel|port|protected-mode|random|startMs|tls-.*)$/;
 
 /**
- * Starts a master, replicas and Sentinels. It resolves when the replicas are in sync, and each Sentinel knows all.
- * @throws as createServer
+ * Starts a master, its replicas and Sentinels in this process. Resolves when the replicas are in sync and
+ * every Sentinel knows all other nodes.
+ * @throws the errors of `createServer`, or Error if the nodes are not ready after 30 seconds
  */
 export function createSentinels(options: CreateSentinelsOptions = {}): Promise<RespdSentinels> {
   return keepAwake(async () => {
@@ -88,7 +89,7 @@ class LocalSentinels extends Deployment implements RespdSentinels {
     for (const node of this.nodes) node.begin();
   }
 
-  /** They name all, so that nobody has to be discovered. */
+  /** The Sentinels' configuration. It lists every node, so that no discovery is needed. */
   private directives(master: Member): string[][] {
     const { downAfterMs, name, quorum, replicas } = this.plan;
     const { masterauth, masteruser } = master.inside.config.values;
@@ -124,7 +125,7 @@ class LocalSentinels extends Deployment implements RespdSentinels {
     return this.nodes.filter((node) => node.role !== 'sentinel' && node !== master);
   }
 
-  /** Does now what would wait for the next tick. */
+  /** Also runs the work that would otherwise wait for the next cron tick. */
   protected override lackAtStart(): string | undefined {
     const { master, replicas, sentinels } = this;
     master.inside.replication.fullSyncs.startIfReady();
@@ -165,7 +166,7 @@ function groupOf({ inside }: Member): Group {
   return [...inside.sentinel!.state.view.groups.values()][0]!;
 }
 
-/** Whether a Sentinel hears a node, and takes it for what it is. */
+/** Whether a Sentinel can reach the node and knows its current role. */
 function knows({ failover, peers, servers }: Group, { port, role }: Member): boolean {
   const known = [...servers, ...peers].find(({ address }) => address.port === port);
   if (!known?.isWorking || failover !== undefined) return false;

@@ -1,94 +1,140 @@
-/** What createCluster and createSentinels take and give back, as a program sees it. */
+/** The public types of `createCluster` and `createSentinels`: their options and results. */
 import type { CreateServerOptions } from '../own-options.js';
 import type { RespdServer } from '../server-types.js';
 
-/** Those of createServer hold for each node, but for the ones about files. A port is the first of a row. */
+/**
+ * Options of `createCluster`. The options of `createServer` apply to every node, except those for
+ * persistence, `unixsocket`, `replicaof` and `clock: 'date'`. A fixed port is the first of a consecutive
+ * range.
+ */
 export interface CreateClusterOptions extends CreateServerOptions {
-  /** By default 3. */
+  /** The number of masters. Default: 3. */
   masters?: number;
-  /** Of each master; by default 1, or 0 if there is one master. */
+  /** The number of replicas per master. Default: 1, or 0 if there is only one master. */
   replicas?: number;
 }
 
-/** Those of createServer hold for the master and its replicas, but for the ones about files. */
+/**
+ * Options of `createSentinels`. The options of `createServer` apply to the master and its replicas, except
+ * those for persistence, `unixsocket`, `replicaof` and `clock: 'date'`.
+ */
 export interface CreateSentinelsOptions extends CreateServerOptions {
-  /** By which clients ask for the master; by default 'mymaster'. */
+  /** The master name that clients ask the Sentinels for. Default: 'mymaster'. */
   name?: string;
-  /** By default 3. */
+  /** The number of Sentinels. Default: 3. */
   sentinels?: number;
-  /** By default 2. */
+  /** The number of replicas. Default: 2. */
   replicas?: number;
-  /** By default more than half of the Sentinels. */
+  /** The number of Sentinels that must agree that the master is down (ODOWN). Default: a majority. */
   quorum?: number;
-  /** By default 1,000. */
+  /** The time without a valid reply after which a Sentinel marks a node SDOWN. Default: 1,000. */
   'down-after-milliseconds'?: number;
 }
 
+/** One node of a cluster or Sentinel deployment. */
 export interface RespdNode {
-  /** As in the log: `node 1`, `sentinel 2`. */
+  /** The prefix of the node's log lines, such as `node 1` or `sentinel 2`. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** What it takes itself for. */
+  /** The role that the node itself believes it has. During a partition, other nodes may disagree. */
   readonly role: 'master' | 'replica' | 'sentinel';
   readonly state: 'running' | 'paused' | 'killed';
-  /** Another one after each restart. */
+  /** The node's server. Each restart creates a new object. */
   readonly server: RespdServer;
 }
 
-/** With a manual clock, whatever has to wait for the nodes moves the clock as far as they need. */
+/**
+ * The members that clusters and Sentinel deployments share. With a manual clock, methods that wait for the
+ * nodes advance the clock as far as needed.
+ */
 export interface RespdDeployment extends AsyncDisposable {
+  /** All nodes, including Sentinels and killed nodes. */
   readonly nodes: readonly RespdNode[];
-  /** What a client begins with: the nodes of a cluster, or the Sentinels. */
+  /** The seed addresses for a client: all nodes of a cluster, or the Sentinels. */
   readonly addresses: { host: string; port: number }[];
-  /** Its connections end and its ports close. */
+  /** Stops the node. Its connections and ports close. */
   kill(node: RespdNode): Promise<void>;
-  /** Kills it if it runs, and starts it with the ports, the identity and the data that it had. */
+  /** Kills the node if it is running, and starts it again with the same ports, identity and data. */
   restart(node: RespdNode): Promise<void>;
-  /** It keeps its connections and answers nobody, like a process that was stopped. */
+  /**
+   * Freezes the node, as SIGSTOP would. Its connections stay open, but it answers neither clients nor other
+   * nodes.
+   */
   pause(node: RespdNode): Promise<void>;
+  /** Resumes a paused node. */
   resume(node: RespdNode): Promise<void>;
-  /** Nothing passes between these nodes and the others, by default all others. Clients reach both sides. */
+  /**
+   * Creates a network partition between `some` and `others`. Clients still reach both sides.
+   * @param others default: all remaining nodes
+   */
   cut(some: readonly RespdNode[], others?: readonly RespdNode[]): Promise<void>;
-  /** Ends all cuts. */
+  /** Removes all partitions. */
   heal(): Promise<void>;
   /**
-   * Resolves when the nodes that run, on the larger side of any cut, agree on who is master, and replicas follow.
-   * @throws Error after `timeoutMs` of real time, by default 30,000; it says what is missing
+   * Resolves when the running nodes on the larger side of any partition agree on the masters, and the
+   * replicas are connected to them.
+   * @param timeoutMs in real time; default: 30,000
+   * @throws Error on timeout, naming the unmet condition
    */
   settled(timeoutMs?: number): Promise<void>;
-  /** Moves the manual clocks of all nodes on. They talk to each other meanwhile. */
+  /**
+   * Advances the manual clocks of all nodes in steps, so that the nodes exchange heartbeats meanwhile.
+   * @throws Error without `clock: 'manual'`
+   */
   advance(ms: number): Promise<void>;
-  /** Removes all keys. */
+  /** Deletes all keys on every master that has not been killed. */
   flush(): void;
-  /** `await using` calls it. */
+  /** Stops all nodes. `await using` calls this method. */
   close(): Promise<void>;
 }
 
+/** A cluster in this process: the result of `createCluster`. */
 export interface RespdCluster extends RespdDeployment {
-  /** Who has slots now, in their order. */
+  /** The nodes that currently own slots, in slot order. */
   readonly masters: readonly RespdNode[];
+  /** The master that owns the key's slot. Throws if the slot is unassigned. */
   masterOf(key: string): RespdNode;
+  /** The replicas of a master. */
   replicasOf(master: RespdNode): RespdNode[];
-  /** A replica takes this master's place. @returns that replica, when all is settled */
+  /**
+   * Promotes a replica of this master with CLUSTER FAILOVER, which is forced if the master is unreachable.
+   * @returns the new master, once the cluster has settled
+   * @throws Error if the master has no running replica
+   */
   failover(master: RespdNode): Promise<RespdNode>;
-  /** Begins to move the slot of a key, by default to the next master, and leaves it halfway. */
+  /**
+   * Starts migrating the key's slot, and leaves it in the MIGRATING and IMPORTING states.
+   * @param target default: the next master
+   */
   openSlot(key: string, target?: RespdNode): Promise<SlotMove>;
 }
 
+/** A slot migration in progress: the result of `openSlot`. */
 export interface SlotMove {
-  /** Clients get ASK for these keys, and TRYAGAIN for a command that names others of the slot with them. */
+  /**
+   * Migrates these keys. Clients then get ASK for them, and TRYAGAIN for a command that names both migrated
+   * and remaining keys.
+   * @throws RangeError for a key of another slot
+   */
   move(...keys: string[]): Promise<void>;
-  /** Moves the other keys and the slot itself. Clients get MOVED. */
+  /** Migrates the remaining keys and assigns the slot to the target. Clients then get MOVED. */
   finish(): Promise<void>;
 }
 
+/** A master, its replicas and their Sentinels in this process: the result of `createSentinels`. */
 export interface RespdSentinels extends RespdDeployment {
+  /** The master name that clients ask the Sentinels for. */
   readonly name: string;
   readonly sentinels: readonly RespdNode[];
-  /** Whom the Sentinels name now. */
+  /** The node that the Sentinels currently report as the master. */
   readonly master: RespdNode;
+  /** All data nodes other than `master`. */
   readonly replicas: readonly RespdNode[];
-  /** A replica takes the master's place. @returns that replica, when all is settled */
+  /**
+   * Has a Sentinel promote a replica. The failover is forced if the master is unreachable.
+   * @returns the new master, once the deployment has settled
+   * @throws Error if no Sentinel is running
+   */
   failover(): Promise<RespdNode>;
 }

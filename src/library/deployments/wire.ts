@@ -1,10 +1,13 @@
-/** A connection between two nodes that a test can block. As on a network that is cut, all waits and nothing fails. */
+/**
+ * A connection between two nodes that a test can block. As in a network partition, events are delayed until
+ * it is unblocked, and the connection reports no error.
+ */
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
 export class Wire extends Duplex {
   private socket: Duplex | undefined = undefined;
-  /** What has happened at one end, and not reached the other. */
+  /** Events from one end that have not been delivered to the other. */
   private readonly held: (() => void)[] = [];
 
   constructor(
@@ -30,7 +33,7 @@ export class Wire extends Duplex {
     return (this.socket as Socket | undefined)?.localAddress;
   }
 
-  /** To be called when it may be free again. */
+  /** Delivers the held events. Call it whenever the connection may have been unblocked. */
   releaseHeld(): void {
     while (this.held.length > 0 && !this.destroyed && !this.isBlocked()) this.held.shift()!();
   }

@@ -1,7 +1,7 @@
-/** ioredis's way to a server of the same process without a socket: what its option `Connector` takes. */
+/** A class for the `Connector` option of ioredis. It connects to a server in the same process without a socket. */
 import type { Duplex } from 'node:stream';
 
-/** @param connect undefined: the server has ended */
+/** @param connect opens an in-memory connection, or returns undefined if the server is closed */
 export function connectorTo(connect: () => Duplex | undefined): new () => object {
   return class {
     private stream: Duplex | undefined = undefined;
@@ -12,7 +12,7 @@ export function connectorTo(connect: () => Duplex | undefined): new () => object
       return Object.assign(this.stream, { setKeepAlive() {}, setNoDelay() {} });
     }
 
-    /** Whether it is the kind of server that was wanted. */
+    /** ioredis calls this to check the server's role, which matters only with Sentinels. */
     check(): boolean {
       return true;
     }

@@ -1,4 +1,7 @@
-/** All keys, indexes and functions of a server, in memory: to be put back between two tests, or after a restart. */
+/**
+ * An in-memory copy of a server's keys, search index definitions and function libraries. It backs
+ * `snapshot()` and `restore()`, and carries a node's data across a restart.
+ */
 import type { Database } from '../../keyspace/database.js';
 import { RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
@@ -10,9 +13,9 @@ const RESTORE = Buffer.from('RESTORE');
 const FOR_EVER = Buffer.from('0');
 
 export class DataCopy {
-  /** Unix ms, by the server's clock. */
+  /** Unix time in milliseconds, by the server's clock. */
   readonly takenMs: number;
-  /** By database: `RESTORE key ttl payload` for each key. */
+  /** A `RESTORE key ttl payload` request for each key, by database index. */
   private readonly requests = new Map<number, Args[]>();
   private readonly functions: Buffer;
   private readonly indexes: readonly ModuleData[];
@@ -35,7 +38,10 @@ export class DataCopy {
     return requests;
   }
 
-  /** Takes the place of all that the server has. @param passedMs so much is taken off the times to live */
+  /**
+   * Replaces the server's data with this copy.
+   * @param passedMs is subtracted from each key's TTL
+   */
   putBack(direct: DirectCommands, passedMs: number): void {
     flush(direct);
     direct.run(['FUNCTION', 'RESTORE', this.functions, 'FLUSH']);
@@ -51,7 +57,7 @@ export class DataCopy {
   }
 }
 
-/** Unlike FLUSHALL, it writes no dump.rdb and takes no time for empty databases. */
+/** Deletes all keys. Unlike FLUSHALL, it writes no RDB file and skips empty databases. */
 export function flush(direct: DirectCommands): void {
   for (const { index } of usedDatabases(direct)) direct.run(['FLUSHDB'], index);
 }

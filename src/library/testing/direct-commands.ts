@@ -1,6 +1,6 @@
 /**
- * Commands for the program that has the server: they run at once, without a connection, and pass no gate but the heap's.
- * What they change reaches replicas, the append-only file and waiting clients like any other change.
+ * Runs commands on behalf of the host program: synchronously and without a connection. They bypass the gate,
+ * except for its heap limit check. Their changes reach replicas, the AOF and blocked clients like any others.
  */
 import Parser from 'redis-parser';
 import type { Server } from '../../app/server.js';
@@ -37,7 +37,10 @@ export class DirectCommands {
     server.acl.become(this.client, server.acl.superuser, true);
   }
 
-  /** @throws CommandError */
+  /**
+   * Looks up the command and checks its arity.
+   * @throws CommandError
+   */
   find(args: Args): RegisteredCommand {
     const { commands } = this.server;
     const top = commands.byOriginalName(args.text(0));
@@ -51,21 +54,24 @@ export class DirectCommands {
     return command;
   }
 
-  /** @param words of a command that answers at once @throws CommandError */
+  /**
+   * @param words a command that replies synchronously, and its arguments
+   * @throws CommandError if the reply is an error
+   */
   run(words: readonly Argument[], db = 0): Reply {
     const args = Args.from(words.map(argumentBytes));
     this.invoke(this.find(args), args, db);
     return this.takeReply();
   }
 
-  /** As `run`, for many requests of one command, whose replies matter only if they are errors. */
+  /** Like `run`, for many requests of the same command. Replies other than errors are discarded. */
   runAll(requests: readonly Args[], db: number): void {
     const { writer } = this;
     let command: RegisteredCommand | undefined;
     for (const args of requests) {
       const { errors } = writer;
       command ??= this.find(args);
-      // They may have run on another server, which hashes in its own way.
+      // The cached key hashes may come from another server, which hashes differently.
       args.hashes.fill(0);
       this.invoke(command, args, db);
       if (writer.errors === errors) writer.rewind();

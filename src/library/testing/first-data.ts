@@ -1,4 +1,7 @@
-/** The options `data` and `dataFile`: what a server has before its first client comes. */
+/**
+ * The options `data` and `dataFile`: turns them into commands, and runs those before the server is handed to
+ * the caller.
+ */
 import { readFileSync } from 'node:fs';
 import { types } from 'node:util';
 import { connectInside } from '../../app/own-connection.js';
@@ -21,10 +24,13 @@ export interface FirstCommand {
   readonly place: ConfigErrorPlace;
 }
 
-/** In a cluster each master is sent all commands, and answers so to those that are another's. */
+/** In a cluster, every master gets all commands. These errors only mean that another master owns the key. */
 const ELSEWHERE = /^(MOVED|EXECABORT) /;
 
-/** @throws ConfigError */
+/**
+ * Converts the `data` option to commands.
+ * @throws ConfigError for an unsupported value
+ */
 export function commandsOfData(data: unknown): FirstCommand[] {
   if (!isRecord(data))
     throw new ConfigError('BAD_VALUE', 'expected { key: value }', { directive: 'data' });
@@ -43,7 +49,7 @@ export function commandsOfData(data: unknown): FirstCommand[] {
   });
 }
 
-/** Jest has classes of its own for Set and Map, so `instanceof` would not tell. */
+/** Picks the command for a value's type. `instanceof` would fail in Jest, whose sandbox has its own Set and Map. */
 function writerOf(value: unknown): [command: string, items: unknown[]] {
   if (Array.isArray(value)) return ['RPUSH', value];
   if (types.isSet(value)) return ['SADD', [...value]];
@@ -59,7 +65,10 @@ function isArgument(value: unknown): value is Argument {
   return typeof value === 'string' || typeof value === 'number' || types.isUint8Array(value);
 }
 
-/** One command in each line, as it is typed into redis-cli. @throws ConfigError */
+/**
+ * Parses a file with one command per line, quoted as in redis-cli.
+ * @throws ConfigError
+ */
 export function commandsOfFile(file: string): FirstCommand[] {
   let content: Buffer;
   try {

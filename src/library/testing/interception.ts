@@ -1,4 +1,7 @@
-/** Requests that a test records, or has fail or hang. While it wants none of that, it costs nothing. */
+/**
+ * Implements `record`, `fail` and `hang` with an interceptor in the command processor. The interceptor is
+ * installed only while one of them is active, so it costs nothing otherwise.
+ */
 import type { Server } from '../../app/server.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { type ClientApi, ClientFlag } from '../../server/api/client.js';
@@ -10,14 +13,14 @@ import type { Fault, FaultOptions } from '../server-types.js';
 
 interface Rule {
   meets(command: Command): boolean;
-  /** So many more requests. */
+  /** The number of requests that the rule still applies to. */
   left: number;
-  /** Undefined: they hang. */
+  /** The error to reply with. If undefined, matching requests hang. */
   readonly error: ReplyError | undefined;
   readonly hanging: WeakSet<ClientApi>;
 }
 
-/** What clients and other servers send by themselves. "The next command" of a test is none of these. */
+/** Handshake commands, which client libraries and other servers send on their own. They are skipped by default. */
 const GREETINGS =
   /^(auth|client|cluster|command|hello|info|psync|quit|readonly|replconf|select)(\||$)/;
 
@@ -33,7 +36,10 @@ export class Interception {
     return this.recorded;
   }
 
-  /** @param error undefined: they hang @throws RangeError */
+  /**
+   * @param error the error reply, or undefined to make the commands hang
+   * @throws RangeError for an unknown command, or `times` below 1
+   */
   add({ command = '', times = 1 }: FaultOptions, error: string | undefined): Fault {
     const named = this.server.commands.byName(command.trim().replace(/ +/, '|'));
     if (named === undefined && command !== '' && command !== '*') {
@@ -73,7 +79,7 @@ export class Interception {
       ? Array.from({ length: args.count }, (_, i) => args.utf8(i))
       : undefined;
     const outcome = this.faultFor(client, command) ?? pass();
-    // A request that has to wait comes again.
+    // A postponed request passes through here again, and is recorded then.
     if (words !== undefined && outcome !== 'postponed' && outcome !== 'preparing')
       this.recorded!.push(words.with(0, words[0]!.toUpperCase()));
     return outcome;

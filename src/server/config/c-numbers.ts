@@ -1,11 +1,12 @@
 /**
- * Numbers of configuration values, read the way Redis reads them.
+ * Parses the numbers in configuration values as Redis does.
  *
- * Redis parses with three C functions that differ in what they forgive, and config files rely on
- * each of them: a plain integer must be written exactly as it would be printed, `save` and the OOM
- * scores go through strtoll (leading blanks, a plus sign and the empty string pass), and memory
- * sizes take a unit and wrap at 64 bits. Values are bigint while they are checked, because limits
- * such as LONG_MAX are not exact as numbers; `narrow` turns them into numbers where that is exact.
+ * Redis uses three C functions with different tolerances, and config files rely on each. A plain integer must
+ * be in canonical form. `save` and the OOM scores use strtoll, which accepts leading whitespace, a plus sign
+ * and the empty string. Memory sizes take a unit and wrap at 64 bits.
+ *
+ * Values are bigints during validation, because limits such as LONG_MAX are not exact as numbers. `narrow`
+ * converts them to numbers where that is lossless.
  */
 import { clampToInt64, INT64_MAX, INT64_MIN, parseInt64 } from '../../text/int64.js';
 import { formatMemory, parseMemory } from '../../text/memory-units.js';
@@ -22,13 +23,13 @@ const LOOSE_DECIMAL = /^[ \t\n\v\f\r]*([+-]?)([0-9]+)$/;
 const LOOSE_OCTAL = /^[ \t\n\v\f\r]*([+-]?)([0-7]+)$/;
 const DIGITS_AND_UNIT = /^([0-9]*)(.*)$/;
 
-/** A 64-bit integer in its one canonical spelling (Redis's string2ll), else undefined. */
+/** Parses a 64-bit integer in canonical form (Redis's string2ll). Returns undefined for anything else. */
 export function strictInteger(text: string): bigint | undefined {
   const bytes = Buffer.from(text);
   return parseInt64(bytes, 0, bytes.length);
 }
 
-/** What C's strtoll makes of the whole text: blanks before it and a plus pass, '' is 0. */
+/** Parses the whole string like C's strtoll: leading whitespace and a plus sign are allowed, and '' is 0. */
 export function looseInteger(text: string): bigint | undefined {
   if (text === '') return 0n;
   const match = LOOSE_DECIMAL.exec(text);
@@ -37,7 +38,7 @@ export function looseInteger(text: string): bigint | undefined {
   return clampToInt64(match[1] === '-' ? -value : value);
 }
 
-/** As looseInteger, in base 8; undefined too when it does not fit 64 bits. */
+/** Like looseInteger, in base 8. Also returns undefined if the value does not fit in 64 bits. */
 export function looseOctal(text: string): bigint | undefined {
   if (text === '') return 0n;
   const match = LOOSE_OCTAL.exec(text);
@@ -47,7 +48,7 @@ export function looseOctal(text: string): bigint | undefined {
   return value < INT64_MIN || value > INT64_MAX ? undefined : value;
 }
 
-/** Bytes of a size such as `100mb`, to the last digit; undefined when it is none. */
+/** Parses a size such as `100mb` to an exact number of bytes. Returns undefined if it is malformed. */
 export function memorySize(text: string): bigint | undefined {
   const bytes = parseMemory(text);
   if (bytes === undefined) return undefined;
@@ -57,12 +58,12 @@ export function memorySize(text: string): bigint | undefined {
   return BigInt.asUintN(64, count * BigInt(parseMemory(`1${unit}`) ?? 1));
 }
 
-/** The size in the largest unit that divides it, as CONFIG REWRITE writes it. */
+/** Formats a size in the largest unit that divides it, as CONFIG REWRITE does. */
 export function memoryText(bytes: number | bigint): string {
   return typeof bytes === 'bigint' ? `${bytes}` : formatMemory(bytes);
 }
 
-/** The value as a number where a number holds it exactly, else as the bigint it is. */
+/** Converts the value to a number if that is lossless, and otherwise returns the bigint. */
 export function narrow(value: bigint): number | bigint {
   const near = Number(value);
   return Number.isSafeInteger(near) ? near : value;

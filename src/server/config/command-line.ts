@@ -1,53 +1,55 @@
 /**
- * The command line, by redis-server's rules: `respd [FILE] [--directive value ...] [-]`.
+ * Parses the command line by redis-server's rules: `respd [FILE] [--directive value ...] [-]`.
  *
- * Options become lines of a config file that is read after the real one; the rules say where one
- * line ends and the next begins:
+ * Options become config lines, which are read after the config file. These rules decide where one line ends
+ * and the next begins:
  *
  *     --port 6380 --bind 127.0.0.1 ::1      port "6380"
  *                                           bind "127.0.0.1" "::1"
- *     --proc-title-template --my--title     a first value may begin with "--"
+ *     --proc-title-template --my--title     the first value may start with "--"
  *     "--maxmemory 700mb"                   name and value in one argument
- *     --save --port 1                       `save` without value is `save ""`
- *     loglevel verbose                      the first option may lack its "--" (behind a file)
+ *     --save --port 1                       `save` without a value is `save ""`
+ *     loglevel verbose                      after a file, the first option may omit "--"
  *
- * Everything is a pure function of its arguments: reading files and ending the process is for
- * main.ts.
+ * The functions here are pure. The caller reads files and exits the process.
  */
 import { resolve } from 'node:path';
 import { quoteBytes } from '../../text/quote.js';
 import { lineWords } from './config-lines.js';
 import { bytesFromText } from './config-text.js';
 
-/** What a command line asks for. */
+/** The action that a command line requests. */
 export type CommandLine =
   | { readonly mode: 'version' }
   | { readonly mode: 'help' }
-  /** Print the text and end with the status. */
+  /** Print `text` and exit with `status`. */
   | { readonly mode: 'say'; readonly text: string; readonly status: number }
   | RunRequest;
 
 export interface RunRequest {
   readonly mode: 'run';
-  /** Absolute. */
+  /** An absolute path. */
   readonly configFile?: string;
-  /** Whether standard input holds more configuration, read behind the file. */
+  /** Whether to read more configuration from standard input, after the file. */
   readonly readsStdin: boolean;
-  /** The options as lines of a config file, read last; undefined without any argument at all. */
+  /** The options as config lines, which are read last. Undefined if there were no arguments. */
   readonly optionsText?: string;
   readonly isSentinel: boolean;
-  /** `--tls`: with a certificate that is made on the spot. */
+  /** `--tls`: serve TLS with a generated certificate. */
   readonly wantsTls?: true;
 }
 
 export interface CommandLineContext {
-  /** What relative paths are relative to; absolute. */
+  /** The absolute path that relative paths are resolved against. */
   readonly workingDirectory: string;
-  /** The name the program was started by: "respd-sentinel", "redis-sentinel" and their like are a sentinel. */
+  /**
+   * The name that the program was invoked as. A name such as "respd-sentinel" or "redis-sentinel" selects
+   * Sentinel mode.
+   */
   readonly programName?: string;
 }
 
-/** @param args the arguments behind the program's name */
+/** @param args the arguments after the program name */
 export function parseCommandLine(
   args: readonly string[],
   { workingDirectory, programName = '' }: CommandLineContext,
@@ -108,14 +110,14 @@ function testMemory(count: number): CommandLine {
   return { mode: 'say', text, status: 1 };
 }
 
-/** Gathers arguments into lines. */
+/** Collects arguments into config lines. */
 class OptionLines {
   text = '';
   wantsTls: true | undefined = undefined;
-  /** Whether the option at hand has a value, so that `--` begins the next one. */
+  /** Whether the current option has a value, so that `--` starts the next option. */
   private hasValue = true;
 
-  /** @param next the argument behind this one */
+  /** @param next the following argument */
   add(argument: string, next: string | undefined): void {
     const isLastWord = next === undefined || next.startsWith('-');
     if (this.hasValue && argument === '--tls' && isLastWord) this.wantsTls = true;
@@ -138,7 +140,7 @@ class OptionLines {
     }
   }
 
-  /** The two options that may do without a value: what follows is an option of its own. */
+  /** Handles `--save` and `--sentinel`, which need no value: the next argument starts a new option. */
   private endWithoutValue(name: string, next: string | undefined): void {
     if (name !== '--save' && name !== '--sentinel') return;
     if (name === '--save') this.text += '""';
@@ -146,7 +148,7 @@ class OptionLines {
   }
 }
 
-/** What `--help` prints. */
+/** The output of `--help`. */
 export const HELP_TEXT = `Usage: respd [FILE] [--directive value ...] [-]
        respd FILE --sentinel         run as a Sentinel
        respd cli [COMMAND ...]       command-line client; see respd cli --help

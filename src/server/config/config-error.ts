@@ -1,44 +1,45 @@
 /**
- * The one error that a bad configuration ends in, wherever it was read: a file, the command line,
- * standard input, or the options of createServer.
+ * The error for any invalid configuration, whether it comes from a file, the command line, standard input or
+ * the options of createServer.
  */
 
 export type ConfigErrorCode =
-  /** No directive has this name, or not with so many arguments. */
+  /** The directive does not exist, or does not take this number of arguments. */
   | 'UNKNOWN_DIRECTIVE'
-  /** The directive does not take this value. */
+  /** The value is invalid for the directive. */
   | 'BAD_VALUE'
-  /** The line cannot be split into words. */
+  /** The line cannot be split into arguments, because its quotes are unbalanced. */
   | 'BAD_LINE'
-  /** A config file, or the log file, cannot be opened. */
+  /** A file cannot be read. */
   | 'UNREADABLE_FILE'
-  /** Includes are nested too deep, most likely in a circle. */
+  /** Includes are nested too deeply, probably in a cycle. */
   | 'TOO_MANY_INCLUDES'
-  /** Two directives contradict each other. */
+  /** Two directives conflict, or `logfile` cannot be opened. */
   | 'CONFLICT';
 
 export interface ConfigErrorPlace {
-  /** The config file; '-' is standard input; undefined the command line or the options. */
+  /** The config file. '-' is standard input, and undefined is the command line or the options of createServer. */
   readonly file?: string;
-  /** Counted from 1, as Redis counts: command line options follow the file's last line. */
+  /** The line number, from 1. As in Redis, command-line options are numbered after the file's last line. */
   readonly line?: number;
-  /** The line itself. */
+  /** The offending line. */
   readonly text?: string;
   readonly directive?: string;
-  /** What to write instead. */
+  /** A suggested correction. */
   readonly hint?: string;
 }
 
+/** An option or directive is unknown, has an invalid value, or conflicts with another. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
   readonly code: ConfigErrorCode;
-  /** What is wrong, in Redis's words where Redis has any. */
+  /** The problem, without its location. It is Redis's error text where Redis has one. */
   readonly reason: string;
   readonly file?: string;
   readonly line?: number;
   readonly text?: string;
   readonly directive?: string;
-  /** The cause in plain words, and what to write instead, if that is known. */
+  /** An explanation and a suggested correction, if one is known. */
   readonly hint?: string;
 
   constructor(code: ConfigErrorCode, reason: string, place: ConfigErrorPlace = {}) {
@@ -61,8 +62,8 @@ function oneLine(reason: string, { file, line, text, directive, hint }: ConfigEr
 }
 
 /**
- * The error as a server that is being started prints it, in the lines that tools look for in
- * Redis's; the hint and the name of the file are ours and come last. An option has no line.
+ * Formats the error for a failed startup. The first lines match Redis's, because tools search for them;
+ * respd's hint and the file name follow. A command-line option is reported without a line number.
  */
 export function fatalConfigText(error: ConfigError, redisVersion: string): string {
   const hint = error.hint === undefined ? [] : [error.hint];

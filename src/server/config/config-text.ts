@@ -1,10 +1,9 @@
 /**
- * Bytes of a configuration value as a JavaScript string, and back without loss.
+ * Lossless conversion between the bytes of a configuration value and a JavaScript string.
  *
- * Values are text to everyone who reads `config.values`, but a password or a file name may hold
- * bytes that are no UTF-8. Such a byte becomes a lone surrogate U+DC80..U+DCFF, which no valid
- * UTF-8 decodes to (the trick is Python's PEP 383, "surrogateescape"), so that
- * `bytesFromText(textFromBytes(b))` is `b` for every b.
+ * Values in `config.values` are strings, but a password or file name may contain bytes that are not valid
+ * UTF-8. Such a byte becomes a lone surrogate in U+DC80..U+DCFF, which valid UTF-8 never decodes to (Python's
+ * "surrogateescape", PEP 383). So `bytesFromText(textFromBytes(b))` equals `b` for every `b`.
  */
 import { isUtf8 } from 'node:buffer';
 
@@ -12,7 +11,7 @@ const ESCAPE_BASE = 0xdc00;
 const LONGEST_SEQUENCE = 4;
 const HAS_ESCAPE = /[\u{dc80}-\u{dcff}]/u;
 
-/** The text of the bytes: UTF-8, with each byte that is not part of any kept as an escape. */
+/** Decodes UTF-8, and escapes each invalid byte as a lone surrogate. */
 export function textFromBytes(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (isUtf8(buffer)) return buffer.toString('utf8');
@@ -28,7 +27,7 @@ export function textFromBytes(bytes: Uint8Array): string {
   return text;
 }
 
-/** The bytes that `textFromBytes` made the text of; of any other text, its UTF-8. */
+/** The inverse of `textFromBytes`. Any other string is encoded as UTF-8. */
 export function bytesFromText(text: string): Uint8Array {
   if (!HAS_ESCAPE.test(text)) return Buffer.from(text, 'utf8');
   const parts: Buffer[] = [];
@@ -40,18 +39,18 @@ export function bytesFromText(text: string): Uint8Array {
   return Buffer.concat(parts);
 }
 
-/** The text of bytes that stand one per character, as a command's arguments come. */
+/** Decodes a Latin-1 string (one character per byte), the form in which command arguments arrive. */
 export function fromLatin1(bytes: string): string {
   return textFromBytes(Buffer.from(bytes, 'latin1'));
 }
 
-/** A text's bytes, one per character, as a reply takes them. */
+/** Encodes a string as Latin-1 (one character per byte), the form that replies take. */
 export function toLatin1(text: string): string {
   if (!/[\u0080-\uffff]/.test(text)) return text;
   return Buffer.from(bytesFromText(text)).toString('latin1');
 }
 
-/** How many bytes the valid UTF-8 sequence at `at` has; 0 when there is none. */
+/** The length of the valid UTF-8 sequence at `at`, or 0 if there is none. */
 function sequenceLength(buffer: Buffer, at: number): number {
   for (let length = 1; length <= LONGEST_SEQUENCE && at + length <= buffer.length; length++) {
     if (isUtf8(buffer.subarray(at, at + length))) return length;

@@ -1,17 +1,15 @@
 /**
- * The configuration of one server: its values, and CONFIG GET and SET upon them.
+ * The configuration of one server: its values, CONFIG GET and CONFIG SET.
  *
- * Other modules read `config.values` (a plain object that stays the same one for ever; code that
- * runs for every command keeps what it needs in a field and renews it in an `onChange` hook).
- * A directive that must act when it changes has a hook; hooks may be asynchronous, because to
- * listen on a new port takes a turn of the event loop.
+ * Other modules read `config.values`, a plain object whose identity never changes. Hot code caches a value in
+ * a field and refreshes it in an `onChange` hook. A directive that must take action when it changes also has
+ * a hook. Hooks may be asynchronous, because listening on a new port takes a turn of the event loop.
  *
- * `set` is all or nothing: every pair is checked first, then all values are stored, then the hooks
- * run, each once however many of its directives changed. If a value is refused or a hook fails,
- * all old values come back, and the hooks that ran, ran for nothing: they are called again with
- * the old values. An asynchronous `set` makes later ones wait, so two never mix.
+ * `set` is atomic. It validates every pair, stores all values, and then runs each affected hook once. If a
+ * value is rejected or a hook fails, it restores all old values and calls the hooks that already ran again
+ * with those. Later calls wait for an asynchronous `set`, so two never interleave.
  *
- * Rules and words are those of Redis 7.2's config.c.
+ * The rules and error texts follow config.c of Redis 7.2.
  */
 import { LOADING } from '../../resp/errors.js';
 import { untilNul } from '../../text/c-string.js';
@@ -31,23 +29,23 @@ import {
 import { hintFor, valueText } from './hints.js';
 import type { ConfigHost, ConfigRewriter } from './host.js';
 
-/** Who asks for a CONFIG SET, as far as it matters. */
+/** The properties of the client that affect a CONFIG SET. */
 export interface SetOrigin {
-  /** Whether the client connects from this machine. */
+  /** Whether the client is connected from this machine. */
   readonly isLocal: boolean;
-  /** Whether the result must not come in a later turn: within a transaction. */
+  /** Whether the result must be synchronous, as inside a transaction. */
   readonly atOnce?: boolean;
 }
 
-/** What became of a CONFIG SET. */
+/** The outcome of a CONFIG SET. */
 export interface SetResult {
-  /** The error reply without its dash; undefined when all was set. */
+  /** The error reply without its leading dash, or undefined on success. */
   readonly error?: string;
-  /** First names of the directives whose values are not what they were. */
+  /** The primary names of the directives whose values changed. */
   readonly changed: readonly DirectiveName[];
 }
 
-/** What a hook answers: nothing, or in a few words why the new values cannot be. */
+/** A hook's result: undefined on success, or a short reason why the new values cannot be applied. */
 export type HookResult = string | undefined | Promise<string | undefined>;
 export type ChangeHook = (
   now: Readonly<DirectiveValues>,
@@ -57,17 +55,17 @@ export type ChangeHook = (
 interface Hook {
   readonly names: ReadonlySet<DirectiveName>;
   readonly run: ChangeHook;
-  /** Whether it is asynchronous. */
+  /** Whether the hook is asynchronous. */
   readonly waits: boolean;
 }
 
-/** One pair of a CONFIG SET, found and allowed. */
+/** One name and value of a CONFIG SET, after the lookup and the permission checks. */
 interface Setting {
   readonly registered: RegisteredName;
   readonly text: string;
 }
 
-/** A hook that is due, and the name an error of it is blamed on. */
+/** A hook that must run, and the directive to name in the error if it fails. */
 interface DueHook {
   readonly hook: Hook;
   readonly blamed: string;
@@ -77,23 +75,26 @@ const NOT_DONE = 'ERR CONFIG SET failed - another one is not done yet';
 const PATTERN_CHARACTERS = /[[*?]/;
 
 export class Config {
-  /** Every directive's value by its first name. */
+  /** The value of every directive, by primary name. */
   readonly values: Readonly<DirectiveValues>;
-  /** Writes the values into the config file; undefined when the server runs without one. */
+  /** Performs CONFIG REWRITE. Undefined if the server has no config file. */
   rewriter: ConfigRewriter | undefined = undefined;
-  /** What includes declare that adds to the main file's lines, so that a rewrite must allow for it. */
+  /**
+   * Declarations in included files that add to those of the main file. CONFIG REWRITE must take them into
+   * account.
+   */
   readonly included = {
-    /** Their rules as ACL LIST would show them, by name. */
+    /** The rules of each user in ACL LIST format, by user name. */
     users: new Map<string, string>(),
     hasSave: false,
   };
-  /** Whether a data set is being loaded, when some directives must stay as they are. */
+  /** Whether a dataset is being loaded. Some directives cannot be changed during that time. */
   isLoading: () => boolean = () => false;
   private readonly stored: Record<string, unknown> = {};
   private readonly hooks: Hook[] = [];
-  /** Directives that were mentioned at startup. */
+  /** The directives that have been set at startup. */
   private readonly mentioned = new Set<DirectiveName>();
-  /** The CONFIG SET that is not done yet. */
+  /** The asynchronous CONFIG SET in progress, if any. */
   private running: Promise<SetResult> | undefined = undefined;
 
   constructor(private readonly host: ConfigHost) {
@@ -109,8 +110,8 @@ export class Config {
   // ------------------------------------------------------------------------------- at startup
 
   /**
-   * Gives a directive the value that stands behind its name in a config file, split into words.
-   * @returns what is wrong with it, if anything
+   * Sets a directive from the arguments of a config line.
+   * @returns the error text, if the line is invalid
    */
   load(name: string, args: readonly string[]): string | undefined {
     const registered = findDirective(name);
@@ -122,7 +123,7 @@ export class Config {
     return undefined;
   }
 
-  /** Whether `load` would take this. */
+  /** Whether `load` would accept these arguments. */
   accepts(name: string, args: readonly string[]): boolean {
     const registered = findDirective(name);
     return registered !== undefined && !(this.parse(registered, args) instanceof Refusal);
@@ -135,7 +136,7 @@ export class Config {
   }
 
   /**
-   * Gives a directive a value as a caller of createServer writes it; undefined leaves it alone.
+   * Sets a directive from an option of createServer. An undefined value is ignored.
    * @throws ConfigError
    */
   initialize<Name extends DirectiveName>(name: Name, value: DirectiveOptions[Name]): void {
@@ -158,12 +159,12 @@ export class Config {
     });
   }
 
-  /** Replaces a value without any check or hook: for values that follow from others. */
+  /** Sets a value without validation or hooks. It is for values that are derived from others. */
   force<Name extends DirectiveName>(name: Name, value: DirectiveValues[Name]): void {
     this.store(name, value);
   }
 
-  /** Another one with the same values, which goes its own ways: it has no hooks and no file. */
+  /** Returns an independent copy of the values, with no hooks and no config file. */
   clone(): Config {
     const copy = new Config(this.host);
     for (const name of Object.keys(DIRECTIVES) as DirectiveName[]) {
@@ -175,8 +176,8 @@ export class Config {
   // ------------------------------------------------------------------------------- CONFIG GET
 
   /**
-   * What CONFIG GET answers: the name and text of each directive that a pattern matches, once.
-   * A name without pattern characters comes back as it was written, and finds hidden ones too.
+   * CONFIG GET: returns the name and value of each matching directive, once. A name without glob characters
+   * is echoed as it was written, and also finds hidden directives.
    */
   get(patterns: readonly string[]): [name: string, text: string][] {
     if (patterns.length === 1) {
@@ -186,7 +187,7 @@ export class Config {
       }
       return all;
     }
-    // Several patterns may match one name.
+    // Several patterns may match the same name.
     const found = new Map<string, [string, string]>();
     for (const pattern of patterns) {
       for (const [shown, registered] of this.matching(pattern)) {
@@ -197,13 +198,13 @@ export class Config {
     return [...found.values()];
   }
 
-  /** As `get`, in texts of one character per byte, which is what a command's arguments are. */
+  /** Like `get`, with Latin-1 strings (one character per byte), as commands use. */
   getLatin1(patterns: readonly string[]): [name: string, text: string][] {
     const found = this.get(patterns.map(fromLatin1));
     return found.map(([name, text]) => [toLatin1(name), toLatin1(text)]);
   }
 
-  /** A directive's value as CONFIG GET shows it. */
+  /** A directive's value as CONFIG GET returns it. */
   textOf(name: DirectiveName): string {
     return directiveOf(name).kind.format(this.stored[name]);
   }
@@ -213,7 +214,7 @@ export class Config {
     return kind.equal(this.stored[name], standard);
   }
 
-  /** What CONFIG REWRITE writes for a directive: a text per line, and whether it must be there. */
+  /** The lines that CONFIG REWRITE writes for a directive, and whether each is required. */
   rewriteLines(name: DirectiveName): { text: string; isNeeded: boolean }[] {
     const directive = directiveOf(name);
     return directive.kind.rewrite(this.stored[name], directive.default);
@@ -238,9 +239,9 @@ export class Config {
   // ------------------------------------------------------------------------------- CONFIG SET
 
   /**
-   * Has `hook` called after any of these directives changed by CONFIG SET.
+   * Registers a hook that runs after CONFIG SET has changed any of these directives.
    * @param waits whether the hook is asynchronous
-   * @returns a function that takes it away again
+   * @returns a function that removes the hook
    */
   onChange(names: readonly DirectiveName[], hook: ChangeHook, waits = false): () => void {
     const entry: Hook = { names: new Set(names), run: hook, waits };
@@ -251,7 +252,7 @@ export class Config {
     };
   }
 
-  /** Calls `apply` at once, and after each CONFIG SET that has changed any of these directives. */
+  /** Calls `apply` now, and after each CONFIG SET that changes any of these directives. */
   follow(
     names: readonly DirectiveName[],
     apply: (values: Readonly<DirectiveValues>) => void,
@@ -265,8 +266,8 @@ export class Config {
   }
 
   /**
-   * CONFIG SET: all pairs of name and text, or none. Synchronous unless a hook that is due is
-   * not, or an earlier `set` is not done.
+   * CONFIG SET: applies all pairs or none. The result is synchronous unless an asynchronous hook must run or
+   * an earlier `set` is still in progress.
    */
   set(
     pairs: readonly (readonly [name: string, text: string])[],
@@ -298,7 +299,7 @@ export class Config {
     return result;
   }
 
-  /** As `set`, in texts of one character per byte; the error too. */
+  /** Like `set`, with Latin-1 strings (one character per byte) for the arguments and the error. */
   setLatin1(
     pairs: readonly (readonly [name: string, text: string])[],
     origin: SetOrigin,
@@ -310,7 +311,7 @@ export class Config {
     return result instanceof Promise ? result.then(encode) : encode(result);
   }
 
-  /** Finds all directives of a CONFIG SET; the error reply if any cannot be set. */
+  /** Looks up the directives of a CONFIG SET. Returns the error reply if any of them may not be set. */
   private allowedSettings(
     pairs: readonly (readonly [string, string])[],
     origin: SetOrigin,
@@ -340,7 +341,7 @@ export class Config {
     return allowed === 'yes' || (allowed === 'local' && origin.isLocal);
   }
 
-  /** Stores all values; the error reply at the first that is refused. */
+  /** Parses and stores all values. Returns the error reply for the first invalid one. */
   private storeAll(settings: readonly Setting[]): string | undefined {
     for (const { registered, text } of settings) {
       const { kind } = registered.directive;
@@ -352,7 +353,7 @@ export class Config {
     return undefined;
   }
 
-  /** The hooks to run, in the order of the pairs that call for them. */
+  /** The hooks to run, in the order of the pairs that trigger them. */
   private dueHooks(settings: readonly Setting[], old: Record<string, unknown>): DueHook[] {
     const due = new Map<Hook, DueHook>();
     for (const { registered } of settings) {
@@ -366,7 +367,7 @@ export class Config {
     return [...due.values()];
   }
 
-  /** Runs the hooks one after the other, in one go as long as none is asynchronous. */
+  /** Runs the hooks in order. It stays synchronous until a hook returns a promise. */
   private applyAll(
     due: readonly DueHook[],
     before: DirectiveValues,
@@ -391,7 +392,7 @@ export class Config {
     return { changed };
   }
 
-  /** Brings the old values back after a hook failed, and tells the hooks that ran. */
+  /** Rolls back after a hook has failed: restores the old values, and reruns the hooks that already ran. */
   private takeBack(
     ran: readonly DueHook[],
     blamed: string,
@@ -461,7 +462,7 @@ function directiveOf(name: DirectiveName): AnyDirective {
   return DIRECTIVES[name] as AnyDirective;
 }
 
-/** The words of a natural value; undefined when it is of no type that could be one. */
+/** Converts an option of createServer to config arguments. Returns undefined if its type is wrong. */
 function argumentsOf(directive: AnyDirective, value: unknown): string[] | undefined {
   try {
     const args: unknown[] = directive.kind.argumentsOf(value);
@@ -471,7 +472,7 @@ function argumentsOf(directive: AnyDirective, value: unknown): string[] | undefi
   }
 }
 
-/** Redis splits a value of CONFIG SET at single blanks, without a look at quotes. */
+/** Redis splits a CONFIG SET value at single spaces, and ignores quotes. */
 function wordsBetweenBlanks(text: string): string[] {
   return text === '' ? [] : text.split(' ');
 }
@@ -489,7 +490,7 @@ function changedNames(
   return [...names].filter((name) => !directiveOf(name).kind.equal(before[name], after[name]));
 }
 
-/** Calls a hook; one that throws has failed with its error's words. */
+/** Calls a hook. An exception counts as a failure, with its message as the reason. */
 function runHook(hook: Hook, now: DirectiveValues, before: DirectiveValues): HookResult {
   try {
     const outcome = hook.run(now, before);

@@ -1,36 +1,39 @@
 /**
- * Lines that declare something by name and may do so only once: `user`, `sentinel monitor` and
+ * Resolves duplicates among the lines that may declare a name only once: `user`, `sentinel monitor` and
  * `sentinel rename-command`.
  *
- * A rewrite saves the running state in the main file, so what an include or an option declares may
- * stand there a second time. In a rewritten file that is no error, and one of the two lines is chosen:
+ * CONFIG REWRITE saves the running state in the main file, so a declaration from an include or a command-line
+ * option may be repeated there. In a rewritten file that is not an error, and one of the two lines wins:
  *
- *     user        an option overrides the main file, and that overrides an include, as for directives
- *     sentinel    the main file, which has the master's address after a failover
+ *     user        an option overrides the main file, which overrides an include, as for directives
+ *     sentinel    the main file wins, because it has the master's address after a failover
  */
 import { lowerAscii } from '../../text/ascii-case.js';
 
-/** Where a line stands. Standard input counts as options. */
+/** The source of a line. Standard input counts as 'options'. */
 export type Origin = 'main' | 'include' | 'options';
 
 export interface Declaration {
-  /** Without the first word of the line. */
+  /** The line's arguments, without the directive name. */
   readonly words: readonly string[];
   readonly origin: Origin;
-  /** Undefined: the command line. */
+  /** Undefined for the command line. */
   readonly file?: string;
 }
 
 type Warn = (text: string) => void;
 
-/** Whether `line` may repeat the name that `earlier` lines declare: one of a pair must be the main file's. */
+/**
+ * Whether `line` may redeclare the name in the `earlier` lines. Exactly one of each pair must be in the main
+ * file.
+ */
 export function mayRepeat(line: Declaration, earlier: readonly Declaration[]): boolean {
   return earlier.every(({ origin }) => (origin === 'main') !== (line.origin === 'main'));
 }
 
 /**
- * One line for each user.
- * @param rulesOf a line's rules as ACL LIST would show them
+ * Picks one declaration for each user.
+ * @param rulesOf returns a line's rules in ACL LIST format
  */
 export function chooseUsers(
   lines: readonly Declaration[],
@@ -46,7 +49,7 @@ export function chooseUsers(
       continue;
     }
     const [main, other] = line.origin === 'main' ? [line, earlier] : [earlier, line];
-    // Every rewrite saves the default user. That must not undo a password that an include sets later.
+    // Every rewrite saves the default user. That must not override a password that an include sets later.
     const opensServer = name === 'default' && isOpen(main) && !isOpen(other);
     const [kept, dropped] =
       other.origin === 'options' || opensServer ? [other, main] : [main, other];
@@ -61,7 +64,7 @@ function isOpen({ words }: Declaration): boolean {
   return rules.includes('on') && rules.includes('nopass');
 }
 
-/** The `sentinel` lines of a rewritten configuration, less those that its main file has outdated. */
+/** The `sentinel` lines of a rewritten configuration, without those that the main file supersedes. */
 export function chooseSentinelLines<Line extends Declaration>(
   lines: readonly Line[],
   warn: Warn,
@@ -73,7 +76,7 @@ export function chooseSentinelLines<Line extends Declaration>(
   return lines.filter((line) => {
     if (line.origin === 'main') return true;
     const [directive, master, ...values] = line.words;
-    // SENTINEL REMOVE can't take a master's settings out of an include.
+    // SENTINEL REMOVE cannot delete a master's settings from an included file.
     if (values.length > 0 && !subjects.has(`sentinel monitor ${master}`)) {
       warn(
         `WARNING: 'sentinel ${directive} ${master}' in ${sourceOf(line)} is ignored: no such master is monitored.`,
@@ -89,7 +92,10 @@ export function chooseSentinelLines<Line extends Declaration>(
   });
 }
 
-/** What a `sentinel` line declares; undefined for a setting, which a later line simply overrides. */
+/**
+ * Identifies what a `sentinel` line declares. Returns undefined for a setting, which a later line simply
+ * overrides.
+ */
 function subjectOf({
   words: [directive = '', master, command = ''],
 }: Declaration): string | undefined {

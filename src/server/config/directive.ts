@@ -1,109 +1,108 @@
 /**
- * What a configuration directive is: one declaration, from which all else follows.
+ * The declaration of a configuration directive.
  *
- * A directive has a name, a default, a few facts (may it change at run time, is it shown, is it a
- * secret) and a *kind*. The kind knows how text becomes a value and a value becomes text; it is
- * the only code that differs between `port` and `save`. The config file, CONFIG GET, SET and
- * REWRITE, the options of createServer and redis.conf.example all work from the declaration, so
- * adding a directive is adding one entry to one `directives-*.ts`.
+ * A directive has a name, a default, some properties (immutable, hidden, sensitive) and a *kind*. The kind
+ * parses and formats values, and is the only code that differs between `port` and `save`. The config file
+ * reader, CONFIG GET, SET and REWRITE, the options of createServer and redis.conf.example are all driven by
+ * the declaration. Adding a directive therefore means adding one entry to one file in directives/.
  *
  * A value has three forms:
- *   - stored: what a kind keeps. Equal to the next form, except that a number too big to be exact
- *     is kept as a bigint, so that CONFIG GET echoes all its digits.
- *   - value: what other modules read from `config.values`.
- *   - natural: what a caller of createServer may write (`'100mb'` or 104857600, true or 'yes').
+ * - Stored: the kind's internal form. It equals the next form, except that an integer too large for a number
+ *   is a bigint, so that CONFIG GET returns all its digits.
+ * - Value: the form that other modules read from `config.values`.
+ * - Natural: the forms that createServer accepts (`'100mb'` or 104857600, `true` or `'yes'`).
  */
 
-/** Why a value was not taken, in Redis's words. */
+/** A rejected value, with Redis's error text as the reason. */
 export class Refusal {
   constructor(readonly reason: string) {}
 }
 
-/** What the world around a configuration must offer it. */
+/** The file system access that parsing `dir` needs. */
 export interface DirectoryResolver {
-  /** The real absolute path of a directory named relative to `base`, or why it cannot be used. */
+  /** Resolves `path` against `base` to a real absolute path, or returns why the directory cannot be used. */
   resolveDirectory(base: string, path: string): string | Refusal;
 }
 
-/** What a kind may look at while it reads a value. */
+/** The context that a kind can use while it parses a value. */
 export interface ParseContext<Stored> {
-  /** The value before this one. */
+  /** The directive's current value. */
   readonly current: Stored;
-  /** 'startup' while the config file and the command line are read, 'command' for CONFIG SET. */
+  /** 'startup' for the config file and the command line, and 'command' for CONFIG SET. */
   readonly source: 'startup' | 'command';
-  /** Whether this is the directive's first mention at startup (only `save` cares). */
+  /** Whether this is the directive's first occurrence at startup. Only `save` uses it. */
   readonly isFirstMention: boolean;
   readonly directories: DirectoryResolver;
-  /** Another directive's value, for the few whose rules depend on one. */
+  /** Returns another directive's value, for rules that depend on one. */
   lookup(name: string): unknown;
 }
 
-/** A value as it should have been written. */
+/** A suggested correction of a rejected value. */
 export interface Guess {
-  /** What stands behind the directive's name in a config file. */
+  /** The arguments as they would follow the directive's name in a config file. */
   readonly value: string;
-  /** The rule that was not known, as a sentence; none where the refusal says it. */
+  /** A sentence that states the violated rule. It is omitted if the error text already does. */
   readonly because?: string;
 }
 
-/** One line that CONFIG REWRITE writes: what follows the name, and whether it must be there. */
+/** One line of CONFIG REWRITE output: the text after the directive's name, and whether the line is required. */
 export interface RewriteLine {
   readonly text: string;
-  /** False when it says the default, so that it is written only over a line that exists. */
+  /** False for a default value, which is written only in place of an existing line. */
   readonly isNeeded: boolean;
 }
 
 /**
- * How values of one sort are read and written. Methods, not function properties: TypeScript then
- * lets a table hold kinds of different values as `Kind<unknown, unknown, unknown>`.
+ * Parses and formats one type of value. The members are methods rather than function properties, because
+ * TypeScript then allows different kinds in one table of `Kind<unknown, unknown, unknown>`.
  */
 export interface Kind<Stored, Value = Stored, Natural = Value> {
-  /** A word for people: 'yes or no', 'memory size' ... */
+  /** A description for error messages, such as 'yes or no' or 'memory size'. */
   readonly title: string;
-  /** Whether it takes several arguments; `"a b c"` in one argument is then split. */
+  /** Whether the kind takes several arguments. A single argument `"a b c"` is then split. */
   readonly takesMany: boolean;
-  /** Whether it takes any text, so that a `#` or an odd character may belong to it. */
+  /** Whether any string is valid, so that a `#` or an unusual character may be part of the value. */
   readonly isFreeText?: true;
   parse(args: readonly string[], context: ParseContext<Stored>): Stored | Refusal;
-  /** What a value that was refused was most likely meant to be, if that can be guessed. */
+  /** Guesses the intended value from rejected arguments. */
   meant?(args: readonly string[]): Guess | undefined;
-  /** As CONFIG GET shows it. */
+  /** Formats a value for CONFIG GET. */
   format(stored: Stored): string;
-  /** As CONFIG REWRITE writes it; no line at all when the absence of one says it. */
+  /** Formats a value for CONFIG REWRITE. Returns no lines if the value is expressed by omitting the directive. */
   rewrite(stored: Stored, fallback: Stored): RewriteLine[];
   equal(a: Stored, b: Stored): boolean;
   toValue(stored: Stored): Value;
-  /** The arguments that a config file would hold for what a caller of the library wrote. */
+  /** Converts an option of createServer to the equivalent config file arguments. */
   argumentsOf(natural: Natural): string[];
 }
 
 export type TimeUnit = 'microseconds' | 'milliseconds' | 'seconds' | 'minutes';
 
-/** What is true of a directive besides its name, kind and default. */
+/** The properties of a directive other than its name, kind and default. */
 export interface DirectiveFacts {
-  /** What it does, in one line. */
+  /** The description in redis.conf.example. */
   readonly about: string;
-  /** What its number counts, where that is time. */
+  /** The unit, if the value is a duration. */
   readonly unit?: TimeUnit;
-  /** Kept and shown, but nothing looks at it so far. */
+  /** The directive is accepted and reported, but has no effect. */
   readonly inert?: true;
-  /** Why it is accepted although it cannot mean anything (or not the same) in respd. */
+  /** Explains why the directive has no effect in respd, or a different one than in Redis. */
   readonly note?: string;
-  /** A second name, as good as the first. */
+  /** An equivalent second name. */
   readonly alias?: string;
-  /** Names that are understood when read, but never shown. */
+  /** Further names that are accepted, but never listed. */
   readonly alsoRead?: readonly string[];
-  /** Can only be set at startup. */
+  /** The directive can be set only at startup. */
   readonly immutable?: true;
-  /** CONFIG GET shows it only to who asks for its exact name. */
+  /** CONFIG GET returns the directive only for its exact name, not for a pattern. */
   readonly hidden?: true;
-  /** CONFIG SET needs enable-protected-configs. */
+  /** CONFIG SET requires `enable-protected-configs`. */
   readonly protected?: true;
-  /** A secret: CONFIG SET's value is kept out of MONITOR and the slow log. */
+  /** The value is a secret, so CONFIG SET redacts it in MONITOR and the slow log. */
   readonly sensitive?: true;
-  /** CONFIG SET answers -LOADING while a data set is loaded. */
+  /** CONFIG SET replies -LOADING while a dataset is being loaded. */
   readonly denyWhileLoading?: true;
-  /** Hooks run even when the value stays the same (a file behind the name may have changed). */
+  /** Hooks run even if the value is unchanged, because the file that it names may have changed. */
   readonly alwaysApplies?: true;
 }
 
@@ -118,6 +117,6 @@ export type AnyDirective = Directive<unknown, unknown, unknown>;
 export type ValueOf<D> =
   D extends Directive<infer _Stored, infer Value, infer _Natural> ? Value : never;
 
-/** The type that createServer's options take for a directive. */
+/** The type that createServer accepts for a directive. */
 export type NaturalOf<D> =
   D extends Directive<infer _Stored, infer _Value, infer Natural> ? Natural : never;

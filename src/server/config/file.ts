@@ -1,15 +1,15 @@
 /**
- * Reading a configuration: config file, standard input and command line, in this order, as one.
+ * Reads the configuration from the config file, standard input and the command line, in that order.
  *
- * Redis glues the three together and reads the result line by line, so a later line overrides an
- * earlier one and the options of the command line have line numbers that follow the file's. The
- * same is done here, except that each line remembers where it came from.
+ * Redis concatenates the three and reads the result line by line. A later line therefore overrides an earlier
+ * one, and command-line options are numbered after the file's lines. respd does the same, but also records
+ * the source of each line.
  *
- * Most lines are directives and go to the Config. The rest only exist in files: `include`,
- * `rename-command`, `user`, `sentinel`; those are collected for who can act on them.
+ * Most lines are directives, and are stored in the Config. `include` is followed at once. `rename-command`,
+ * `user` and `sentinel` lines are collected for the caller to apply.
  *
- * A line that makes no sense as it stands may still be meant clearly (line-readings.ts); if not, the
- * error says what to write (hints.ts).
+ * An invalid line is retried with more lenient readings (line-readings.ts). If none works, the error suggests
+ * a correction (hints.ts).
  */
 import { basename, isAbsolute, resolve } from 'node:path';
 import { lowerAscii } from '../../text/ascii-case.js';
@@ -32,30 +32,30 @@ import { isPathPattern, matchingPaths } from './include-glob.js';
 import { readingsOf } from './line-readings.js';
 import { wordsOf } from './types/list.js';
 
-/** What there is to read. Paths are absolute. */
+/** The sources to read. Paths are absolute. */
 export interface ConfigSources {
   readonly configFile?: string;
-  /** What came in by standard input, if it is to be read. */
+  /** The contents of standard input, if it is to be read. */
   readonly stdin?: Uint8Array;
-  /** The command line's options as lines of a config file. */
+  /** The command-line options as config lines. */
   readonly optionsText?: string;
 }
 
-/** What only the rest of the server can know. */
+/** Checks that need knowledge from the rest of the server. */
 export interface FileRules {
-  /** Whether `sentinel` lines are taken. */
+  /** Whether `sentinel` lines are allowed. */
   readonly isSentinel?: boolean;
-  /** Whether a command may be renamed. */
+  /** Whether a command exists, and so can be renamed. */
   commandExists?(name: string): boolean;
-  /** What is wrong with the rules of a `user` line. */
+  /** Validates the rules of a `user` line, and returns the first error. */
   checkUser?(rules: readonly string[]): { rule: string; reason: string } | undefined;
-  /** The rules of a valid `user` line as ACL LIST would show them. */
+  /** Formats the rules of a valid `user` line as ACL LIST would. */
   listUser?(rules: readonly string[]): string;
 }
 
-/** Lines that are no directives, for those who act on them. */
+/** The lines that are not directives, for the caller to apply. */
 export interface FileExtras {
-  /** An empty `to` takes the command away. */
+  /** An empty `to` disables the command. */
   readonly renames: { readonly from: string; readonly to: string }[];
   readonly users: { readonly name: string; readonly rules: readonly string[] }[];
   readonly sentinel: {
@@ -64,28 +64,28 @@ export interface FileExtras {
     readonly line: number;
     readonly text: string;
   }[];
-  /** What an administrator should be told, in Redis's words. */
+  /** Warnings for the server log. */
   readonly warnings: string[];
 }
 
 const INCLUDE_DEPTH_LIMIT = 32;
 const BAD_DIRECTIVE = 'Bad directive or wrong number of arguments';
 const UNBALANCED = 'Unbalanced quotes in configuration line';
-/** Directives of old that are still taken, with one argument, and mean nothing. */
+/** Obsolete directives, which are accepted with one argument and ignored. */
 const FORGOTTEN: ReadonlySet<string> = new Set([
   'list-max-ziplist-entries',
   'list-max-ziplist-value',
   'lua-replicate-commands',
 ]);
 
-/** A line and where it came from. */
+/** A line and its source. */
 interface Place {
   readonly file?: string;
   readonly line: number;
   readonly text: string;
 }
 
-/** Why a line cannot be. */
+/** The reason why a line is invalid. */
 interface Complaint {
   readonly code: ConfigErrorCode;
   readonly reason: string;
@@ -93,7 +93,7 @@ interface Complaint {
 
 /**
  * Reads all sources into `config`.
- * @throws ConfigError at the first line that is wrong, or file that cannot be read
+ * @throws ConfigError for the first invalid line or unreadable file
  */
 export function loadConfig(
   config: Config,
@@ -111,11 +111,11 @@ class ConfigReader {
     sentinel: [],
     warnings: [],
   };
-  /** The last line's number in the glued text. */
+  /** The number of the last line read, counted across the concatenated sources. */
   private line = 0;
   private readonly userLines: Declaration[] = [];
   private readonly sentinelLines: (Declaration & Place)[] = [];
-  /** Whether a rewrite has added lines to the main file. */
+  /** Whether CONFIG REWRITE has appended lines to the main file. */
   private isRewritten = false;
 
   constructor(
@@ -130,7 +130,7 @@ class ConfigReader {
     if (stdin !== undefined) parts.push({ file: '-', text: fileText(stdin) });
     for (const { file, text } of parts) this.readText(text, file, 0);
     if (optionsText !== undefined) {
-      // Redis puts a line break before the options, though the last file mostly ends in one.
+      // Redis inserts a newline before the options, even if the file already ends with one.
       const isOpenLine = parts.length > 0 && !parts.at(-1)?.text.endsWith('\n');
       if (!isOpenLine) this.line++;
       this.readText(optionsText, undefined, 0);
@@ -142,7 +142,7 @@ class ConfigReader {
 
   private readText(text: string, file: string | undefined, depth: number): void {
     const lines = linesOf(text);
-    // What follows the last line break is no line of its own, if it is empty.
+    // A trailing newline does not start another line.
     if (lines.at(-1) === '') lines.pop();
     for (const content of lines) {
       this.line++;
@@ -174,7 +174,7 @@ class ConfigReader {
     });
   }
 
-  /** Says so if a line was taken that hardly means what its author sees. */
+  /** Warns if an accepted line contains a Unicode character that only looks like ASCII. */
   private warnOfLookalikes(text: string, { file, line }: Place): void {
     const [name, ...args] = lineWords(text)!;
     const odd = args.filter(isDoubtful).map(lookalikeIn)[0];
@@ -201,7 +201,7 @@ class ConfigReader {
     return badValue(this.config.load(name, isOneText ? wordsOf(args[0] as string) : args));
   }
 
-  /** Whether a relative `--dir` fails only because a rewrite has put its result in the file. */
+  /** Whether a relative `--dir` is invalid only because CONFIG REWRITE has already saved the resolved path. */
   private isSavedDir(args: readonly string[]): boolean {
     const [path = ''] = args;
     if (!this.isRewritten || args.length !== 1 || path === '' || isAbsolute(path)) return false;
@@ -209,7 +209,7 @@ class ConfigReader {
     return dir.endsWith(resolve('/', path)) && !this.config.accepts('dir', args);
   }
 
-  /** Lines that are no directives. */
+  /** Handles a line that is not one of respd's directives. */
   private tryOther(
     name: string,
     args: readonly string[],
@@ -254,9 +254,9 @@ class ConfigReader {
     return { code: 'UNKNOWN_DIRECTIVE', reason: BAD_DIRECTIVE };
   }
 
-  // ----------------------------------------------------------------- lines that are no directives
+  // ---------------------------------------------------------------- lines that are not directives
 
-  /** Reads other files here and now. Their lines are counted from 1 again. */
+  /** Reads the included files at this point. Their line numbers start at 1. */
   private include(path: string, place: Place, depth: number): Complaint | undefined {
     if (depth === INCLUDE_DEPTH_LIMIT) {
       throw new ConfigError(
@@ -284,7 +284,7 @@ class ConfigReader {
     return undefined;
   }
 
-  /** Whether there is such a command after the renames so far; undefined if nobody can tell. */
+  /** Whether the command exists after the renames so far. Returns undefined if that is unknown. */
   private commandExists(name: string): boolean | undefined {
     const same = (other: string): boolean => lowerAscii(other) === lowerAscii(name);
     for (const { from, to } of this.extras.renames.toReversed()) {
@@ -311,7 +311,7 @@ class ConfigReader {
     return undefined;
   }
 
-  /** A lone `sentinel` is what `--sentinel` becomes, and says nothing more. */
+  /** Collects a `sentinel` line. One without arguments comes from `--sentinel`, and is ignored. */
   private addSentinel(line: Declaration & Place): string | undefined {
     if (line.words.length === 0) return undefined;
     if (!this.rules.isSentinel) return 'sentinel directive while not in sentinel mode';
@@ -319,9 +319,9 @@ class ConfigReader {
     return undefined;
   }
 
-  // ---------------------------------------------------------------------------------- the whole
+  // ---------------------------------------------------------------------- files and final checks
 
-  /** The files that a path names, as text. */
+  /** Reads the files that a path or glob pattern names. */
   private open(path: string): { file: string; text: string }[] {
     const paths = isPathPattern(path) ? matchingPaths(path, this.files) : [path];
     return paths.map((file) => {
@@ -353,7 +353,7 @@ class ConfigReader {
     for (const { words, file, line, text } of lines) sentinel.push({ words, file, line, text });
   }
 
-  /** What can only be judged when everything is read. */
+  /** Runs the checks that need the complete configuration. */
   private checkWhole(): void {
     const { values } = this.config;
     if (values.logfile !== '') {

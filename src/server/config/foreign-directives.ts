@@ -1,6 +1,6 @@
 /**
- * Directives of other servers that take a redis.conf: a file that was written for one of them is
- * taken, though these lines mean nothing here. Each has the value by which it asks for nothing.
+ * Directives of other Redis and Valkey versions. respd accepts and ignores them, so that config files for
+ * those servers load. Each name maps to the value that requests nothing; any other value causes a warning.
  */
 const FOREIGN: Readonly<Record<string, string>> = {
   // Redis 6
@@ -52,9 +52,9 @@ const FOREIGN: Readonly<Record<string, string>> = {
   'tls-auto-reload-interval': '0',
 };
 
-/** Whole families of such directives, those of modules among them. */
+/** Prefixes of whole families of such directives, including those of modules. */
 const FAMILIES = /^(hash-rdb-load-|rdma-|(search|vset)-|(search|json|bf)\.)./;
-/** The files of modules whose commands respd has itself. */
+/** The file names of the modules whose commands are built into respd. */
 const BUILT_IN =
   /(^|[\\/])(lib)?(redis|redi|re|valkey)?[-_]?(json|search|bloom|timeseries)\.(so|dylib)$/i;
 
@@ -62,12 +62,12 @@ export function isBuiltInModule(path: string): boolean {
   return BUILT_IN.test(path);
 }
 
-/** Whether another server has a directive of this name, in lower case. */
+/** Whether this lower-case name is a directive of another server. */
 export function isForeign(name: string): boolean {
   return Object.hasOwn(FOREIGN, name) || FAMILIES.test(name);
 }
 
-/** Whether somebody may wait for what this value asks for. */
+/** Whether the value requests behavior that respd does not provide, and so deserves a warning. */
 export function asksForMore(name: string, value: string): boolean {
   return value.toLowerCase() !== FOREIGN[name];
 }

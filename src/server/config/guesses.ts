@@ -1,6 +1,6 @@
 /**
- * What people mean who write a value in another way than Redis takes it. A guess is only shown, never
- * acted upon; whether it is a value that would be taken is for the caller to try (hints.ts).
+ * Guesses the intended value when a directive's value is written in a form that Redis rejects. A guess is
+ * only shown to the user, and never applied. The caller checks that it is valid (hints.ts).
  */
 import { formatMemory } from '../../text/memory-units.js';
 import { quoteBytes } from '../../text/quote.js';
@@ -11,7 +11,7 @@ const KB = 1024;
 const MB = KB ** 2;
 const SIZE = /^([\d.,_]+)\s*(?:([kmgt]?)(i?b?)|bytes?|(%))$/i;
 const NUMBER = /^([\d.,_]+)\s*([a-zµ]*)[;,]?$/i;
-/** Behind an IPv4 address or a name, or an IPv6 address in brackets. */
+/** Matches `host:port`, where the host is an IPv4 address, a name, or an IPv6 address in brackets. */
 const PORT_BEHIND = /^\[?([^:\]]+|[^\]]+(?=\]))\]?:\d+$/;
 const THOUSANDS = /[,_](?=\d{3}(?:\D|$))/g;
 const POWERS: Readonly<Record<string, number>> = { '': 0, k: 1, m: 2, g: 3, t: 4 };
@@ -27,7 +27,7 @@ const QUOTES_RULE = 'A value that has blanks in it stands in quotes.';
 export const COMMENT_RULE = 'A comment stands in a line of its own.';
 const NUMBER_RULE = 'It is a whole number, without a unit.';
 
-/** Microseconds of each unit, and the words for it. */
+/** Each time unit: its length in microseconds, and its spellings. */
 const TIMES: readonly [micros: number, unit: TimeUnit | undefined, words: string][] = [
   [1, 'microseconds', 'us µs usec usecs microsecond microseconds'],
   [1e3, 'milliseconds', 'ms msec msecs millisecond milliseconds'],
@@ -37,7 +37,10 @@ const TIMES: readonly [micros: number, unit: TimeUnit | undefined, words: string
   [86400e6, undefined, 'd day days'],
 ];
 
-/** `1.5gb`, `1 gb`, `1GiB`, `2t`, `50%` @param totalBytes what a share is one of */
+/**
+ * Corrects sizes such as `1.5gb`, `1 gb`, `1GiB`, `2t` and `50%`.
+ * @param totalBytes the amount that a percentage refers to
+ */
 export function guessSize(args: readonly string[], totalBytes: number): Guess | undefined {
   const match = SIZE.exec(args.join(' '));
   if (match === null) return undefined;
@@ -47,7 +50,7 @@ export function guessSize(args: readonly string[], totalBytes: number): Guess | 
     const value = formatMemory(Math.floor((totalBytes * count) / 100 / MB) * MB);
     return { value, because: SHARE_RULE };
   }
-  // Without its b, a unit counts in thousands.
+  // A unit without "b" is a power of 1,000.
   const base = letter !== '' && rest === '' ? 1000 : KB;
   const bytes = count * base ** POWERS[letter.toLowerCase()]!;
   if (!Number.isFinite(bytes)) return undefined;
@@ -55,7 +58,10 @@ export function guessSize(args: readonly string[], totalBytes: number): Guess | 
   return { value: formatMemory(Math.floor(bytes / step) * step), because: SIZE_RULE };
 }
 
-/** `30s`, `5 min`, `10k`, `1,000`, `6379;` @param unit what the number counts, if it is time */
+/**
+ * Corrects numbers such as `30s`, `5 min`, `10k`, `1,000` and `6379;`.
+ * @param unit the directive's unit, if it is a duration
+ */
 export function guessNumber(
   args: readonly string[],
   unit: TimeUnit | undefined,
@@ -69,7 +75,7 @@ export function guessNumber(
   return { value: String(Math.ceil(count)), because };
 }
 
-/** What a number is multiplied by for its suffix; NaN if that says nothing. */
+/** The multiplier for a suffix, or NaN if the suffix is unknown. */
 function factorOf(suffix: string, unit: TimeUnit | undefined): number {
   if (suffix === '') return 1;
   if (unit === undefined) return { k: 1e3, m: 1e6 }[suffix] ?? Number.NaN;
@@ -78,24 +84,24 @@ function factorOf(suffix: string, unit: TimeUnit | undefined): number {
   return micros === undefined ? Number.NaN : micros / own;
 }
 
-/** `1,000` and `1_000` are a thousand, `1,5` is one and a half. */
+/** Parses a number with separators: `1,000` and `1_000` are 1000, and `1,5` is 1.5. */
 function plainNumber(digits: string): number {
   return Number(digits.replace(THOUSANDS, '').replace(',', '.'));
 }
 
-/** `true`, `off`, `1` */
+/** Corrects booleans such as `true`, `off` and `1`. */
 export function guessYesNo([word = '']: readonly string[]): Guess | undefined {
   if (YES.has(word.toLowerCase())) return { value: 'yes' };
   return NO.has(word.toLowerCase()) ? { value: 'no' } : undefined;
 }
 
-/** `off`, `none`: of what is a list, and empty then */
+/** Corrects `off` or `none` to `""`, for a directive that takes a list. */
 export function guessEmpty(args: readonly string[]): Guess | undefined {
   const isNone = args.length === 1 && NONE.has(args[0]!.toLowerCase());
   return isNone ? { value: '""', because: EMPTY_RULE } : undefined;
 }
 
-/** `127.0.0.1:6380`, `127.0.0.1, ::1`: addresses that hold something else as well */
+/** Corrects addresses that have a port or commas, such as `127.0.0.1:6380` and `127.0.0.1, ::1`. */
 export function guessAddresses(args: readonly string[]): Guess | undefined {
   const plain = args.flatMap((arg) => arg.split(',')).map((one) => one.replace(PORT_BEHIND, '$1'));
   const value = plain.filter((one) => one !== '').join(' ');
@@ -105,12 +111,12 @@ export function guessAddresses(args: readonly string[]): Guess | undefined {
   };
 }
 
-/** Whether this is more than an address. */
+/** Whether an address has a port or a comma. */
 export function isMoreThanAddress(text: string): boolean {
   return text.includes(',') || PORT_BEHIND.test(text);
 }
 
-/** A text with blanks in it, without its quotes; or none at all. */
+/** Adds the missing quotes to a string that contains spaces or is empty. */
 export function guessText(args: readonly string[]): Guess {
   const value = quoteBytes(bytesFromText(args.join(' ')));
   if (args.length === 0) return { value, because: EMPTY_RULE };
@@ -118,13 +124,16 @@ export function guessText(args: readonly string[]): Guess {
   return { value, because: mayBeComment ? `${QUOTES_RULE} ${COMMENT_RULE}` : QUOTES_RULE };
 }
 
-/** `allkeys_lru`, `every-sec` @param words those that are taken */
+/**
+ * Corrects a misspelled keyword, such as `allkeys_lru` or `every-sec`.
+ * @param words the valid keywords
+ */
 export function guessWord(args: readonly string[], words: readonly string[]): Guess | undefined {
   const value = nearest(args.join(''), words);
   return value === undefined ? undefined : { value };
 }
 
-/** The word that another one was most likely meant to be: other marks between, or a slip or two. */
+/** The closest of `words`: equal apart from separators, a unique completion, or at most two typos away. */
 export function nearest(given: string, words: readonly string[]): string | undefined {
   const bare = bareLetters(given);
   if (bare === '') return undefined;
@@ -144,12 +153,12 @@ export function nearest(given: string, words: readonly string[]): string | undef
   return best;
 }
 
-/** A name without the marks between its words. */
+/** Lower-cases a name and removes its separators. */
 export function bareLetters(word: string): string {
   return word.toLowerCase().replace(/[^a-z0-9]/g, '');
 }
 
-/** How many letters have to be put in, left out, replaced, or swapped with their neighbour. */
+/** The number of insertions, deletions, substitutions and adjacent transpositions between two strings. */
 function editDistance(a: string, b: string): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);

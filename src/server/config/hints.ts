@@ -1,12 +1,12 @@
 /**
- * What to write in place of a line that was refused. Redis's own words say that something is wrong,
- * and often not what: "Bad directive or wrong number of arguments" is its answer to `host 10.0.0.1`,
- * to `maxmemory=1gb` and to a non-breaking space alike.
+ * Suggests a correction for a rejected config line. Redis's error texts often do not identify the problem: it
+ * answers "Bad directive or wrong number of arguments" to `host 10.0.0.1`, to `maxmemory=1gb` and to a
+ * non-breaking space alike.
  *
  *     maxmemory 1.5gb    A size is a whole number … Write: maxmemory 1536mb
- *     --port=6380        No "=" stands between … Write: --port 6380
+ *     --port=6380        … Write: --port 6380
  *
- * What is proposed has been tried: it would be taken.
+ * A suggested value has been validated, so it would be accepted.
  */
 import { lookalikeAdvice, lookalikeIn } from '../../text/lookalikes.js';
 import { quoteBytes } from '../../text/quote.js';
@@ -16,7 +16,7 @@ import type { Guess } from './directive.js';
 import { findDirective, registeredNames } from './directives/index.js';
 import { bareLetters, COMMENT_RULE, nearest } from './guesses.js';
 
-/** Names that other programs have for these things, without the marks between their words. */
+/** Maps the setting names of other programs, without separators, to directives. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   ...named('bind', 'host hostname listen listen-address address addr ip interface'),
   ...named('requirepass', 'password passwd pass auth require-password'),
@@ -33,7 +33,7 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   ...named('replicaof', 'master primary'),
   ...named('io-threads', 'threads'),
 };
-/** The same things as options of redis-cli. */
+/** Maps the short options of redis-cli to directives. */
 const CLIENT_OPTIONS: Readonly<Record<string, string>> = {
   p: 'port',
   h: 'bind',
@@ -43,7 +43,7 @@ const CLIENT_OPTIONS: Readonly<Record<string, string>> = {
 const FILE_ONLY = ['include', 'rename-command', 'user', 'loadmodule'];
 const SHORT_OPTION = /^-[a-z]$/i;
 const LONG_OPTION = /^--([^=:\s]+)/;
-/** How other programs are told of their config file. */
+/** The options that other programs use for their config file. */
 const FILE_OPTION = /^-*(?:c|f|conf|config|config-?file)$/i;
 const TLS_OPTION = /^-*(?:tls|tsl|ssl)(?:=|$)/i;
 const OTHER_DASH = /^[\u2010-\u2015\u2212]/;
@@ -59,15 +59,15 @@ function named(directive: string, others: string): Record<string, string> {
 }
 
 export interface RefusedLine {
-  /** Without a comment behind it. */
+  /** The line, without any trailing comment. */
   readonly text: string;
-  /** Whether it is an option of the command line. */
+  /** Whether the line is a command-line option. */
   readonly isOption: boolean;
-  /** Whether a directive would take these values. */
+  /** Whether a directive would accept these arguments. */
   accepts(name: string, args: readonly string[]): boolean;
 }
 
-/** @returns the cause and what to write, in sentences; undefined where nothing better is known */
+/** @returns sentences that explain the problem and suggest a correction, or undefined if there is no suggestion */
 export function hintFor(line: RefusedLine): string | undefined {
   const odd = lookalikeAdvice(line.text);
   if (odd !== undefined) return odd;
@@ -97,7 +97,7 @@ export function hintFor(line: RefusedLine): string | undefined {
     .trim();
 }
 
-/** As `hintFor`, for a first argument that is no file: it may have been meant as an option. */
+/** Like `hintFor`, for a first argument that is not an existing file. It may have been meant as an option. */
 export function hintForFile(name: string): string | undefined {
   if (OTHER_DASH.test(name)) return `${DASHES_RULE} This is ${lookalikeIn(name)!.name}.`;
   if (/^\d+$/.test(name)) return `A port is an option. Write: --port ${name}`;
@@ -107,7 +107,7 @@ export function hintForFile(name: string): string | undefined {
   return findDirective(first) === undefined ? undefined : `${DASHES_RULE} Write: --${first}`;
 }
 
-/** Whether an argument that was taken for a value of the option before it is one itself. */
+/** Whether an argument that was parsed as the previous option's value is really another option. */
 function isOwnOption(word: string): boolean {
   const [, name] = LONG_OPTION.exec(word) ?? [];
   return name !== undefined && findDirective(name) !== undefined;
@@ -117,7 +117,7 @@ function because(guess: Guess): string[] {
   return guess.because === undefined ? [] : [guess.because];
 }
 
-/** A line's parts in their usual places, and the rules that it broke. */
+/** Normalizes a line to a directive name and arguments, and lists the syntax rules that it broke. */
 function taken(words: readonly string[], isOption: boolean) {
   const rules: string[] = [];
   const [first = '', ...rest] = words;
@@ -140,7 +140,7 @@ function taken(words: readonly string[], isOption: boolean) {
   return { name, args, rules };
 }
 
-/** The directive that is meant by a name; the name itself if none is like it. */
+/** The directive that a name probably means, or the name itself if none is similar. */
 function knownName(name: string): string {
   const lower = name.toLowerCase();
   if (findDirective(lower) !== undefined || FILE_ONLY.includes(lower)) return lower;
@@ -148,7 +148,7 @@ function knownName(name: string): string {
   return OTHER_NAMES[bareLetters(lower)] ?? nearest(lower, listed) ?? lower;
 }
 
-/** Words as they stand in a config file. */
+/** Joins arguments as in a config file, with quotes where needed. */
 export function valueText(words: readonly string[]): string {
   const quoted = (word: string) => quoteBytes(bytesFromText(word));
   return words.map((word) => (PLAIN_WORD.test(word) ? word : quoted(word))).join(' ');

@@ -1,41 +1,41 @@
 /**
- * What configuration needs from the world: files, and a place for warnings. Handed in, so that
- * tests need no disk and a server inside another program touches nothing of its process.
+ * The interfaces through which the configuration code reaches files and reports warnings. They are injected,
+ * so that tests need no disk and a library server does not change the state of its host process.
  */
 import type { DirectoryResolver } from './directive.js';
 
-/** Files as configuration uses them. Paths are absolute. */
+/** The file operations that the configuration code needs. Paths are absolute. */
 export interface ConfigFiles extends DirectoryResolver {
-  /** The file's bytes, or why it cannot be read. */
+  /** Reads a file. */
   read(path: string): Uint8Array | FileFailure;
-  /** The names in a directory, in any order, or why it cannot be read. */
+  /** Lists the names in a directory, in any order. */
   list(directory: string): readonly string[] | FileFailure;
-  /** Why there is nothing to be found at this path; undefined: there is. */
+  /** Checks that the path exists. Returns undefined if it does. */
   tryFind(path: string): FileFailure | undefined;
-  /** Whether the file can be opened for appending (it is made if it is not there). */
+  /** Checks that the file can be opened for appending, and creates it if it is missing. */
   tryAppend(path: string): FileFailure | undefined;
-  /** Puts new content in a file's place: whole or not at all, even over a power cut. */
+  /** Replaces a file's contents atomically and durably. */
   replace(path: string, content: Uint8Array): FileFailure | undefined;
 }
 
-/** Why a file operation failed. */
+/** A failed file operation. */
 export class FileFailure {
   constructor(
     /** Node's code, such as ENOENT. */
     readonly code: string,
-    /** The system's words for it, as C's strerror gives them. */
+    /** The system's error text, as C's strerror returns it. */
     readonly reason: string,
   ) {}
 }
 
-/** What a Config is built with. */
+/** The dependencies of a Config. */
 export interface ConfigHost {
-  /** The absolute directory that the default of `dir` stands for. */
+  /** The absolute path that `dir` defaults to. */
   readonly workingDirectory: string;
   readonly directories: DirectoryResolver;
-  /** Takes what an administrator should read, in Redis's words. */
+  /** Receives warnings for the server log. */
   warn?(text: string): void;
 }
 
-/** Writes all values into the config file (`forceAll`: defaults too), or says why it cannot. */
+/** Writes the current values to the config file, including defaults if `forceAll` is set. Returns any failure. */
 export type ConfigRewriter = (forceAll: boolean) => FileFailure | undefined;

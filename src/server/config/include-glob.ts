@@ -1,8 +1,8 @@
 /**
- * The files that an `include` names: one path, or all that match a shell pattern, sorted.
+ * Expands the glob pattern of an `include` to a sorted list of files.
  *
- * Patterns are those of glob(3): `*`, `?` and `[...]` match within one path component, and none of
- * them matches a leading dot.
+ * The syntax is that of glob(3): `*`, `?` and `[...]` match within one path component, and never match a
+ * leading dot.
  */
 import { join, parse } from 'node:path';
 import { globMatchText } from '../../text/glob.js';
@@ -11,14 +11,14 @@ import { type ConfigFiles, FileFailure } from './host.js';
 
 const PATTERN_CHARACTERS = /[*?[]/;
 
-/** Whether a path is a pattern, which may match nothing without that being an error. */
+/** Whether a path is a glob pattern. A pattern that matches nothing is not an error. */
 export function isPathPattern(path: string): boolean {
   return PATTERN_CHARACTERS.test(path);
 }
 
 /**
- * The existing paths that an absolute pattern matches, in the order of their names.
- * @throws ConfigError: a directory can't be read, so that files may be missed
+ * Returns the existing paths that match an absolute pattern, sorted by name.
+ * @throws ConfigError if a directory cannot be read, because files could then be missed
  */
 export function matchingPaths(pattern: string, files: ConfigFiles): string[] {
   const { root } = parse(pattern);
@@ -32,7 +32,7 @@ export function matchingPaths(pattern: string, files: ConfigFiles): string[] {
     paths = paths.flatMap((directory) => {
       const found = entriesMatching(directory, component, files);
       if (!(found instanceof FileFailure)) return found;
-      // A wildcard that is meant for directories also matches the files beside them.
+      // A wildcard that is meant for directories also matches regular files, which are skipped.
       if (found.code === 'ENOENT' || (found.code === 'ENOTDIR' && followsWildcard)) return [];
       throw new ConfigError(
         'UNREADABLE_FILE',
@@ -54,7 +54,7 @@ function entriesMatching(
   }
   const names = files.list(directory);
   if (names instanceof FileFailure) return names;
-  // glob(3) negates a class with `!`, Redis's own patterns with `^`.
+  // glob(3) negates a character class with `!`, and Redis's patterns do so with `^`.
   const pattern = component.replaceAll('[!', '[^');
   return names
     .filter((name) => !name.startsWith('.') || component.startsWith('.'))

@@ -1,33 +1,33 @@
 /**
- * What a line of a config file may mean. First as it stands, as Redis reads it. Where that makes no
- * sense, two things are forgiven that Redis does not forgive: a comment behind a directive, and
- * blanks that only look like some (text/lookalikes.ts).
+ * The possible readings of a config line. The literal reading, which is Redis's, comes first. If it is
+ * invalid, respd tolerates two things that Redis does not: a trailing comment, and Unicode characters that
+ * look like spaces (text/lookalikes.ts).
  *
- *     port 7000 # for tests        a number is never followed by a "#"
- *     logfile a.log # for tests    in a free text, a comment has a blank behind its "#":
- *     logfile my #1.log            this is a value that lacks quotes
- *     requirepass a # b            passwords and users have no comments: nothing may be cut off
+ *     port 7000 # for tests        after a number, "#" always starts a comment
+ *     logfile a.log # for tests    after a string, a comment needs a space after its "#"
+ *     logfile my #1.log            so this is a value with missing quotes
+ *     requirepass a # b            passwords and users take no comment, so they are never truncated
  */
 import { withPlainBlanks } from '../../text/lookalikes.js';
 import { lineWords } from './config-lines.js';
 import { findDirective } from './directives/index.js';
 
-/** Words that must stand before a comment: a name and a value. */
+/** The minimum number of arguments before a comment: a name and a value. */
 const COMPLETE_WORDS = 2;
-/** Lines that are no directives, and hold passwords or their digests. */
+/** Lines that are not directives, and may contain passwords or password hashes. */
 const WITH_PASSWORDS: ReadonlySet<string> = new Set(['user', 'sentinel']);
 const NEVER = /$^/;
 const BEFORE_BLANK = /^#(?:[ \t]|$)/;
 const ANY = /^#/;
 
-/** One way to read a line. */
+/** One reading of a line. */
 export interface Reading {
   readonly text: string;
-  /** The comment behind it, with the blanks before its `#`. */
+  /** The trailing comment, including the whitespace before its `#`. */
   readonly comment: string;
 }
 
-/** All ways to read a line that is no comment itself, the literal one first. */
+/** All readings of a line that is not itself a comment, with the literal one first. */
 export function readingsOf(line: string): Reading[] {
   const plain = withPlainBlanks(line);
   const texts = plain === line ? [line] : [line, plain];
@@ -38,7 +38,7 @@ export function readingsOf(line: string): Reading[] {
   });
 }
 
-/** The line and the comment behind it. */
+/** Splits a line from its trailing comment. */
 export function withoutComment(line: string): Reading {
   const start = commentStart(line);
   return start < 0
@@ -46,7 +46,7 @@ export function withoutComment(line: string): Reading {
     : { text: line.slice(0, start), comment: line.slice(start) };
 }
 
-/** Where the blanks before a comment begin, or -1. */
+/** The index of the whitespace before a trailing comment, or -1. */
 function commentStart(line: string): number {
   const [name = ''] = line.split(/[ \t]/, 1);
   const form = commentForm(name.toLowerCase());
@@ -59,7 +59,7 @@ function commentStart(line: string): number {
   return -1;
 }
 
-/** What a comment behind this directive begins with. */
+/** The pattern that starts a trailing comment for this directive. */
 function commentForm(name: string): RegExp {
   if (WITH_PASSWORDS.has(name)) return NEVER;
   const directive = findDirective(name)?.directive;
@@ -68,7 +68,7 @@ function commentForm(name: string): RegExp {
   return directive.kind.isFreeText ? BEFORE_BLANK : ANY;
 }
 
-/** Where a `#` stands behind a blank and outside of quotes. */
+/** Yields the index of each `#` that follows whitespace and is outside quotes. */
 function* unquotedHashes(line: string): Iterable<number> {
   let quote = '';
   for (let at = 0; at < line.length; at++) {

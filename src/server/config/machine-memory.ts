@@ -1,8 +1,8 @@
 /**
- * How much memory this process may have: the machine's, or less where it runs in a container or
- * under a service manager that limits it. Beyond that, the Linux kernel ends it.
+ * Finds the memory available to this process: the machine's total, or a lower limit set by a container or
+ * service manager. The Linux kernel kills a process that exceeds such a limit.
  *
- * A limit is kept with a control group, and holds for the groups below it:
+ * A limit belongs to a cgroup, and also applies to its descendants:
  *
  *     /proc/self/cgroup         0::/system.slice/respd.service       (version 2)
  *     /sys/fs/cgroup            /system.slice/respd.service/memory.max
@@ -15,16 +15,16 @@ import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 
 export interface MachineMemory {
-  /** What the machine has. */
+  /** The machine's physical memory. */
   readonly totalBytes: number;
-  /** What this process and its neighbours in the group may take of it; no more than the total. */
+  /** The memory that this process's cgroup may use, at most `totalBytes`. */
   readonly usableBytes: number;
 }
 
-/** A line of /proc/self/cgroup that is about memory: controllers (none in version 2), and path. */
+/** A line of /proc/self/cgroup. The groups are the controllers (empty in cgroup v2) and the path. */
 const GROUP = /^\d+:([^:]*):(\/.*)$/gm;
 
-/** @param read a file's text; '' where there is none */
+/** @param read returns a file's contents, or '' if the file does not exist */
 export function machineMemory(read = readText, totalBytes = totalmem()): MachineMemory {
   let usableBytes = totalBytes;
   for (const [, controllers = '', path = ''] of read('/proc/self/cgroup').matchAll(GROUP)) {
@@ -33,7 +33,7 @@ export function machineMemory(read = readText, totalBytes = totalmem()): Machine
     const root = isSecond ? '/sys/fs/cgroup' : '/sys/fs/cgroup/memory';
     const file = isSecond ? 'memory.max' : 'memory.limit_in_bytes';
     for (const group of withParents(path)) {
-      // Where there is no limit, it says "max", or a number that no machine has.
+      // Without a limit, the file contains "max" or a huge number.
       const limit = Number.parseInt(read(`${root}${group}/${file}`), 10);
       if (limit > 0) usableBytes = Math.min(usableBytes, limit);
     }
@@ -41,7 +41,7 @@ export function machineMemory(read = readText, totalBytes = totalmem()): Machine
   return { totalBytes, usableBytes };
 }
 
-/** `/a/b`, `/a`, and the empty path of the root: in a container, its own group is there. */
+/** Returns `/a/b`, `/a` and '' for the root. Inside a container, the root is the container's own cgroup. */
 function withParents(path: string): string[] {
   const names = path.split('/').filter((name) => name !== '');
   return [...names.map((_, i) => `/${names.slice(0, i + 1).join('/')}`), ''];

@@ -1,10 +1,10 @@
 /**
- * `ConfigFiles` on the real disk.
+ * The implementation of `ConfigFiles` on the real file system.
  *
- * A file is replaced the way Redis does it: a new file beside it is written and forced to disk,
- * renamed over the old one, and the directory is forced to disk, so that after a power cut either the
- * old or the new content is there. A symbolic link is replaced by a file, too. All of it is synchronous:
- * it happens at the start and in CONFIG REWRITE, which answers when it is done.
+ * A file is replaced as in Redis: a temporary file is written and fsynced, renamed over the old file, and
+ * then the directory is fsynced. After a power failure, the file has either its old or its new contents. A
+ * symbolic link is replaced by a regular file. All operations are synchronous, because they run only at
+ * startup and in CONFIG REWRITE.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -30,7 +30,7 @@ import { type ConfigFiles, FileFailure } from './host.js';
 
 const FILE_MODE = 0o644;
 
-/** The failure that an error thrown by node:fs stands for. */
+/** Converts an error from node:fs to a FileFailure. */
 export function fileFailure(error: unknown): FileFailure {
   const { code = 'EIO' } = error as NodeJS.ErrnoException;
   return new FileFailure(code, systemErrorText(error));
@@ -44,7 +44,7 @@ function attempt<Result>(action: () => Result): Result | FileFailure {
   }
 }
 
-/** The real disk. */
+/** Returns file operations that use node:fs. */
 export function nodeFiles(): ConfigFiles {
   return {
     read: (path) => attempt(() => readFileSync(path)),
@@ -66,7 +66,7 @@ export function nodeFiles(): ConfigFiles {
 }
 
 function usableDirectory(path: string, given: string): string {
-  // chdir("") fails in C, where resolve() would take it for the base.
+  // chdir("") fails in C, whereas resolve() would return the base directory.
   if (given === '') throw fileError('ENOENT', given);
   const real = realpathSync(path);
   if (!statSync(real).isDirectory()) throw fileError('ENOTDIR', real);

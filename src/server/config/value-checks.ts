@@ -1,15 +1,15 @@
 /**
- * Rules that texts of single directives must keep, with Redis's words for those that break them.
- * Each check returns undefined for a good text.
+ * Validators for individual string directives. Each returns undefined for a valid value, and otherwise the
+ * error text, which is Redis's where Redis has the directive.
  */
 
 const HOST_NAME_LIMIT_BYTES = 256;
 const HOST_NAME = /^[A-Za-z0-9.-]*$/;
-/** `C` or `de_DE`, and an encoding. */
+/** A locale name such as `C` or `de_DE`, with an optional encoding. */
 const LOCALE_NAME = /^(?:(C|POSIX)|([a-z]{2,3}(?:_[A-Z]{2})?))(?:\.[A-Za-z0-9-]+)?$/;
 const BAD_IN_NODE_NAME = /[!#$%&()*+:;<>?@[\]^{|}~]/;
 
-/** A file name, not a path: it must stay in its directory. */
+/** Whether the name has no path separator, and so stays inside its directory. */
 function isBaseName(name: string): boolean {
   return !name.includes('/') && !name.includes('\\');
 }
@@ -43,7 +43,7 @@ export function checkNodeName(name: string): string | undefined {
   return 'Announced human node name contained invalid character';
 }
 
-/** A locale that texts can be compared by: one that ICU knows, by its POSIX name. */
+/** Accepts the POSIX name of a locale for which ICU has a collation. */
 export function checkLocale(name: string): string | undefined {
   const [isName, isPlain, language = ''] = LOCALE_NAME.exec(name) ?? [];
   const isKnown =
@@ -55,8 +55,9 @@ export function checkLocale(name: string): string | undefined {
 }
 
 /**
- * A process title that would not come out empty and names only known variables; `{{` stands for
- * a brace. What is empty depends on other directives: `{unixsocket}` alone, without a socket, is.
+ * Accepts a process title template that uses only known variables and does not expand to an empty title. `{{`
+ * is a literal brace. The result depends on other directives: `{unixsocket}` alone is empty if no socket is
+ * configured.
  */
 export function checkProcTitle(
   template: string,
@@ -67,7 +68,7 @@ export function checkProcTitle(
   return 'template format is invalid or contains unknown variables';
 }
 
-/** The template with its variables filled in; undefined when a brace or a name is wrong. */
+/** Substitutes the template's variables. Returns undefined for an unclosed brace or an unknown variable. */
 export function expandTitle(
   template: string,
   valueOfVariable: (name: string) => string | undefined,
@@ -82,7 +83,7 @@ export function expandTitle(
   return isWrong ? undefined : title;
 }
 
-/** What a variable of the title would be at the time of the check; the title itself is empty. */
+/** The value of a template variable for validation. `{title}` counts as empty. */
 function titleVariable(name: string, lookup: (name: string) => unknown): string | undefined {
   switch (name) {
     case 'title':

@@ -1,9 +1,9 @@
-/** Directives whose value is several words of a list. */
+/** The kind of directives whose value is a set of keywords. */
 import type { Directive, DirectiveFacts } from '../directive.js';
 import { wordsOf } from './list.js';
 import { notOneOf } from './scalar.js';
 
-/** The value has the words in the order of `known`, with blanks between them. */
+/** Declares such a directive. The value lists the chosen keywords in the order of `known`, separated by spaces. */
 export function someOf(
   known: readonly string[],
   fallback: string,

@@ -1,11 +1,10 @@
 /**
- * The kinds of directives that hold several things, each with rules of its own: save points,
- * output buffer limits, addresses, OOM scores, percentiles, notification classes, shutdown words,
- * the master to replicate, and the working directory.
+ * The kinds of directives with their own syntax: save points, output buffer limits, addresses, OOM scores,
+ * percentiles, notification classes, shutdown flags, the master's address and the data directory.
  *
- * The rules are Redis's, odd ones included: save points of a file replace the defaults once and
- * then add up, while CONFIG SET replaces them all; a buffer limit changes only the classes that it
- * names; an empty text is an empty list.
+ * They follow Redis's rules, including the quirks. The first `save` line of a file replaces the defaults and
+ * later lines add to it, while CONFIG SET replaces all save points. A buffer limit changes only the client
+ * classes that it names. An empty string is an empty list.
  */
 import { untilNul } from '../../../text/c-string.js';
 import { quoteBytes } from '../../../text/quote.js';
@@ -24,7 +23,7 @@ import { notOneOf } from './scalar.js';
 
 const WRONG_COUNT = new Refusal('wrong number of arguments');
 
-/** The words of a text, quotes and escapes read as in a config file; none if they don't match. */
+/** Splits a string into arguments as in a config file. Returns an empty array if the quotes are unbalanced. */
 export function wordsOf(line: string): string[] {
   return lineWords(line) ?? [];
 }
@@ -36,7 +35,7 @@ const withoutEmpty = (args: readonly string[]): readonly string[] =>
 
 // ---------------------------------------------------------------------------------------- save
 
-/** Save the data set once `changes` writes happened and `seconds` passed since the last save. */
+/** Triggers an RDB save when at least `seconds` have passed and `changes` writes were made since the last save. */
 export interface SavePoint {
   readonly seconds: number;
   readonly changes: number;
@@ -53,7 +52,7 @@ const SAVE: Kind<readonly SavePoint[], readonly SavePoint[], SaveNatural> = {
     if (points === undefined) return new Refusal('Invalid save parameters');
     const isCleared = args.length === 1 && args[0] === '';
     if (context.source === 'command' || context.isFirstMention || isCleared) return points;
-    // A rewrite copies the points of an option into the file: they must not pile up.
+    // CONFIG REWRITE copies the save points of a command-line option into the file, so skip duplicates.
     const known = new Set(context.current.map(savePointText));
     return [...context.current, ...points.filter((point) => !known.has(savePointText(point)))];
   },
@@ -90,7 +89,7 @@ function readSavePoints(args: readonly string[]): SavePoint[] | undefined {
   return points;
 }
 
-/** The directive of the points at which the data set is saved. */
+/** Declares a directive that holds save points. */
 export function savePoints(
   fallback: readonly SavePoint[],
   facts: DirectiveFacts,
@@ -100,7 +99,7 @@ export function savePoints(
 
 // -------------------------------------------------------------------------------- buffer limits
 
-/** When a client that does not read its replies is closed: at once, or after some time. */
+/** An output buffer limit. A client is closed at `hardBytes`, or after `softSeconds` above `softBytes`. */
 export interface BufferLimit {
   readonly hardBytes: number;
   readonly softBytes: number;
@@ -108,7 +107,7 @@ export interface BufferLimit {
 }
 
 type ClientClass = 'normal' | 'replica' | 'pubsub';
-/** The limits of each class of clients; 0 is no limit. */
+/** The limits for each client class. 0 means no limit. */
 export type BufferLimits = Readonly<Record<ClientClass, BufferLimit>>;
 export type BufferLimitsNatural = Partial<BufferLimits> | string;
 
@@ -149,7 +148,7 @@ const BUFFER_LIMITS: Kind<StoredLimits, BufferLimits, BufferLimitsNatural> = {
   format(limits) {
     const classes = CLIENT_CLASSES.map((clientClass) => {
       const { hardBytes, softBytes, softSeconds } = limits[clientClass];
-      // CONFIG GET still says slave, though CONFIG REWRITE says replica.
+      // As in Redis, CONFIG GET says "slave" and CONFIG REWRITE says "replica".
       const word = clientClass === 'replica' ? 'slave' : clientClass;
       return `${word} ${hardBytes} ${softBytes} ${softSeconds}`;
     });
@@ -211,7 +210,7 @@ function limitValue(stored: StoredLimit): BufferLimit {
   };
 }
 
-/** The directive of the limits of what waits to be sent to clients. */
+/** Declares a directive that holds client output buffer limits. */
 export function bufferLimits(
   fallback: BufferLimits,
   facts: DirectiveFacts,
@@ -231,7 +230,7 @@ const ADDRESSES: Kind<Words, Words, WordsNatural> = {
   parse(args) {
     if (args.length > MAX_ADDRESSES) return new Refusal('Too many bind addresses specified.');
     const addresses = withoutEmpty(args);
-    // No address begins with '#': it is a comment behind the directive (see file.ts).
+    // An argument that starts with '#' is a trailing comment, not an address (see file.ts).
     const isNone = addresses.some((one) => one.startsWith('#') || isMoreThanAddress(one));
     return isNone ? new Refusal('Failed to bind to specified addresses.') : [...addresses];
   },
@@ -246,7 +245,7 @@ const ADDRESSES: Kind<Words, Words, WordsNatural> = {
   meant: guessAddresses,
 };
 
-/** The directive of the addresses to listen on; one with `-` before it may be missing. */
+/** Declares a directive that holds listening addresses. An address with a `-` prefix is optional. */
 export function addresses(
   fallback: Words,
   facts: DirectiveFacts,
@@ -256,7 +255,7 @@ export function addresses(
 
 // ----------------------------------------------------------------------------------- OOM scores
 
-/** The OOM scores of a master, a replica, and a background child. */
+/** The OOM scores of a master, a replica and a background child process. */
 export type OomScores = readonly [master: number, replica: number, child: number];
 const OOM_SCORE_LIMIT = 2000n;
 
@@ -283,7 +282,7 @@ const OOM_SCORES: Kind<OomScores, OomScores, OomScores | string> = {
     typeof natural === 'string' ? wordsOf(natural) : natural.map((score) => `${score}`),
 };
 
-/** The directive of the OOM scores. */
+/** Declares a directive that holds OOM scores. */
 export function oomScores(
   fallback: OomScores,
   facts: DirectiveFacts,
@@ -331,7 +330,7 @@ function percentileText(percentile: number): string {
   return percentile.toFixed(SHOWN_DECIMALS).replace(/\.?0+$/, '');
 }
 
-/** The directive of the percentiles that INFO shows. */
+/** Declares a directive that holds the percentiles for INFO. */
 export function percentiles(
   fallback: Numbers,
   facts: DirectiveFacts,
@@ -341,7 +340,7 @@ export function percentiles(
 
 // --------------------------------------------------------------------------------- notifications
 
-/** What `A` stands for, and then the classes it does not cover, in the order they are shown. */
+/** The classes that `A` expands to, and then all classes, in display order. */
 const ALL_CLASSES = 'g$lshzxetda';
 const EVERY_CLASS = `${ALL_CLASSES}nocKEmSTIV`;
 
@@ -357,9 +356,9 @@ const NOTIFICATION_CLASSES: Kind<string> = {
     }
     return [...EVERY_CLASS].filter((letter) => given.includes(letter)).join('');
   },
-  // Redis shows `n`, `o` and `c` only when it does not show `A`.
+  // Redis omits `n`, `o` and `c` when it shows `A`.
   format: (classes) => abbreviated(classes).replace(/^An?o?c?/, 'A'),
-  // Here they are kept: Redis forgets them over a rewrite and a restart.
+  // The rewrite keeps those three. Redis loses them after a rewrite and a restart.
   rewrite: (classes, fallback) => [
     { text: quoteBytes(bytesFromText(abbreviated(classes))), isNeeded: classes !== fallback },
   ],
@@ -373,8 +372,8 @@ function abbreviated(classes: string): string {
 }
 
 /**
- * The directive of the classes of keyspace events that are published. The value spells `A` out
- * and holds each letter once, so `value.includes('x')` is the question to ask.
+ * Declares a directive that holds keyspace notification classes. In the value, `A` is expanded and each flag
+ * occurs once, so callers can test `value.includes('x')`.
  */
 export function notificationClasses(fallback: string, facts: DirectiveFacts): Directive<string> {
   return { kind: NOTIFICATION_CLASSES, default: fallback, ...facts };
@@ -419,7 +418,7 @@ function shutdownText(words: ShutdownWords): string {
   return words.join(' ') || NO_SHUTDOWN_WORDS;
 }
 
-/** A directive of the words that a signal adds to SHUTDOWN; none is `default`. */
+/** Declares a directive that holds the SHUTDOWN flags for a signal. `default` means no flags. */
 export function shutdownWords(
   facts: DirectiveFacts,
 ): Directive<ShutdownWords, ShutdownWords, ShutdownNatural> {
@@ -428,7 +427,7 @@ export function shutdownWords(
 
 // -------------------------------------------------------------------------------------- replicaof
 
-/** Where a master listens. */
+/** The address of a master. */
 export interface MasterAddress {
   readonly host: string;
   readonly port: number;
@@ -466,7 +465,7 @@ const MASTER: Kind<MasterAddress | null, MasterAddress | null, MasterAddress | n
   },
 };
 
-/** The directive of the master that this server is a replica of; null when it is a master. */
+/** Declares a directive that holds the master's address. The value is null on a master. */
 export function masterAddress(
   facts: DirectiveFacts,
 ): Directive<MasterAddress | null, MasterAddress | null, MasterAddress | null | string> {
@@ -490,8 +489,8 @@ const DIRECTORY: Kind<string> = {
 };
 
 /**
- * The directive of the directory of all data files. Its value is absolute. Redis changes into it;
- * respd does not, since one process may hold many servers, and resolves each path against it.
+ * Declares a directive that holds the data directory, as an absolute path. Redis calls chdir. respd resolves
+ * each path against the value instead, because one process can run many servers.
  */
 export function directory(fallback: string, facts: DirectiveFacts): Directive<string> {
   return { kind: DIRECTORY, default: fallback, ...facts };

@@ -1,9 +1,9 @@
 /**
- * The kinds of directives that hold one thing: yes or no, a word out of a list, a number, a memory
- * size, an octal mode, a text. Each function here makes a whole declaration out of a default and
- * the facts, so that a table of directives reads as a list.
+ * The kinds of directives with a single value: boolean, enum, integer, memory size, octal mode and string.
+ * Each function builds a complete declaration from a default and the directive's properties, which keeps the
+ * tables of directives short.
  *
- * Error texts are those of Redis's config.c, since CONFIG SET and the startup error repeat them.
+ * The error texts match those of Redis's config.c, because CONFIG SET and startup errors include them.
  */
 import { untilNul } from '../../../text/c-string.js';
 import { quoteBytes } from '../../../text/quote.js';
@@ -53,7 +53,7 @@ function yesOrNo(value: boolean): string {
   return value ? 'yes' : 'no';
 }
 
-/** A directive that is `yes` or `no`. */
+/** Declares a boolean directive: `yes` or `no`. */
 export function yesNo(
   fallback: 'yes' | 'no',
   facts: DirectiveFacts,
@@ -64,9 +64,9 @@ export function yesNo(
 // ------------------------------------------------------------------------------ one of a list
 
 /**
- * A directive whose value is one word of a list, in any case of letters. `synonyms` maps further
- * words to the one that stands for them; `order` is the list as the error text names it, when
- * synonyms stand in it.
+ * Declares an enum directive, whose keywords are case-insensitive.
+ * @param synonyms maps additional keywords to the ones that they stand for
+ * @param order the keywords as the error text lists them, if that includes synonyms
  */
 export function oneOf<const Word extends string>(
   words: readonly Word[],
@@ -93,14 +93,14 @@ export function oneOf<const Word extends string>(
   return { kind, default: fallback, ...facts };
 }
 
-/** The refusal of a word that is not in the list. */
+/** The error for a value that is not one of the keywords. */
 export function notOneOf(words: readonly string[]): Refusal {
   return new Refusal(`argument(s) must be one of the following: ${words.join(', ')}`);
 }
 
 // ------------------------------------------------------------------------------------ numbers
 
-/** A number as a caller may write it: a number, or text with a unit where units are allowed. */
+/** A numeric option of createServer: a number, or a string, which may have a unit where units are allowed. */
 export type NumberNatural = number | string;
 type NumberStored = number | bigint;
 type NumberDirective = Directive<NumberStored, number, NumberNatural>;
@@ -109,13 +109,13 @@ interface NumberRule {
   readonly title: string;
   readonly min: NumberStored;
   readonly max: NumberStored;
-  /** Compared as C's unsigned types, where -1 is the biggest value there is. */
+  /** Compare as a C unsigned type, in which -1 is the largest value. */
   readonly isUnsigned?: boolean;
-  /** Taken in a wider range than it acts in: it is moved to the nearer end of this one. */
+  /** A valid value outside this range is clamped to it. */
   readonly clampTo?: readonly [number, number];
   read(text: string): bigint | undefined;
   readonly unreadable: string;
-  /** A limit as the error text shows it. */
+  /** Formats a limit for the error text. */
   show(limit: bigint): string;
   format(stored: NumberStored): string;
   rewriteAs(stored: NumberStored): string;
@@ -169,7 +169,7 @@ interface Limits {
   readonly clampTo?: readonly [number, number];
 }
 
-/** A directive that is a whole number without unit. */
+/** Declares an integer directive without a unit suffix. */
 export function integer(limits: Limits, fallback: number, facts: DirectiveFacts): NumberDirective {
   const kind = numberKind({
     ...limits,
@@ -184,7 +184,7 @@ export function integer(limits: Limits, fallback: number, facts: DirectiveFacts)
   return { kind, default: fallback, ...facts };
 }
 
-/** A directive that counts bytes: `1000`, `64kb`, `100mb`, `1g`. */
+/** Declares a directive that holds a size in bytes: `1000`, `64kb`, `100mb`, `1g`. */
 export function memory(limits: Limits, fallback: number, facts: DirectiveFacts): NumberDirective {
   const kind = numberKind({
     ...limits,
@@ -203,8 +203,8 @@ export function memory(limits: Limits, fallback: number, facts: DirectiveFacts):
 }
 
 /**
- * A directive that is a memory size, or a percentage of maxmemory. A percentage is stored as a
- * negative number, as Redis does: `5%` is -5.
+ * Declares a directive that holds a memory size or a percentage of maxmemory. As in Redis, a percentage is
+ * stored as a negative number: `5%` is -5.
  */
 export function memoryOrPercent(
   limits: { readonly maxPercent: number; readonly max: NumberStored },
@@ -246,7 +246,7 @@ function readMemoryOrPercent(text: string): bigint | undefined {
   return percent !== undefined && percent >= 0n ? -percent : undefined;
 }
 
-/** A directive that is a file mode in octal digits. */
+/** Declares a directive that holds an octal file mode. */
 export function octal(max: number, fallback: number, facts: DirectiveFacts): NumberDirective {
   const octalText = (value: NumberStored | bigint): string => value.toString(8);
   const digits = numberKind({
@@ -267,17 +267,17 @@ export function octal(max: number, fallback: number, facts: DirectiveFacts): Num
   return { kind, default: fallback, ...facts };
 }
 
-/** The limits of a number that fills C's unsigned long long. */
+/** The range of C's unsigned long long. */
 export const ANY_SIZE: Limits = { min: 0, max: ULONG_MAX, isUnsigned: true };
 
 // --------------------------------------------------------------------------------------- text
 
 interface TextRule {
-  /** Says what is wrong with a text, in Redis's words. */
+  /** Validates a string, and returns Redis's error text if it is invalid. */
   check?(text: string, lookup: (name: string) => unknown): string | undefined;
 }
 
-/** A directive that is a text, and may be the empty one. */
+/** Declares a string directive. The empty string is a valid value. */
 export function text(
   fallback: string,
   facts: DirectiveFacts,
@@ -286,7 +286,7 @@ export function text(
   return { kind: textKind(rule, false), default: fallback, ...facts };
 }
 
-/** A directive that is a text, or is not set, which the empty text stands for. */
+/** Declares an optional string directive. The empty string means unset. */
 export function optionalText(facts: DirectiveFacts, rule: TextRule = {}): Directive<string> {
   return { kind: textKind(rule, true), default: '', ...facts };
 }

@@ -1,4 +1,7 @@
-/** What commands and directives of time series both say. A word's place in its list, from 1, is its number in dumps. */
+/**
+ * The keywords and parsers that time series commands and directives share. Do not reorder the lists: a keyword's
+ * position, counted from 1, is its number in RDB files.
+ */
 
 export const DUPLICATE_POLICIES = ['block', 'last', 'first', 'min', 'max', 'sum'] as const;
 export type DuplicatePolicy = (typeof DUPLICATE_POLICIES)[number];
@@ -50,7 +53,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** Reads `avg:1M:1d;max:1h:0m:5m`. @returns undefined if it is wrong */
+/** Parses compaction rules such as `avg:1M:1d;max:1h:0m:5m`. Returns undefined if they are malformed. */
 export function parseCompactions(text: string): Compaction[] | undefined {
   const compactions: Compaction[] = [];
   for (const part of text.split(';').filter(Boolean)) {
