@@ -1,13 +1,19 @@
 /**
- * Joins what tsc has compiled into few files: a start reads three files instead of two hundred, which
- * takes a third off the time to the first PONG. Packages stay outside. The page's files (src/web) are
- * put beside the bundle as they are.
+ * Bundles tsc's output (build) into dist. Startup then reads a few files instead of hundreds, which cuts
+ * the time to the first PONG by a third. Dependencies are not bundled. The static files of the web UI
+ * are copied to dist/page.
  */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { defineConfig } from 'rolldown';
 import { chunkFrom, constantImports, fromCommonJs, onDemand } from './scripts/bundle-plugins.mjs';
+import {
+  chunksOf,
+  replaceInChunk,
+  SOURCE_MAP_OPTIONS,
+  sourceMaps,
+} from './scripts/source-maps.mjs';
 
 const isPackage = (id) => !id.startsWith('.') && !isAbsolute(id);
 const PAGE = new URL('./src/web/page/', import.meta.url);
@@ -23,22 +29,21 @@ const pageFiles = {
 };
 
 /**
- * Letters beyond ASCII become escapes: they are in texts only, as comments are left out. V8 reads a file
- * of single bytes faster, and keeps half as many of it.
+ * Escapes non-ASCII characters. Comments are stripped, so they occur only in literals. V8 parses a
+ * one-byte source faster and stores it in half the memory.
  */
 const asciiOnly = {
   name: 'ascii-only',
   generateBundle(_options, bundle) {
-    for (const chunk of Object.values(bundle)) {
-      if (chunk.type !== 'chunk') continue;
-      chunk.code = chunk.code.replace(/[^\0-\x7f]/g, (c) => {
+    for (const chunk of chunksOf(bundle)) {
+      replaceInChunk(bundle, chunk, /[^\0-\x7f]/g, (c) => {
         return `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`;
       });
     }
   },
 };
 
-/** In a process of its own: V8 takes cached code only with the flags that it was made with. */
+/** Writes the V8 code cache in a child process: V8 accepts a cache only under the flags that created it. */
 const cachedCode = {
   name: 'cached-code',
   writeBundle() {
@@ -47,7 +52,7 @@ const cachedCode = {
   },
 };
 
-/** What begins with `#!` can be started by its name, or by a link to it. */
+/** Makes files that start with `#!` executable, so that they can be run directly or through a symlink. */
 const executable = {
   name: 'executable',
   writeBundle({ dir }, bundle) {
@@ -58,8 +63,8 @@ const executable = {
 };
 
 /**
- * The server is CommonJS, for only that can be read on demand without a promise, on every Node.js 20. What
- * each server needs is one file, server.cjs.
+ * The server is bundled as CommonJS, the only format that every Node.js 20 can load synchronously on
+ * demand. The code that every server needs goes into one file, server.cjs.
  */
 const server = {
   input: {
@@ -71,8 +76,9 @@ const server = {
   external: isPackage,
   platform: 'node',
   checks: { pluginTimings: false },
-  plugins: [onDemand, constantImports, pageFiles, asciiOnly, cachedCode],
+  plugins: [sourceMaps, onDemand, constantImports, pageFiles, asciiOnly, cachedCode],
   output: {
+    ...SOURCE_MAP_OPTIONS,
     dir: 'dist',
     format: 'cjs',
     strict: true,
@@ -84,22 +90,28 @@ const server = {
   },
 };
 
-/** An ES module of a few lines in front of it. */
+/** A small ES module entry point that loads the CommonJS bundle. */
 const entry = (name, source, fileOf = () => 'index.cjs') => ({
   input: { [name]: `build/${source}` },
   external: isPackage,
   platform: 'node',
-  plugins: [fromCommonJs(fileOf), executable],
-  output: { dir: 'dist', format: 'esm', cleanDir: false, comments: false },
+  plugins: [sourceMaps, fromCommonJs(fileOf), executable],
+  output: { ...SOURCE_MAP_OPTIONS, dir: 'dist', format: 'esm', cleanDir: false, comments: false },
 });
 
-/** A tool is a file of its own, so that its start reads no more. */
+/** A standalone program, bundled separately so that it loads only the code it uses. */
 const tool = (name, source = `tools/${name}.js`) => ({
   input: { [name]: `build/${source}` },
   external: isPackage,
   platform: 'node',
-  plugins: [executable],
-  output: { dir: 'dist', format: 'esm', cleanDir: false, chunkFileNames: `${name}-[name].js` },
+  plugins: [sourceMaps, executable],
+  output: {
+    ...SOURCE_MAP_OPTIONS,
+    dir: 'dist',
+    format: 'esm',
+    cleanDir: false,
+    chunkFileNames: `${name}-[name].js`,
+  },
 });
 
 /** The process that writes snapshots. */

@@ -1,8 +1,8 @@
 /**
- * Builds dist if anything that it is made of has changed since; else it is done at once.
+ * Runs the build unless dist is newer than all of its inputs.
  *
- * npm calls it before `npm start` and `npm test`, and at the end of `npm install`, also when another
- * project installs this one from git.
+ * npm runs this script before `npm start`, the tests and the benchmarks, and after `npm install`,
+ * including when another project installs respd from git.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
@@ -14,10 +14,11 @@ const FILES = [
   'scripts/bundle-plugins.mjs',
   'scripts/cache-code.mjs',
   'scripts/declarations.mjs',
+  'scripts/source-maps.mjs',
   'tsconfig.json',
   'tsconfig.build.json',
 ];
-/** It is there after a whole build, and as old as the beginning of that. */
+/** Written after a successful build. Its mtime is the time at which that build started. */
 const STAMP = 'build/.built';
 const COMPILER = 'node_modules/typescript';
 
@@ -27,7 +28,7 @@ if (!isBuilt()) {
     build();
   } else if (!existsSync('dist/main.js')) {
     console.error('respd is not built: that takes the development packages, too (`npm install`).');
-    // An installation for production alone goes on: dist may come to it by another way.
+    // `npm install --omit=dev` must not fail here: dist may be copied in afterwards.
     if (process.env['npm_lifecycle_event'] !== 'prepare') process.exitCode = 1;
   }
 }
@@ -35,7 +36,7 @@ if (!isBuilt()) {
 function isBuilt() {
   if (!existsSync(STAMP) || !existsSync('dist/main.js')) return false;
   const builtMs = statSync(STAMP).mtimeMs;
-  // A folder is as new as the last file that came or went.
+  // Directories are included because their mtime changes when a file is added or removed.
   const sources = readdirSync('src', { recursive: true }).map((name) => `src/${name}`);
   return ['src', ...sources, ...FILES].every((path) => statSync(path).mtimeMs < builtMs);
 }

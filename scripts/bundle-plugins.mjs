@@ -1,17 +1,22 @@
-/** What rolldown.config.js needs to have parts of the server read on demand (src/platform/on-demand.ts). */
+/**
+ * Rolldown plugins for lazy loading (src/platform/on-demand.ts). A plugin that edits code must keep the
+ * source map valid: it returns a map from `transform`, and uses `replaceInChunk` in `generateBundle`.
+ */
 import { relative } from 'node:path';
+import { RolldownMagicString } from 'rolldown';
+import { chunksOf, replaceInChunk } from './source-maps.mjs';
 
 const NAMED_IMPORT = /^(import|export) \{([^}]*)\} from ['"](\.[^'"]*)['"];$/gm;
-/** By the names of their chunks. */
+/** The module of each lazily loaded chunk, by chunk name. */
 const sources = new Map();
 
-/** `onDemand(name)` becomes a `require` of a file that has what `name` is imported from. */
+/** Moves the module that exports `name` to its own chunk, and turns `onDemand(name)` into a `require`. */
 export const onDemand = {
   name: 'on-demand',
   transform: {
     filter: { code: 'onDemand(' },
     async handler(source, importer) {
-      let code = source;
+      const code = new RolldownMagicString(source);
       for (const [line, , list, path] of source.matchAll(NAMED_IMPORT)) {
         const names = list.match(/\w+/g) ?? [];
         const wanted = names.filter((name) => source.includes(`onDemand(${name})`));
@@ -21,28 +26,28 @@ export const onDemand = {
         const name = relative('build', id)
           .replace(/[\\/]/g, '-')
           .replace(/(-index)?\.js$/, '');
-        // Rolldown would give both the same file.
+        // Rolldown would write both chunks to the same file.
         if ((sources.get(name) ?? id) !== id) this.error(`Two files on demand are called ${name}`);
         sources.set(name, id);
         const file = this.emitFile({ type: 'chunk', id, name });
-        code = code.replace(line, '');
+        code.replace(line, '');
         for (const each of names) {
-          code = code.replaceAll(`onDemand(${each})`, () => `requireChunk("${file}").${each}`);
+          code.replaceAll(`onDemand(${each})`, `requireChunk("${file}").${each}`);
         }
       }
-      return code;
+      return { code: code.toString(), map: code.generateMap({ hires: true }).toString() };
     },
   },
   generateBundle(_options, bundle) {
     for (const chunk of chunksOf(bundle)) {
-      chunk.code = chunk.code.replace(/requireChunk\("([^"]+)"\)/g, (_, file) => {
+      replaceInChunk(bundle, chunk, /requireChunk\("([^"]+)"\)/g, (_, file) => {
         return `require("./${this.getFileName(file)}")`;
       });
     }
   },
 };
 
-/** Puts all that `root` imports at once into one chunk. */
+/** A code-splitting group: `root` and all its static imports, direct or indirect, form one chunk. */
 export function chunkFrom(root, name) {
   let reached;
   return {
@@ -60,8 +65,8 @@ export function chunkFrom(root, name) {
 }
 
 /**
- * What one chunk takes of another becomes a constant of its own. Rolldown asks a getter at each use, which
- * V8 can't see through in an object with hundreds of them.
+ * Copies each import from another chunk into a local constant, unless it is declared with `let`. Rolldown
+ * would call a getter at each use, and V8 does not inline getters on an object that has hundreds of them.
  */
 export const constantImports = {
   name: 'constant-imports',
@@ -71,23 +76,20 @@ export const constantImports = {
       for (const [line, object, file] of imports) {
         const changing = new Set(bundle[file].code.match(/(?<=^let )\w+/gm));
         const used = new Set();
-        const code = chunk.code.replace(
-          new RegExp(`\\b${object}\\.([\\w$]+)`, 'g'),
-          (use, name) => {
-            if (changing.has(name.replace(/\$\d+$/, ''))) return use;
-            used.add(`${name}: ${object}$${name}`);
-            return `${object}$${name}`;
-          },
-        );
-        chunk.code = code.replace(line, () => `${line}\nconst { ${[...used]} } = ${object};`);
+        replaceInChunk(bundle, chunk, new RegExp(`\\b${object}\\.([\\w$]+)`, 'g'), (use, name) => {
+          if (changing.has(name.replace(/\$\d+$/, ''))) return use;
+          used.add(`${name}: ${object}$${name}`);
+          return `${object}$${name}`;
+        });
+        replaceInChunk(bundle, chunk, line, () => `${line} const { ${[...used]} } = ${object};`);
       }
     }
   },
 };
 
 /**
- * An ES module takes what it imports from the CommonJS files.
- * @param fileOf which of them has what is at a path; undefined: none, it is bundled
+ * Makes an ES module entry point `require` its imports from the CommonJS bundle.
+ * @param fileOf maps an import path to the CommonJS file that exports it, or to undefined to bundle it
  */
 export function fromCommonJs(fileOf) {
   return {
@@ -99,11 +101,9 @@ export function fromCommonJs(fileOf) {
         const constant = `const {${list}} = createRequire(import.meta.url)('./${file}');`;
         return verb === 'export' ? `export ${constant}` : constant;
       });
-      return code === source ? null : `${code}\nimport { createRequire } from 'node:module';`;
+      if (code === source) return null;
+      // `map: null` keeps the existing map, which is right because no line has moved.
+      return { code: `${code}\nimport { createRequire } from 'node:module';`, map: null };
     },
   };
-}
-
-function chunksOf(bundle) {
-  return Object.values(bundle).filter(({ type }) => type === 'chunk');
 }

@@ -9,6 +9,7 @@
  * It is written by a process that may be broken: a part that fails is left out.
  */
 import os from 'node:os';
+import { stackOf } from '../platform/stack-trace.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import type { Args } from '../resp/args.js';
 import type { ClientApi, ClientRegistry } from '../server/api/client.js';
@@ -79,10 +80,10 @@ function explain(cause: CrashCause): string[] {
 }
 
 function stackTrace(cause: CrashCause): string {
-  if (cause.kind === 'exception') return cause.error.stack ?? '';
+  if (cause.kind === 'exception') return stackOf(cause.error);
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = STACK_LINES;
-  const { stack = '' } = new Error('stack');
+  const stack = stackOf(new Error('stack'));
   Error.stackTraceLimit = limit;
   return stack.slice(stack.indexOf('\n') + 1);
 }

@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { Script } from 'node:vm';
 
 const HEAD = '(function (exports, require, module, __filename, __dirname) {';
@@ -47,7 +47,8 @@ export async function writeCache(file: string, exercise: () => unknown): Promise
 function load(filename: string, source: Buffer, cachedData: Buffer | undefined): Script {
   // Joined as bytes: as strings, it would be in memory twice.
   const code = Buffer.concat([Buffer.from(HEAD), source, Buffer.from('\n})')]);
-  const script = new Script(code.toString('latin1'), { filename, cachedData });
+  // The cache stores the script's name. A full path would put the build's directory into stack traces.
+  const script = new Script(code.toString('latin1'), { filename: basename(filename), cachedData });
   const require = createRequire(filename);
   const module = new Module(filename);
   require.cache[filename] = module;

@@ -8,8 +8,10 @@
  * no reason to lose all data. A command's own exceptions are caught before: see
  * server/execution/command-runner.ts. JavaScript can catch SIGABRT, not a segmentation fault.
  */
+
 import type { CrashSignal } from '../app/debug.js';
 import type { Server } from '../app/server.js';
+import { stackOf } from '../platform/stack-trace.js';
 import type { OpenLog } from '../server/log.js';
 import { LogThrottle } from '../server/log-throttle.js';
 
@@ -40,7 +42,7 @@ export class Failures {
   private uncaught(error: Error): void {
     if (!this.isServing || !isOfSystem(error)) this.end(error);
     if (!this.throttle.allows(error.message)) return;
-    this.log.warning(`The system has failed, and the server serves on: ${error.stack}`);
+    this.log.warning(`The system has failed, and the server serves on: ${stackOf(error)}`);
   }
 }
 

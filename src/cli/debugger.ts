@@ -31,7 +31,7 @@ export async function checkDebugger(): Promise<string[]> {
   const inspector = await import('node:inspector');
   const url = inspector.url();
   if (url === undefined) return lines;
-  if (!isAskedFor()) {
+  if (!isDebuggerRequested()) {
     inspector.close();
     return lines;
   }
@@ -42,7 +42,8 @@ export async function checkDebugger(): Promise<string[]> {
   return lines;
 }
 
-function isAskedFor(): boolean {
+/** Whether Node.js was started with --inspect or one of its variants. */
+export function isDebuggerRequested(): boolean {
   const options = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''];
   return options.some((option) => option.includes('--inspect'));
 }

@@ -8,11 +8,15 @@ import { setFlagsFromString } from 'node:v8';
 import { builtFile } from '../platform/built-file.js';
 import { IS_NODE } from '../platform/runtime.js';
 import { loadCached } from './code-cache.js';
+import { isDebuggerRequested } from './debugger.js';
 
 // V8 takes cached code only under the flags that it was made with. This one has done its work by now.
 if (IS_NODE) setFlagsFromString('--max-old-space-size=0');
 
-if (IS_NODE && !loadCached(builtFile('server.cjs'))) {
+// Node.js and debuggers find a source map only for a file that Node.js has loaded itself.
+const needsSourceMaps = process.sourceMapsEnabled || isDebuggerRequested();
+
+if (IS_NODE && !needsSourceMaps && !loadCached(builtFile('server.cjs'))) {
   const newer = Module as { enableCompileCache?(folder: string): void };
   newer.enableCompileCache?.(builtFile('../node_modules/.cache/respd'));
 }

@@ -10,6 +10,7 @@
 import { commandsOf } from '../app/mode.js';
 import { Server } from '../app/server.js';
 import type { ServerOptions } from '../app/server-options.js';
+import { mapUncaughtStacks } from '../platform/stack-trace.js';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import { AclStartError } from '../server/acl/acl.js';
 import { userLineRules } from '../server/acl/user-lines.js';
@@ -61,6 +62,7 @@ const VERSION_TEXT =
 
 /** Runs the program that `args` ask for. */
 export async function runCommandLine(args: readonly string[], programName: string): Promise<void> {
+  mapUncaughtStacks();
   try {
     await runProgram(args, programName);
   } catch (error) {

@@ -6,9 +6,11 @@
  * entry points is wrapped here. An error is logged and also emitted as a process warning, because most hosts
  * pass no logger, and the server keeps running. Errors in client commands are caught in server/clients.
  */
+
 import { type Disk, nodeDisk } from '../persistence/disk.js';
 import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import { guarded } from '../platform/guarded.js';
+import { stackOf } from '../platform/stack-trace.js';
 import type { ServerLog } from '../server/log.js';
 import { LogThrottle } from '../server/log-throttle.js';
 import type { Dial } from '../server/network/dial.js';
@@ -83,7 +85,7 @@ export class HostGuard {
   /** @returns the warning's text, or undefined if the same error was reported less than a minute ago */
   private warn(what: string, error: unknown): string | undefined {
     if (!this.throttle.allows(String(error))) return undefined;
-    const text = `${what}, and the server serves on: ${(error as Error | undefined)?.stack ?? error}`;
+    const text = `${what}, and the server serves on: ${stackOf(error)}`;
     process.emitWarning(text, { code: WARNING_CODE });
     return text;
   }

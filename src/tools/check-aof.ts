@@ -2,6 +2,7 @@
 /** The program respd-check-aof: see check-aof/command.ts. */
 import { readSync } from 'node:fs';
 import { nodeDisk } from '../persistence/disk.js';
+import { mapUncaughtStacks } from '../platform/stack-trace.js';
 import { runCheckAof } from './check-aof/command.js';
 import { reportRdb } from './check-rdb/report.js';
 import { randomUnit, ToolOutput } from './node-host.js';
@@ -9,6 +10,7 @@ import { randomUnit, ToolOutput } from './node-host.js';
 const STDIN = 0;
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
+mapUncaughtStacks();
 const output = new ToolOutput('Checking');
 const { print } = output;
 

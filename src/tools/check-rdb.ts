@@ -1,9 +1,11 @@
 #!/usr/bin/env node
-/** The program respd-check-rdb: see check-rdb/command.ts. */
 import { nodeDisk } from '../persistence/disk.js';
+/** The program respd-check-rdb: see check-rdb/command.ts. */
+import { mapUncaughtStacks } from '../platform/stack-trace.js';
 import { runCheckRdb } from './check-rdb/command.js';
 import { randomUnit, ToolOutput, versionIn } from './node-host.js';
 
+mapUncaughtStacks();
 const output = new ToolOutput('Checking');
 
 process.exitCode = runCheckRdb(process.argv.slice(2), {

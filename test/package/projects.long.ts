@@ -10,6 +10,7 @@ import { folder, ROOT, run, write } from './project.js';
 import './client.js';
 import './faults.js';
 import './manual.js';
+import './source-maps.js';
 
 /** A test as web developers write it, with time in their hands. ioredis needs the real nextTick. */
 const FAKED = `

@@ -17,6 +17,7 @@ import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import { RdbReader } from '../../persistence/rdb/reader.js';
+import { stackOf } from '../../platform/stack-trace.js';
 import type { Call } from '../../server/api/call.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
@@ -243,7 +244,7 @@ export class Takeover {
     try {
       return await this.parts.persistence.dataLoading.run(source);
     } catch (error) {
-      const reason = `Internal error with the master's data: ${(error as Error).stack}`;
+      const reason = `Internal error with the master's data: ${stackOf(error)}`;
       this.parts.log.warning(reason);
       return { kind: 'failed', reason };
     }

@@ -8,7 +8,9 @@
  * Whatever goes wrong is in the log. The connection is somebody else's: bytes go in, and the outcome comes
  * out.
  */
+
 import type { Disk } from '../../persistence/disk.js';
+import { stackOf } from '../../platform/stack-trace.js';
 import type { Config } from '../../server/api/config.js';
 import type { Log } from '../../server/api/log.js';
 import { LineReader } from './line-reader.js';
@@ -211,7 +213,7 @@ export class FullSync {
   /** Whatever goes wrong with a master's bytes is the end of its connection, not of the server. */
   private failed(error: unknown): void {
     const isExpected = error instanceof SnapshotRefusal;
-    this.refuse(isExpected ? error.message : `Internal error: ${(error as Error).stack}`);
+    this.refuse(isExpected ? error.message : `Internal error: ${stackOf(error)}`);
   }
 
   private takenOver(outcome: TakeoverEnd, rest: Buffer): void {

@@ -8,6 +8,7 @@
  * put into globals.
  */
 import { getHeapStatistics } from 'node:v8';
+import { stackOf } from '../../platform/stack-trace.js';
 import {
   BAIL,
   DEPTH_FULL,
@@ -530,8 +531,7 @@ export class Lua implements Interpreter {
       const isStack = thrown.message.includes('call stack');
       return new LuaError(isStack ? 'stack overflow' : 'not enough memory');
     }
-    const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
-    return new LuaError(`internal error: ${text}`, true);
+    return new LuaError(`internal error: ${stackOf(thrown)}`, true);
   }
 }
 

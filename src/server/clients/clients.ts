@@ -4,6 +4,7 @@
 
 import { Duplex } from 'node:stream';
 import type { Database } from '../../keyspace/database.js';
+import { stackOf } from '../../platform/stack-trace.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Acl } from '../acl/acl.js';
 import type { BlockReason, ClientApi, ClientRegistry } from '../api/client.js';
@@ -408,7 +409,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   /** Whatever goes wrong with one client's bytes is the end of that client, not of the server. */
   failed(client: Client, error: unknown): void {
-    const what = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    const what = stackOf(error);
     this.parts.log.warning(`Internal error with client ${client.addr}, closing it: ${what}`);
     client.close(false);
   }

@@ -9,6 +9,7 @@
  * On every request's path: allocates nothing, guarded by `npm run bench`.
  */
 import { ArenaFullError } from '../../datastructs/memory/arena.js';
+import { stackOf } from '../../platform/stack-trace.js';
 import { Refusal, ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
@@ -79,8 +80,7 @@ export class CommandRunner {
       reply.error('OOM the server has no memory for this');
       return;
     }
-    const what = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    log.warning(`Internal error in command '${command.fullName}': ${what}`);
+    log.warning(`Internal error in command '${command.fullName}': ${stackOf(error)}`);
     reply.error('ERR internal error, see the log of the server');
   }
 }
