@@ -6,11 +6,12 @@
  * an arena of its own: deleting it then means to throw that arena away, whatever its size.
  */
 import type { Dict } from '../datastructs/dict.js';
+import type { Work } from '../datastructs/work.js';
 
 export const OWN_ARENA_MEMBERS = 4096;
 
 /** Moves the blocks of a dict's entries: OwnedObject.evacuate for collections that are one. */
-export function* evacuateDict(dict: Dict, count: number): Generator<void> {
+export function* evacuateDict(dict: Dict, count: number): Work {
   for (let e = 1; e < dict.entryTop; e++) {
     if (dict.isUsed(e)) dict.moveBlock(e);
     if (e % count === 0) yield;

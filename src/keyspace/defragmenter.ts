@@ -18,6 +18,7 @@
  * the arena knows.
  */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
+import { SLICE_US } from '../datastructs/slice-lengths.js';
 import { CollectionDefragmenter } from './collection-defragmenter.js';
 import type { Database } from './database.js';
 import type { Keyspace } from './keyspace.js';
@@ -50,8 +51,6 @@ export interface DefragmenterParts {
   onSlice?(micros: number): void;
 }
 
-/** A slice takes so long: in the same turn may be a call of the cron (maintenance.ts). */
-const SLICE_MICROS = 300;
 /** Keys looked at between two looks at the clock. */
 const KEYS_AT_ONCE = 32;
 /** Of entry numbers that are closed up. */
@@ -170,7 +169,7 @@ export class Defragmenter {
     }
     const { micros, later, onSlice } = this.parts;
     const start = micros();
-    while (micros() - start < SLICE_MICROS) {
+    while (micros() - start < SLICE_US.defrag) {
       if (!this.step()) {
         this.end();
         break;

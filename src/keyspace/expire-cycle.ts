@@ -15,13 +15,14 @@
  * that come due together cost other clients no more than a small delay, and are gone in a second
  * or two.
  */
+
+import { SLICE_US } from '../datastructs/slice-lengths.js';
 import type { Database } from './database.js';
 import { BLOCK_SLOTS } from './expiry-table.js';
 import { expireFieldsIn } from './hash/expire-fields.js';
 import type { Keyspace } from './keyspace.js';
 
-/** Longest time in one go, in microseconds. */
-const MAX_GO_MICROS = 1000;
+/** The fast cycle's time limit at the lowest `active-expire-effort`. */
 const FAST_MICROS = 1000;
 /** The slow cycle's part of the cron's period, and what each step of effort adds, in percent. */
 const SLOW_PERCENT = 25;
@@ -95,7 +96,7 @@ export class ExpireCycle {
   fast(): void {
     if (!this.unfinished) return;
     const { micros, effort } = this.options;
-    const limit = Math.min(FAST_MICROS + (FAST_MICROS / 4) * (effort() - 1), MAX_GO_MICROS);
+    const limit = Math.min(FAST_MICROS + (FAST_MICROS / 4) * (effort() - 1), SLICE_US.activeExpire);
     const start = micros();
     if (start < this.lastGo + limit) return;
     this.go(limit);
@@ -109,7 +110,7 @@ export class ExpireCycle {
 
   private slowGo(): void {
     if (this.budget <= 0) return;
-    this.budget -= this.go(Math.min(this.budget, MAX_GO_MICROS));
+    this.budget -= this.go(Math.min(this.budget, SLICE_US.activeExpire));
     if (!this.unfinished) this.budget = 0;
     else if (this.budget <= 0) this.timeLimitReached++;
     else if (!this.deferred) {

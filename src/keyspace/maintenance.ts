@@ -13,10 +13,10 @@
 import { CollectorRelease } from '../datastructs/memory/collector-release.js';
 import type { BigArray } from '../datastructs/memory/release.js';
 import { ReleaseThread } from '../datastructs/memory/release-thread.js';
+import { SLICE_US } from '../datastructs/slice-lengths.js';
 import type { Keyspace } from './keyspace.js';
 
-const MAX_MICROS = 1000;
-/** Of these, for giving back: some pieces handed to the thread, or one of 8 MiB at most. */
+/** The part of the rehash slice that may go to releasing memory: a few pieces handed to the thread, or one of up to 8 MiB. */
 const TRIM_MICROS = 250;
 /** The thread goes when there are fewer bytes of data, and it has had nothing to do for so many calls. */
 const THREAD_UNTIL_BYTES = 64 * 1024 * 1024;
@@ -65,7 +65,7 @@ export class Maintenance {
         isLate = this.options.micros() >= end;
       }
     }
-    if (this.options.rehashes()) this.rehash(start + MAX_MICROS);
+    if (this.options.rehashes()) this.rehash(start + SLICE_US.rehash);
   }
 
   /** To be called ten times a second, whatever `hz` is. */

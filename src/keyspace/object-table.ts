@@ -6,6 +6,7 @@
 import type { Arena } from '../datastructs/memory/arena.js';
 import type { BigArray } from '../datastructs/memory/release.js';
 import { fitsWell } from '../datastructs/memory/spare-buffers.js';
+import type { Work } from '../datastructs/work.js';
 
 export type { BigArray };
 
@@ -139,7 +140,7 @@ export class LargeString implements OwnedObject {
   moveTo(): void {}
 
   /** Its buffer is no arena's. */
-  *evacuate(): Generator<void> {}
+  *evacuate(): Work {}
 
   dispose(): readonly BigArray[] {
     return [this.buf];

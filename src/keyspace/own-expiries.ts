@@ -10,10 +10,10 @@
  *
  * Source of the behaviour: the comment on slaveKeysWithExpire in Redis 7.2's expire.c
  */
+
+import { SLICE_US } from '../datastructs/slice-lengths.js';
 import type { Database } from './database.js';
 
-/** Longest time in one go, in microseconds. */
-const GO_MICROS = 1000;
 const LOOKS_PER_CLOCK = 64;
 
 /** Who removes keys whose time has come. */
@@ -49,7 +49,7 @@ export class OwnExpiries {
    * @param now Unix ms @param micros a clock
    */
   run(now: number, micros: () => number): void {
-    const end = micros() + GO_MICROS;
+    const end = micros() + SLICE_US.replicaExpire;
     for (const [db, keys] of this.times) {
       const { size } = keys;
       let looks = 0;

@@ -96,6 +96,13 @@ export class ReplyWriter {
     return chunks;
   }
 
+  /** Appends all that was written to another writer, and empties this one. */
+  moveTo(target: ReplyWriter): void {
+    if (this.overflowBytes === 0) target.raw(this.buf, this.start, this.pos - this.start);
+    else for (const chunk of this.take()) target.raw(chunk, 0, chunk.length);
+    this.rewind();
+  }
+
   /** Forgets all that was written: the turn's output has left. */
   rewind(): void {
     this.pos = 0;
@@ -237,6 +244,16 @@ export class ReplyWriter {
     buf[pos] = 13;
     buf[pos + 1] = 10;
     this.pos = pos + 2;
+  }
+
+  /** Begins a bulk string whose bytes follow in pieces, by `raw`. `endBulk` ends it. */
+  beginBulk(length: number): void {
+    this.header(36, length, 0);
+  }
+
+  endBulk(): void {
+    this.ensure(2);
+    this.crlf();
   }
 
   /** A bulk string. @param text latin1: one byte per character */
@@ -393,10 +410,9 @@ export class ReplyWriter {
   }
 
   private bulkLarge(src: Uint8Array, off: number, len: number): void {
-    this.header(36, len, 0);
+    this.beginBulk(len);
     this.raw(src, off, len);
-    this.ensure(2);
-    this.crlf();
+    this.endBulk();
   }
 
   private line(type: number, text: string): void {

@@ -23,6 +23,7 @@
  *
  * Source of behaviour: lcsCommand (t_string.c), whose memory limit is kept too.
  */
+import { popCount } from './pop-count.js';
 
 /** A run of bytes common to both strings; both ends are positions of bytes within the run. */
 export interface LcsMatch {
@@ -145,13 +146,6 @@ function zeroBits(bits: Uint32Array, from: number, count: number): number {
   const rest = count & 31;
   if (rest > 0) ones += popCount(bits[from + whole]! & ((1 << rest) - 1));
   return count - ones;
-}
-
-/** How many bits of a 32-bit word are set. */
-export function popCount(word: number): number {
-  const pairs = word - ((word >>> 1) & 0x55555555);
-  const fours = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
-  return Math.imul((fours + (fours >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }
 
 /** Whether L(i, j) = L(i - 1, j) + 1, for the column at `from`. */

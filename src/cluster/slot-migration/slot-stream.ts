@@ -11,6 +11,9 @@
  * that name no key wait while any slot is held (slot-router.ts), and propagate one DEL per key. A compaction rule
  * can cross slots if it was loaded from a standalone server's file: slots linked like that are copied as one group.
  */
+
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
+import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { keySlot } from '../../keyspace/key-slot.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -24,7 +27,6 @@ import { firstSlot } from '../../server/execution/slot-router.js';
 import type { PropagationSink } from '../../server/propagation/propagation.js';
 import type { ClusterParts } from '../parts.js';
 
-const SLICE_US = 1000;
 /** After so many bytes the time is looked at. */
 const STEP_BYTES = 16 * 1024;
 
@@ -55,7 +57,7 @@ export class SlotStream implements PropagationSink {
   /** Copies for a slice of time. @returns whether the copy is over: complete, or with a `failure` */
   copySome(): boolean {
     this.parts.propagation.propagatePending();
-    this.sliceEndUs = this.parts.clock.micros() + SLICE_US;
+    this.sliceEndUs = this.parts.clock.micros() + SLICE_US.slotMigration;
     return this.steps.next().done === true;
   }
 
@@ -83,7 +85,7 @@ export class SlotStream implements PropagationSink {
     others.clear();
   }
 
-  private *copy(): Generator<void> {
+  private *copy(): Work {
     const { copied, halfCopied } = this;
     for (const first of this.slots) {
       if (copied.has(first)) continue;
@@ -97,7 +99,7 @@ export class SlotStream implements PropagationSink {
     }
   }
 
-  private *copySlot(slot: number): Generator<void> {
+  private *copySlot(slot: number): Work {
     const { encoder, out } = this;
     const { clock, keyspace } = this.parts;
     const db = keyspace.databases[0]!;
@@ -108,7 +110,7 @@ export class SlotStream implements PropagationSink {
       encoder.begin(db, e);
       while (!encoder.step(STEP_BYTES) || out.length > lookAt) {
         // A slot that is begun gets a second slice to be finished in.
-        if (clock.micros() > this.sliceEndUs + SLICE_US) yield;
+        if (clock.micros() > this.sliceEndUs + SLICE_US.slotMigration) yield;
         lookAt = out.length + STEP_BYTES;
       }
     }

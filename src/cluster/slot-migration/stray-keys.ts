@@ -6,13 +6,14 @@
  * has to rescue. So they stand in nodes.conf, and replicas are told by a message in the stream, which does no harm
  * to those that are not respd.
  */
+
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import { Args } from '../../resp/args.js';
 import type { ClusterParts } from '../parts.js';
 import type { ClusterView } from '../state/view.js';
 import { parseSlots, slotsText } from './slots-text.js';
 
 export const STRAYS_CHANNEL = '__respd__:stray-slots';
-const SLICE_US = 1000;
 /** After so many keys the time is looked at. */
 const STEP_KEYS = 64;
 /** Replicas that have come meanwhile are told after so long. */
@@ -128,7 +129,7 @@ export class StrayKeys {
       this.isScheduled = false;
       const isHeld = pauses.isPaused('writes') || pauses.has('loading') || scripting.isSuspended;
       if (isHeld || this.isStopped) return;
-      this.remove(clock.micros() + SLICE_US);
+      this.remove(clock.micros() + SLICE_US.slotMigration);
       this.removeSoon();
     });
   }

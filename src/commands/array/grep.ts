@@ -1,5 +1,6 @@
 /** ARGREP: the elements of an array whose values pass tests. */
 
+import type { Work } from '../../datastructs/work.js';
 import type { ArrayElement } from '../../keyspace/array/sparse-array.js';
 import { onDemand } from '../../platform/on-demand.js';
 import type { Args } from '../../resp/args.js';
@@ -42,7 +43,7 @@ export function argrep(call: Call): void {
   call.server.longReads.run(search(call));
 }
 
-function* search(call: Call): Generator<void, void, void> {
+function* search(call: Call): Work {
   const from = parseBound(call.args, 2);
   const to = parseBound(call.args, 3);
   const { predicates, needsAll, withValues, limit } = parseQuery(call.args);

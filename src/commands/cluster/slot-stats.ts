@@ -1,4 +1,6 @@
 /** CLUSTER SLOT-STATS. Time and traffic are counted as commands run; memory is added up when it is asked for. */
+
+import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
@@ -21,7 +23,7 @@ const KEYS_MEASURED = 1000;
 
 type Metric = (slot: number) => number;
 
-export function* replySlotStats(call: Call): Generator<void, void, void> {
+export function* replySlotStats(call: Call): Work {
   clusterOf(call);
   const metrics = metricsOf(call);
   const slots = call.args.is(2, 'ORDERBY')
@@ -84,7 +86,7 @@ function slotsInRange(call: Call): number[] {
   return ownSlots(call, from, to);
 }
 
-function* orderedSlots(call: Call, metrics: Map<string, Metric>): Generator<void, number[], void> {
+function* orderedSlots(call: Call, metrics: Map<string, Metric>): Work<number[]> {
   const metric = metrics.get(call.args.text(3).toLowerCase());
   if (metric === undefined) throw BAD_METRIC;
   const { limit = SLOT_COUNT, sign = -1 } = readOrder(call.args);

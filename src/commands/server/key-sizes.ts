@@ -2,6 +2,8 @@
  * INFO keysizes: how many keys have which length, by powers of two. The keys are counted when it is asked for, so
  * writes pay nothing for it. Keys that change meanwhile may be counted twice, or not at all.
  */
+
+import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { typeName } from '../../keyspace/kinds.js';
@@ -14,13 +16,13 @@ const KEYS_AT_ONCE = 512;
 const UNITS = ['', 'K', 'M', 'G'];
 
 /** @param others the text of the other sections that were asked for */
-export function* replyWithKeySizes(call: Call, others: string): Generator<void, void, void> {
+export function* replyWithKeySizes(call: Call, others: string): Work {
   let text = `${others}${others && '\r\n'}# Keysizes\r\n`;
   for (const db of call.keyspace.databases) if (db.size > 0) text += yield* linesOf(db);
   call.reply.verbatim(text);
 }
 
-function* linesOf(db: Database): Generator<void, string, void> {
+function* linesOf(db: Database): Work<string> {
   const histograms = histogramsOf(db);
   for (let e = 1; e < db.dict.entryTop; e++) {
     if (db.dict.isUsed(e)) histograms[typeName(db.kind(e))]?.add(e);

@@ -23,6 +23,7 @@ import { DOUBLE_FIELD } from '../double-field.js';
 import { type Arena, blockBytes, SEGMENT_MASK, SEGMENT_SHIFT, sameClass } from '../memory/arena.js';
 import { ByteRange, type ByteStore } from '../memory/byte-store.js';
 import { copyBytes, moveBytes } from '../memory/move-bytes.js';
+import type { Work } from '../work.js';
 import { pack, packed, unpack } from './lz4.js';
 
 /** Nodes in a shared arena: as many as can be freed one by one in a few microseconds. */
@@ -131,7 +132,7 @@ export class QuicklistNodes {
   }
 
   /** Moves blocks out of segments that are being emptied, so many nodes looked at with each step. */
-  *evacuate(count: number): Generator<void> {
+  *evacuate(count: number): Work {
     for (let n = 1; n < this.top; n++) {
       const at = n << NODE_SHIFT;
       const block = this.table[at + BLOCK]!;

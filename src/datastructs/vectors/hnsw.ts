@@ -9,7 +9,9 @@
  * the dumps of Redis's vector sets demand. So a node knows who points to it, and can really be removed.
  * The same changes give the same graph: levels come from a counter.
  */
-import { atOnce } from '../at-once.js';
+
+import type { Work } from '../work.js';
+import { atOnce } from '../work.js';
 import { Layer, type Space } from './layer.js';
 import { Linker } from './linking.js';
 import {
@@ -129,7 +131,7 @@ export class Hnsw {
   }
 
   /** The graph may change between yields; what was found may then be gone. @returns nearest first */
-  *search(search: GraphSearch): Generator<void, Neighbour[]> {
+  *search(search: GraphSearch): Work<Neighbour[]> {
     return yield* this.searchLayer(0, yield* this.descend(search.distanceTo, 0), search);
   }
 
@@ -141,7 +143,7 @@ export class Hnsw {
   }
 
   /** @returns where to begin on that level */
-  private *descend(distanceTo: DistanceTo, level: number): Generator<void, Neighbour[]> {
+  private *descend(distanceTo: DistanceTo, level: number): Work<Neighbour[]> {
     if (this.entry < 0) return [];
     const search = { distanceTo, ef: DESCENT_EF, maxVisits: this.linkVisits >> 2 };
     let found: Neighbour[] = [{ id: this.entry, distance: distanceTo(this.entry) }];
@@ -155,7 +157,7 @@ export class Hnsw {
     level: number,
     starts: readonly Neighbour[],
     search: GraphSearch,
-  ): Generator<void, Neighbour[]> {
+  ): Work<Neighbour[]> {
     const { distanceTo, accepts, acceptWork, maxVisits = Infinity, maxSteps = Infinity } = search;
     const visitWork = this.space.work + VISIT_WORK;
     const found = new Nearest(search.ef);

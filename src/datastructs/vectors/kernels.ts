@@ -3,7 +3,7 @@
  * nothing (bench: knn). Several sums run side by side, and `| 0` spares the checks for overflow.
  */
 
-import { popCount } from '../../text/lcs.js';
+import { popCount } from '../../text/pop-count.js';
 
 export type Kernel<Page> = (a: Page, i: number, b: Page, j: number, n: number) => number;
 

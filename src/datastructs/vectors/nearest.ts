@@ -1,4 +1,5 @@
 /** What all searches for vectors share: the nearest so far, and the exact scan. */
+import type { Work } from '../work.js';
 
 export interface Neighbour {
   readonly id: number;
@@ -76,7 +77,7 @@ export class Nearest {
   }
 
   /** Empties it. @returns nearest first */
-  *drain(): Generator<void, Neighbour[]> {
+  *drain(): Work<Neighbour[]> {
     const all: Neighbour[] = [];
     while (this.size > 0) {
       const distance = this.topDistance;
@@ -92,7 +93,7 @@ export class Nearest {
 }
 
 /** Visits the numbers below `end`. @param work of one visit, besides VISIT_WORK */
-export function* scan(end: number, work: number, visit: (n: number) => void): Generator<void> {
+export function* scan(end: number, work: number, visit: (n: number) => void): Work {
   const step = Math.ceil(SLICE_WORK / (work + VISIT_WORK));
   for (let from = 0; from < end; from += step) {
     if (from > 0) yield;

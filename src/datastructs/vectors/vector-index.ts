@@ -3,6 +3,8 @@
  * Linking a vector into the graph takes a thousand times as long as storing it, so it is put off. A search scans
  * the vectors that wait.
  */
+
+import type { Work } from '../work.js';
 import { Hnsw } from './hnsw.js';
 import { dotOfFloats, type Kernel, squaredDistance } from './kernels.js';
 import { type Accepts, type DistanceTo, Nearest, type Neighbour, scan } from './nearest.js';
@@ -100,11 +102,7 @@ export class VectorIndex {
   }
 
   /** The index may change between yields. @returns nearest first */
-  *nearest(
-    query: Float32Array,
-    k: number,
-    options: NearestOptions = {},
-  ): Generator<void, Neighbour[]> {
+  *nearest(query: Float32Array, k: number, options: NearestOptions = {}): Work<Neighbour[]> {
     if (k < 1) return [];
     const distanceTo = this.distanceFrom(query);
     const ef = Math.max(k, options.ef ?? DEFAULT_EF);
@@ -117,16 +115,12 @@ export class VectorIndex {
   }
 
   /** Exact. @returns nearest first */
-  within(query: Float32Array, radius: number): Generator<void, Neighbour[]> {
+  within(query: Float32Array, radius: number): Work<Neighbour[]> {
     return this.scanAll(this.distanceFrom(query), Infinity, Math.fround(radius));
   }
 
   /** @returns nothing where the filter refuses so many that a scan is better */
-  private *searchGraph(
-    distanceTo: DistanceTo,
-    ef: number,
-    accepts?: Accepts,
-  ): Generator<void, Neighbour[]> {
+  private *searchGraph(distanceTo: DistanceTo, ef: number, accepts?: Accepts): Work<Neighbour[]> {
     const { changes, waiting } = this;
     const best = new Nearest(ef);
     // These first: one that is linked meanwhile is then met twice, rather than never.
@@ -157,7 +151,7 @@ export class VectorIndex {
     k: number,
     radius: number,
     accepts?: Accepts,
-  ): Generator<void, Neighbour[]> {
+  ): Work<Neighbour[]> {
     const { changes } = this;
     const best = new Nearest(k);
     yield* scan(
@@ -176,7 +170,7 @@ export class VectorIndex {
     distanceTo: DistanceTo,
     radius: number,
     accepts?: Accepts,
-  ): Generator<void, Neighbour[]> {
+  ): Work<Neighbour[]> {
     const best = new Nearest();
     const collect = this.collector(best, distanceTo, radius, accepts);
     const seen = new Set<number>();

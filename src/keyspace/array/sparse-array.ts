@@ -5,6 +5,8 @@
  *
  * Invariant: no slice is empty, and indexes rise from slice to slice.
  */
+
+import type { Work } from '../../datastructs/work.js';
 import { UINT64_MAX } from '../../text/uint64.js';
 import type { ModuleWriter } from '../module/module-value.js';
 import { ModuleValue } from '../module/module-value.js';
@@ -116,7 +118,7 @@ export class SparseArray extends ModuleValue {
   }
 
   /** For its digest: in dumps it has a type of its own. */
-  *save(out: ModuleWriter): Generator<void> {
+  *save(out: ModuleWriter): Work {
     out.unsigned(this.next);
     for (const [index, value] of this.elements()) {
       out.unsigned(index);

@@ -4,6 +4,7 @@
  * save themselves as numbers and strings. Dumps, DUMP, replication and DEBUG DIGEST follow from that.
  */
 import type { Arena } from '../../datastructs/memory/arena.js';
+import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../database.js';
 import type { BigArray } from '../object-table.js';
 import type { PlacedValue } from './placed-value.js';
@@ -19,9 +20,9 @@ export interface ModuleWriter {
   double(n: number): void;
   string(bytes: Uint8Array): void;
   /** For a string that may be megabytes: `yield* out.longString(bytes)`. */
-  longString(bytes: Uint8Array): Generator<void>;
+  longString(bytes: Uint8Array): Work;
   /** Parts as they were read, with their tags. */
-  unread(bytes: Uint8Array): Generator<void>;
+  unread(bytes: Uint8Array): Work;
 }
 
 /** Each method throws if something else stands there. */
@@ -65,10 +66,10 @@ export abstract class ModuleValue implements PlacedValue<Database> {
   abstract get memoryBytes(): number;
   abstract copy(arena: Arena): ModuleValue;
   /** A big one yields when `out.isFull`. It is not changed meanwhile. */
-  abstract save(out: ModuleWriter): Generator<void>;
+  abstract save(out: ModuleWriter): Work;
 
   /** Writes what is the same for equal values, however they came about. */
-  digest(out: ModuleWriter): Generator<void> {
+  digest(out: ModuleWriter): Work {
     return this.save(out);
   }
 
@@ -104,7 +105,7 @@ export abstract class ModuleValue implements PlacedValue<Database> {
 
   moveTo(_arena: Arena): void {}
 
-  *evacuate(_count: number): Generator<void> {}
+  *evacuate(_count: number): Work {}
 
   dispose(): readonly BigArray[] {
     return [];

@@ -1,4 +1,6 @@
 /** A value of a module that respd lacks. Commands for any key work on it, and it is saved as it was loaded. */
+
+import type { Work } from '../../datastructs/work.js';
 import { ModuleValue, type ModuleWriter } from './module-value.js';
 
 export class UnreadValue extends ModuleValue {
@@ -18,7 +20,7 @@ export class UnreadValue extends ModuleValue {
     return new UnreadValue(this.typeName, this.version, this.parts);
   }
 
-  save(out: ModuleWriter): Generator<void> {
+  save(out: ModuleWriter): Work {
     return out.unread(this.parts);
   }
 }

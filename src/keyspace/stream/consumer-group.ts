@@ -16,6 +16,7 @@ import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Arena } from '../../datastructs/memory/arena.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
+import type { Work } from '../../datastructs/work.js';
 import type { Counter } from './counter.js';
 import { evacuateTree } from './evacuate-tree.js';
 import type { StreamHome } from './home.js';
@@ -261,7 +262,7 @@ export class ConsumerGroup implements Named {
   }
 
   /** See OwnedObject.evacuate. */
-  *evacuate(count: number): Generator<void> {
+  *evacuate(count: number): Work {
     yield* evacuateTree(this.pel, count, (key, address) => this.moveBlock(key, address));
     for (const { pel } of this.consumers.inAnyOrder()) yield* evacuateTree(pel, count, ignore);
     yield* evacuateTree(this.consumers.rax, count, ignore);

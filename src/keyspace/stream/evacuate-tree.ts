@@ -2,6 +2,7 @@
 
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Rax } from '../../datastructs/rax/rax.js';
+import type { Work } from '../../datastructs/work.js';
 
 /**
  * Moves a tree's nodes, so many keys with each step; between two steps the tree may change.
@@ -11,7 +12,7 @@ export function* evacuateTree(
   rax: Rax,
   count: number,
   move: (key: Uint8Array, value: number) => void,
-): Generator<void> {
+): Work {
   const it = new RaxIterator().attach(rax);
   let left = count;
   for (let ok = it.first(); ok; ok = it.next()) {

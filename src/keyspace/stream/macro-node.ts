@@ -107,11 +107,6 @@ export function liveCount(lp: Listpack): number {
   return lp.integer(lp.first());
 }
 
-/** Entries that are marked as deleted. */
-export function deletedCount(lp: Listpack): number {
-  return lp.integer(lp.next(lp.first()));
-}
-
 /** Changes the number of entries that count, and of those that are marked as deleted. */
 export function changeCounts(lp: Listpack, live: number, deleted: number): void {
   if (live !== 0) lp.replaceByInteger(lp.first(), liveCount(lp) + live);

@@ -28,6 +28,7 @@ import { scratch } from '../../datastructs/memory/scratch.js';
 import { readUint32 } from '../../datastructs/memory/uint32.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
+import type { Work } from '../../datastructs/work.js';
 import type { EncodingLimits } from '../encoding-limits.js';
 import type { BigArray, OwnedObject } from '../object-table.js';
 import { CONSUMER_BYTES, ConsumerGroup, GROUP_BYTES } from './consumer-group.js';
@@ -282,7 +283,7 @@ export class Stream implements OwnedObject, NodeOwner {
     return this.home.owned ? this.home.arena : undefined;
   }
 
-  *evacuate(count: number): Generator<void> {
+  *evacuate(count: number): Work {
     yield* evacuateTree(this.nodes, count, (key, address) => this.moveNode(key, address));
     const { groups } = this;
     if (groups === undefined) return;

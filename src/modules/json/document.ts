@@ -7,6 +7,7 @@ import {
   sameClass,
 } from '../../datastructs/memory/arena.js';
 import { moveBytes } from '../../datastructs/memory/move-bytes.js';
+import type { Work } from '../../datastructs/work.js';
 import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
 import type { BigArray } from '../../keyspace/object-table.js';
 import { writeHead } from './value/item.js';
@@ -87,7 +88,7 @@ export class JsonDocument extends ModuleValue {
     return new JsonDocument(arena, this.root);
   }
 
-  *save(out: ModuleWriter): Generator<void> {
+  *save(out: ModuleWriter): Work {
     yield* out.longString(yield* new Printer(new Budget()).text(this.root));
   }
 
@@ -100,7 +101,7 @@ export class JsonDocument extends ModuleValue {
   }
 
   // biome-ignore lint/correctness/useYield: one block is one step
-  override *evacuate(): Generator<void> {
+  override *evacuate(): Work {
     if (this.arena.isLeaving(this.address)) this.moveTo(this.arena);
   }
 

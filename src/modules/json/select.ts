@@ -1,5 +1,5 @@
 /** Paths for those who want only the texts of their matches: the indexes of search. */
-import { atOnce } from '../../datastructs/at-once.js';
+import { atOnce } from '../../datastructs/work.js';
 import type { JsonDocument } from './document.js';
 import { findMatches } from './path/evaluate.js';
 import type { JsonPath } from './path/tree.js';

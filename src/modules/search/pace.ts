@@ -1,18 +1,17 @@
 /** Long work is a generator. It counts its steps, and yields when its Pace says so. */
+
+import { siftDown } from '../../datastructs/heap.js';
+import type { Work } from '../../datastructs/work.js';
+import { StepCounter } from '../../datastructs/work.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { checkLimit } from './limits.js';
 
-export type Work<Result = void> = Generator<void, Result, void>;
-
 export const TIMED_OUT = 'Timeout limit was reached';
-/** A step takes about 100 ns. */
-const STEPS_AT_ONCE = 1000;
 
-export class Pace {
+export class Pace extends StepCounter {
   /** Whether the time is over: no more documents are looked for. */
   isLate = false;
   readonly warnings = new Set<string>();
-  private steps = 0;
   private heldBytes = 0;
 
   private beginMicros: number;
@@ -23,6 +22,7 @@ export class Pace {
     public timeoutMs = 0,
     private readonly onTimeout: 'return' | 'fail' = 'return',
   ) {
+    super();
     this.beginMicros = clock.micros();
   }
 
@@ -36,8 +36,7 @@ export class Pace {
   /** @returns whether it is time to yield */
   spend(steps: number): boolean {
     this.steps += steps;
-    if (this.steps < STEPS_AT_ONCE) return false;
-    this.steps = 0;
+    if (!this.takeYield()) return false;
     this.isLate ||=
       this.timeoutMs > 0 && this.clock.micros() - this.beginMicros > this.timeoutMs * 1000;
     if (this.isLate && this.onTimeout === 'fail') throw new ReplyError(TIMED_OUT);
@@ -72,18 +71,7 @@ export function* best<T>(
   const heap = items.slice(0, count);
   const size = heap.length;
   if (size === 0) return heap;
-  const sink = (item: T, from: number, end: number): number => {
-    let at = from;
-    let steps = 1;
-    for (let child = 2 * at + 1; child < end; child = 2 * at + 1, steps += 2) {
-      if (child + 1 < end && compare(heap[child + 1], heap[child]) > 0) child++;
-      if (compare(heap[child], item) <= 0) break;
-      heap[at] = heap[child];
-      at = child;
-    }
-    heap[at] = item;
-    return steps;
-  };
+  const sink = (item: T, from: number, end: number) => siftDown(heap, item, from, end, compare);
   for (let i = size >> 1; i >= 0; i--) if (pace.spend(sink(heap[i], i, size))) yield;
   for (let i = size; i < items.length; i++) {
     if (pace.spend(compare(items[i], heap[0]) < 0 ? sink(items[i], 0, size) : 1)) yield;

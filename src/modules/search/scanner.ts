@@ -1,49 +1,28 @@
-/** What the parsers of queries and of expressions share: a place in a text, and the depth of nesting. */
+/** What the parsers of queries and of expressions share: parameters, limits, and the form of syntax errors. */
 import { ReplyError } from '../../resp/reply-error.js';
+import { Scanner } from '../../text/scanner.js';
 import { checkLimit } from './limits.js';
 
 export const QUOTED = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/sy;
 export const WORD = /(?:[\w\x80-\xff]|\\.)+/sy;
 
-export class Scanner {
-  protected at = 0;
+export class QueryScanner extends Scanner {
   private depth = 0;
 
   constructor(
-    protected readonly text: string,
+    text: string,
     private readonly params?: ReadonlyMap<string, string>,
   ) {
+    super(text);
     checkLimit('bytes in a query', text.length);
   }
 
-  /** Passes blanks over. @returns the next character; empty at the end */
-  protected peek(): string {
-    while (this.text.charCodeAt(this.at) <= 32) this.at++;
-    return this.text.charAt(this.at);
-  }
-
-  protected take(token: string): boolean {
-    this.peek();
-    if (!this.text.startsWith(token, this.at)) return false;
-    this.at += token.length;
-    return true;
+  protected isBlank(code: number): boolean {
+    return code <= 32;
   }
 
   protected expect(token: string): void {
     if (!this.take(token)) throw this.error();
-  }
-
-  /** @param pattern a sticky one */
-  protected sees(pattern: RegExp): string | undefined {
-    this.peek();
-    pattern.lastIndex = this.at;
-    return pattern.exec(this.text)?.[0];
-  }
-
-  protected match(pattern: RegExp): string | undefined {
-    const found = this.sees(pattern);
-    this.at += found?.length ?? 0;
-    return found;
   }
 
   protected need(pattern: RegExp): string {

@@ -7,6 +7,8 @@
  */
 
 import Denque from 'denque';
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
+import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -17,7 +19,6 @@ import { SearchIndex } from './indexing/search-index.js';
 import { entryOf, textAt } from './indexing/source.js';
 import { SpreadMap } from './indexing/spread-map.js';
 import { checkLimit } from './limits.js';
-import type { Work } from './pace.js';
 import { loadDefinitions, loadDictionaries, saveAll } from './rdb-aux.js';
 import type { Definition } from './schema.js';
 import type { WordSet } from './words.js';
@@ -31,7 +32,6 @@ export interface SearchParts {
   expired(name: string): void;
 }
 
-const SLICE_MICROS = 1500;
 /** With more noted keys than this a slice goes on: writers are slowed to the pace of indexing. */
 const NOTED_MAX = 250_000;
 const EXPIRED_AT_ONCE = 1000;
@@ -213,7 +213,7 @@ export class Search implements KeyspaceObserver {
         index.lastFailure = { reason: String(error), key };
       }
       // A transaction indexes without slices.
-      if (begin - this.accountedMicros > SLICE_MICROS) this.account();
+      if (begin - this.accountedMicros > SLICE_US.indexing) this.account();
       index.indexingMicros += clock.micros() - begin;
       if (index.definition.temporaryMs > 0 && index.docs.has(key))
         index.usedMs = clock.monotonicNow();
@@ -258,7 +258,7 @@ export class Search implements KeyspaceObserver {
   /** @returns whether all is done */
   private slice(): boolean {
     const { clock } = this.parts;
-    const end = clock.micros() + SLICE_MICROS;
+    const end = clock.micros() + SLICE_US.indexing;
     while (this.indexNoted())
       if (this.noted.length <= NOTED_MAX && clock.micros() > end) return false;
     for (const index of this.indexes.values()) {

@@ -2,6 +2,8 @@
  * The value of FT.SUGADD: texts with a score, one character per byte. They are kept by their first two letters,
  * which is all that a search by prefix needs to pass most of them over.
  */
+
+import type { Work } from '../../datastructs/work.js';
 import {
   type ModuleLoad,
   ModuleValue,
@@ -74,7 +76,7 @@ export class Suggestions extends ModuleValue {
     return copy;
   }
 
-  *save(out: ModuleWriter, entries: Iterable<Suggestion> = this.candidates()): Generator<void> {
+  *save(out: ModuleWriter, entries: Iterable<Suggestion> = this.candidates()): Work {
     out.unsigned(this.size);
     for (const { text, score, payload } of entries) {
       out.string(Buffer.from(`${text}\0`, 'latin1'));
@@ -84,7 +86,7 @@ export class Suggestions extends ModuleValue {
     }
   }
 
-  override digest(out: ModuleWriter): Generator<void> {
+  override digest(out: ModuleWriter): Work {
     return this.save(
       out,
       [...this.candidates()].sort((a, b) => (a.text < b.text ? -1 : 1)),

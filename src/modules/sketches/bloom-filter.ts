@@ -7,6 +7,7 @@
  */
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
+import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
 import { allocate, isCount, MAX_ARRAY_BYTES, sumOf } from './sizes.js';
@@ -133,7 +134,7 @@ export class BloomFilter extends LayeredFilter {
     return copy;
   }
 
-  *save(out: ModuleWriter): Generator<void> {
+  *save(out: ModuleWriter): Work {
     for (const n of [this.items, this.layers.length, this.options, this.expansion]) out.unsigned(n);
     for (const [i, shape] of this.shapes.entries()) {
       out.unsigned(shape.capacity);

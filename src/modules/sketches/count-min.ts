@@ -3,6 +3,7 @@
  * others. The smallest of them is its estimate, which is never too low.
  */
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
+import type { Work } from '../../datastructs/work.js';
 import {
   type ModuleLoad,
   ModuleValue,
@@ -81,7 +82,7 @@ export class CountMin extends ModuleValue {
     return new CountMin(this.width, this.depth, new Uint8Array(this.bytes), this.total);
   }
 
-  *save(out: ModuleWriter): Generator<void> {
+  *save(out: ModuleWriter): Work {
     for (const n of [this.width, this.depth, BigInt.asIntN(64, this.total)]) out.unsigned(n);
     yield* out.longString(this.bytes);
   }

@@ -8,6 +8,7 @@
  */
 import { MURMUR_FACTOR } from '../../datastructs/hashing/murmur32.js';
 import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
+import type { Work } from '../../datastructs/work.js';
 import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { LayeredFilter, Outcome } from './layered-filter.js';
 import { allocate, isCount, MAX_ARRAY_BYTES } from './sizes.js';
@@ -122,7 +123,7 @@ export class CuckooFilter extends LayeredFilter {
     return copy;
   }
 
-  *save(out: ModuleWriter): Generator<void> {
+  *save(out: ModuleWriter): Work {
     const { buckets, bucketSize, expansion, maxIterations } = this.shape;
     for (const n of [this.layers.length, buckets, this.items, this.deletions]) out.unsigned(n);
     for (const n of [bucketSize, maxIterations, expansion]) out.unsigned(n);

@@ -8,6 +8,7 @@
  * that was loaded from a snapshot reacts to the replication stream or the AOF exactly as the original does.
  */
 import { isDeepStrictEqual } from 'node:util';
+import type { Work } from '../../datastructs/work.js';
 import {
   type ModuleLoad,
   ModuleValue,
@@ -54,11 +55,11 @@ export class TDigest extends ModuleValue {
     return copy;
   }
 
-  save(out: ModuleWriter): Generator<void> {
+  save(out: ModuleWriter): Work {
     return saveNodes(this.read(), out);
   }
 
-  override digest(out: ModuleWriter): Generator<void> {
+  override digest(out: ModuleWriter): Work {
     return saveNodes(this.nodes.compressed(), out);
   }
 
@@ -91,7 +92,7 @@ export class TDigest extends ModuleValue {
   }
 }
 
-function* saveNodes(nodes: Centroids, out: ModuleWriter): Generator<void> {
+function* saveNodes(nodes: Centroids, out: ModuleWriter): Work {
   for (const n of [nodes.compression, nodes.min, nodes.max]) out.double(n);
   for (const n of [nodes.capacity, nodes.merged, 0, nodes.compressions]) out.signed(n);
   for (const n of [nodes.weight, 0].concat(nodes.means, nodes.weights)) {

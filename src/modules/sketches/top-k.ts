@@ -9,6 +9,7 @@
  */
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
+import type { Work } from '../../datastructs/work.js';
 import {
   type ModuleLoad,
   type ModuleReader,
@@ -128,7 +129,7 @@ export class TopK extends ModuleValue {
     return copy;
   }
 
-  *save(out: ModuleWriter): Generator<void> {
+  *save(out: ModuleWriter): Work {
     const { decay, depth, k, width } = this.shape;
     for (const n of [k, width, depth]) out.unsigned(n);
     out.double(decay);

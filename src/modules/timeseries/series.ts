@@ -4,6 +4,8 @@
  * Source and destination of a rule know each other by name, and the rule holds only while each names the other. So
  * nothing has to be done when one of them is deleted, expires or is not loaded yet.
  */
+
+import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
@@ -101,7 +103,7 @@ export class Series extends ModuleValue {
     for (const { destination } of this.rules) partner(destination)!.source = name;
   }
 
-  *save(out: ModuleWriter): Generator<void> {
+  *save(out: ModuleWriter): Work {
     const { timeline } = this;
     const { settings, shownChunks } = timeline;
     const text = (latin1: string) => out.string(Buffer.from(latin1, 'latin1'));
@@ -132,7 +134,7 @@ export class Series extends ModuleValue {
     }
   }
 
-  override *digest(out: ModuleWriter): Generator<void> {
+  override *digest(out: ModuleWriter): Work {
     const { chunks, settings } = this.timeline;
     out.string(Buffer.from(JSON.stringify([Object.entries(settings).sort(), this.labels])));
     for (const chunk of chunks) {

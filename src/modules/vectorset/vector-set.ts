@@ -8,6 +8,8 @@
  *
  * A pair is the upper and the lower 32 bits of a number.
  */
+
+import type { Work } from '../../datastructs/work.js';
 import { ModuleValue, type ModuleWriter } from '../../keyspace/module/module-value.js';
 import type { Element, Elements } from './elements.js';
 import { bytesOf, QUANTIZATIONS } from './quantization.js';
@@ -35,7 +37,7 @@ export class VectorSet extends ModuleValue {
     return new VectorSet(this.elements.copy());
   }
 
-  *save(out: ModuleWriter): Generator<void> {
+  *save(out: ModuleWriter): Work {
     const { all } = this.elements;
     const pair = new DataView(new ArrayBuffer(8));
     yield* this.saveHead(out);
@@ -48,7 +50,7 @@ export class VectorSet extends ModuleValue {
   }
 
   /** Without the graph, which depends on the order of the changes. */
-  override *digest(out: ModuleWriter): Generator<void> {
+  override *digest(out: ModuleWriter): Work {
     yield* this.saveHead(out);
     for (const element of this.elements.byName.from('')) {
       yield* this.saveContent(out, element);
@@ -57,7 +59,7 @@ export class VectorSet extends ModuleValue {
     }
   }
 
-  private *saveHead(out: ModuleWriter): Generator<void> {
+  private *saveHead(out: ModuleWriter): Work {
     const { shape, size, attributeCount } = this.elements;
     const { projection } = shape;
     out.unsigned(shape.dimensions);
@@ -69,7 +71,7 @@ export class VectorSet extends ModuleValue {
     yield* out.longString(bytesOf(projection.matrix));
   }
 
-  private *saveContent(out: ModuleWriter, element: Element): Generator<void> {
+  private *saveContent(out: ModuleWriter, element: Element): Work {
     if (out.isFull) yield;
     yield* out.longString(Buffer.from(element.name, 'latin1'));
     if (this.elements.attributeCount > 0)

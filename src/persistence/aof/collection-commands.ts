@@ -9,12 +9,12 @@
 import { Listpack } from '../../datastructs/listpack.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
+import type { Work } from '../../datastructs/work.js';
 import type { HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import type { DictSet } from '../../keyspace/set/dict-set.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
 import { formatDouble } from '../../text/double.js';
-import type { Steps } from '../rdb/walk-collections.js';
 import { type CommandWriter, commandHead, wordsOf } from './command-writer.js';
 
 /** Members in one command at most. */
@@ -82,7 +82,7 @@ export function listpackPushes(target: CommandTarget, list: Listpack): void {
   }
 }
 
-export function* quicklistPushes(target: CommandTarget, list: Quicklist): Steps {
+export function* quicklistPushes(target: CommandTarget, list: Quicklist): Work {
   const { limit, writer } = target;
   const { nodes } = list;
   const view = new NodeView();
@@ -123,7 +123,7 @@ export function setAdds(target: CommandTarget, set: MemberWalk): void {
   }
 }
 
-export function* dictSetAdds(target: CommandTarget, { dict }: DictSet): Steps {
+export function* dictSetAdds(target: CommandTarget, { dict }: DictSet): Work {
   const { limit, writer } = target;
   target.begin(SADD, dict.size, 1);
   const top = dict.entryTop;
@@ -137,7 +137,7 @@ export function* dictSetAdds(target: CommandTarget, { dict }: DictSet): Steps {
 }
 
 /** From the greatest to the least, so that a reader has to look at the list's begin only. */
-export function* zsetAdds(target: CommandTarget, zset: Zset): Steps {
+export function* zsetAdds(target: CommandTarget, zset: Zset): Work {
   const { limit, writer } = target;
   target.begin(ZADD, zset.size, 2);
   for (let p = zset.last(); p !== 0; p = zset.prev(p)) {
@@ -167,7 +167,7 @@ export function hashSets(target: CommandTarget, hash: HashFields): void {
   }
 }
 
-export function* hashTableSets(target: CommandTarget, table: HashTable): Steps {
+export function* hashTableSets(target: CommandTarget, table: HashTable): Work {
   const { limit, writer } = target;
   const { dict } = table;
   target.begin(HMSET, dict.size, 2);

@@ -18,6 +18,7 @@
 import { Listpack } from '../../datastructs/listpack.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
+import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
@@ -31,7 +32,6 @@ import { ZsetReader } from '../../keyspace/zset/open.js';
 import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 import { PayloadWriter } from '../rdb/payload.js';
-import type { Steps } from '../rdb/walk-collections.js';
 import type { EntryWriter } from '../snapshot/format.js';
 import {
   CommandTarget,
@@ -59,7 +59,7 @@ export class EntryCommands implements EntryWriter {
   /** When the entry that was begun is due, Unix ms. */
   private expiry: Counter = NEVER;
   /** The rest of a big collection. */
-  private rest: Steps | undefined = undefined;
+  private rest: Work | undefined = undefined;
   private readonly target: CommandTarget;
 
   private payloads: PayloadWriter | undefined = undefined;
@@ -129,7 +129,7 @@ export class EntryCommands implements EntryWriter {
   }
 
   /** No other command can make a value of a module's type anew. */
-  private *restore(db: Database, e: number): Steps {
+  private *restore(db: Database, e: number): Work {
     const { target, writer } = this;
     this.payloads ??= new PayloadWriter(undefined, { keepsLinks: true });
     const pieces: Buffer[] = [];

@@ -124,11 +124,6 @@ export class AofReader {
     return this.taken - 1;
   }
 
-  /** Where the command that `next` came to ends in the file. */
-  get commandEnd(): number {
-    return this.base + this.begin[this.taken]!;
-  }
-
   /** Whether the command that `next` came to is a MULTI. */
   get opensTransaction(): boolean {
     return this.args.count === 1 && this.args.is(0, 'MULTI');

@@ -22,6 +22,7 @@
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Rax } from '../../datastructs/rax/rax.js';
+import type { Work } from '../../datastructs/work.js';
 import {
   type Consumer,
   type ConsumerGroup,
@@ -36,7 +37,6 @@ import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ChunkWriter } from '../rdb/chunk-writer.js';
 import { RdbVersion } from '../rdb/format.js';
 import { sealPayload } from '../rdb/payload.js';
-import type { Steps } from '../rdb/walk-collections.js';
 import { writeEmptyStream } from '../rdb/walk-stream.js';
 import type { CommandTarget } from './collection-commands.js';
 import { commandHead, wordsOf } from './command-writer.js';
@@ -60,7 +60,7 @@ const JUST_ID_FORCE = wordsOf('JUSTID', 'FORCE');
 /** Pending entries that one step looks up in the stream. */
 const LOOKUPS_PER_STEP = 256;
 
-export function* streamCommands(target: CommandTarget, stream: Stream): Steps {
+export function* streamCommands(target: CommandTarget, stream: Stream): Work {
   const { writer } = target;
   const groups = [...(stream.groups ?? [])];
   if (stream.idempotency !== undefined) yield* idmpCounters(target, stream.idempotency);
@@ -88,7 +88,7 @@ export function* streamCommands(target: CommandTarget, stream: Stream): Steps {
 }
 
 /** Sets the counters so that they are right once XIDMPRECORD has added the records. */
-function* idmpCounters(target: CommandTarget, idempotency: Idempotency): Steps {
+function* idmpCounters(target: CommandTarget, idempotency: Idempotency): Work {
   const counters = idempotency.withLimits(idempotency.durationS, idempotency.maxSize);
   for (const { size } of idempotency.producers.values()) counters.added -= size;
   if (counters.added <= 0 && counters.duplicates === 0) return;
@@ -103,7 +103,7 @@ function* deletedPending(
   target: CommandTarget,
   stream: Stream,
   group: ConsumerGroup,
-): Generator<void, boolean> {
+): Work<boolean> {
   const { limit } = target;
   const id = new StreamId();
   let isCreated = false;
@@ -129,7 +129,7 @@ function* keysOf(pel: Rax): Generator<Uint8Array> {
   for (let ok = it.first(); ok; ok = it.next()) yield it.key;
 }
 
-function* entryAdds(target: CommandTarget, stream: Stream): Steps {
+function* entryAdds(target: CommandTarget, stream: Stream): Work {
   const { limit, writer } = target;
   const { id, lp } = cursor;
   const from = new StreamId();
@@ -169,7 +169,7 @@ function* groupCommands(
   stream: Stream,
   group: ConsumerGroup,
   hasDeleted: boolean,
-): Steps {
+): Work {
   const { limit, writer } = target;
   const id = new StreamId();
   const isLeft = (key: Uint8Array) => !hasDeleted || hasEntry(stream, id.readKey(key, 0));
@@ -199,7 +199,7 @@ function* groupCommands(
   }
 }
 
-function* records(target: CommandTarget, idempotency: Idempotency): Steps {
+function* records(target: CommandTarget, idempotency: Idempotency): Work {
   const { durationS, maxSize } = idempotency;
   yield* command(target, 'XCFGSET', 'IDMP-DURATION', `${durationS}`, 'IDMP-MAXSIZE', `${maxSize}`);
   for (const [producer, message, id] of idempotency.records())
@@ -207,7 +207,7 @@ function* records(target: CommandTarget, idempotency: Idempotency): Steps {
 }
 
 /** A command that is rare. @param words behind the key; latin1 */
-function* command(target: CommandTarget, name: string, ...words: (string | Uint8Array)[]): Steps {
+function* command(target: CommandTarget, name: string, ...words: (string | Uint8Array)[]): Work {
   const { limit, writer } = target;
   writer.raw(commandHead(2 + words.length, name));
   target.writeKey();
@@ -221,7 +221,7 @@ function release(
   stream: Stream,
   group: ConsumerGroup,
   key: Uint8Array,
-): Steps {
+): Work {
   const ids = ['IDS', '1', `${new StreamId().readKey(key, 0)}`];
   const count = deliveries(stream.home.arena, group.pending(key));
   return command(target, 'XNACK', group.name, 'FAIL', ...ids, 'RETRYCOUNT', `${count}`, 'FORCE');

@@ -4,6 +4,7 @@
  *     count   0 | 1 index of the last insert   { index  tag  value }
  */
 
+import type { Work } from '../../datastructs/work.js';
 import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -12,13 +13,13 @@ import type { ChunkWriter } from './chunk-writer.js';
 import type { RdbInput } from './input.js';
 import type { LoadContext } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
-import type { StepLimit, Steps } from './walk-collections.js';
+import type { StepLimit } from './walk-collections.js';
 
 const Tag = { String: 0, Integer: 1, Double: 2, Short: 3 } as const;
 /** Bytes of the shortest element. */
 const ELEMENT_BYTES = 3;
 
-export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArray): Steps {
+export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArray): Work {
   out.count(array.count);
   out.count(array.next === 0n ? 0 : 1);
   if (array.next > 0n) out.countSigned(array.next - 1n);

@@ -23,6 +23,7 @@
 
 import { Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
+import type { Work } from '../../datastructs/work.js';
 import { idleSeconds, lfuCounter } from '../../keyspace/access-clock.js';
 import type { SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { Database } from '../../keyspace/database.js';
@@ -53,7 +54,6 @@ import {
 import { PartWriter } from './module-parts.js';
 import { hasOwnActiveTimes } from './needed-version.js';
 import {
-  type Steps,
   writeHash,
   writeLargeString,
   writeList,
@@ -91,7 +91,7 @@ export class EntryEncoder {
   private readonly lfuDecayMinutes: number;
 
   /** The rest of a big collection. */
-  private rest: Steps | undefined = undefined;
+  private rest: Work | undefined = undefined;
   /** Length of `out` at which a step is to end. */
   private readonly limit = { at: 0 };
 

@@ -1,4 +1,6 @@
 /** What a module saves is a row of parts, each behind a tag (ModuleOpcode). Here they are written and read. */
+
+import type { Work } from '../../datastructs/work.js';
 import type {
   ModuleReader,
   ModuleValue,
@@ -7,7 +9,7 @@ import type {
 import type { ChunkWriter } from './chunk-writer.js';
 import { ModuleOpcode, moduleId } from './format.js';
 import { RdbInput, StringSlot } from './input.js';
-import { type StepLimit, type Steps, writePieces } from './walk-collections.js';
+import { type StepLimit, writePieces } from './walk-collections.js';
 
 /** A string up to this length is written at once. */
 const SHORT_BYTES = 128 * 1024;
@@ -21,7 +23,7 @@ export class PartWriter implements ModuleWriter {
   ) {}
 
   /** All that follows the key. */
-  *value(value: ModuleValue): Steps {
+  *value(value: ModuleValue): Work {
     this.out.countSigned(moduleId(value.typeName, value.version));
     yield* value.save(this);
     this.out.count(ModuleOpcode.Eof);
@@ -56,14 +58,14 @@ export class PartWriter implements ModuleWriter {
     this.out.string(bytes, 0, bytes.length);
   }
 
-  *longString(bytes: Uint8Array): Steps {
+  *longString(bytes: Uint8Array): Work {
     if (bytes.length <= SHORT_BYTES) return this.string(bytes);
     this.out.count(ModuleOpcode.String);
     this.out.beginString(bytes.length);
     yield* this.unread(bytes);
   }
 
-  unread(bytes: Uint8Array): Steps {
+  unread(bytes: Uint8Array): Work {
     return writePieces(this.out, this.limit, bytes, bytes.length);
   }
 }

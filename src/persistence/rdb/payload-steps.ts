@@ -7,6 +7,8 @@
  * it, and it may be left to the garbage collector at any step. An item (a member, a node, a compressed
  * string) is read in one step, however long it is.
  */
+
+import type { Work } from '../../datastructs/work.js';
 import { type Database, INLINE_MAX } from '../../keyspace/database.js';
 import { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -59,7 +61,7 @@ export class PayloadSteps {
     return this.value;
   }
 
-  private *read(checksSum: boolean): Generator<void> {
+  private *read(checksSum: boolean): Work {
     const hasFooter = isPayload(this.payload, 0, this.payload.length, false);
     if (!hasFooter || (checksSum && !(yield* this.hasRightSum()))) {
       this.flaw = 'wrong footer';
@@ -81,7 +83,7 @@ export class PayloadSteps {
     }
   }
 
-  private *hasRightSum(): Generator<void, boolean> {
+  private *hasRightSum(): Work<boolean> {
     const crc = new Crc64();
     const end = this.payload.length - CRC64_BYTES;
     for (let at = 0; at < end; at += PLAIN_STEP_BYTES) {
@@ -91,7 +93,7 @@ export class PayloadSteps {
     return crc.equals(this.payload, end);
   }
 
-  private *readItems(type: number, input: RdbInput): Generator<void> {
+  private *readItems(type: number, input: RdbInput): Work {
     const loader = loaderOf(type, input, this.context);
     input.mark();
     for (;;) {
@@ -110,7 +112,7 @@ export class PayloadSteps {
     loader.finish(this.value);
   }
 
-  private *copyString(input: RdbInput): Generator<void> {
+  private *copyString(input: RdbInput): Work {
     const len = input.count();
     const off = input.take(len);
     if (len <= INLINE_MAX) {

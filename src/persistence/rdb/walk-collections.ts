@@ -7,6 +7,7 @@ import type { Dict } from '../../datastructs/dict.js';
 import { Listpack } from '../../datastructs/listpack.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import type { Quicklist } from '../../datastructs/quicklist/quicklist.js';
+import type { Work } from '../../datastructs/work.js';
 import type { HashTable } from '../../keyspace/hash/hash-table.js';
 import type { LargeString } from '../../keyspace/object-table.js';
 import type { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
@@ -14,8 +15,6 @@ import type { ChunkWriter } from './chunk-writer.js';
 import { NodeContainer, RdbType } from './format.js';
 
 const PIECE_BYTES = 64 * 1024;
-
-export type Steps = Generator<void, void, void>;
 
 /** Length of the writer's chunk at which a step is over. */
 export interface StepLimit {
@@ -27,7 +26,7 @@ export function* writeLargeString(
   out: ChunkWriter,
   limit: StepLimit,
   { buf, length }: LargeString,
-): Steps {
+): Work {
   out.beginString(length);
   yield* writePieces(out, limit, buf, length);
 }
@@ -37,14 +36,14 @@ export function* writePieces(
   limit: StepLimit,
   buf: Uint8Array,
   length: number,
-): Steps {
+): Work {
   for (let at = 0; at < length; at += PIECE_BYTES) {
     out.bytes(buf, at, Math.min(PIECE_BYTES, length - at));
     if (out.length >= limit.at) yield;
   }
 }
 
-export function* writeSet(out: ChunkWriter, limit: StepLimit, dict: Dict): Steps {
+export function* writeSet(out: ChunkWriter, limit: StepLimit, dict: Dict): Work {
   out.count(dict.size);
   const top = dict.entryTop;
   for (let e = 1; e < top; e++) {
@@ -56,7 +55,7 @@ export function* writeSet(out: ChunkWriter, limit: StepLimit, dict: Dict): Steps
 }
 
 /** From the greatest to the least, so that a reader has to look at the list's begin only. */
-export function* writeZset(out: ChunkWriter, limit: StepLimit, zset: ZsetSkiplist): Steps {
+export function* writeZset(out: ChunkWriter, limit: StepLimit, zset: ZsetSkiplist): Work {
   out.count(zset.size);
   for (let p = zset.last(); p !== 0; p = zset.prev(p)) {
     zset.read(p);
@@ -72,7 +71,7 @@ export function* writeHash(
   limit: StepLimit,
   table: HashTable,
   type: number,
-): Steps {
+): Work {
   const { dict } = table;
   const isTimed = type === RdbType.HashMetadata;
   // Deadlines are kept as differences to any time before them, plus 1.
@@ -93,7 +92,7 @@ export function* writeHash(
   }
 }
 
-export function* writeQuicklist(out: ChunkWriter, limit: StepLimit, list: Quicklist): Steps {
+export function* writeQuicklist(out: ChunkWriter, limit: StepLimit, list: Quicklist): Work {
   const { nodes } = list;
   const view = new NodeView();
   out.count(nodes.length);
@@ -106,7 +105,7 @@ export function* writeQuicklist(out: ChunkWriter, limit: StepLimit, list: Quickl
 }
 
 /** Element by element, for readers that don't know listpacks. */
-export function* writeList(out: ChunkWriter, limit: StepLimit, list: Quicklist): Steps {
+export function* writeList(out: ChunkWriter, limit: StepLimit, list: Quicklist): Work {
   const { nodes } = list;
   const view = new NodeView();
   const listpack = new Listpack(view);

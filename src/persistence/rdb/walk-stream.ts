@@ -12,6 +12,7 @@
 import type { Arena } from '../../datastructs/memory/arena.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Rax } from '../../datastructs/rax/rax.js';
+import type { Work } from '../../datastructs/work.js';
 import type { EncodingLimits } from '../../keyspace/encoding-limits.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { Idempotency } from '../../keyspace/stream/idempotency.js';
@@ -21,7 +22,7 @@ import type { Stream } from '../../keyspace/stream/stream.js';
 import { ID_KEY_BYTES, type StreamId } from '../../keyspace/stream/stream-id.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { RdbType } from './format.js';
-import type { StepLimit, Steps } from './walk-collections.js';
+import type { StepLimit } from './walk-collections.js';
 
 /** @param type RdbType.StreamListpacks to StreamListpacks5 */
 export function* writeStream(
@@ -30,7 +31,7 @@ export function* writeStream(
   stream: Stream,
   type: number,
   defaults: EncodingLimits,
-): Steps {
+): Work {
   yield* writeNodes(out, limit, stream);
   const hasCounters = type !== RdbType.StreamListpacks;
   out.count(stream.length);
@@ -62,7 +63,7 @@ export function writeEmptyStream(out: ChunkWriter, idempotency: Idempotency): vo
   writeIdempotency(out, { at: Number.POSITIVE_INFINITY }, idempotency).next();
 }
 
-function* writeReleased(out: ChunkWriter, limit: StepLimit, group: ConsumerGroup): Steps {
+function* writeReleased(out: ChunkWriter, limit: StepLimit, group: ConsumerGroup): Work {
   out.count(group.releasedCount);
   for (const key of group.released()) {
     out.bytes(key, 0, ID_KEY_BYTES);
@@ -70,7 +71,7 @@ function* writeReleased(out: ChunkWriter, limit: StepLimit, group: ConsumerGroup
   }
 }
 
-function* writeIdempotency(out: ChunkWriter, limit: StepLimit, idempotency: Idempotency): Steps {
+function* writeIdempotency(out: ChunkWriter, limit: StepLimit, idempotency: Idempotency): Work {
   out.count(idempotency.durationS);
   out.count(idempotency.maxSize);
   out.count(idempotency.producers.size);
@@ -87,7 +88,7 @@ function* writeIdempotency(out: ChunkWriter, limit: StepLimit, idempotency: Idem
   out.count(idempotency.duplicates);
 }
 
-function* writeNodes(out: ChunkWriter, limit: StepLimit, stream: Stream): Steps {
+function* writeNodes(out: ChunkWriter, limit: StepLimit, stream: Stream): Work {
   const node = new NodeStore();
   const it = new RaxIterator().attach(stream.nodes);
   out.count(stream.nodes.size);
@@ -107,7 +108,7 @@ function* writePending(
   limit: StepLimit,
   pel: Rax,
   home: { readonly arena: Arena } | undefined,
-): Steps {
+): Work {
   out.count(pel.size);
   const it = new RaxIterator().attach(pel);
   let more = it.first();
@@ -127,7 +128,7 @@ function* writeConsumers(
   limit: StepLimit,
   group: ConsumerGroup,
   hasActiveTime: boolean,
-): Steps {
+): Work {
   const consumers: Consumer[] = [...group.consumers];
   out.count(consumers.length);
   for (const consumer of consumers) {
@@ -139,7 +140,7 @@ function* writeConsumers(
 }
 
 /** Yields, and goes on to the key behind. @returns whether there is one */
-function* pauseAt(it: RaxIterator, rax: Rax): Generator<void, boolean, void> {
+function* pauseAt(it: RaxIterator, rax: Rax): Work<boolean> {
   const key = it.key.slice(0, it.len);
   yield;
   return it.attach(rax).seekGt(key, 0, key.length);

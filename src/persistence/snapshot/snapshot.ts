@@ -26,6 +26,7 @@
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { EntryMarks } from '../../datastructs/entry-marks.js';
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Cut } from '../../keyspace/cut.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -44,8 +45,7 @@ const STEP_BYTES = 8 * 1024;
 const ENTRIES_PER_LOOK = 16;
 /** A value up to this size in memory is encoded in well under a millisecond: no writer waits for it. */
 const SMALL_BYTES = 64 * 1024;
-/** One slice for a waiting writer, and the pause after it, which many writers of one key share; in µs. */
-const AHEAD_SLICE_US = 1000;
+/** The pause after a slice for a waiting writer. Several writers of one key share it. */
 const AHEAD_PAUSE_US = 200;
 
 /** What becomes of a slice: there is more to do, the sink must drain first, or all is written. */
@@ -189,7 +189,7 @@ export class Snapshot {
     if (begin < partial.pausedUntilUs) return false;
     while (!this.stepPartial(partial)) {
       const now = micros();
-      if (now - begin < AHEAD_SLICE_US) continue;
+      if (now - begin < SLICE_US.snapshotForWriter) continue;
       partial.pausedUntilUs = now + AHEAD_PAUSE_US;
       return false;
     }

@@ -447,12 +447,6 @@ export class Lua implements Interpreter {
     return this.levels(2).find((level) => level !== undefined)?.site;
   }
 
-  /** Name of the chunk and line at a level, as `where` takes it. */
-  positionAt(level: number): { chunk: string; line: number } | undefined {
-    const site = this.levels(level)[level - 1]?.site;
-    return site === undefined ? undefined : { chunk: site.chunk.name, line: site.line };
-  }
-
   private levels(count: number): Level[] {
     this.budget -= LEVELS_STEPS;
     const levels: Level[] = stackLevels((name) => this.chunks.get(name)?.deref(), count);

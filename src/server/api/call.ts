@@ -141,11 +141,6 @@ export class Call {
     return this.ofKind(this.read(i), kinds);
   }
 
-  /** As `look`; a key of none of these kinds throws WRONGTYPE. */
-  lookKind(i: number, kinds: number): number {
-    return this.ofKind(this.look(i), kinds);
-  }
-
   /** As `write`; a key of none of these kinds throws WRONGTYPE. */
   writeKind(i: number, kinds: number): number {
     return this.forChange(this.ofKind(this.lookup(i), kinds));

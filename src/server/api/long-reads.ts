@@ -1,4 +1,6 @@
 /** Commands that only read, and may take long: a search, a path through a big document. */
+import type { Work } from '../../datastructs/work.js';
+import type { ReplyWriter } from '../../resp/reply-writer.js';
 
 export interface LongReadsApi {
   /**
@@ -10,5 +12,13 @@ export interface LongReadsApi {
    *
    * In a transaction or script it runs at one go, and fails after `busy-reply-threshold`.
    */
-  run(work: Generator<void, void, void>): void;
+  run(work: Work): void;
+
+  /**
+   * Lets the work of `run` write its reply across yields: `yield* longReads.reply(write)`.
+   *
+   * Other clients use `call.reply` between two slices. So `write` gets a writer of its own, whose
+   * content is copied to `call.reply` at the end. If `write` throws, nothing of it is sent.
+   */
+  reply(write: (reply: ReplyWriter) => Work): Work;
 }

@@ -1,6 +1,11 @@
 /** Long reads take turns: one slice of one of them in each turn of the event loop, however many there are. */
+
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
+import type { Work } from '../../datastructs/work.js';
+import { runFor } from '../../datastructs/work.js';
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
+import { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../api/call.js';
 import type { BlockReason } from '../api/client.js';
 import type { Clock } from '../api/clock.js';
@@ -10,9 +15,6 @@ import type { Client } from '../clients/client.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { ResumedCommand, ResumedCommands } from '../execution/resumed-commands.js';
 
-type Work = Generator<void, void, void>;
-
-const SLICE_MICROS = 1500;
 const POLL_MS = 5;
 const TOO_LONG = new ReplyError(
   'ERR the command takes longer than busy-reply-threshold: run it outside of transactions and scripts',
@@ -52,16 +54,18 @@ export class LongReads implements LongReadsApi {
   /** The first is next. */
   private readonly waiting = new Set<LongRead>();
   private isScheduled = false;
+  /** The writer of the last `reply`. It is reused, since a new one allocates a block of 256 KB. */
+  private spareWriter: WeakRef<ReplyWriter> | undefined = undefined;
 
   constructor(private readonly parts: LongReadsParts) {}
 
   run(work: Work): void {
     if (work.next().done) return;
-    const { call, config } = this.parts;
+    const { call, clock, config } = this.parts;
     if (!call.canBlock) {
       const limitMs = config.values['busy-reply-threshold'] || Number.POSITIVE_INFINITY;
-      if (!this.runFor(work, limitMs * 1000)) work.throw(TOO_LONG);
-    } else if (!this.runFor(work, SLICE_MICROS)) {
+      if (!runFor(work, clock, limitMs * 1000)) work.throw(TOO_LONG);
+    } else if (!runFor(work, clock, SLICE_US.longRead)) {
       const read = new LongRead(call, work);
       call.client.block(read);
       this.waiting.add(read);
@@ -69,12 +73,16 @@ export class LongReads implements LongReadsApi {
     }
   }
 
-  /** @returns whether it is done */
-  private runFor(work: Work, micros: number): boolean {
-    const { clock } = this.parts;
-    const end = clock.micros() + micros;
-    while (!work.next().done) if (clock.micros() >= end) return false;
-    return true;
+  *reply(write: (reply: ReplyWriter) => Work): Work {
+    const { call } = this.parts;
+    const spare = this.spareWriter;
+    this.spareWriter = undefined;
+    const reused = spare?.deref();
+    const own = reused ?? new ReplyWriter();
+    own.open(call.reply.resp3);
+    yield* write(own);
+    own.moveTo(call.reply);
+    this.spareWriter = reused === undefined ? new WeakRef(own) : spare;
   }
 
   private schedule(): void {
@@ -107,7 +115,7 @@ export class LongReads implements LongReadsApi {
       const mark = call.reply.size;
       let finish = () => {};
       try {
-        isDone = this.runFor(read.work, SLICE_MICROS);
+        isDone = runFor(read.work, clock, SLICE_US.longRead);
       } catch (error) {
         call.reply.truncate(mark);
         finish = () => {

@@ -12,16 +12,13 @@
  * middle of a GET, and letting others go first would not help them.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { ServerClock } from '../clock.js';
 
-/** Clients whose slices were over run for so long in one turn, in microseconds. */
-const TURN_US = 10_000;
 /** When a turn of the event loop takes longer than this, the processor's time is looked at … */
 const NOTED_US = 5000;
 /** … and when as much of that has passed, slices end. */
 const WORK_US = 5000;
-/** Each client has at least so much of a turn, since changing costs some microseconds, too. */
-const SLICE_MIN_US = 1000;
 /** A client that sends without a break is read for so long in one turn. Node.js would read 2 MiB. */
 const FLOOD_US = 1000;
 
@@ -61,7 +58,8 @@ export class TimeSlices<C> {
    * @param since when its commands began, in microseconds of the monotonic clock, as `now`
    */
   isOver(since: number, now: number): boolean {
-    if (now - since < SLICE_MIN_US || now - this.parts.clock.turnUs < NOTED_US) return false;
+    if (now - since < SLICE_US.pipelineMin || now - this.parts.clock.turnUs < NOTED_US)
+      return false;
     return this.hasWorked();
   }
 
@@ -107,7 +105,7 @@ export class TimeSlices<C> {
     const { clock, run } = this.parts;
     const { waiting } = this;
     this.waiting = [];
-    const until = clock.micros() + TURN_US;
+    const until = clock.micros() + SLICE_US.pipelines;
     let i = 0;
     do run(waiting[i++]!);
     while (i < waiting.length && clock.micros() < until);

@@ -11,10 +11,12 @@
  *
  * Replies go before messages to subscribers: who has published doesn't wait for thousands of writes
  * (Redis sends to those first who became due last, which comes to the same). Nor do others: after
- * MESSAGES_MAX_US the rest of the messages is left to the next turn, whose requests are read before.
+ * SLICE_US.messages the rest of the messages is left to the next turn, whose requests are read before.
  * They may be left only while they are few bytes, so that nobody's output limit is exceeded by it,
  * and publishers can't outrun the sending.
  */
+
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { ServerClock } from '../clock.js';
 import type { Stats } from '../stats.js';
@@ -26,9 +28,7 @@ import { UNLIMITED_BYTES } from './output-limits.js';
 const EARLY_BYTES = 192 * 1024;
 /** … and so many of messages that go to many clients. */
 const EARLY_MESSAGE_BYTES = 96 * 1024;
-/** Sending of messages takes so long at a time, in microseconds, … */
-const MESSAGES_MAX_US = 5000;
-/** … and the clock is read after so many clients. */
+/** While messages are sent, the clock is read after this many clients. */
 const MESSAGES_AT_ONCE = 64;
 /** After so many turns of one read each … */
 const LONE_TURNS = 64;
@@ -174,7 +174,7 @@ export class Turn {
   private sendMessages(): void {
     const { listeners, onSent, stats, clock, messages } = this;
     const isPatient = messages.bytes <= UNLIMITED_BYTES && listeners.length > MESSAGES_AT_ONCE;
-    const until = isPatient ? clock.micros() + MESSAGES_MAX_US : 0;
+    const until = isPatient ? clock.micros() + SLICE_US.messages : 0;
     let sent = 0;
     let i = 0;
     while (i < listeners.length) {

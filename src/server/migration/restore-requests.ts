@@ -3,20 +3,21 @@
  * pieces: a big key holds the event loop for no longer than a small one. Nothing may be written meanwhile.
  */
 import type { Dict } from '../../datastructs/dict.js';
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
+import type { Work } from '../../datastructs/work.js';
+import { runFor } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
 import { PayloadWriter } from '../../persistence/rdb/payload.js';
 import type { Clock } from '../api/clock.js';
 import type { Config } from '../api/config.js';
 import type { MigratedKeys } from '../api/migration.js';
 
-const SLICE_US = 1000;
-
 export class RestoreRequests {
   /** What is to be sent, as far as it is encoded. */
   readonly pieces: Uint8Array[] = [];
   bytes = 0;
   private readonly dict: Dict;
-  private readonly steps: Iterator<void>;
+  private readonly steps: Work;
 
   constructor(
     private readonly db: Database,
@@ -38,13 +39,10 @@ export class RestoreRequests {
 
   /** @returns whether all is encoded */
   encodeSome(): boolean {
-    const { clock } = this.parts;
-    const endUs = clock.micros() + SLICE_US;
-    while (this.steps.next().done !== true) if (clock.micros() > endUs) return false;
-    return true;
+    return runFor(this.steps, this.parts.clock, SLICE_US.migrate);
   }
 
-  private *encode(): Generator<void> {
+  private *encode(): Work {
     const { db, keys, pieces } = this;
     const writer = new PayloadWriter();
     const tail = Buffer.from(keys.replaces ? `\r\n${bulk('REPLACE')}` : '\r\n');

@@ -1,4 +1,6 @@
 /** Writes and reads the payloads of DUMP, RESTORE and MIGRATE, as the configuration asks. */
+
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Database } from '../../keyspace/database.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import type { ModuleLoaders } from '../../keyspace/module/module-value.js';
@@ -10,8 +12,7 @@ import type { Config } from '../api/config.js';
 import type { Log } from '../api/log.js';
 import type { DumpPayloadsApi, PayloadOutcome, PayloadReading } from '../api/persistence.js';
 
-/** A slice of reading ends after so long, or so many steps: a clock may stand still. */
-const SLICE_US = 1000;
+/** A slice also ends after this many steps, because a manual clock stands still. */
 const SLICE_STEPS = 64;
 
 export interface DumpPayloadsParts {
@@ -59,7 +60,7 @@ export class DumpPayloads implements DumpPayloadsApi {
     const steps = new PayloadSteps(db, this.parts.moduleLoaders, checks);
     return {
       readSome(payload) {
-        const endUs = clock.micros() + SLICE_US;
+        const endUs = clock.micros() + SLICE_US.restore;
         for (let i = 0; i < SLICE_STEPS; i++) {
           if (steps.step(payload)) return true;
           if (clock.micros() > endUs) break;

@@ -9,12 +9,9 @@
  * `rdb-key-save-delay`: the walk, not the server.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
+import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Snapshot } from '../../persistence/snapshot/snapshot.js';
 import type { Clock, TimerHandle } from '../api/clock.js';
-
-/** A slice, in microseconds. */
-const SLICE_MIN_US = 200;
-const SLICE_MAX_US = 1000;
 
 export interface SnapshotWalkParts {
   readonly clock: Clock;
@@ -72,7 +69,10 @@ export class SnapshotWalk {
     if (this.isOver || this.timer !== undefined) return;
     const { clock, onSlice } = this.parts;
     const begin = clock.micros();
-    const slice = Math.min(Math.max(begin - this.sliceEndUs, SLICE_MIN_US), SLICE_MAX_US);
+    const slice = Math.min(
+      Math.max(begin - this.sliceEndUs, SLICE_US.snapshotMin),
+      SLICE_US.snapshotMax,
+    );
     const end = this.snapshot.step(this.delayUs === 0 ? begin + slice : begin);
     this.sliceEndUs = clock.micros();
     onSlice(this.sliceEndUs - begin);

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { createClient } from 'redis';
 import { describe, expect, test } from 'vitest';
-import { atOnce } from '../../../src/datastructs/at-once.js';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
+import { atOnce } from '../../../src/datastructs/work.js';
 import { JsonDocument } from '../../../src/modules/json/document.js';
 import { editMatches } from '../../../src/modules/json/edit.js';
 import { findMatches } from '../../../src/modules/json/path/evaluate.js';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { atOnce } from '../../../src/datastructs/at-once.js';
 import { Hnsw } from '../../../src/datastructs/vectors/hnsw.js';
 import type { Neighbour } from '../../../src/datastructs/vectors/nearest.js';
 import { SortedNames } from '../../../src/datastructs/vectors/sorted-names.js';
 import { type Metric, VectorIndex } from '../../../src/datastructs/vectors/vector-index.js';
+import { atOnce } from '../../../src/datastructs/work.js';
 import { seeded } from '../../support/seeded.js';
 
 const idsOf = (search: Generator<void, Neighbour[]>) => atOnce(search).map(({ id }) => id);

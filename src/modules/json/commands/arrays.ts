@@ -1,5 +1,5 @@
 /** The writes to arrays. */
-import { atOnce } from '../../../datastructs/at-once.js';
+import { atOnce } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import { isInt64 } from '../../../text/int64.js';
 import { clampIndex } from '../path/evaluate.js';
@@ -9,7 +9,7 @@ import { Budget, MAX_DEPTH } from '../value/limits.js';
 import { detach, Rewriter } from '../value/rewriter.js';
 import { checkCount, formatAt, parserAt, pathAt } from './arguments.js';
 import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from './errors.js';
-import { LongReply } from './long-reply.js';
+import { JsonReply } from './json-reply.js';
 import { replyEach, resize, update } from './write.js';
 
 /** Inserts the arguments from `first` on. @param index undefined: at the end */
@@ -77,10 +77,9 @@ export function arrpop(call: Call): void {
       ];
     },
   });
-  const out = new LongReply(call, new Budget());
+  const out = new JsonReply(call.reply, new Budget());
   replyEach(call, path, popped, (value) => {
-    if (value === null) out.nil();
+    if (value === null) out.reply.nil();
     else atOnce(out.value(value, format));
-    atOnce(out.send());
   });
 }

@@ -1,5 +1,5 @@
 /** JSON.DEL and JSON.CLEAR. What lies inside another match is not counted. */
-import { atOnce } from '../../../datastructs/at-once.js';
+import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/events.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';

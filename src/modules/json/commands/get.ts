@@ -1,5 +1,6 @@
 /** JSON.GET and JSON.MGET. */
 
+import type { Work } from '../../../datastructs/work.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import type { Args } from '../../../resp/args.js';
 import type { Call } from '../../../server/api/call.js';
@@ -8,13 +9,13 @@ import { findMatches, follow } from '../path/evaluate.js';
 import type { JsonPath } from '../path/tree.js';
 import { checkMatches } from '../path/values.js';
 import { type Json, NO_BYTES, PART_BYTES } from '../value/json.js';
-import { Budget, type Work } from '../value/limits.js';
+import { Budget } from '../value/limits.js';
 import { type Layout, maxTextBytes, type Printable, printSmall } from '../value/print.js';
 import { detach } from '../value/rewriter.js';
 import { jsonString } from '../value/scalars.js';
 import { anyPathAt, checkCount, documentAt, type Format, formatAt } from './arguments.js';
 import { NO_PATH } from './errors.js';
-import { type LongReply, readInSlices } from './long-reply.js';
+import { type JsonReply, readInSlices } from './json-reply.js';
 
 const OPTIONS = ['INDENT', 'NEWLINE', 'SPACE', 'FORMAT', 'NOESCAPE'] as const;
 /** For the text of one small value. It means nothing between calls. */
@@ -86,7 +87,7 @@ function* getText(
   call: Call,
   root: Json,
   { paths }: GetOptions,
-  { budget, printer }: LongReply,
+  { budget, printer }: JsonReply,
 ): Work {
   const value =
     paths.length === 1
@@ -123,12 +124,12 @@ function* foundByPath(call: Call, root: Json, paths: number[], budget: Budget): 
   return object;
 }
 
-function* getExpanded(call: Call, root: Json, { format, paths }: GetOptions, out: LongReply): Work {
-  out.array(paths.length);
+function* getExpanded(call: Call, root: Json, { format, paths }: GetOptions, out: JsonReply): Work {
+  out.reply.array(paths.length);
   for (const i of paths) {
     if (i < call.args.count) out.budget.spend(call.args.len(i));
     const matches = yield* findMatches(root, anyPathAt(call.args, i), out.budget);
-    out.array(matches.length);
+    out.reply.array(matches.length);
     for (const match of matches) yield* out.value(match, format);
   }
 }
@@ -147,11 +148,11 @@ export function mget(call: Call): void {
   readInSlices(call, (out) => getEach(roots, path, out));
 }
 
-function* getEach(roots: (Json | undefined)[], path: JsonPath, out: LongReply): Work {
-  out.array(roots.length);
+function* getEach(roots: (Json | undefined)[], path: JsonPath, out: JsonReply): Work {
+  out.reply.array(roots.length);
   for (const root of roots) {
     const value = root && (yield* found(root, path, out.budget));
-    if (value === undefined) out.nil();
+    if (value === undefined) out.reply.nil();
     else yield* out.text(value);
   }
 }

@@ -1,5 +1,6 @@
 /** The reads that tell something of each match; for a legacy path, of the first. */
 
+import type { Work } from '../../../datastructs/work.js';
 import type { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { clampIndex, findMatches } from '../path/evaluate.js';
@@ -7,7 +8,6 @@ import type { JsonPath } from '../path/tree.js';
 import { isSame } from '../value/compare.js';
 import { ARRAY, OBJECT, STRING, TYPE_NAMES } from '../value/item.js';
 import { Cursor, type Json } from '../value/json.js';
-import type { Work } from '../value/limits.js';
 import { detach, itemBytes } from '../value/rewriter.js';
 import { anyPathAt, checkCount, documentAt, parserAt, pathAt } from './arguments.js';
 import {
@@ -19,7 +19,7 @@ import {
   NOT_INTEGER,
   wrongValue,
 } from './errors.js';
-import { type LongReply, readInSlices } from './long-reply.js';
+import { type JsonReply, readInSlices } from './json-reply.js';
 
 /** Where an error is not given, the answer is nil. */
 interface Question {
@@ -32,7 +32,7 @@ interface Question {
   /** Whether RESP3 has one more array around the reply. */
   readonly isWrapped?: boolean;
   /** A number or a word; or work that writes the answer itself. */
-  answer(value: Json, out: LongReply): number | string | Work;
+  answer(value: Json, out: JsonReply): number | string | Work;
 }
 
 function ask(
@@ -49,25 +49,25 @@ function* answerAll(
   root: Json | undefined,
   path: JsonPath,
   question: Question,
-  out: LongReply,
+  out: JsonReply,
 ): Work {
   const { isWrapped, noMatch, only } = question;
-  if (isWrapped && out.resp3) out.array(1);
-  if (root === undefined) return out.nil();
+  if (isWrapped && out.reply.resp3) out.reply.array(1);
+  if (root === undefined) return out.reply.nil();
   const matches = yield* findMatches(root, path, out.budget);
-  if (!path.isLegacy) out.array(matches.length);
+  if (!path.isLegacy) out.reply.array(matches.length);
   else if (matches.length === 0) {
     if (noMatch) throw noMatch;
-    out.nil();
+    out.reply.nil();
   }
   for (const match of path.isLegacy ? matches.slice(0, 1) : matches) {
     if (only === undefined || match.type === only[0]) {
       const answer = question.answer(match, out);
-      if (typeof answer === 'number') out.int(answer);
-      else if (typeof answer === 'string') out.bulkText(answer);
+      if (typeof answer === 'number') out.reply.int(answer);
+      else if (typeof answer === 'string') out.reply.bulkText(answer);
       else yield* answer;
     } else if (path.isLegacy) throw only[1];
-    else out.nil();
+    else out.reply.nil();
     if (out.budget.shouldYield(2, match.end - match.start)) yield;
   }
 }
@@ -100,7 +100,7 @@ export const objkeys = asking({
   only: [OBJECT, NO_OBJECT],
   noKey: NO_KEY,
   *answer(object, out) {
-    out.array(object.count());
+    out.reply.array(object.count());
     for (const cursor = new Cursor(object); cursor.next(); ) yield* out.string(cursor.name);
   },
 });
@@ -121,7 +121,7 @@ export function arrindex(call: Call): void {
   const wanted = detach(parserAt(args, 3).parse());
   const document = documentAt(call, call.read(1));
   if (document === undefined) throw NO_PATH;
-  const answer = (array: Json, out: LongReply) => indexIn(array, wanted, start, stop, out);
+  const answer = (array: Json, out: JsonReply) => indexIn(array, wanted, start, stop, out);
   ask(
     call,
     { only: [ARRAY, wrongValue(ARRAY)], noMatch: NO_PATH, answer },
@@ -130,13 +130,13 @@ export function arrindex(call: Call): void {
   );
 }
 
-function* indexIn(array: Json, wanted: Json, start: number, stop: number, out: LongReply): Work {
+function* indexIn(array: Json, wanted: Json, start: number, stop: number, out: JsonReply): Work {
   const count = array.count();
   const end = stop === 0 ? count : clampIndex(stop, count);
   const cursor = new Cursor(array).skip(Math.min(clampIndex(start, count), count - 1));
   for (let child = cursor.next(); child && child.index < end; child = cursor.next())
-    if (yield* isSame(child, wanted, out.budget)) return out.int(child.index);
-  out.int(-1);
+    if (yield* isSame(child, wanted, out.budget)) return out.reply.int(child.index);
+  out.reply.int(-1);
 }
 
 const MEMORY: Question = {

@@ -1,7 +1,7 @@
 /** JSON.SET, JSON.MSET and JSON.MERGE: the writes that can make a key or a member. */
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
-import { atOnce } from '../../../datastructs/at-once.js';
+import { atOnce } from '../../../datastructs/work.js';
 import { SYNTAX_ERROR } from '../../../resp/errors.js';
 import type { Call } from '../../../server/api/call.js';
 import type { JsonDocument } from '../document.js';

@@ -1,7 +1,7 @@
 /** What all writes share. A write makes a new root first, and stores it only if no limit was passed. */
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
-import { atOnce } from '../../../datastructs/at-once.js';
+import { atOnce } from '../../../datastructs/work.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import type { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';

@@ -5,6 +5,8 @@
  *
  * The first four stand only in filters.
  */
+
+import { Scanner } from '../../../text/scanner.js';
 import { ARRAY, OBJECT } from '../value/item.js';
 import { Json } from '../value/json.js';
 import { Budget, JsonError } from '../value/limits.js';
@@ -58,17 +60,14 @@ function beyond(limit: string): JsonError {
   return new JsonError(`ERR the path exceeds the limit of ${limit}`);
 }
 
-class PathParser {
-  private at = 0;
+class PathParser extends Scanner {
   private nesting = 0;
   private filters = 0;
   private terms = 0;
 
-  constructor(private readonly text: string) {}
-
   parse(): Expression {
     const expression = this.sum();
-    if (this.place() < this.text.length) throw this.expected("'.', '[', an operator, the end");
+    if (this.peek() !== '') throw this.expected("'.', '[', an operator, the end");
     return expression;
   }
 
@@ -82,7 +81,7 @@ class PathParser {
   }
 
   private test(): Expression {
-    if (this.takes('!')) return { kind: 'not', operands: [this.nested('', () => this.test())] };
+    if (this.take('!')) return { kind: 'not', operands: [this.nested('', () => this.test())] };
     const left = this.sum();
     const relation = this.match(RELATION);
     return relation === undefined ? left : this.call(RELATIONS[relation]!, [left, this.sum()]);
@@ -105,17 +104,17 @@ class PathParser {
   }
 
   private operand(): Expression {
-    if (this.takes('('))
+    if (this.take('('))
       return this.nested(')', () => (this.filters > 0 ? this.condition() : this.sum()));
     let operand = this.term();
-    if (this.takes('~')) return this.call(functionNamed('keys', 1), [operand]);
-    while (this.sees(METHOD) && this.takes('.')) operand = this.functionCall([operand]);
+    if (this.take('~')) return this.call(functionNamed('keys', 1), [operand]);
+    while (this.sees(METHOD) && this.take('.')) operand = this.functionCall([operand]);
     return operand;
   }
 
   private term(): Expression {
-    if (this.takes('$')) return this.query('$');
-    if (this.takes('@')) return this.query('@');
+    if (this.take('$')) return this.query('$');
+    if (this.take('@')) return this.query('@');
     return this.sees(FUNCTION)
       ? this.functionCall([])
       : { kind: 'literal', values: [this.literal()] };
@@ -124,7 +123,7 @@ class PathParser {
   private functionCall(operands: Expression[]): Expression {
     const name = this.match(FUNCTION)!;
     this.need('(');
-    if (!this.takes(')')) operands.push(...this.nested(')', () => this.list(() => this.sum())));
+    if (!this.take(')')) operands.push(...this.nested(')', () => this.list(() => this.sum())));
     return this.call(functionNamed(name, operands.length), operands);
   }
 
@@ -140,8 +139,8 @@ class PathParser {
   private literal(): Json {
     if (this.sees(STRING)) return this.string();
     this.countTerm();
-    if (this.takes('[')) return this.container(ARRAY, ']');
-    if (this.takes('{')) return this.container(OBJECT, '}');
+    if (this.take('[')) return this.container(ARRAY, ']');
+    if (this.take('{')) return this.container(OBJECT, '}');
     return detach(
       new JsonParser(Buffer.from(this.word(SCALAR, "'$', '@', a value, a function"))).parse(),
     );
@@ -154,7 +153,7 @@ class PathParser {
       if (name !== undefined) this.need(':');
       out.add(this.literal(), name);
     };
-    if (!this.takes(closer)) this.nested(closer, () => this.list(child));
+    if (!this.take(closer)) this.nested(closer, () => this.list(child));
     return out.finish();
   }
 
@@ -173,8 +172,8 @@ class PathParser {
     )
       selectors.push(this.selector());
     while (!this.sees(METHOD)) {
-      if (this.takes('..')) selectors.push({ kind: 'descend' });
-      else if (!this.takes('.') && this.text[this.at] !== '[') break;
+      if (this.take('..')) selectors.push({ kind: 'descend' });
+      else if (!this.take('.') && this.text[this.at] !== '[') break;
       selectors.push(this.selector());
     }
     const keys: Key[] = [];
@@ -190,33 +189,33 @@ class PathParser {
 
   private selector(): Selector {
     this.countTerm();
-    if (this.takes('[')) return this.nested(']', () => this.inBrackets());
-    if (this.takes('*')) return ALL;
+    if (this.take('[')) return this.nested(']', () => this.inBrackets());
+    if (this.take('*')) return ALL;
     return { kind: 'keys', keys: [jsonString(this.word(NAME, "a name, '*', '['"))] };
   }
 
   private inBrackets(): Selector {
-    if (this.takes('*')) return ALL;
-    if (this.takes('?')) {
+    if (this.take('*')) return ALL;
+    if (this.take('?')) {
       this.filters++;
       const filter = this.condition();
       this.filters--;
       return { kind: 'children', filter };
     }
     if (this.sees(STRING)) return { kind: 'keys', keys: this.list(() => this.string()) };
-    if (this.takes(':')) return this.slice(0);
+    if (this.take(':')) return this.slice(0);
     const keys = this.list(() => Number(this.word(INDEX, "an index, a string, ':', '*', '?'")));
-    return keys.length === 1 && this.takes(':') ? this.slice(keys[0]!) : { kind: 'keys', keys };
+    return keys.length === 1 && this.take(':') ? this.slice(keys[0]!) : { kind: 'keys', keys };
   }
 
   private slice(start: number): Selector {
     const end = Number(this.match(INDEX) ?? Number.POSITIVE_INFINITY);
-    return { kind: 'slice', start, end, step: this.takes(':') ? Number(this.match(STEP) ?? 1) : 1 };
+    return { kind: 'slice', start, end, step: this.take(':') ? Number(this.match(STEP) ?? 1) : 1 };
   }
 
   private list<T>(read: () => T, separator = ','): T[] {
     const all = [read()];
-    while (this.takes(separator)) all.push(read());
+    while (this.take(separator)) all.push(read());
     return all;
   }
 
@@ -228,32 +227,12 @@ class PathParser {
     return inner;
   }
 
-  /** Passes blanks over. */
-  private place(): number {
-    while (this.text[this.at] === ' ') this.at++;
-    return this.at;
-  }
-
-  private takes(sign: string): boolean {
-    if (!this.text.startsWith(sign, this.place())) return false;
-    this.at += sign.length;
-    return true;
+  protected isBlank(code: number): boolean {
+    return code === 32;
   }
 
   private need(sign: string): void {
-    if (!this.takes(sign)) throw this.expected(`'${sign}'`);
-  }
-
-  private sees(pattern: RegExp): boolean {
-    pattern.lastIndex = this.place();
-    return pattern.test(this.text);
-  }
-
-  private match(pattern: RegExp): string | undefined {
-    if (!this.sees(pattern)) return undefined;
-    const word = this.text.slice(this.at, pattern.lastIndex);
-    this.at = pattern.lastIndex;
-    return word;
+    if (!this.take(sign)) throw this.expected(`'${sign}'`);
   }
 
   private word(pattern: RegExp, wanted: string): string {

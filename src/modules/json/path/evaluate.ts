@@ -1,7 +1,9 @@
 /** Finds what a path matches: selector by selector, each over all that the one before has found. */
+
+import type { Work } from '../../../datastructs/work.js';
 import { ARRAY } from '../value/item.js';
 import { Cursor, type Json, PART_BYTES } from '../value/json.js';
-import type { Budget, Work } from '../value/limits.js';
+import type { Budget } from '../value/limits.js';
 import { JSON_FALSE } from '../value/scalars.js';
 import type { Expression, JsonPath, Key, Query, Selector, Values } from './tree.js';
 import { addMatch, NO, YES } from './values.js';

@@ -1,8 +1,10 @@
 /** The operators of paths. A relation of several values holds if it holds for one of them. */
+
+import type { Work } from '../../../datastructs/work.js';
 import { isEqual, orderOf } from '../value/compare.js';
 import { ARRAY, BOOLEAN } from '../value/item.js';
 import type { Json } from '../value/json.js';
-import type { Budget, Work } from '../value/limits.js';
+import type { Budget } from '../value/limits.js';
 import { doubleOf, fitsInt64, isNumber, isTrue } from '../value/scalars.js';
 import { matchesPattern } from './pattern.js';
 import type { Operation, Values } from './tree.js';

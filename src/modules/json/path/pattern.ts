@@ -3,11 +3,12 @@
  * pattern has a limit, and so has that size times the length of the text.
  */
 import type { RE2JS } from 're2js';
+import type { Work } from '../../../datastructs/work.js';
 import { onDemand } from '../../../platform/on-demand.js';
 import { regexSize } from '../../../text/regex-size.js';
 import { STRING } from '../value/item.js';
 import type { Json } from '../value/json.js';
-import { type Budget, JsonError, type Work } from '../value/limits.js';
+import { type Budget, JsonError } from '../value/limits.js';
 import { stringBytes } from '../value/scalars.js';
 import { compileRegex } from './regex.js';
 

@@ -1,6 +1,8 @@
 /** A path, as the parser makes it. */
+
+import type { Work } from '../../../datastructs/work.js';
 import type { Json } from '../value/json.js';
-import type { Budget, Work } from '../value/limits.js';
+import type { Budget } from '../value/limits.js';
 
 /** The name of a member, or the index of an element. */
 export type Key = Json | number;

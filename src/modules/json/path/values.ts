@@ -1,7 +1,9 @@
 /** What operators and functions ask of their operands. What cannot be computed is nothing, never an error. */
+
+import type { Work } from '../../../datastructs/work.js';
 import { ARRAY, STRING } from '../value/item.js';
 import { Cursor, type Json } from '../value/json.js';
-import { type Budget, JsonError, type Work } from '../value/limits.js';
+import { type Budget, JsonError } from '../value/limits.js';
 import {
   fitsInt64,
   isNumber,

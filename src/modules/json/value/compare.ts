@@ -1,8 +1,9 @@
 /** Equality and order of values. */
 import { compareBytes, sameBytes } from '../../../datastructs/memory/move-bytes.js';
+import type { Work } from '../../../datastructs/work.js';
 import { ARRAY, INTEGER, STRING } from './item.js';
 import { Cursor, type Json, NO_BYTES } from './json.js';
-import type { Budget, Work } from './limits.js';
+import type { Budget } from './limits.js';
 import { doubleOf, isNumber, isTrue, numberOf, unescaped } from './scalars.js';
 
 /** Members may be in any order. An integer is never a double. */

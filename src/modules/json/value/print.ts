@@ -1,8 +1,9 @@
 /** Values as JSON text. */
 import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
+import type { Work } from '../../../datastructs/work.js';
 import { ARRAY, bodyAt, endAt, OBJECT, type Span, STRING, typeAt } from './item.js';
 import { Cursor, type Json, NO_BYTES } from './json.js';
-import { type Budget, JsonError, type Work } from './limits.js';
+import { type Budget, checkReplyBytes } from './limits.js';
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -70,7 +71,7 @@ export interface Layout {
 export type Printable = Json | Json[] | Map<Json, Printable>;
 
 /** Gathers bytes in chunks, so that nothing long is copied at one go. */
-export class Output {
+class Output {
   protected bytes: Buffer = NO_BYTES;
   protected at = 0;
   private chunks: Buffer[] = [];
@@ -117,8 +118,7 @@ export class Output {
     if (this.at > 0) this.chunks.push(chunk);
     this.total += this.at;
     this.at = 0;
-    if (this.total > this.maxBytes)
-      throw new JsonError(`ERR the reply is longer than the limit of ${this.maxBytes} bytes`);
+    checkReplyBytes(this.total, this.maxBytes);
     return chunk;
   }
 }

@@ -1,7 +1,7 @@
 /** Expressions of APPLY and FILTER, parsed into functions of a row. */
 import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit } from '../limits.js';
-import { QUOTED, Scanner, WORD } from '../scanner.js';
+import { QUOTED, QueryScanner, WORD } from '../scanner.js';
 import { unescaped } from '../text/words.js';
 import { compareValues, numberOf, type Value } from '../value.js';
 import { FUNCTIONS, isTrue, needNumber } from './functions.js';
@@ -53,7 +53,7 @@ const OPERATOR = /\|\||&&|[=!]=|[<>]=?|[-+*/%^]/y;
 const NUMBER = /(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?|inf\b/iy;
 const MATCHED_WORDS_MAX = 100;
 
-export class Expression extends Scanner {
+export class Expression extends QueryScanner {
   readonly evaluate: Evaluate;
   /** Those that it reads. */
   readonly properties = new Set<string>();

@@ -1,5 +1,7 @@
 /** GROUPBY, and what REDUCE makes of the rows of a group. */
-import { best, type Pace, type Work } from '../pace.js';
+
+import type { Work } from '../../../datastructs/work.js';
+import { best, type Pace } from '../pace.js';
 import { bytesOf, numberOf, textOf, type Value } from '../value.js';
 import { Row, type Rows, rowOrder, type SortKeys } from './rows.js';
 

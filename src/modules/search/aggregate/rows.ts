@@ -1,6 +1,8 @@
 /** Rows flow through a pipeline one by one. Only sorting and grouping keep any. */
+
+import type { Work } from '../../../datastructs/work.js';
 import type { Doc } from '../indexing/doc.js';
-import { best, type Pace, type Work } from '../pace.js';
+import { best, type Pace } from '../pace.js';
 import type { Plan } from '../query/plan.js';
 import { bytesOf, sortOrder, type Value } from '../value.js';
 

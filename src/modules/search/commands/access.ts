@@ -2,11 +2,12 @@
  * From a name to an index. An index shows keys, so a query needs read access to all of its prefixes. A write
  * command changes what others find there, or deletes the keys, and needs write access as well.
  */
+
+import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { CommandBit } from '../../../server/api/command-table.js';
 import type { SearchIndex } from '../indexing/search-index.js';
-import type { Work } from '../pace.js';
 import { searchOf } from '../part.js';
 import type { Definition } from '../schema.js';
 

@@ -1,9 +1,10 @@
 /** FT.AGGREGATE, and its cursors. */
+
+import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Cursor } from '../aggregate/cursors.js';
 import { Row, type Rows, takeRows } from '../aggregate/rows.js';
-import type { Work } from '../pace.js';
 import { searchOf } from '../part.js';
 import { indexAt } from './access.js';
 import { type Answer, resultMap, Shown } from './answers.js';

@@ -1,7 +1,9 @@
 /** Replies as trees of plain values. Objects and Maps are maps; what is undefined in an object is left out. */
-import { ReplyWriter } from '../../../resp/reply-writer.js';
+
+import type { Work } from '../../../datastructs/work.js';
+import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
-import type { Pace, Work } from '../pace.js';
+import type { Pace } from '../pace.js';
 import { textOf, type Value } from '../value.js';
 
 export class Double {
@@ -99,15 +101,9 @@ export function send({ reply }: Call, answer: Answer): void {
 
 function* reply(call: Call, work: Work<Answer>): Work {
   const answer = yield* work;
-  const mark = call.reply.size;
-  if (new Writing(call.reply, answer).some(PARTS_AT_ONCE)) return;
-  // A long reply is made aside: others use the writer during a pause.
-  call.reply.truncate(mark);
-  if (!call.canBlock) return send(call, answer);
-  const aside = new ReplyWriter();
-  aside.open(call.reply.resp3);
-  for (const writing = new Writing(aside, answer); !writing.some(PARTS_AT_ONCE); ) yield;
-  for (const chunk of aside.take()) call.reply.raw(chunk, 0, chunk.length);
+  yield* call.server.longReads.reply(function* (writer) {
+    for (const writing = new Writing(writer, answer); !writing.some(PARTS_AT_ONCE); ) yield;
+  });
 }
 
 /** The handler of a command that may take long. */

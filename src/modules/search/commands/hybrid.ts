@@ -1,8 +1,10 @@
 /** FT.HYBRID: a search by text and one by vector, whose best results are ranked together. */
+
+import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { Row, type Rows, takeRows } from '../aggregate/rows.js';
 import { VectorField } from '../indexing/vector-field.js';
-import { best, type Work } from '../pace.js';
+import { best } from '../pace.js';
 import { setVectorOption, vectorClause } from '../query/clauses.js';
 import { byScore, type Hit } from '../query/find.js';
 import type { Node } from '../query/tree.js';

@@ -1,9 +1,9 @@
 /** FT.INFO. Some clients read it by position, so the order is Redis's. What respd has no part for is 0. */
 
+import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { LIMITS } from '../limits.js';
-import type { Work } from '../pace.js';
 import { searchOf } from '../part.js';
 import {
   type Definition,

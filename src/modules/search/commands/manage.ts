@@ -1,7 +1,7 @@
 /** Commands that make, change and drop indexes, their aliases and their synonyms. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
-import { atOnce } from '../../../datastructs/at-once.js';
+import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/events.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';

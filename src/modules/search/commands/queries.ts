@@ -1,8 +1,8 @@
 /** The ways to send a query: to have it run, explained, or timed. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
+import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
-import type { Work } from '../pace.js';
 import { explain } from '../query/explain.js';
 import { currentIndex, indexAt } from './access.js';
 import { aggregate } from './aggregate.js';

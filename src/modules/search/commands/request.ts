@@ -1,9 +1,11 @@
 /** What all commands that run a query share. */
+
+import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import { checkLimit } from '../limits.js';
-import { Pace, type Work } from '../pace.js';
+import { Pace } from '../pace.js';
 import { searchOf } from '../part.js';
 import { type Found, find, type Prune } from '../query/find.js';
 import { parseQuery } from '../query/parser.js';

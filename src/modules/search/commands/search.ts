@@ -1,10 +1,12 @@
 /** FT.SEARCH: a page of the documents that match. */
+
+import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { formatDouble17g } from '../../../text/double.js';
 import type { Doc } from '../indexing/doc.js';
 import { type Field, GeoField, NumericField, TextField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
-import { best, type Work } from '../pace.js';
+import { best } from '../pace.js';
 import { boundOf, circleOf } from '../query/clauses.js';
 import { byScore, type Hit } from '../query/find.js';
 import type { Plan } from '../query/plan.js';

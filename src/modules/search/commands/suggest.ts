@@ -1,11 +1,12 @@
 /** FT.SUG*: completions for what a user has begun to type. They are a key, and need no index. */
 
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
+import type { Work } from '../../../datastructs/work.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { checkLimit } from '../limits.js';
-import { best, Pace, type Work } from '../pace.js';
+import { best, Pace } from '../pace.js';
 import { lettersOf, type Suggestion, Suggestions } from '../suggestions.js';
 import { editDistances } from '../text/words.js';
 import { compareValues } from '../value.js';

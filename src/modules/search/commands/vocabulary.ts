@@ -1,10 +1,11 @@
 /** Commands about the words of an index, and dictionaries: FT.TAGVALS, FT.SPELLCHECK, FT.DICT*. */
 
+import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { TagField } from '../indexing/fields.js';
 import { checkLimit } from '../limits.js';
-import { best, Pace, type Work } from '../pace.js';
+import { best, Pace } from '../pace.js';
 import { searchOf } from '../part.js';
 import { childrenOf, type Node } from '../query/tree.js';
 import { nearTo } from '../text/words.js';

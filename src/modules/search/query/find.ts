@@ -1,7 +1,9 @@
 /** Runs a query: all documents that match, or the nearest of them. */
+
+import type { Work } from '../../../datastructs/work.js';
 import type { Doc } from '../indexing/doc.js';
 import { checkLimit } from '../limits.js';
-import { best, TIMED_OUT, type Work } from '../pace.js';
+import { best, TIMED_OUT } from '../pace.js';
 import { DEFAULT_EF_RUNTIME } from '../schema.js';
 import type { Value } from '../value.js';
 import type { Matcher } from './matchers.js';

@@ -14,7 +14,7 @@ import {
 import type { SearchIndex } from '../indexing/search-index.js';
 import { VectorField } from '../indexing/vector-field.js';
 import { checkLimit } from '../limits.js';
-import { QUOTED, Scanner, WORD } from '../scanner.js';
+import { QUOTED, QueryScanner, WORD } from '../scanner.js';
 import { parseShape, RELATIONS } from '../shapes.js';
 import { folded, unescaped, wordsOf } from '../text/words.js';
 import { numberOf } from '../value.js';
@@ -41,7 +41,7 @@ function joined(kind: 'and' | 'or', parts: Maybe[]): Maybe {
   return children.length > 1 ? { kind, children } : children[0];
 }
 
-class Parser extends Scanner {
+class Parser extends QueryScanner {
   private readonly isOld: boolean;
   private parts = 0;
 

@@ -1,5 +1,6 @@
 /** From the tree of a query to matchers: words become the terms of the index that they stand for. */
 import { distance, EARTH_RADIUS_METRES, toDegrees } from '../../../datastructs/geo/distance.js';
+import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { globMatchText } from '../../../text/glob.js';
 import type { Doc } from '../indexing/doc.js';
@@ -7,7 +8,7 @@ import { TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';
 import type { Term, Terms } from '../indexing/terms.js';
 import { checkLimit } from '../limits.js';
-import type { Pace, Work } from '../pace.js';
+import type { Pace } from '../pace.js';
 import { RELATIONS } from '../shapes.js';
 import { soundOf, stemOf } from '../text/languages.js';
 import { encoded, nearTo } from '../text/words.js';

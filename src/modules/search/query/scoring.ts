@@ -1,5 +1,5 @@
 /** How well a document fits: what each word that was found gives, and what is made of the sum. */
-import { popCount } from '../../../text/lcs.js';
+import { popCount } from '../../../text/pop-count.js';
 import type { Doc } from '../indexing/doc.js';
 import { TextField } from '../indexing/fields.js';
 import type { SearchIndex } from '../indexing/search-index.js';

@@ -1,5 +1,7 @@
 /** HIGHLIGHT and SUMMARIZE: a text with marks around what was found, or only the pieces that have it. */
-import { best, type Pace, type Work } from '../pace.js';
+
+import type { Work } from '../../../datastructs/work.js';
+import { best, type Pace } from '../pace.js';
 import { type Word, wordsOf } from './words.js';
 
 export interface Summary {

@@ -1,6 +1,7 @@
 /** The commands of Bloom filters. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
+import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
@@ -24,10 +25,8 @@ import {
   UNKNOWN_ARGUMENT,
 } from './filters.js';
 import {
-  arityError,
   checkSteps,
   existing,
-  findWord,
   limitBytes,
   propagateWords,
   replyInfo,
@@ -79,7 +78,7 @@ function create(call: Call, settings = configured(call)): BloomFilter {
 
 function reserve(call: Call): void {
   const { args } = call;
-  if (args.count > 7) throw arityError(call);
+  if (args.count > 7) throw arityError(call.args);
   const errorRate = args.double(2, new ReplyError('ERR bad error rate'));
   if (errorRate <= 0 || errorRate >= 1) throw RATE_RANGE;
   const capacity = args.intWithin(
@@ -89,9 +88,9 @@ function reserve(call: Call): void {
     CAPACITY_RANGE,
     new ReplyError('ERR bad capacity'),
   );
-  const isScaling = findWord(args, 'NONSCALING', 4) < 0;
+  const isScaling = findKeyword(args, 'NONSCALING', 4) < 0;
   let { expansion } = configured(call);
-  const at = findWord(args, 'EXPANSION', 4) + 1;
+  const at = findKeyword(args, 'EXPANSION', 4) + 1;
   if (at === args.count) throw new ReplyError('ERR no expansion');
   if (at > 0) {
     expansion = args.int(at, new ReplyError('ERR bad expansion'));
@@ -148,7 +147,7 @@ function insert(call: Call): void {
   let mayCreate = true;
   let at = 1;
   const next = () => {
-    if (++at >= args.count) throw arityError(call);
+    if (++at >= args.count) throw arityError(call.args);
     return at;
   };
   for (let word = args.text(next()); !/^i/i.test(word); word = args.text(next())) {
@@ -172,7 +171,7 @@ const read = (call: Call) => existing(call, call.read(1), BloomFilter, NOT_FOUND
 
 function info(call: Call): void {
   const { args, reply } = call;
-  if (args.count > 3) throw arityError(call);
+  if (args.count > 3) throw arityError(call.args);
   const filter = read(call);
   const fields = {
     Capacity: sumOf(filter.shapes, (shape) => shape.capacity),

@@ -1,22 +1,14 @@
 /** The commands of count-min sketches. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
+import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
 import { CountMin, MAX_COUNTER, type Weighted } from '../count-min.js';
 import { allocate } from '../sizes.js';
-import {
-  arityError,
-  checkSteps,
-  existing,
-  findWord,
-  limitBytes,
-  replyInfo,
-  replyItemError,
-  store,
-} from './shared.js';
+import { checkSteps, existing, limitBytes, replyInfo, replyItemError, store } from './shared.js';
 
 const error = (text: string) => new ReplyError(`CMS: ${text}`);
 const MISSING = error('key does not exist');
@@ -61,7 +53,7 @@ function sketchForItems(call: Call, e: number): CountMin {
 
 function incrementBy(call: Call): void {
   const { args, reply } = call;
-  if (args.count % 2 !== 0) throw arityError(call);
+  if (args.count % 2 !== 0) throw arityError(call.args);
   const sketch = sketchForItems(call, call.write(1));
   let { total } = sketch;
   for (let i = 3; i < args.count; i += 2) {
@@ -92,7 +84,7 @@ function merge(call: Call): void {
   const target = existing(call, call.write(1), CountMin, MISSING);
   const keys = args.int(2, error('invalid numkeys'));
   if (keys <= 0) throw error('Number of keys must be positive');
-  const weightsAt = findWord(args, 'WEIGHTS', 3);
+  const weightsAt = findKeyword(args, 'WEIGHTS', 3);
   if (weightsAt < 0 && args.count !== 3 + keys) throw error('wrong number of keys');
   if (weightsAt >= 0 && (weightsAt !== 3 + keys || args.count !== 4 + 2 * keys))
     throw error('wrong number of keys/weights');

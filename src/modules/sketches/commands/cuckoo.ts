@@ -1,6 +1,7 @@
 /** The commands of cuckoo filters. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
+import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
@@ -21,17 +22,7 @@ import {
   replyHasEach,
   UNKNOWN_ARGUMENT,
 } from './filters.js';
-import {
-  arityError,
-  checkSteps,
-  existing,
-  findWord,
-  isReplayed,
-  limitBytes,
-  propagateWords,
-  replyInfo,
-  store,
-} from './shared.js';
+import { checkSteps, existing, limitBytes, propagateWords, replyInfo, store } from './shared.js';
 
 const FULL = new ReplyError('Filter is full');
 const NOTHING_TO_DELETE = new ReplyError('Not found');
@@ -69,9 +60,9 @@ function create(call: Call, settings = configured(call)): CuckooFilter {
 
 function reserve(call: Call): void {
   const { args } = call;
-  if (args.count % 2 === 0) throw arityError(call);
+  if (args.count % 2 === 0) throw arityError(call.args);
   const option = (word: string, min: number, max: number) => {
-    const at = findWord(args, word, 3) + 1;
+    const at = findKeyword(args, word, 3) + 1;
     if (at === 0) return undefined;
     const unreadable = new ReplyError(`Couldn't parse ${word}`);
     if (at === args.count) throw unreadable;
@@ -94,7 +85,7 @@ function reserve(call: Call): void {
 function target(call: Call, e: number, settings?: Settings): CuckooFilter {
   const filter = valueAt(call, e, CuckooFilter);
   const layers = filter?.layers.length ?? 1;
-  if (layers >= call.server.config.values['cf-max-expansions'] && !isReplayed(call))
+  if (layers >= call.server.config.values['cf-max-expansions'] && !call.isReplayed)
     throw new ReplyError('Maximum expansions reached');
   const { bucketSize, maxIterations } = filter?.shape ?? configured(call);
   checkSteps(call, (call.args.count - 2) * bucketSize * (2 * layers + maxIterations));
@@ -132,14 +123,14 @@ function insertOptions(call: Call) {
       const outside = new ReplyError(
         `Capacity must be in the range [cf-bucket-size * 2, ${MAX_CAPACITY}]`,
       );
-      const least = isReplayed(call) ? 2 : 2 * settings.bucketSize;
+      const least = call.isReplayed ? 2 : 2 * settings.bucketSize;
       settings.capacity = Math.max(
         args.intWithin(at, least, MAX_CAPACITY, outside, BAD_CAPACITY),
         2 * settings.bucketSize,
       );
     }
   }
-  if (at + 1 >= args.count) throw arityError(call);
+  if (at + 1 >= args.count) throw arityError(call.args);
   return { first: at + 1, mayCreate, settings };
 }
 

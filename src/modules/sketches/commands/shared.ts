@@ -3,8 +3,6 @@
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import type { ModuleValue } from '../../../keyspace/module/module-value.js';
-import type { Args } from '../../../resp/args.js';
-import { wrongArity } from '../../../resp/errors.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
@@ -18,24 +16,19 @@ const TOO_MANY_STEPS = new ReplyError(
   `ERR the command could take more than ${MAX_STEPS} steps: use fewer arguments or a smaller sketch`,
 );
 
-/** Whether the command comes from the log or the master. It has been accepted there, and no limit holds. */
-export function isReplayed(call: Call): boolean {
-  return call.isReplayed;
-}
-
 /** Answers one item with an error that follows from the data alone. The master had it too, so a replay has not failed. */
 export function replyItemError(call: Call, error: ReplyError): void {
-  if (isReplayed(call)) call.reply.nil();
+  if (call.isReplayed) call.reply.nil();
   else call.reply.error(error);
 }
 
 export function checkSteps(call: Call, steps: number): void {
-  if (steps > MAX_STEPS && !isReplayed(call)) throw TOO_MANY_STEPS;
+  if (steps > MAX_STEPS && !call.isReplayed) throw TOO_MANY_STEPS;
 }
 
 /** The most that may be allocated at once. */
 export function limitBytes(call: Call): number {
-  if (isReplayed(call)) return MAX_ARRAY_BYTES;
+  if (call.isReplayed) return MAX_ARRAY_BYTES;
   return Math.min(call.server.config.values['proto-max-bulk-len'], MAX_ARRAY_BYTES);
 }
 
@@ -55,16 +48,6 @@ export function store<Value extends ModuleValue>(call: Call, value: Value): Valu
   call.addObject(1, Kind.Module, value);
   valueChanged(call, 1, value);
   return value;
-}
-
-export function arityError({ args }: Call): ReplyError {
-  return wrongArity(args.text(0).toLowerCase());
-}
-
-/** Where a word stands first, from argument `from` on; -1 if nowhere. */
-export function findWord(args: Args, word: string, from: number): number {
-  for (let i = from; i < args.count; i++) if (args.is(i, word)) return i;
-  return -1;
 }
 
 /** Propagates the request's first `count` words, after what has been propagated for it so far. */

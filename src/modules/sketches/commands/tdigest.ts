@@ -1,6 +1,7 @@
 /** The commands of t-digests. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
+import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { Kind } from '../../../keyspace/kinds.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -9,16 +10,7 @@ import { Centroids } from '../centroids.js';
 import { quantile, shareBelow, trimmedMean } from '../estimates.js';
 import { sumOf } from '../sizes.js';
 import { TDigest } from '../t-digest.js';
-import {
-  arityError,
-  checkSteps,
-  existing,
-  findWord,
-  isReplayed,
-  propagateWords,
-  replyInfo,
-  store,
-} from './shared.js';
+import { checkSteps, existing, propagateWords, replyInfo, store } from './shared.js';
 
 const USUAL_COMPRESSION = 100;
 const MAX_COMPRESSION = 100_000;
@@ -37,7 +29,7 @@ const read = (call: Call, i = 1) => existing(call, call.read(i), TDigest, MISSIN
 function compressionAt(call: Call, i: number): number {
   const compression = call.args.int(i, error('error parsing compression parameter'));
   if (compression <= 0) throw error('compression parameter needs to be a positive integer');
-  if (compression > MAX_COMPRESSION && !isReplayed(call)) throw error('allocation failed');
+  if (compression > MAX_COMPRESSION && !call.isReplayed) throw error('allocation failed');
   return compression;
 }
 
@@ -50,7 +42,7 @@ function numbers({ args }: Call, parse: (i: number) => number): number[] {
 
 function create(call: Call): void {
   const { args } = call;
-  if (args.count !== 2 && args.count !== 4) throw arityError(call);
+  if (args.count !== 2 && args.count !== 4) throw arityError(call.args);
   if (valueAt(call, call.write(1), TDigest) !== undefined) throw error('key already exists');
   if (args.count === 4 && !args.is(2, 'COMPRESSION')) throw WRONG_KEYWORD;
   const compression = args.count === 4 ? compressionAt(call, 3) : USUAL_COMPRESSION;
@@ -75,7 +67,7 @@ function add(call: Call): void {
   });
   if (!Number.isSafeInteger(digest.nodes.weight + values.length)) throw OVERFLOW;
   // A reader has compressed the nodes. Replicas and the log do so at the same point, and at no other.
-  const view = isReplayed(call) ? undefined : digest.view;
+  const view = call.isReplayed ? undefined : digest.view;
   if (view !== undefined) {
     call.propagateAs('TDIGEST.QUANTILE', args.bytes(1), '0');
     propagateWords(call, args.count);
@@ -91,10 +83,10 @@ function mergeOptions(call: Call) {
   const keys = args.int(2, error('error parsing numkeys'));
   if (keys <= 0) throw error('numkeys needs to be a positive integer');
   const end = 3 + keys;
-  const at = findWord(args, 'COMPRESSION', end) + 1;
-  if (end > args.count || at === args.count) throw arityError(call);
+  const at = findKeyword(args, 'COMPRESSION', end) + 1;
+  if (end > args.count || at === args.count) throw arityError(call.args);
   const compression = at > 0 ? compressionAt(call, at) : undefined;
-  const overrides = findWord(args, 'OVERRIDE', end) >= 0;
+  const overrides = findKeyword(args, 'OVERRIDE', end) >= 0;
   if (end < args.count && at === 0 && !overrides) throw WRONG_KEYWORD;
   return { compression, keys, overrides };
 }
@@ -130,7 +122,7 @@ function compressed(call: Call, digest: TDigest): Centroids {
 
 /** A replayed QUANTILE marks where the master has compressed (see `add`), and is propagated further. */
 function nodesForQuantiles(call: Call, digest: TDigest): Centroids {
-  if (!isReplayed(call) || digest.nodes.unmerged === 0) return digest.read();
+  if (!call.isReplayed || digest.nodes.unmerged === 0) return digest.read();
   call.dirty++;
   return compressed(call, digest);
 }

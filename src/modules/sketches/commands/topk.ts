@@ -1,6 +1,7 @@
 /** The commands of top-k lists. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
+import { arityError } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
@@ -8,10 +9,8 @@ import { parseInteger } from '../../../text/int64.js';
 import { allocate } from '../sizes.js';
 import { CELL_BYTES, TopK } from '../top-k.js';
 import {
-  arityError,
   checkSteps,
   existing,
-  isReplayed,
   limitBytes,
   propagateWords,
   replyInfo,
@@ -33,7 +32,7 @@ const BAD_INCREMENT = error(
 
 function reserve(call: Call): void {
   const { args } = call;
-  if (args.count !== 3 && args.count !== 6) throw arityError(call);
+  if (args.count !== 3 && args.count !== 6) throw arityError(call.args);
   if (call.write(1) !== 0) throw error('key already exists');
   const size = (i: number, name: string) => {
     const wrong = error(`invalid ${name}`);
@@ -45,7 +44,7 @@ function reserve(call: Call): void {
       ? USUAL_SHAPE
       : { width: size(3, 'width'), depth: size(4, 'depth'), decay: args.double(5, BAD_DECAY) };
   if (decay <= 0 || decay > 1) throw BAD_DECAY;
-  if (k > MAX_K && !isReplayed(call)) throw error(`k must not be above ${MAX_K}`);
+  if (k > MAX_K && !call.isReplayed) throw error(`k must not be above ${MAX_K}`);
   const cells = allocate(CELL_BYTES * width * depth, limitBytes(call));
   if (cells === undefined)
     throw new ReplyError('ERR Insufficient memory to create topk data structure');
@@ -78,7 +77,7 @@ function add(call: Call): void {
 /** From a bad increment on, each item is answered with its error. */
 function incrementBy(call: Call): void {
   const { args, reply } = call;
-  if (args.count % 2 !== 0) throw arityError(call);
+  if (args.count % 2 !== 0) throw arityError(call.args);
   const topK = listForItems(call, call.write(1));
   let draws = 0;
   let end = 2;
@@ -107,7 +106,7 @@ function lookUp(call: Call, question: 'has' | 'count'): void {
 
 function list(call: Call): void {
   const { args, reply } = call;
-  if (args.count > 3) throw arityError(call);
+  if (args.count > 3) throw arityError(call.args);
   const withCount = args.count === 3;
   if (withCount && !args.is(2, 'WITHCOUNT')) throw new ReplyError('WITHCOUNT keyword expected');
   const all = existing(call, call.read(1), TopK, MISSING).list();

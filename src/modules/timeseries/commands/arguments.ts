@@ -1,7 +1,7 @@
 /** What the commands of time series read from their arguments alike. Options are found by their word, anywhere. */
 
+import { findKeyword } from '../../../commands/declare/keywords.js';
 import type { Args } from '../../../resp/args.js';
-import { wrongArity } from '../../../resp/errors.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { wordIn } from '../../../server/config/types/timeseries.js';
 import { parseDouble } from '../../../text/double.js';
@@ -12,14 +12,9 @@ export function failure(text: string): ReplyError {
   return new ReplyError(`ERR TSDB: ${text}`);
 }
 
-export function wrongCount(args: Args): ReplyError {
-  return wrongArity(args.text(0).toLowerCase());
-}
-
-/** @returns the number of the argument behind the word; 0 if the word is not there */
-export function behind(args: Args, word: string, first: number): number {
-  for (let i = first; i < args.count; i++) if (args.is(i, word)) return i + 1;
-  return 0;
+/** The index of the argument after `keyword`; 0 if the keyword is absent. */
+export function afterKeyword(args: Args, keyword: string, first: number): number {
+  return findKeyword(args, keyword, first) + 1;
 }
 
 /** NaN if there is none. */

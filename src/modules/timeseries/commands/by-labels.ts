@@ -1,13 +1,15 @@
 /** Reads series that are chosen by their labels. Each series is read as it is when its turn comes. */
 
+import { arityError } from '../../../commands/declare/keywords.js';
 import { replyFields } from '../../../commands/reply-fields.js';
+import type { Work } from '../../../datastructs/work.js';
 import type { Args } from '../../../resp/args.js';
 import type { Call } from '../../../server/api/call.js';
 import { AGGREGATORS, type Aggregator } from '../../../server/config/types/timeseries.js';
 import { lowerAscii } from '../../../text/ascii-case.js';
 import type { LabelFilter, Labelled } from '../label-index.js';
 import type { Series } from '../series.js';
-import { behind, failure, wordAt, wrongCount } from './arguments.js';
+import { afterKeyword, failure, wordAt } from './arguments.js';
 import { reduceRows } from './combine.js';
 import { findSeries, parseFilters } from './filters.js';
 import { openSample } from './lookup.js';
@@ -25,7 +27,7 @@ import {
 } from './reply.js';
 import { Budget, type Rows } from './rows.js';
 import type { Direction } from './scan.js';
-import { STEP, type Steps, sorted } from './steps.js';
+import { STEP, sorted } from './steps.js';
 
 const MAX_SELECTED_LABELS = 50;
 /** A series with its name and labels is about as much to write as so many numbers. */
@@ -50,12 +52,12 @@ interface Result extends Labelled {
   readonly notes: readonly Record<string, readonly string[]>[];
 }
 
-export function* queryIndex(call: Call): Steps {
+export function* queryIndex(call: Call): Work {
   const found = yield* findSeries(call, parseFilters(call.args, 1, call.args.count), 'is left out');
   yield* replyTexts(call, found.keys());
 }
 
-export function* queryLabels(call: Call): Steps {
+export function* queryLabels(call: Call): Work {
   const { args } = call;
   const subtype = wordAt(
     args,
@@ -64,7 +66,7 @@ export function* queryLabels(call: Call): Steps {
     'unknown subtype, must be one of LABELS|VALUES',
   );
   const at = subtype === 'labels' ? 2 : 3;
-  if (args.count < at) throw wrongCount(args);
+  if (args.count < at) throw arityError(args);
   if (args.count > at && !args.is(at, 'FILTER')) throw failure('unknown argument, expected FILTER');
   if (args.count === at + 1) throw failure('FILTER given with no filter expressions');
   const wanted = subtype === 'values' ? args.text(2) : undefined;
@@ -81,7 +83,7 @@ export function* queryLabels(call: Call): Steps {
   yield* replyTexts(call, texts);
 }
 
-function* replyTexts(call: Call, unsorted: Iterable<string>): Steps {
+function* replyTexts(call: Call, unsorted: Iterable<string>): Work {
   const texts = yield* sorted(unsorted);
   yield* replyInSteps(call, texts.length, function* (reply) {
     reply.set(texts.length);
@@ -92,10 +94,10 @@ function* replyTexts(call: Call, unsorted: Iterable<string>): Steps {
   });
 }
 
-export function* getMany(call: Call): Steps {
+export function* getMany(call: Call): Work {
   const { args } = call;
-  if (behind(args, 'FILTER', 1) === 0) throw wrongCount(args);
-  const withLatest = behind(args, 'LATEST', 1) > 0;
+  if (afterKeyword(args, 'FILTER', 1) === 0) throw arityError(args);
+  const withLatest = afterKeyword(args, 'LATEST', 1) > 0;
   const labelsOf = parseShownLabels(args);
   const found = yield* findSeries(call, parseFilterOption(args), 'fails');
   const names = yield* sorted(found.keys());
@@ -111,13 +113,13 @@ export function* getMany(call: Call): Steps {
   });
 }
 
-export function* rangeOfMany(call: Call, direction: Direction): Steps {
+export function* rangeOfMany(call: Call, direction: Direction): Work {
   const { args } = call;
   const query = parseRange(args, 1, direction);
   const labelsOf = parseShownLabels(args);
   const filters = parseFilterOption(args);
   const grouping = parseGrouping(args, query);
-  const leastRows = behind(args, 'EXCLUDEEMPTY', 3) > 0 ? 1 : 0;
+  const leastRows = afterKeyword(args, 'EXCLUDEEMPTY', 3) > 0 ? 1 : 0;
   if (grouping && leastRows > 0) throw failure('EXCLUDEEMPTY is not allowed with GROUPBY');
   const budget = new Budget();
   const found = yield* findSeries(call, filters, 'fails');
@@ -143,7 +145,7 @@ function* queryEach(
   found: Map<string, Series>,
   query: RangeQuery,
   budget: Budget,
-): Steps<Result[]> {
+): Work<Result[]> {
   const notes = [{ aggregators: query.aggregation?.aggregators[0] ?? [] }];
   const results: Result[] = [];
   for (const name of yield* sorted(found.keys())) {
@@ -160,7 +162,7 @@ function* group(
   each: readonly Result[],
   query: RangeQuery,
   { label, reducer }: Grouping,
-): Steps<Result[]> {
+): Work<Result[]> {
   const byValue = new Map<string, Result[]>();
   for (const result of each) {
     const value = result.labels.find(([name]) => name === label)?.[1];
@@ -196,7 +198,7 @@ function endOfList(args: Args, from: number): number {
 }
 
 function parseFilterOption(args: Args): LabelFilter[] {
-  const at = behind(args, 'FILTER', 1);
+  const at = afterKeyword(args, 'FILTER', 1);
   if (at === 0) throw failure('missing FILTER argument');
   const end = endOfList(args, at);
   if (end === at) throw failure('missing labels for filter argument');
@@ -204,18 +206,19 @@ function parseFilterOption(args: Args): LabelFilter[] {
 }
 
 function parseGrouping(args: Args, { aggregation }: RangeQuery): Grouping | undefined {
-  const at = behind(args, 'GROUPBY', 3);
+  const at = afterKeyword(args, 'GROUPBY', 3);
   if (at === 0) return undefined;
-  if (at < behind(args, 'FILTER', 3)) throw failure('GROUPBY should always come after filter');
-  if (at + 3 !== args.count || !args.is(at + 1, 'REDUCE')) throw wrongCount(args);
+  if (at < afterKeyword(args, 'FILTER', 3))
+    throw failure('GROUPBY should always come after filter');
+  if (at + 3 !== args.count || !args.is(at + 1, 'REDUCE')) throw arityError(args);
   if (aggregation !== undefined && aggregation.aggregators[0]!.length > 1)
     throw failure('GROUPBY is not allowed when multiple aggregators are specified');
   return { label: args.text(at), reducer: wordAt(args, at + 2, REDUCERS, 'Invalid reducer type') };
 }
 
 function parseShownLabels(args: Args): (series: Labelled) => readonly ShownLabel[] {
-  const showsAll = behind(args, 'WITHLABELS', 1) > 0;
-  const at = behind(args, 'SELECTED_LABELS', 1);
+  const showsAll = afterKeyword(args, 'WITHLABELS', 1) > 0;
+  const at = afterKeyword(args, 'SELECTED_LABELS', 1);
   if (at === 0) return ({ labels }) => (showsAll ? labels : []);
   if (showsAll) throw failure('cannot accept WITHLABELS and SELECT_LABELS together');
   const length = endOfList(args, at) - at;

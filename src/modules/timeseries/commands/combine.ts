@@ -1,10 +1,11 @@
 /** Makes one row of those that several series have for a timestamp. */
 
+import type { Work } from '../../../datastructs/work.js';
 import type { Aggregator } from '../../../server/config/types/timeseries.js';
 import { Aggregate, needsOf } from '../aggregate.js';
 import type { RangeQuery } from './range-options.js';
 import { Rows } from './rows.js';
-import { merge, type Steps } from './steps.js';
+import { merge } from './steps.js';
 
 interface Combiner {
   readonly values: number;
@@ -17,7 +18,7 @@ function* combine(
   parts: readonly Rows[],
   { count, direction }: RangeQuery,
   combiner: Combiner,
-): Steps<Rows> {
+): Work<Rows> {
   const result = new Rows(1 + combiner.values, parts[0]!.budget);
   let time = -1;
   const finish = () => {
@@ -40,7 +41,7 @@ function* combine(
 }
 
 /** Side by side, with NaN where a series has nothing. */
-export function joinRows(parts: readonly Rows[], query: RangeQuery): Steps<Rows> {
+export function joinRows(parts: readonly Rows[], query: RangeQuery): Work<Rows> {
   const taken = parts.map(() => -1);
   return combine(parts, query, {
     values: parts.reduce((sum, { width }) => sum + width - 1, 0),
@@ -60,7 +61,7 @@ export function reduceRows(
   parts: readonly Rows[],
   query: RangeQuery,
   reducer: Aggregator,
-): Steps<Rows> {
+): Work<Rows> {
   const taken = new Aggregate(needsOf(reducer));
   return combine(parts, query, {
     values: 1,

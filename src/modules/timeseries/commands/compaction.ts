@@ -1,5 +1,5 @@
 /** Carries changes of a series over to the destinations of its rules. Replicas do the same by themselves. */
-import { atOnce } from '../../../datastructs/at-once.js';
+import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/events.js';
 import type { Call } from '../../../server/api/call.js';
 import { Aggregate, bucketStart, needsOf } from '../aggregate.js';

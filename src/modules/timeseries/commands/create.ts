@@ -1,5 +1,6 @@
 /** Makes and alters series and their rules. */
 
+import { arityError } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { EventClass } from '../../../keyspace/events.js';
 import { keySlot } from '../../../keyspace/key-slot.js';
@@ -21,7 +22,7 @@ import { Rule } from '../rule.js';
 import { Series } from '../series.js';
 import { type Settings, Timeline } from '../timeline.js';
 import { checkDestination } from './access.js';
-import { behind, doubleAt, failure, integerAt, wholeAt, wordAt, wrongCount } from './arguments.js';
+import { afterKeyword, doubleAt, failure, integerAt, wholeAt, wordAt } from './arguments.js';
 import { existing, feedingRule, liveEntry, liveRules } from './lookup.js';
 import { parseAggregators, parseBucket } from './range-options.js';
 
@@ -112,7 +113,7 @@ function propagateCreation(call: Call, { name, labels, timeline: { settings } }:
 
 export function createRule(call: Call): void {
   const { args } = call;
-  if (args.count > 7 || !args.is(3, 'AGGREGATION')) throw wrongCount(args);
+  if (args.count > 7 || !args.is(3, 'AGGREGATION')) throw arityError(args);
   const bucketMs = parseBucket(args, 5);
   const [aggregator, ...more] = parseAggregators(args, 4);
   const alignMs = args.count === 6 ? 0 : wholeAt(args, 6, 0, "Couldn't parse alignTimestamp");
@@ -170,19 +171,19 @@ function parseSeries(call: Call, first: number): Series {
 }
 
 function parseEncoding(args: Args, first: number): Encoding | undefined {
-  const at = behind(args, 'ENCODING', first);
-  if (at === args.count) throw wrongCount(args);
+  const at = afterKeyword(args, 'ENCODING', first);
+  if (at === args.count) throw arityError(args);
   if (at > 0) return wordAt(args, at, ENCODINGS, 'unknown ENCODING parameter');
-  return ENCODINGS.find((word) => behind(args, word.toUpperCase(), first) > 0);
+  return ENCODINGS.find((word) => afterKeyword(args, word.toUpperCase(), first) > 0);
 }
 
 /** Those that are named. */
 function parseSettings(args: Args, first: number): Partial<Settings> {
   const settings: Partial<Settings> = {};
-  let at = behind(args, 'RETENTION', first);
+  let at = afterKeyword(args, 'RETENTION', first);
   if (at > 0 && integerAt(args, at) < 0) throw new ReplyError("TSDB: Couldn't parse RETENTION");
   if (at > 0) settings.retentionMs = wholeAt(args, at, 0, "Couldn't parse RETENTION");
-  at = behind(args, 'CHUNK_SIZE', first);
+  at = afterKeyword(args, 'CHUNK_SIZE', first);
   if (at > 0) {
     const bytes = wholeAt(args, at, CHUNK_BYTES.min, "Couldn't parse CHUNK_SIZE", BAD_CHUNK_SIZE);
     if (bytes > CHUNK_BYTES.max || bytes % 8 !== 0) throw failure(BAD_CHUNK_SIZE);
@@ -190,7 +191,7 @@ function parseSettings(args: Args, first: number): Partial<Settings> {
   }
   const policy = parsePolicy(args, 'DUPLICATE_POLICY', first);
   if (policy !== undefined) settings.duplicatePolicy = policy;
-  at = behind(args, 'IGNORE', first);
+  at = afterKeyword(args, 'IGNORE', first);
   if (at > 0) {
     const [wrong, negative] = ["Couldn't parse IGNORE", 'IGNORE arguments cannot be negative'];
     settings.ignoreDifference = doubleAt(args, at + 1, wrong);
@@ -201,14 +202,14 @@ function parseSettings(args: Args, first: number): Partial<Settings> {
 }
 
 export function parsePolicy(args: Args, word: string, first: number): DuplicatePolicy | undefined {
-  const at = behind(args, word, first);
+  const at = afterKeyword(args, word, first);
   if (at === 0) return undefined;
   if (at === args.count) throw failure("Couldn't parse DUPLICATE_POLICY");
   return wordAt(args, at, DUPLICATE_POLICIES, 'Unknown DUPLICATE_POLICY');
 }
 
 function parseLabels({ args, isReplayed }: Call, first: number): Label[] | undefined {
-  const at = behind(args, 'LABELS', first);
+  const at = afterKeyword(args, 'LABELS', first);
   if (at === 0) return undefined;
   // What is replayed has happened already. A default rule's series has two labels more than its source.
   if (args.count - at > 2 * MAX_LABELS && !isReplayed)

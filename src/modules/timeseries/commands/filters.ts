@@ -1,5 +1,6 @@
 /** Chooses series by their labels. The commands name no keys, so the user's key patterns are checked here. */
 
+import type { Work } from '../../../datastructs/work.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
@@ -7,7 +8,7 @@ import { type LabelFilter, passes } from '../label-index.js';
 import { labelIndexOf, type Series } from '../series.js';
 import { failure } from './arguments.js';
 import { liveEntry } from './lookup.js';
-import { STEP, type Steps } from './steps.js';
+import { STEP } from './steps.js';
 
 const BAD_FILTER = failure('failed parsing labels');
 const UNREADABLE = new ReplyError(
@@ -47,7 +48,7 @@ export function* findSeries(
   call: Call,
   filters: readonly LabelFilter[],
   unreadable: 'fails' | 'is left out',
-): Steps<Map<string, Series>> {
+): Work<Map<string, Series>> {
   const { client, command, server } = call;
   const readsAll = server.acl.mayReadAllKeys(client, command, call.args);
   const found = new Map<string, Series>();

@@ -1,16 +1,17 @@
 /** TS.INFO. */
 
+import { arityError } from '../../../commands/declare/keywords.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import type { Chunk } from '../chunk.js';
 import type { Rule } from '../rule.js';
-import { behind, wrongCount } from './arguments.js';
+import { afterKeyword } from './arguments.js';
 import { existing, feedingRule, liveRules } from './lookup.js';
 import { beginEntry, beginNamed, replyLabels } from './reply.js';
 
 export function info(call: Call): void {
   const { args, reply, server } = call;
-  if (args.count > 3) throw wrongCount(args);
+  if (args.count > 3) throw arityError(args);
   const series = existing(call, call.read(1));
   const { timeline } = series;
   const { lastTime, retainedFrom, settings, shownChunks } = timeline;
@@ -34,7 +35,7 @@ export function info(call: Call): void {
     rules: () => replyRules(reply, liveRules(call, series)),
     ignoreMaxTimeDiff: settings.ignoreMs,
     ignoreMaxValDiff: () => reply.double(settings.ignoreDifference),
-    ...(behind(args, 'DEBUG', 2) > 0 ? debug : {}),
+    ...(afterKeyword(args, 'DEBUG', 2) > 0 ? debug : {}),
   });
 }
 

@@ -5,20 +5,21 @@
  * each row gets its LINE too, and a second pass makes the result.
  */
 
+import type { Work } from '../../../datastructs/work.js';
 import type { Aggregator } from '../../../server/config/types/timeseries.js';
 import { Aggregate, bucketStart, interpolate, Need, needsOf, type Sample } from '../aggregate.js';
 import { MAX_TIMESTAMP, type Samples } from '../chunk.js';
 import type { Aggregation, RangeQuery } from './range-options.js';
 import { type Budget, Rows } from './rows.js';
 import type { Scan } from './scan.js';
-import { STEP, type Steps } from './steps.js';
+import { STEP } from './steps.js';
 
 /** Reading so many takes about as long as making a row. */
 const SAMPLES_AS_ONE_ROW = 32;
 const LINE = ['count', 'area', 'firstTime', 'firstValue', 'lastTime', 'lastValue'] as const;
 
 /** @param key which of the query's lists of aggregators holds */
-export function* queryRows(scan: Scan, query: RangeQuery, budget: Budget, key = 0): Steps<Rows> {
+export function* queryRows(scan: Scan, query: RangeQuery, budget: Budget, key = 0): Work<Rows> {
   const { aggregation, count } = query;
   if (aggregation !== undefined)
     return yield* new Buckets(
@@ -62,7 +63,7 @@ class Buckets {
     this.open = new Aggregate(aggregators.reduce((needs, one) => needs | needsOf(one), 0));
   }
 
-  *run(): Steps<Rows> {
+  *run(): Work<Rows> {
     const { open, rows, scan } = this;
     let read = 0;
     let yieldAt = STEP;
@@ -84,7 +85,7 @@ class Buckets {
     return this.hasSecondPass ? yield* this.complete() : this.rows;
   }
 
-  private *gatherRest(samples: Samples): Steps {
+  private *gatherRest(samples: Samples): Work {
     for (let at = 0; at < samples.length && !this.hasEnough; at = this.gather(samples, at)) yield;
   }
 
@@ -133,7 +134,7 @@ class Buckets {
   }
 
   /** The second pass. "Behind" and "ahead" are meant in the order of reading. */
-  private *complete(): Steps<Rows> {
+  private *complete(): Work<Rows> {
     const { aggregators, grid, query, rows, scan } = this;
     const isForward = query.direction > 0;
     const result = new Rows(1 + aggregators.length, rows.budget);

@@ -1,17 +1,17 @@
 /** The options that TS.RANGE shares with its relatives. */
 
+import { arityError } from '../../../commands/declare/keywords.js';
 import type { Args } from '../../../resp/args.js';
 import { AGGREGATORS, type Aggregator, wordIn } from '../../../server/config/types/timeseries.js';
 import type { Grid } from '../aggregate.js';
 import {
-  behind,
+  afterKeyword,
   doubleAt,
   failure,
   integerAt,
   rangeAt,
   wholeAt,
   wordAt,
-  wrongCount,
 } from './arguments.js';
 import type { Direction, Selection } from './scan.js';
 
@@ -42,11 +42,11 @@ export function parseRange(args: Args, at: number, direction: Direction, keys = 
     from,
     to,
     direction,
-    withLatest: behind(args, 'LATEST', first) > 0,
+    withLatest: afterKeyword(args, 'LATEST', first) > 0,
     count: parseCount(args, first, keys),
     aggregation: parseAggregation(args, at, keys),
-    values: parseValues(args, behind(args, 'FILTER_BY_VALUE', first)),
-    times: parseTimes(args, behind(args, 'FILTER_BY_TS', first)),
+    values: parseValues(args, afterKeyword(args, 'FILTER_BY_VALUE', first)),
+    times: parseTimes(args, afterKeyword(args, 'FILTER_BY_TS', first)),
   };
 }
 
@@ -65,8 +65,8 @@ function parseCount(args: Args, first: number, keys: number): number {
 
 function parseAggregation(args: Args, fromAt: number, keys: number): Aggregation | undefined {
   const first = fromAt + 2;
-  const at = behind(args, 'AGGREGATION', first);
-  const alignAt = behind(args, 'ALIGN', first);
+  const at = afterKeyword(args, 'AGGREGATION', first);
+  const alignAt = afterKeyword(args, 'ALIGN', first);
   if (at === 0) {
     parseAlign(args, alignAt, fromAt);
     if (alignAt > 0) throw failure('ALIGN parameter can only be used with AGGREGATION');
@@ -78,13 +78,13 @@ function parseAggregation(args: Args, fromAt: number, keys: number): Aggregation
     throw failure('the number of AGGREGATION arguments must be equal to numkeys');
   const bucketMs = parseBucket(args, at + keys);
   const aggregators = Array.from({ length: keys }, (_, k) => parseAggregators(args, at + k));
-  const emptyAt = behind(args, 'EMPTY', first);
+  const emptyAt = afterKeyword(args, 'EMPTY', first);
   if (![0, end + 2, end + 4].includes(emptyAt))
     throw failure('EMPTY flag should be the 3rd or 5th flag after AGGREGATION flag');
-  const placeAt = behind(args, 'BUCKETTIMESTAMP', first);
+  const placeAt = afterKeyword(args, 'BUCKETTIMESTAMP', first);
   if (![0, end + 2, end + 3].includes(placeAt))
     throw failure('BUCKETTIMESTAMP flag should be the 3rd or 4th flag after AGGREGATION flag');
-  if (placeAt === args.count) throw wrongCount(args);
+  if (placeAt === args.count) throw arityError(args);
   const place =
     placeAt === 0 ? '-' : wordAt(args, placeAt, PLACES, 'unknown BUCKETTIMESTAMP parameter');
   const offsetMs = Math.floor(((PLACES.indexOf(place) >> 1) * bucketMs) / 2);
@@ -99,11 +99,11 @@ function parseAggregation(args: Args, fromAt: number, keys: number): Aggregation
 
 function parseAlign(args: Args, at: number, fromAt: number): number {
   if (at === 0) return 0;
-  if (at === args.count) throw wrongCount(args);
+  if (at === args.count) throw arityError(args);
   for (const [i, side] of ['start', 'end'].entries()) {
     const sign = '-+'[i]!;
     if (wordIn([side, sign], args.text(at)) === undefined) continue;
-    if (args.is(fromAt + i, sign) && behind(args, 'AGGREGATION', fromAt) > 0)
+    if (args.is(fromAt + i, sign) && afterKeyword(args, 'AGGREGATION', fromAt) > 0)
       throw failure(`${side} alignment can only be used with explicit ${side} timestamp`);
     return rangeAt(args, fromAt)[i]!;
   }

@@ -1,7 +1,9 @@
 /** Reads series that are named by their keys. */
 
+import { arityError } from '../../../commands/declare/keywords.js';
 import { valueAt } from '../../../commands/declare/lookup.js';
-import { atOnce } from '../../../datastructs/at-once.js';
+import type { Work } from '../../../datastructs/work.js';
+import { atOnce } from '../../../datastructs/work.js';
 import { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
@@ -9,7 +11,7 @@ import type { Call } from '../../../server/api/call.js';
 import type { Sample } from '../aggregate.js';
 import { MAX_TIMESTAMP } from '../chunk.js';
 import { entryNamed, Series, seriesAt } from '../series.js';
-import { failure, integerAt, wholeAt, wrongCount } from './arguments.js';
+import { failure, integerAt, wholeAt } from './arguments.js';
 import { joinRows } from './combine.js';
 import { existing, openSample } from './lookup.js';
 import { queryRows } from './query.js';
@@ -17,7 +19,6 @@ import { parseRange, type RangeQuery } from './range-options.js';
 import { replyInSteps, replyRows, replySample } from './reply.js';
 import { Budget, type Rows } from './rows.js';
 import { type Direction, Scan } from './scan.js';
-import type { Steps } from './steps.js';
 
 /** Samples in the answer to a timeout, which is made in one step. */
 const MAX_AWAITED = 1_000_000;
@@ -35,7 +36,7 @@ export function scanOf(call: Call, series: Series, query: RangeQuery): Scan {
 
 export function get(call: Call): void {
   const { args } = call;
-  if (args.count > 3) throw wrongCount(args);
+  if (args.count > 3) throw arityError(args);
   const series = existing(call, call.read(1));
   if (args.count === 3 && !args.is(2, 'LATEST')) throw failure('wrong 3rd argument');
   const latest = args.count === 3 ? openSample(call, series) : undefined;
@@ -47,15 +48,15 @@ export function range(call: Call, direction: Direction): void {
   call.server.longReads.run(answer(call, series, parseRange(call.args, 2, direction)));
 }
 
-function* answer(call: Call, series: Series, query: RangeQuery): Steps {
+function* answer(call: Call, series: Series, query: RangeQuery): Work {
   const rows = yield* queryRows(scanOf(call, series, query), query, new Budget());
   yield* replyInSteps(call, rows.budget.used, (reply) => replyRows(reply, rows));
 }
 
-export function* rangeOfKeys(call: Call, direction: Direction): Steps {
+export function* rangeOfKeys(call: Call, direction: Direction): Work {
   const { args } = call;
   const keys = wholeAt(args, 1, 1, 'numkeys must be a positive integer');
-  if (keys + 4 > args.count) throw wrongCount(args);
+  if (keys + 4 > args.count) throw arityError(args);
   const query = parseRange(args, 2 + keys, direction, keys);
   const scans = Array.from({ length: keys }, (_, k) =>
     scanOf(call, existing(call, call.read(2 + k)), query),
@@ -143,7 +144,7 @@ function parseFollow(args: Args): { count: number; least: number; timeoutMs: num
       least = numberAt(args, ++i, 1, 'BLOCK min_count must be a positive integer');
     } else if (args.is(i, 'MAX_COUNT') && !Number.isFinite(count) && i + 1 < args.count)
       count = numberAt(args, ++i, 1, 'MAX_COUNT must be a positive integer');
-    else throw wrongCount(args);
+    else throw arityError(args);
   }
   if (least > count) throw new ReplyError('TSDB: BLOCK min_count must be <= MAX_COUNT');
   return { count, least, timeoutMs };

@@ -1,11 +1,13 @@
 /** Samples and labels in replies. */
-import { atOnce } from '../../../datastructs/at-once.js';
-import { ReplyWriter } from '../../../resp/reply-writer.js';
+
+import type { Work } from '../../../datastructs/work.js';
+import { atOnce } from '../../../datastructs/work.js';
+import type { ReplyWriter } from '../../../resp/reply-writer.js';
 import type { Call } from '../../../server/api/call.js';
 import { DOUBLE_TEXT_BYTES, writeDouble } from '../../../text/double.js';
 import type { Sample } from '../aggregate.js';
 import type { Rows } from './rows.js';
-import { STEP, type Steps } from './steps.js';
+import { STEP } from './steps.js';
 
 export type ShownLabel = readonly [name: string, value: string | undefined];
 
@@ -50,7 +52,7 @@ export function* replyRows(
   reply: ReplyWriter,
   rows: Rows,
   shape: 'flat' | 'nested' = 'flat',
-): Steps {
+): Work {
   const { length, width } = rows;
   const step = Math.ceil((4 * STEP) / width);
   reply.array(length);
@@ -92,15 +94,12 @@ export function replyLabels(reply: ReplyWriter, labels: readonly ShownLabel[]): 
   }
 }
 
-/** Ends a long read. A long reply is spelled aside, step by step, and copied at the end. @param items about how many */
+/** Writes the reply of a long read. A short one is written without a pause. @param items its approximate size */
 export function* replyInSteps(
   call: Call,
   items: number,
-  write: (reply: ReplyWriter) => Steps,
-): Steps {
+  write: (reply: ReplyWriter) => Work,
+): Work {
   if (items <= 16 * STEP) return atOnce(write(call.reply));
-  const aside = new ReplyWriter();
-  aside.open(call.reply.resp3);
-  yield* write(aside);
-  for (const piece of aside.take()) call.reply.raw(piece, 0, piece.length);
+  yield* call.server.longReads.reply(write);
 }

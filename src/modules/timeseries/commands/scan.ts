@@ -1,4 +1,6 @@
 /** The samples of a range, chunk by chunk. It keeps the chunks that it began with, whatever happens to the series. */
+
+import type { Work } from '../../../datastructs/work.js';
 import type { Sample } from '../aggregate.js';
 import {
   type Chunk,
@@ -9,7 +11,6 @@ import {
   type Samples,
 } from '../chunk.js';
 import { readBetween, type Timeline } from '../timeline.js';
-import type { Steps } from './steps.js';
 
 export type Direction = 1 | -1;
 
@@ -86,7 +87,7 @@ export class Scan {
   }
 
   /** The first sample that is not NaN. */
-  *firstNumber(): Steps<Sample | undefined> {
+  *firstNumber(): Work<Sample | undefined> {
     for (const chunk of this.chunks) {
       const samples = this.read(chunk);
       for (let i = 0; i < samples.length; i += 2)

@@ -1,6 +1,7 @@
 /** Work that is cut into short steps, for `longReads`. */
 
-export type Steps<Result = void> = Generator<void, Result, void>;
+import { siftDown } from '../../../datastructs/heap.js';
+import type { Work } from '../../../datastructs/work.js';
 
 /** Rows, keys and the like between two yields. */
 export const STEP = 256;
@@ -10,36 +11,30 @@ export function* merge<Rank extends number | string>(
   lengths: readonly number[],
   rankOf: (run: number, at: number) => Rank,
   visit: (run: number, at: number) => void,
-): Steps {
+): Work {
   type Head = { run: number; at: number; rank: Rank };
-  const isBefore = (a: Head, b: Head) => (a.rank === b.rank ? a.run < b.run : a.rank < b.rank);
+  // Reversed, so that the first item is on top of the heap.
+  const compare = (a: Head, b: Head) =>
+    a.rank === b.rank ? b.run - a.run : a.rank < b.rank ? 1 : -1;
   const heap: Head[] = [];
   for (const [run, length] of lengths.entries()) {
-    if (length === 0) continue;
-    const head = { run, at: 0, rank: rankOf(run, 0) };
-    let i = heap.length;
-    for (; i > 0 && isBefore(head, heap[(i - 1) >> 1]!); i = (i - 1) >> 1)
-      heap[i] = heap[(i - 1) >> 1]!;
-    heap[i] = head;
-    if (heap.length % STEP === 0) yield;
+    if (length > 0 && heap.push({ run, at: 0, rank: rankOf(run, 0) }) % STEP === 0) yield;
+  }
+  for (let i = (heap.length >> 1) - 1; i >= 0; i--) {
+    siftDown(heap, heap[i]!, i, heap.length, compare);
+    if (i > 0 && i % STEP === 0) yield;
   }
   for (let n = 1; heap.length > 0; n++) {
     let head = heap[0]!;
     visit(head.run, head.at++);
     if (head.at < lengths[head.run]!) head.rank = rankOf(head.run, head.at);
     else head = heap.pop()!;
-    let i = 0;
-    for (let child = 1; child < heap.length; i = child, child = 2 * i + 1) {
-      if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child++;
-      if (isBefore(head, heap[child]!)) break;
-      heap[i] = heap[child]!;
-    }
-    if (heap.length > 0) heap[i] = head;
+    if (heap.length > 0) siftDown(heap, head, 0, heap.length, compare);
     if (n % STEP === 0) yield;
   }
 }
 
-export function* sorted(texts: Iterable<string>): Steps<string[]> {
+export function* sorted(texts: Iterable<string>): Work<string[]> {
   let run: string[] = [];
   const runs = [];
   for (const text of texts) {

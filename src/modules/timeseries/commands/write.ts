@@ -1,5 +1,6 @@
 /** Adds and deletes samples. Hot: TS.ADD at the end of a series; guarded by `npm run bench -- series`. */
 
+import { arityError } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { EventClass } from '../../../keyspace/events.js';
 import type { Args } from '../../../resp/args.js';
@@ -11,7 +12,7 @@ import { bucketStart } from '../aggregate.js';
 import { MAX_TIMESTAMP } from '../chunk.js';
 import { type Series, seriesAt } from '../series.js';
 import { checkDestinations } from './access.js';
-import { behind, failure, integerAt, rangeAt, wrongCount } from './arguments.js';
+import { afterKeyword, failure, integerAt, rangeAt } from './arguments.js';
 import { compactAppended, compactChanged } from './compaction.js';
 import { createForSample, parsePolicy } from './create.js';
 import { existing, liveRules } from './lookup.js';
@@ -48,7 +49,7 @@ export function add(call: Call): void {
 
 export function addMany(call: Call): void {
   const { args, reply } = call;
-  if (args.count % 3 !== 1) throw wrongCount(args);
+  if (args.count % 3 !== 1) throw arityError(args);
   const stored: string[] = [];
   reply.array((args.count - 1) / 3);
   for (let i = 1; i < args.count; i += 3) {
@@ -102,7 +103,7 @@ export function increment(call: Call, sign: 1 | -1): void {
   const wrong = 'invalid increase/decrease value';
   const amount = parseValue(args, 2, wrong);
   if (Number.isNaN(amount)) throw failure(wrong);
-  const at = behind(args, 'TIMESTAMP', 3);
+  const at = afterKeyword(args, 'TIMESTAMP', 3);
   const time = at === 0 ? call.now : parseTime(call, at);
   const series = found ?? createForSample(call, 3);
   const { lastTime, lastValue } = series.timeline;

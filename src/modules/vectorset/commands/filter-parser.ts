@@ -1,5 +1,6 @@
 /** From a FILTER expression to its steps in postfix order: Dijkstra's shunting yard, so nesting takes no stack. */
 import { ReplyError } from '../../../resp/reply-error.js';
+import { Scanner } from '../../../text/scanner.js';
 import { OPERATORS, type Operator, type Value } from './filter-operators.js';
 
 export type Step = Operator | { readonly field: string } | { readonly value: Value };
@@ -11,7 +12,6 @@ const TOO_LONG = new ReplyError(
   `ERR FILTER expression is longer than ${MAX_EXPRESSION_BYTES} bytes or ${MAX_TOKENS} tokens`,
 );
 
-const BLANKS = /[ \t-\r]*/y;
 const FIELD = /\.[\w-]*/y;
 const NUMBER = /-?\d(?:[\d.]|[eE][-+]?)*/y;
 const STRING = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/sy;
@@ -25,20 +25,16 @@ export function parseFilter(text: string): Step[] {
   return new Parser(text).parse();
 }
 
-class Parser {
+class Parser extends Scanner {
   private readonly steps: Step[] = [];
   private readonly waiting: (Operator | '(')[] = [];
-  private at = 0;
   private tokens = 0;
   /** Values that the steps so far leave; NaN once something was missing. */
   private depth = 0;
   private isAfterValue = false;
 
-  constructor(private readonly text: string) {}
-
   parse(): Step[] {
-    for (this.take(BLANKS); this.at < this.text.length; this.take(BLANKS))
-      this.isAfterValue = this.token();
+    while (this.peek() !== '') this.isAfterValue = this.token();
     this.release(0);
     if (this.waiting.length > 0 || this.depth !== 1) throw this.error();
     return this.steps;
@@ -53,19 +49,19 @@ class Parser {
       this.depth++;
       return true;
     }
-    if (this.skip(')')) {
+    if (this.take(')')) {
       this.release(0);
       if (this.waiting.pop() === undefined) this.depth = NaN;
       return true;
     }
-    this.waiting.push(this.skip('(') ? '(' : this.operator());
+    this.waiting.push(this.take('(') ? '(' : this.operator());
     return false;
   }
 
   private operator(): Operator {
-    const sign = this.take(OPERATOR);
+    const sign = this.match(OPERATOR);
     if (sign === undefined) {
-      this.take(UNKNOWN);
+      this.match(UNKNOWN);
       throw this.error();
     }
     const operator = OPERATORS[sign];
@@ -87,49 +83,39 @@ class Parser {
 
   private operand(): Step | undefined {
     if (this.isAfterValue && this.text[this.at] === '-') return undefined;
-    const field = this.take(FIELD);
+    const field = this.match(FIELD);
     if (field !== undefined) return { field: field.slice(1) };
-    if (this.skip('null')) return { value: null };
-    const value = this.skip('[') ? this.tuple() : this.scalar();
+    if (this.take('null')) return { value: null };
+    const value = this.take('[') ? this.tuple() : this.scalar();
     return value === undefined ? undefined : { value };
   }
 
   private tuple(): Value[] {
     const items: Value[] = [];
-    for (this.take(BLANKS); !this.skip(']'); this.take(BLANKS)) {
+    while (!this.take(']')) {
       if (++this.tokens > MAX_TOKENS) throw TOO_LONG;
       const item = this.scalar();
       if (item === undefined) throw this.error();
       items.push(item);
-      this.take(BLANKS);
-      if (!this.skip(',') && this.text[this.at] !== ']') throw this.error();
+      if (!this.take(',') && this.text[this.at] !== ']') throw this.error();
     }
     return items;
   }
 
   private scalar(): Value | undefined {
-    const digits = this.take(NUMBER);
+    const digits = this.match(NUMBER);
     if (digits !== undefined) {
       if (Number.isNaN(Number(digits))) throw this.error();
       return Number(digits);
     }
     if (this.text[this.at] !== '"' && this.text[this.at] !== "'") return undefined;
-    const quoted = this.take(STRING);
+    const quoted = this.match(STRING);
     if (quoted === undefined) throw this.error(0);
     return quoted.slice(1, -1).replace(/\\(.)/gs, '$1');
   }
 
-  private skip(word: string): boolean {
-    const isThere = this.text.startsWith(word, this.at);
-    if (isThere) this.at += word.length;
-    return isThere;
-  }
-
-  private take(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.at;
-    const match = pattern.exec(this.text)?.[0];
-    this.at += match?.length ?? 0;
-    return match;
+  protected isBlank(code: number): boolean {
+    return code === 32 || (code >= 9 && code <= 13);
   }
 
   private error(at = this.at): ReplyError {

@@ -6,6 +6,7 @@ import {
   SLICE_WORK,
   VISIT_WORK,
 } from '../../../datastructs/vectors/nearest.js';
+import type { Work } from '../../../datastructs/work.js';
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { Call } from '../../../server/api/call.js';
@@ -96,7 +97,7 @@ function parseOptions(args: Args, first: number): Options {
   return options;
 }
 
-function* answer(call: Call, search: Search): Generator<void, void, void> {
+function* answer(call: Call, search: Search): Work {
   const matches = yield* search.run();
   const { reply } = call;
   const { withScores, withAttributes } = search.options;
@@ -120,7 +121,7 @@ class Search {
     readonly options: Options,
   ) {}
 
-  *run(): Generator<void, Match[]> {
+  *run(): Work<Match[]> {
     const { elements, options } = this;
     const { changes } = elements;
     const matches = new Map<string, Match>();
@@ -136,7 +137,7 @@ class Search {
     return [...matches.values()].sort((a, b) => a.distance - b.distance);
   }
 
-  private *candidates(): Generator<void, Neighbour[]> {
+  private *candidates(): Work<Neighbour[]> {
     const { elements, distanceTo, options } = this;
     const { count, filter } = options;
     const ef = Math.max(options.ef, count);
@@ -151,7 +152,7 @@ class Search {
     return filter || found.length === ef ? found : yield* this.scan();
   }
 
-  private *scan(): Generator<void, Neighbour[]> {
+  private *scan(): Work<Neighbour[]> {
     const { byId } = this.elements;
     const best = new Nearest(this.options.count);
     for (let id = 0, end = byId.length; id < end; id++) {

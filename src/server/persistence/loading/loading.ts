@@ -14,6 +14,7 @@
  * 0.3 ms and writes into the log what is wrong.
  */
 import { DOUBLE_FIELD } from '../../../datastructs/double-field.js';
+import { SLICE_US } from '../../../datastructs/slice-lengths.js';
 import type { Clock, TimerHandle } from '../../api/clock.js';
 import type { Config } from '../../api/config.js';
 
@@ -72,8 +73,6 @@ export interface LoadingParts {
   heapFailure(): string | undefined;
 }
 
-/** Longest slice, in microseconds. */
-const SLICE_MICROS = 2000;
 /** Of a file at a time, in bytes: a third of a millisecond's work. */
 const PIECE_BYTES = 32 * 1024;
 /** Pauses (`key-load-delay`) are made when they add up to so much, in microseconds. */
@@ -219,7 +218,7 @@ export class Loading {
     const { clock, config } = this.parts;
     const interval = config.values['loading-process-events-interval-bytes'];
     const delay = pauseMicros(config.values['key-load-delay']);
-    const until = clock.micros() + SLICE_MICROS;
+    const until = clock.micros() + SLICE_US.loading;
     const from = source.bytesRead;
     do {
       const items = source.itemsRead;

@@ -5,6 +5,8 @@
  * It is a snapshot like any other, but written in this process: its temporary file bears this process's
  * number, and there is nothing that a worker's start would be worth.
  */
+
+import { SLICE_US } from '../../../datastructs/slice-lengths.js';
 import type { Disk } from '../../../persistence/disk.js';
 import type { ChunkWriter } from '../../../persistence/rdb/chunk-writer.js';
 import type { SaveAnswer } from '../../../persistence/snapshot/frames.js';
@@ -20,8 +22,6 @@ export interface FinalSaveParts extends RdbSettingsParts {
   onSaved(): void;
 }
 
-/** Between two slices only signals and timers are served. */
-const SLICE_MICROS = 10_000;
 /** Pauses (`rdb-key-save-delay`) are made when they add up to so much, in microseconds. */
 const PAUSE_MICROS = 1000;
 
@@ -94,7 +94,7 @@ export class FinalSave {
     for (;;) {
       const before = snapshot.processed;
       const now = clock.micros();
-      const end = snapshot.step(pauseMicros === 0 ? now + SLICE_MICROS : now);
+      const end = snapshot.step(pauseMicros === 0 ? now + SLICE_US.finalSave : now);
       if (sink.answer !== undefined) return sink.answer;
       if (worker.failure !== undefined || end === 'done') {
         snapshot.abort();
