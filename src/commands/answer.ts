@@ -1,10 +1,11 @@
-/** Answers of commands whose work may take until a later turn. */
+/** Replies of commands whose result may only be ready in a later turn. */
 import type { ReplyWriter } from '../resp/reply-writer.js';
 import type { Call } from '../server/api/call.js';
 
 /**
- * Answers with what is there, or when it has come: until then the client waits. To be called last.
- * @param outcome must not fail
+ * Replies at once if `outcome` is a value. If it is a promise, blocks the client until it resolves.
+ * Must be the last thing that a handler does.
+ * @param outcome must not reject
  */
 export function answerWith<T>(
   { client, reply }: Call,

@@ -1,7 +1,9 @@
-/** The arguments of the command that runs, to be told with something changed, or though nothing was. */
+/**
+ * The running command's arguments, for propagating it in modified form or when it changed nothing.
+ */
 import type { Call } from '../server/api/call.js';
 
-/** To be used at once: they lie where the request does. */
+/** The buffers are views of the request and are valid only during the command. */
 export function asSent({ args }: Call): Buffer[] {
   return Array.from({ length: args.count }, (_, i) => args.view(i));
 }

@@ -1,10 +1,10 @@
-/** The error for a subcommand with arguments that its arity allows and its forms don't. */
+/** The error for a subcommand whose arguments satisfy its arity but match none of its forms. */
 import { ReplyError } from '../resp/reply-error.js';
 import type { Call } from '../server/api/call.js';
 import { upperAscii } from '../text/ascii-case.js';
 import { untilNul } from '../text/c-string.js';
 
-/** Longest part of the word that is quoted back. */
+/** The error quotes at most this many characters of the subcommand name. */
 const QUOTED_MAX = 128;
 
 export function badSubcommand({ args }: Call): ReplyError {

@@ -1,8 +1,8 @@
 /**
- * The timeout argument of blocking commands, as the moment at which the waiting ends.
+ * Parses the timeout argument of a blocking command into the time at which it ends.
  *
- * Seconds may have a fraction and are rounded up to whole milliseconds, so that no timeout but zero
- * becomes "for ever"; XREAD counts in milliseconds from the start.
+ * Seconds may be fractional and are rounded up to whole milliseconds, so that only 0 means
+ * "forever". XREAD's timeout is given in milliseconds.
  */
 import { ReplyError } from '../resp/reply-error.js';
 import type { Call } from '../server/api/call.js';
@@ -14,15 +14,15 @@ const NOT_AN_INTEGER = new ReplyError('ERR timeout is not an integer or out of r
 const NEGATIVE = new ReplyError('ERR timeout is negative');
 const OUT_OF_RANGE = new ReplyError('ERR timeout is out of range');
 
-/** Milliseconds that a signed 64-bit integer cannot hold. */
+/** The first value that does not fit in a signed 64-bit integer. */
 const TOO_LATE_MS = 2 ** 63;
-/** Decimal digits that a double holds for sure: beyond them is rounding, not what was asked for. */
+/** Decimal digits that a double always preserves. Further digits are rounding error. */
 const EXACT_DIGITS = 15;
 
 /**
- * Argument `i` as seconds from now.
- * @returns ms of the monotonic clock, or 0: for ever
- * @throws ReplyError as Redis words it
+ * Parses argument `i` as a timeout in seconds.
+ * @returns its end in ms of the monotonic clock, or 0 for no timeout
+ * @throws ReplyError
  */
 export function parseTimeout(call: Call, i: number): number {
   const seconds = parseSeconds(call, i);
@@ -30,7 +30,7 @@ export function parseTimeout(call: Call, i: number): number {
   return deadline(call, Math.ceil(Number((seconds * 1000).toPrecision(EXACT_DIGITS))));
 }
 
-/** As `parseTimeout`, of whole milliseconds. */
+/** Like `parseTimeout`, for a timeout in whole milliseconds. */
 export function parseTimeoutMs(call: Call, i: number): number {
   return deadline(call, call.args.int(i, NOT_AN_INTEGER));
 }
@@ -46,7 +46,7 @@ function deadline(call: Call, timeoutMs: number): number {
 function parseSeconds({ args }: Call, i: number): number {
   const seconds = parseDouble(args.buf, args.off(i), args.len(i));
   if (!Number.isNaN(seconds)) return seconds;
-  // Redis reads it with more range than a double has.
+  // Redis parses it as a long double, which has a wider range.
   const wide = parseLongDouble(args.text(i));
   if (wide === undefined) throw NOT_A_FLOAT;
   const size = wide.exponent > 0 ? Number.POSITIVE_INFINITY : Number.MIN_VALUE;

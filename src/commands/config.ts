@@ -1,4 +1,4 @@
-/** CONFIG: the configuration, read, changed and written back while the server runs. */
+/** CONFIG: reads, changes and rewrites the configuration at run time. */
 import type { Args } from '../resp/args.js';
 import { NO_CONFIG_FILE, SYNTAX_ERROR } from '../resp/errors.js';
 import { ReplyError } from '../resp/reply-error.js';
@@ -81,7 +81,7 @@ const set: CommandSpec = {
   },
 };
 
-/** The values of directives that hold secrets. */
+/** Indexes of the arguments that are values of secret directives. */
 function sensitiveValues(args: Args): readonly number[] {
   const found: number[] = [];
   for (let i = 3; i < args.count; i += 2) if (isSensitive(args.text(i - 1))) found.push(i);

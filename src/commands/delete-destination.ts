@@ -1,8 +1,8 @@
-/** What a command with a destination does when its result is empty. */
+/** Deletes the destination of a storing command whose result is empty. */
 import { EventClass } from '../keyspace/events.js';
 import type { Call } from '../server/api/call.js';
 
-/** Removes the key of argument `i`, if there is one, due or not, and tells. */
+/** Deletes the key of argument `i` if it exists, even if expired, and signals the change. */
 export function deleteDestination(call: Call, i: number): void {
   const { args, db, keyspace } = call;
   const e = db.find(args.buf, args.off(i), args.len(i), 0);

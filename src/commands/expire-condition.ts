@@ -1,4 +1,4 @@
-/** On what EXPIRE, HEXPIRE and their like may depend, as COMMAND DOCS describes it. */
+/** The NX, XX, GT and LT argument of EXPIRE, HEXPIRE and their variants, for COMMAND DOCS. */
 import type { ArgSpec } from '../server/api/command.js';
 
 export const EXPIRE_CONDITION: ArgSpec = {

@@ -1,4 +1,4 @@
-/** The commands of a server, in the order COMMAND lists them. Those of modules (modules/index.ts) follow. */
+/** The core commands, in the order COMMAND lists them. The commands of modules follow them. */
 import type { CommandSpec } from '../server/api/command.js';
 import { acl } from './acl/index.js';
 import { arrayCommands } from './array/index.js';

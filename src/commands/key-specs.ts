@@ -11,7 +11,7 @@ export function allKeys(flags: readonly KeyFlag[], index = 1, step = 1): KeySpec
   return { flags, begin: { index }, find: { lastKey: -1, step, limit: 0 } };
 }
 
-/** As many keys as argument `index` says, behind it. */
+/** The keys that follow a `numkeys` argument at `index`. */
 export function countedKeys(flags: readonly KeyFlag[], index: number): KeySpec {
   return { flags, begin: { index }, find: { keyNumIndex: 0, firstKey: 1, step: 1 } };
 }

@@ -1,10 +1,15 @@
-/** A command that older servers lack is propagated as what it has added to a collection. */
+/**
+ * Propagates a command that older servers lack as plain commands that add its resulting elements.
+ */
 import type { Call } from '../server/api/call.js';
 
 /** Even, so that pairs stay together. */
 const WORDS_PER_COMMAND = 1024;
 
-/** Propagates `name key words…` in as many commands as it takes. @param i the key's argument */
+/**
+ * Propagates `name key words…`, split into as many commands as needed.
+ * @param i the key's argument index
+ */
 export function propagateElements(
   call: Call,
   name: string,

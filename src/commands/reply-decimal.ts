@@ -1,6 +1,10 @@
+/** Floating-point replies whose digits the command has formatted itself. */
 import type { ReplyWriter } from '../resp/reply-writer.js';
 
-/** Replies a number that is text already: a double in RESP3, spelled the same as in RESP2. */
+/**
+ * Replies with a preformatted number: a bulk string in RESP2, a double with the same digits in
+ * RESP3.
+ */
 export function replyDecimal(reply: ReplyWriter, text: string): void {
   if (!reply.resp3) {
     reply.bulkText(text);

@@ -1,7 +1,7 @@
-/** Replies that are a map with fixed names. */
+/** Replies that are maps with fixed field names. */
 import type { ReplyWriter } from '../resp/reply-writer.js';
 
-/** What is undefined is left out. */
+/** Fields whose value is undefined are omitted. */
 export function replyFields(
   reply: ReplyWriter,
   fields: Readonly<Record<string, string | number | readonly string[] | undefined>>,

@@ -1,8 +1,8 @@
 /**
- * Elements as replies, written straight from the listpack that holds them.
+ * Writes elements from a listpack directly into a reply.
  *
- * The loop over short strings reads the format itself: calls would be most of the cost.
- * Guarded by `npm run bench -- much`.
+ * The loop decodes short strings inline, because function calls would be most of the cost. Guarded
+ * by `npm run bench -- large-values`.
  */
 
 import { elementBytes, type Listpack } from '../datastructs/listpack.js';
@@ -10,17 +10,20 @@ import { scratch } from '../datastructs/memory/scratch.js';
 import { LastView } from '../datastructs/memory/views.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
 
-/** First byte of a listpack's strings of up to 63 bytes: this and the length … */
+/** Header byte of a listpack string of up to 63 bytes: this value plus the length. */
 const STRING6 = 0x80;
-/** … and the one that comes after them. */
+/** The first header byte past that range. */
 const STRING6_END = 0xc0;
 
-/** What comes before such a string, by its length, as a word: `$7\r\n`, or `$12\r` without its line feed. */
+/**
+ * The first four bytes of the bulk header for each length: `$7\r\n`, or `$12\r` without the line
+ * feed.
+ */
 const HEADS = Int32Array.from({ length: STRING6_END - STRING6 }, (_, len) =>
   Buffer.from(`$${len}\r\n`).readInt32LE(),
 );
 const CRLF = 0x0a0d;
-/** Bytes that one of them takes at most, in the listpack or as a reply. */
+/** The most bytes that a short string occupies, in the listpack or in the reply. */
 const SHORT_MAX_BYTES = 70;
 
 const SOURCE = scratch(new LastView());
@@ -61,12 +64,12 @@ export function replyElements(
   reply.pos = pos;
 }
 
-/** Below this, a short string lies within the buffer's view; 0: it has none. */
+/** The offset below which a short string fits in the buffer's DataView; 0 if there is no view. */
 function lastPlace(last: LastView, buf: Uint8Array): number {
   return last.finds(buf) ? buf.length - SHORT_MAX_BYTES : 0;
 }
 
-/** Writes a bulk string, and maybe some bytes behind it that mean nothing. @returns where it ends */
+/** Writes a bulk string, possibly followed by garbage bytes. @returns the end of the bulk string */
 function writeShort(from: DataView, off: number, len: number, to: DataView, pos: number): number {
   to.setInt32(pos, HEADS[len]!, true);
   let at = pos + 4;

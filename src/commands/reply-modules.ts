@@ -1,4 +1,4 @@
-/** The modules of a server, as MODULE LIST and HELLO tell them. */
+/** The module list in the replies of MODULE LIST and HELLO. */
 import type { Call } from '../server/api/call.js';
 import { replyFields } from './reply-fields.js';
 

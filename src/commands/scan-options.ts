@@ -1,4 +1,4 @@
-/** What SCAN and its relatives (SSCAN, HSCAN, ZSCAN) take: a cursor, and options behind it. */
+/** The cursor and options shared by SCAN, SSCAN, HSCAN and ZSCAN. */
 
 import type { Dict } from '../datastructs/dict.js';
 import type { Args } from '../resp/args.js';
@@ -13,7 +13,7 @@ import { UINT64_MAX } from '../text/uint64.js';
 
 const INVALID_CURSOR = new ReplyError('ERR invalid cursor');
 const DEFAULT_COUNT = 10;
-/** Buckets that one call looks at, per entry that COUNT asks for. */
+/** One call visits at most this many buckets per unit of COUNT. */
 const BUCKETS_PER_COUNT = 10;
 const STAR = 42;
 
@@ -27,15 +27,15 @@ export interface ScanOptions {
   /** Undefined: everything matches. */
   pattern: Buffer | undefined;
   count: number;
-  /** TYPE's argument in small letters; undefined: any type. */
+  /** TYPE's argument in lowercase; undefined for any type. */
   type: string | undefined;
   /** HSCAN's NOVALUES: fields alone. */
   noValues: boolean;
 }
 
 /**
- * Argument `i` as a cursor: what C's strtoul reads as a 64-bit number, signs included. A dict's
- * cursors have 32 bits, so the lower half is all that is needed.
+ * Parses argument `i` as a cursor, as C's strtoul does: 64 bits, with an optional sign. Dict
+ * cursors have 32 bits, so only the lower half is returned.
  * @throws ReplyError
  */
 export function parseCursor(args: Args, i: number): number {
@@ -89,9 +89,9 @@ export function matches(options: ScanOptions, buf: Uint8Array, off: number, len:
 }
 
 /**
- * One call's steps through a dict: until COUNT entries were seen, or too many empty buckets.
- * @param isWanted whether an entry is to be returned; it may remove that entry
- * @param found the entries that are, at its end
+ * Scans a dict for one call: until COUNT entries were seen or the bucket limit is reached.
+ * @param isWanted whether to return an entry; it may delete that entry
+ * @param found receives the entries to return
  * @returns the next cursor
  */
 export function scanDict(

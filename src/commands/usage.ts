@@ -1,7 +1,9 @@
-/** How a command is written, from its declaration: `MEET <ip> <port> [<cluster-bus-port>]`. */
+/**
+ * Derives a command's syntax line from its declaration: `MEET <ip> <port> [<cluster-bus-port>]`.
+ */
 import type { ArgSpec, CommandSpec } from '../server/api/command.js';
 
-/** For HELP: of each subcommand how it is written, and indented what it does. */
+/** HELP lines: each subcommand's syntax, followed by its indented summary. */
 export function describeSubcommands(specs: readonly CommandSpec[]): string[] {
   return [...specs]
     .sort((a, b) => (a.name < b.name ? -1 : 1))

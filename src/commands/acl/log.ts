@@ -1,4 +1,4 @@
-/** ACL LOG: what was refused to whom. */
+/** ACL LOG: recent denied commands and failed logins. */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { AclLogEntry } from '../../server/api/acl.js';
 import type { Call } from '../../server/api/call.js';
@@ -6,7 +6,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { badSubcommand } from '../bad-subcommand.js';
 import { ADMIN } from './specs.js';
 
-/** How many entries are shown to who asks for no number. */
+/** Number of entries returned if no count is given. */
 const SHOWN = 10;
 
 export const log: CommandSpec = {

@@ -1,4 +1,4 @@
-/** ACL CAT, DRYRUN, GENPASS: questions that change nothing. */
+/** ACL CAT, DRYRUN and GENPASS: the subcommands that only compute a reply. */
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -14,9 +14,9 @@ const BAD_BITS = new ReplyError(
   'ERR ACL GENPASS argument must be the number of bits for the output password, a positive number ' +
     `up to ${GENPASS_MAX_BITS}`,
 );
-/** Longest part of a category's name that is quoted back. */
+/** An error quotes at most this many characters of a category name. */
 const QUOTED_MAX = 128;
-/** Arguments before the command that DRYRUN is about. */
+/** Number of arguments before the command that DRYRUN checks. */
 const BEFORE_COMMAND = 3;
 
 export const cat: CommandSpec = {
@@ -75,7 +75,7 @@ export const dryRun: CommandSpec = {
 
 function askedCommand({ args, server }: Call): Command {
   const command = server.commands.byName(args.text(BEFORE_COMMAND));
-  // A name with a bar is none here: a subcommand is an argument of its own.
+  // Reject names such as `config|get`: the subcommand must be a separate argument.
   const top = command?.parent === undefined ? command : undefined;
   const found =
     top?.subcommands === undefined || args.count === BEFORE_COMMAND + 1

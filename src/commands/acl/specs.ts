@@ -1,15 +1,15 @@
-/** What the subcommands of ACL have in common. */
+/** Declarations and helpers shared by the ACL subcommands. */
 import type { Args } from '../../resp/args.js';
 import type { CommandSpec } from '../../server/api/command.js';
 
-/** Those that anybody may use. */
+/** For subcommands that do not have the `admin` flag. */
 export const OPEN = {
   since: '6.0.0',
   group: 'server',
   flags: ['noscript', 'loading', 'stale', 'sentinel'],
 } as const satisfies Partial<CommandSpec>;
 
-/** Those that show or change what others may do. */
+/** For subcommands that show or change the permissions of users. */
 export const ADMIN = {
   since: '6.0.0',
   group: 'server',
@@ -18,7 +18,7 @@ export const ADMIN = {
 
 export const ON_ALL_NODES = ['request_policy:all_nodes', 'response_policy:all_succeeded'];
 
-/** The arguments from `first` on, one character per byte. */
+/** The arguments from `first` on, as latin1 strings. */
 export function textsFrom(args: Args, first: number): string[] {
   const texts: string[] = [];
   for (let i = first; i < args.count; i++) texts.push(args.text(i));

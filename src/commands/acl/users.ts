@@ -1,4 +1,7 @@
-/** ACL SETUSER, GETUSER, DELUSER, LIST, USERS, WHOAMI. What rules mean is in server/acl/rules.ts. */
+/**
+ * ACL SETUSER, GETUSER, DELUSER, LIST, USERS and WHOAMI. The rules are defined in
+ * server/acl/rules.ts.
+ */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { SelectorDescription } from '../../server/api/acl.js';
 import type { Call } from '../../server/api/call.js';

@@ -1,4 +1,7 @@
-/** AROP: one number for a range of an array. Redis reckons with long doubles, and passes over what is no number. */
+/**
+ * AROP: an aggregate over a range of an array. As in Redis, the arithmetic uses long doubles and
+ * skips elements that are not numbers.
+ */
 
 import type { ArrayElement } from '../../keyspace/array/sparse-array.js';
 import { wrongArity } from '../../resp/errors.js';
@@ -96,7 +99,7 @@ function replyNumber(reply: ReplyWriter, n: LongDouble): void {
   else reply.bulkText((n.negative ? '-' : '') + (n.kind === 'finite' ? digitsOf(n) : 'inf'));
 }
 
-/** As C's `%.17Lg`. */
+/** Formats like C's `%.17Lg`. */
 function digitsOf({ significand, exponent }: LongDouble): string {
   if (significand === 0n) return '0';
   const places = Math.max(0, -exponent);

@@ -1,4 +1,4 @@
-/** ARGREP: the elements of an array whose values pass tests. */
+/** ARGREP: finds the elements of an array whose values match predicates. */
 
 import type { Work } from '../../datastructs/work.js';
 import type { ArrayElement } from '../../keyspace/array/sparse-array.js';
@@ -14,14 +14,16 @@ import { regexTest } from './regex.js';
 
 const PREDICATES_MAX = 250;
 const TOO_MANY = new ReplyError(`ERR too many predicates, maximum is ${PREDICATES_MAX}`);
-/** Bytes that are tested in one step; a test costs as much as some of them. */
+/**
+ * The search yields after this many bytes. Each test counts as TEST_BYTES plus the value's length.
+ */
 const STEP_BYTES = 512;
 const TEST_BYTES = 16;
 
 type Test = (value: Buffer) => boolean;
 
 class Query {
-  /** Each is made into its test once all options are known. */
+  /** Compiled only after all options are parsed, because NOCASE may follow a predicate. */
   readonly predicates: (() => Test)[] = [];
   needsAll = false;
   withValues = false;
@@ -73,7 +75,7 @@ function* search(call: Call): Work {
   }
 }
 
-/** Undefined: the last element. */
+/** @returns undefined for `+`, the last element */
 function parseBound(args: Args, i: number): bigint | undefined {
   if (args.is(i, '+')) return undefined;
   return args.is(i, '-') ? 0n : parseIndex(args, i);

@@ -1,4 +1,4 @@
-/** All that is read when the first command of arrays comes. */
+/** The handlers of the array commands, loaded lazily on first use. */
 
 import { arop } from './aggregate.js';
 import { argrep } from './grep.js';

@@ -1,4 +1,4 @@
-/** The commands of arrays. */
+/** Declarations of the array commands (AR*). */
 
 import { onDemand } from '../../platform/on-demand.js';
 import type { Family } from '../declare/declare.js';

@@ -1,4 +1,4 @@
-/** What the commands of arrays share. */
+/** Argument parsing, lookup and replies shared by the array commands. */
 
 import type { ArrayElement } from '../../keyspace/array/sparse-array.js';
 import { INDEX_MAX, SparseArray } from '../../keyspace/array/sparse-array.js';
@@ -23,14 +23,14 @@ export function parseIndex(args: Args, i: number, max = INDEX_MAX): bigint {
   return index;
 }
 
-/** All arguments behind the key, or every second. */
+/** Parses every `step`-th argument after the key as an index. */
 export function parseIndexes(args: Args, step = 1): bigint[] {
   const indexes: bigint[] = [];
   for (let i = 2; i < args.count; i += step) indexes.push(parseIndex(args, i));
   return indexes;
 }
 
-/** Arguments 2 and 3. */
+/** Parses arguments 2 and 3 as the bounds of a range. */
 export function parseEnds(args: Args): [from: bigint, to: bigint] {
   return [parseIndex(args, 2), parseIndex(args, 3)];
 }
@@ -41,12 +41,12 @@ export function parseLimit(args: Args, i: number): number {
   return limit;
 }
 
-/** An empty one for a key that is missing. @throws WRONGTYPE */
+/** Returns an empty array for a missing key. @throws WRONGTYPE */
 export function readArray(call: Call): SparseArray {
   return valueAt(call, call.read(1), SparseArray) ?? new SparseArray();
 }
 
-/** An integer of the protocol has a sign, so the upper half of the indexes are big numbers. */
+/** RESP integers are signed, so indexes from 2^63 on are sent as big numbers. */
 export function replyIndex(reply: ReplyWriter, index: bigint): void {
   if (index > INT64_MAX) reply.bigNumber(String(index));
   else reply.int64(index);

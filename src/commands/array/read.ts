@@ -18,7 +18,7 @@ import {
   replyValue,
 } from './lookup.js';
 
-/** Gaps are answered too, so a range has a limit: that of Redis. */
+/** ARGETRANGE replies with a nil for each empty slot, so the range is limited, as in Redis. */
 const RANGE_MAX = 1_000_000;
 const TOO_WIDE = new ReplyError(`ERR range exceeds maximum of ${RANGE_MAX} items`);
 const BAD_COUNT = new ReplyError('ERR invalid COUNT');
@@ -85,7 +85,9 @@ export const arrayReads: Record<string, Handler> = {
     replyValues(reply, array, args.count === 4 ? indexes : indexes.reverse());
   },
 
-  /** In the terms of Redis every slice is sparse, for it lists its indexes, and the directory has one level. */
+  /**
+   * In Redis's terms, every slice is sparse (it lists its indexes) and the directory has one level.
+   */
   arinfo(call) {
     const { args, reply } = call;
     const isFull = args.count === 3 && args.is(2, 'FULL');

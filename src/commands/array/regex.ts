@@ -1,4 +1,7 @@
-/** ARGREP's regular expressions. Their time is linear, but one match cannot be interrupted: so there are limits. */
+/**
+ * ARGREP's regular expressions. Matching takes linear time but cannot be interrupted, so the
+ * pattern size and the cost of one match are limited.
+ */
 import { RE2JS, RE2JSException } from 're2js';
 import { ReplyError } from '../../resp/reply-error.js';
 import { regexSize } from '../../text/regex-size.js';

@@ -83,7 +83,7 @@ export const arrayWrites: Record<string, Handler> = {
   },
 };
 
-/** Has so many values put into the array, which is made if need be. */
+/** Runs `put` on the array, creating it if needed. @param values how many values `put` writes */
 function fill(call: Call, values: number, put: (array: SparseArray) => void): void {
   const found = valueAt(call, call.write(1), SparseArray);
   const array = found ?? new SparseArray();
@@ -92,7 +92,7 @@ function fill(call: Call, values: number, put: (array: SparseArray) => void): vo
   changed(call, array, values);
 }
 
-/** @param ends two for each range */
+/** @param ends the first and last index of each range */
 function remove(call: Call, ends: readonly bigint[]): void {
   const e = call.write(1);
   const array = valueAt(call, e, SparseArray) ?? new SparseArray();

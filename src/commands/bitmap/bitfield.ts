@@ -1,12 +1,13 @@
 /**
- * BITFIELD and BITFIELD_RO: integers of any width within a string, read, set and added to.
+ * BITFIELD and BITFIELD_RO: get, set and increment integer fields within a string.
  *
  *     BITFIELD k  SET u8 0 200  OVERFLOW SAT  INCRBY u8 0 100  GET i5 #2
  *
- * All subcommands are parsed, and the string is made long enough for all of them, before the first
- * runs. `#2` counts in fields of the type's width. OVERFLOW holds for what follows it.
+ * All operations are parsed, and the string is grown to fit them all, before the first one runs.
+ * The offset `#2` is in units of the type's width. OVERFLOW applies to the operations after it.
  *
- * Fields of up to 53 bits take numbers all the way; others, and operands beyond ±2^53, bigints.
+ * Fields of up to 53 bits are computed with numbers. Wider fields, and operands beyond ±2^53, use
+ * bigints.
  */
 import { EventClass } from '../../keyspace/events.js';
 import type { Args } from '../../resp/args.js';
@@ -27,7 +28,7 @@ interface FieldAccess {
   readonly type: FieldType;
   /** Where the field begins, in bits. */
   readonly bit: number;
-  /** SET's and INCRBY's number, beyond ±2^53 the nearest double, and its argument. */
+  /** The operand of SET or INCRBY (rounded beyond ±2^53); `operandAt` is its argument index. */
   readonly operand: number;
   readonly operandAt: number;
   readonly overflow: Overflow;
@@ -136,7 +137,7 @@ export const bitfieldRo: CommandSpec = {
   },
 };
 
-/** BITFIELD's key, which a call with nothing but GETs only reads. */
+/** Returns BITFIELD's key, flagged read-only if all operations are GETs. */
 function bitfieldKeys(args: Args): readonly KeyPosition[] {
   let i = 2;
   while (i < args.count) {
@@ -181,7 +182,7 @@ function overflowAt(args: Args, i: number): Overflow {
   return overflow;
 }
 
-/** @param rest arguments behind this one */
+/** @param rest number of arguments after this one */
 function actionAt(args: Args, i: number, rest: number): FieldAccess['action'] {
   if (rest >= 2 && args.is(i, 'GET')) return 'GET';
   if (rest >= 3 && args.is(i, 'SET')) return 'SET';
@@ -189,7 +190,7 @@ function actionAt(args: Args, i: number, rest: number): FieldAccess['action'] {
   throw SYNTAX_ERROR;
 }
 
-/** `i16`, `u8`: the letter is a small one. */
+/** Parses a type such as `i16` or `u8`. The letter must be lowercase. */
 function typeAt(args: Args, i: number): FieldType {
   const off = args.off(i);
   const len = args.len(i);
@@ -224,8 +225,8 @@ function changeFields(call: Call, accesses: readonly FieldAccess[]): void {
     if (isGet(access)) replyField(call, access);
     else if (changeField(call, access, hasGrown)) changes++;
   }
-  // Of a string that has only grown (all that should be stored has failed) nobody is told, as in Redis;
-  // but the log and replicas are, or the key would be missing there.
+  // If every write failed but the string grew, there is no notification, as in Redis. The command
+  // is still propagated, or the key would be missing in the AOF and on replicas.
   if (changes === 0) {
     if (hasGrown) call.dirty++;
     return;
@@ -234,7 +235,7 @@ function changeFields(call: Call, accesses: readonly FieldAccess[]): void {
   call.dirty += changes - 1;
 }
 
-/** Replies a field of the open string. */
+/** Replies with a field of the open string. */
 function replyField({ db, reply }: Call, { type, bit }: FieldAccess): void {
   const { bits, signed } = type;
   if (bits <= NUMBER_BITS) reply.int(readField(db.buf, db.off, db.len, bit, bits, signed));
@@ -242,9 +243,9 @@ function replyField({ db, reply }: Call, { type, bit }: FieldAccess): void {
 }
 
 /**
- * Runs one SET or INCRBY on the open string, and replies it.
- * @param hasGrown whether the string is longer than it was: then everything stored is a change
- * @returns whether it was a change
+ * Runs one SET or INCRBY on the open string and writes its reply.
+ * @param hasGrown whether the string has grown, in which case every write counts as a change
+ * @returns whether it counts as a change
  */
 function changeField(call: Call, access: FieldAccess, hasGrown: boolean): boolean {
   const { db, reply } = call;
@@ -267,7 +268,7 @@ function changeField(call: Call, access: FieldAccess, hasGrown: boolean): boolea
   return hasGrown || after !== before;
 }
 
-/** As `changeField`, for fields and operands of any width. */
+/** Like `changeField`, for fields and operands of any width. */
 function changeExact(call: Call, access: FieldAccess, hasGrown: boolean): boolean {
   const { args, db, reply } = call;
   const { type, bit, operandAt, overflow } = access;

@@ -1,11 +1,11 @@
 /**
- * BITOP: strings combined bit by bit into another. All are taken to be as long as the longest, with
- * zeros behind. An empty result deletes the destination.
+ * BITOP: combines strings bit by bit and stores the result. Shorter sources are padded with zeros
+ * to the length of the longest. An empty result deletes the destination.
  *
  *     DIFF    in the first and in no other       ANDOR   in the first and in some other
  *     DIFF1   in some other, not in the first    ONE     in exactly one
  *
- * Older servers lack these four, so they are propagated as the SET of their result.
+ * Older servers lack these four operations, so they are propagated as a SET of the result.
  */
 
 import { EventClass } from '../../keyspace/events.js';
@@ -26,7 +26,7 @@ const OPERATIONS = [...OLD_OPERATIONS, ...FIRST_AGAINST_OTHERS, 'ONE'] as const;
 type Operation = (typeof OPERATIONS)[number];
 
 const ONE_SOURCE = new ReplyError('ERR BITOP NOT must be called with a single source key.');
-/** Numbers of the destination's and the first source's argument. */
+/** Argument indexes of the destination and the first source. */
 const DESTINATION = 2;
 const SOURCES = 3;
 
@@ -116,7 +116,7 @@ function combine(
   return result;
 }
 
-/** Leaves a piece of the result in LEFT. */
+/** Computes one piece of the result into LEFT. */
 function combinePiece(operation: Operation, sources: Uint8Array[], at: number, size: number): void {
   const words = (size + 7) >>> 3;
   load(LEFT_BYTES, sources.at(-1)!, at, size);
@@ -133,14 +133,17 @@ function combinePiece(operation: Operation, sources: Uint8Array[], at: number, s
   }
 }
 
-/** Copies a piece of a source, with zeros behind its end. */
+/** Copies a piece of a source, padded with zeros. */
 function load(piece: Uint8Array, source: Uint8Array, at: number, size: number): void {
   const bytes = source.subarray(at, at + size);
   piece.set(bytes);
   if (bytes.length < size) piece.fill(0, bytes.length, size);
 }
 
-/** Fresh memory costs more than the work on it: the last result's is used again, unless it was collected. */
+/**
+ * Reuses the previous result's buffer if it is still alive: allocating costs more than the
+ * operation.
+ */
 function bufferFor(length: number): Uint8Array {
   const last = lastBuffer?.deref();
   if (last !== undefined && last.length >= length) return last.subarray(0, length);
@@ -161,11 +164,11 @@ const EMPTY = new Uint8Array(0);
 const KEPT_BUFFER_BYTES = 4 * 1024 * 1024;
 const PIECE_BYTES = 8192;
 
-// Scratch: what they hold means nothing between calls.
+// Scratch buffers; their contents do not carry over between calls.
 let lastBuffer: WeakRef<Uint8Array> | undefined;
 const LEFT = new BigInt64Array(PIECE_BYTES / 8);
 const RIGHT = new BigInt64Array(PIECE_BYTES / 8);
-/** ONE: the bits that any source has had so far. */
+/** For ONE: the bits that are set in any source so far. */
 const SEEN = new BigInt64Array(PIECE_BYTES / 8);
 const LEFT_BYTES = new Uint8Array(LEFT.buffer);
 const RIGHT_BYTES = new Uint8Array(RIGHT.buffer);

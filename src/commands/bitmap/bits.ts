@@ -1,11 +1,11 @@
 /**
- * Counting and finding bits in bytes. Long stretches are counted a 32-bit word at a time, where
- * words are aligned; the bytes before and behind them one by one.
+ * Counting and finding bits in a byte range. Long ranges are counted in aligned 32-bit words, and
+ * the unaligned bytes at both ends one at a time.
  */
 
-/** From this length on, in bytes, a view of words is worth making. */
+/** Minimum length in bytes for which creating an Int32Array view pays off. */
 const WORDS_FROM = 64;
-/** Bytes that are passed over at once. */
+/** Block sizes in which `skipBytes` advances, largest first. */
 const STRETCH_BYTES = [16_384, 1024, 128];
 /** Number of set bits of each byte. */
 const ONES = Uint8Array.from({ length: 256 }, (_, byte) => popcount(byte));
@@ -19,7 +19,7 @@ export function countOnes(buf: Uint8Array, off: number, from: number, to: number
   return countBytes(buf, first, last + 1) - ONES[before & 0xff]! - ONES[behind]!;
 }
 
-/** The first bit of this value from bit `from` to bit `to` (both included); -1: there is none. */
+/** Position of the first bit equal to `bit` from `from` to `to` (inclusive), or -1. */
 export function findBit(
   buf: Uint8Array,
   off: number,
@@ -54,8 +54,9 @@ function countBytes(buf: Uint8Array, start: number, end: number): number {
 }
 
 /**
- * Eight words are first added column by column, as a carry-save adder does (Harley and Seal): bit k of
- * `ones`, `twos` and `fours` is the sum of column k. Only what is carried out of them is counted.
+ * Harley-Seal population count. A carry-save adder sums eight words per bit position: bit k of
+ * `ones`, `twos` and `fours` holds the sum of column k. Only the carries out of `fours` need a
+ * population count in the loop.
  */
 function countWords(words: Int32Array): number {
   let ones = 0;
@@ -89,10 +90,11 @@ function carry(a: number, b: number, c: number): number {
   return (b & c) | (a & (b ^ c));
 }
 
-/** Where the first byte other than `skipped` (0 or 255) is; `end` if there is none. */
+/** Offset of the first byte other than `skipped` (0 or 255), or `end` if there is none. */
 function skipBytes(buf: Uint8Array, start: number, end: number, skipped: number): number {
   let at = start;
-  // A stretch is all one byte if it equals itself moved by one, and Node compares fast.
+  // A block is uniform if it equals itself shifted by one byte, which Buffer.compare checks
+  // quickly.
   for (const stretch of STRETCH_BYTES) {
     while (at + stretch < end && buf[at] === skipped) {
       const moved = buf.subarray(at + 1, at + stretch + 1);
@@ -104,7 +106,10 @@ function skipBytes(buf: Uint8Array, start: number, end: number, skipped: number)
   return at;
 }
 
-/** Set bits of a 32-bit word: sums of 2, 4, then 8 bits side by side, added by a product. */
+/**
+ * Population count of a 32-bit word: parallel sums of 2, 4 and 8 bits, added up by a
+ * multiplication.
+ */
 function popcount(word: number): number {
   let n = (word - ((word >>> 1) & 0x55555555)) | 0;
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);

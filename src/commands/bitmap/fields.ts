@@ -1,12 +1,12 @@
 /**
- * Integer fields of 1 to 64 bits anywhere in a string of bytes, the highest bit first.
+ * Integer fields of 1 to 64 bits at any bit offset in a string, most significant bit first.
  *
  *     byte      0        1        2
  *           |......hh|hhhhhhhh|hl......|      a field of 12 bits at bit 6
  *
- * A number holds up to 53 bits exactly, so fields of up to that width are read and written as
- * numbers, a byte at a time, and without allocation. Wider ones are bigints, put together from an
- * upper part and the lower 32 bits. Behind the string's end, all bits read as zero.
+ * A number holds 53 bits exactly, so fields up to that width are read and written as numbers, one
+ * byte at a time and without allocation. Wider fields are bigints, assembled from an upper part and
+ * the lower 32 bits. Bits past the end of the string read as zero.
  */
 
 /** Widest field that a number holds exactly. */
@@ -43,7 +43,7 @@ export function readField(
   return signed && value >= 2 ** (width - 1) ? value - 2 ** width : value;
 }
 
-/** As `readField`, of any width. */
+/** Like `readField`, of any width. */
 export function readExact(
   buf: Uint8Array,
   off: number,
@@ -59,7 +59,10 @@ export function readExact(
   return BigInt(high) * LOW_UNIT + BigInt(low);
 }
 
-/** Writes a number that fits a field of at most NUMBER_BITS, all of it within the string. */
+/**
+ * Writes a field of at most NUMBER_BITS. The value must fit, and the field must lie within the
+ * string.
+ */
 export function writeField(
   buf: Uint8Array,
   off: number,
@@ -85,7 +88,7 @@ export function writeField(
   }
 }
 
-/** As `writeField`, of any width. */
+/** Like `writeField`, of any width. */
 export function writeExact(
   buf: Uint8Array,
   off: number,

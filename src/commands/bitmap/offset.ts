@@ -11,12 +11,12 @@ import { parseInt64 } from '../../text/int64.js';
 const INVALID_OFFSET = new ReplyError('ERR bit offset is not an integer or out of range');
 const HASH = 35;
 
-/** Argument `i` as a bit offset. @throws ReplyError when it is none or beyond the limit */
+/** Parses argument `i` as a bit offset. @throws ReplyError if it is invalid or out of range */
 export function bitOffset(call: Call, i: number): number {
   return checked(call, call.args.int(i, INVALID_OFFSET));
 }
 
-/** As `bitOffset`; `#n` is the n-th field of `width` bits. */
+/** Like `bitOffset`; `#n` is the n-th field of `width` bits. */
 export function fieldOffset(call: Call, i: number, width: number): number {
   const { args } = call;
   const off = args.off(i);
@@ -24,7 +24,7 @@ export function fieldOffset(call: Call, i: number, width: number): number {
   if (len === 0 || args.buf[off] !== HASH) return bitOffset(call, i);
   const index = parseInt64(args.buf, off + 1, len - 1);
   if (index === undefined) throw INVALID_OFFSET;
-  // Redis multiplies in 64 bits, and takes what comes out of an overflow.
+  // Redis multiplies in 64 bits and lets the product wrap around.
   return checked(call, Number(BigInt.asIntN(64, index * BigInt(width))));
 }
 

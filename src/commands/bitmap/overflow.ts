@@ -1,11 +1,11 @@
 /**
- * What a field holds after a number was put or added that may not fit: OVERFLOW's three ways.
+ * BITFIELD's OVERFLOW modes, which decide what happens to a value that does not fit its field.
  *
- *     WRAP   counts on from the other end, as machine integers do
- *     SAT    stops at the limit
- *     FAIL   leaves the field as it is
+ *     WRAP  wraps around, like machine integers
+ *     SAT   saturates at the minimum or maximum
+ *     FAIL  leaves the field unchanged
  *
- * Sums within ±2^53 are worked out in numbers, all others in bigints.
+ * Values within ±2^53 are computed with numbers, all others with bigints.
  */
 
 export type Overflow = 'WRAP' | 'SAT' | 'FAIL';
@@ -17,9 +17,9 @@ export interface FieldType {
 }
 
 /**
- * A number made to fit a field of at most NUMBER_BITS.
+ * Applies the overflow mode for a field of at most NUMBER_BITS.
  * @param value a safe integer
- * @returns what to store; NaN when it does not fit and is to fail
+ * @returns the value to store, or NaN if it does not fit and the mode is FAIL
  */
 export function fitNumber(value: number, type: FieldType, overflow: Overflow): number {
   const { signed, bits } = type;
@@ -34,7 +34,7 @@ export function fitNumber(value: number, type: FieldType, overflow: Overflow): n
   return wrapped < min ? wrapped + unit : wrapped;
 }
 
-/** As `fitNumber`, for any field and number. @returns undefined where `fitNumber` returns NaN */
+/** Like `fitNumber`, for any field and number. @returns undefined where `fitNumber` returns NaN */
 export function fitExact(value: bigint, type: FieldType, overflow: Overflow): bigint | undefined {
   const { signed, bits } = type;
   const max = 2n ** BigInt(signed ? bits - 1 : bits) - 1n;
@@ -49,8 +49,9 @@ export function fitExact(value: bigint, type: FieldType, overflow: Overflow): bi
 const CHECK_LIMIT = 2n ** 63n;
 
 /**
- * As `fitExact`, for a number that SET was given: there Redis takes one that is too small to be
- * compared with the limit in 64 bits, or negative for an unsigned field, as too large.
+ * Like `fitExact`, for the operand of SET. Redis treats two kinds of operand as too large: a
+ * negative one for an unsigned field, and one so small that its distance to the maximum overflows
+ * 64 bits.
  */
 export function fitGivenExact(
   value: bigint,

@@ -1,8 +1,8 @@
 /**
- * BITCOUNT and BITPOS: count the set bits of a part of a string, find the first bit of a value.
+ * BITCOUNT and BITPOS: count the set bits in a range of a string, or find the first 0 or 1.
  *
- * A part's ends are bytes or, with BIT, bits; both belong to it, and negative ones count from the
- * string's end. Without an end, BITPOS takes the string to go on with zeros.
+ * Range bounds are byte offsets, or bit offsets with BIT. Both are inclusive, and negative ones
+ * count from the end. Without an end bound, BITPOS treats the string as followed by zeros.
  */
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
@@ -126,7 +126,7 @@ export const bitpos: CommandSpec = {
   },
 };
 
-/** Whether two ends that count from the string's end are the wrong way round. */
+/** Whether both bounds are negative and `start` is after `end`. */
 function isReversed(args: Args, start: number, end: number): boolean {
   if (start >= 0 || end >= 0) return false;
   if (Number.isSafeInteger(start) || Number.isSafeInteger(end)) return start > end;
@@ -137,7 +137,7 @@ function fromStart(n: number, size: number): number {
   return n < 0 ? Math.max(n + size, 0) : n;
 }
 
-/** Bits of the unit that argument `i` names. */
+/** Parses BIT or BYTE and returns the unit's size in bits. */
 function unitBits(args: Args, i: number): number {
   if (args.is(i, 'BIT')) return 1;
   if (args.is(i, 'BYTE')) return 8;

@@ -1,11 +1,11 @@
-/** The string that a bitmap command writes to: raw, and long enough. */
+/** Prepares a string for a bitmap write: raw encoding, and long enough. */
 import { isObject, Kind } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
 import { checkStringFits } from '../string/length-limit.js';
 
 /**
- * Opens argument 1's string, at least `length` bytes long (new ones are zero).
- * @returns whether it was made or has grown
+ * Opens the string of argument 1, zero-padded to at least `length` bytes.
+ * @returns whether it was created or has grown
  */
 export function openWritable(call: Call, length: number): boolean {
   const { db } = call;

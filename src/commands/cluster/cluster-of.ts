@@ -1,4 +1,6 @@
-/** The cluster that a command is about. A server that is part of none refuses all such commands alike. */
+/**
+ * Access to the cluster state. Without cluster mode, all cluster commands fail with the same error.
+ */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ClusterAdmin, ClusterApi } from '../../server/api/cluster/cluster.js';
@@ -11,7 +13,7 @@ export function clusterOf({ server }: Call): ClusterApi {
   return server.cluster;
 }
 
-/** The handler of a command that changes what the node knows, and answers OK. */
+/** Builds the handler of a command that changes the cluster configuration and replies OK. */
 export function changing(change: (call: Call, admin: ClusterAdmin) => void): (call: Call) => void {
   return (call) => {
     clusterOf(call).change((admin) => change(call, admin));

@@ -1,10 +1,11 @@
 /**
- * CLUSTERSCAN: slot after slot. The cursor is `fingerprint-{tag}-position`; its tag belongs to the first slot that
- * is not done, so clients send it to the right node as they would a key.
+ * CLUSTERSCAN: scans the cluster slot by slot. The cursor is `fingerprint-{tag}-position`. Its hash
+ * tag maps to the first unfinished slot, so clients route it to the right node like a key.
  *
- * Small slots are returned whole. A slot's list has no place to go on from, so from a big slot on the dict is
- * scanned instead, once for all of this node's slots that follow without a gap. The fingerprint stands for that
- * range and for the dict's hash function: where either is another, the scan of the range begins again.
+ * A small slot is returned whole. A slot's key list has no resumable position, so from a large slot
+ * on, the dict is scanned instead, in one pass for the contiguous range of this node's slots that
+ * starts there. The fingerprint identifies that range and the dict's hash function. If either has
+ * changed, the scan of the range restarts.
  *
  * Source: https://valkey.io/commands/clusterscan/
  */
@@ -23,7 +24,9 @@ const BAD_CURSOR = new ReplyError('ERR Invalid cursor');
 const OTHER_SLOT = new ReplyError('ERR Cursor slot mismatch with SLOT argument');
 const TWO_SLOTS = new ReplyError('ERR SLOT option can only be specified once');
 const CURSOR = /^(\w{1,16})-\{\w{1,16}\}-(\d{1,20})$/;
-/** A slot with up to so many keys is small; a step through the dict looks at as many. */
+/**
+ * A slot with at most this many keys is small. Also the minimum COUNT of a step through the dict.
+ */
 const STEP_KEYS = 256;
 const TAG_LETTERS = Buffer.from('0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz');
 
@@ -116,7 +119,7 @@ class SlotScan {
   }
 }
 
-/** For each slot three letters that belong to it. */
+/** A three-character hash tag for each slot. */
 const TAGS = findTags();
 
 function findTags(): Buffer {

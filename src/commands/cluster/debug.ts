@@ -1,4 +1,4 @@
-/** What DEBUG can do about the cluster bus. */
+/** The DEBUG subcommands for the cluster bus. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { badSubcommand } from '../bad-subcommand.js';

@@ -1,4 +1,7 @@
-/** The commands of a cluster. A server by itself knows them all and refuses each in the same words. */
+/**
+ * The cluster commands. A standalone server declares them too, and rejects them when they are
+ * called.
+ */
 
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

@@ -1,4 +1,7 @@
-/** CLUSTER MIGRATION: the moves of moves.ts in the words of Redis 8.4, where the receiver begins them. */
+/**
+ * CLUSTER MIGRATION: Redis 8.4's interface to atomic slot migration, in which the target starts the
+ * migration. Valkey's interface is in moves.ts.
+ */
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -67,7 +70,7 @@ function fieldsOf(move: MoveFacts) {
     operation: move.operation === 'IMPORT' ? 'import' : 'migrate',
     state: end ?? move.state,
     last_error: move.message,
-    // A move begins at once, and one that fails is not tried again.
+    // A migration starts at once and is never retried.
     retries: 0,
     create_time: Math.floor(move.createdMs),
     start_time: Math.floor(move.createdMs),

@@ -1,4 +1,4 @@
-/** CLUSTER subcommands that move whole slots atomically, as in Valkey 9. */
+/** CLUSTER subcommands for atomic slot migration, as in Valkey 9. */
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -101,7 +101,7 @@ const getslotmigrations: CommandSpec = {
         last_ack_time: Math.floor(move.ackedMs / 1000),
         state: move.state,
         message: move.message,
-        // Nothing forks, so no page is copied.
+        // There is no fork, and so no copy-on-write.
         cow_size: 0,
         remaining_repl_size: move.queuedBytes,
       });

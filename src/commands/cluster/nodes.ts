@@ -1,4 +1,4 @@
-/** CLUSTER subcommands about nodes: who belongs to the cluster, and in which role. */
+/** CLUSTER subcommands for nodes: membership, roles and epochs. */
 
 import { isIP } from 'node:net';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
@@ -306,7 +306,10 @@ const slaves: CommandSpec = {
   deprecated: { since: '5.0.0', replacedBy: '`CLUSTER REPLICAS`' },
 };
 
-/** Which of these words the command ends with; undefined: it has no argument. @throws ReplyError */
+/**
+ * Parses the optional last argument as one of `words`; undefined if it is absent.
+ * @throws ReplyError
+ */
 function option<Word extends string>(call: Call, words: readonly Word[]): Word | undefined {
   const { args } = call;
   if (args.count > 3) throw badSubcommand(call);

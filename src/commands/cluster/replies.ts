@@ -1,4 +1,4 @@
-/** What a node knows of its cluster, in the forms that clients read. */
+/** Formats the replies of CLUSTER INFO, SLOTS and SHARDS. */
 
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { ClusterSummary, ServedRange, Shard } from '../../server/api/cluster/cluster.js';
@@ -28,7 +28,10 @@ export function infoText(summary: ClusterSummary): string {
   return lines.join('\r\n');
 }
 
-/** @param preferred `cluster-preferred-endpoint-type`: a node's map has the names that its endpoint is not */
+/**
+ * @param preferred `cluster-preferred-endpoint-type`; each node's metadata lists its other
+ * endpoints
+ */
 export function replyRange(reply: ReplyWriter, range: ServedRange, preferred: string): void {
   reply.array(2 + range.nodes.length);
   reply.int(range.from);

@@ -1,4 +1,4 @@
-/** What clients of a cluster say of their own connection: ASKING, READONLY, READWRITE. */
+/** ASKING, READONLY and READWRITE: per-connection cluster flags. */
 
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag, ClientGate } from '../../server/api/client.js';
@@ -56,7 +56,7 @@ export const readwrite: CommandSpec = {
   },
 };
 
-/** Outside of a cluster only a client that has asked for it is sent elsewhere. */
+/** Without cluster mode, only a client that has sent CLIENT CAPA REDIRECT is redirected. */
 function requireRedirections(call: Call): void {
   if ((call.client.flags & ClientFlag.FollowsRedirect) === 0) clusterOf(call);
 }

@@ -1,4 +1,4 @@
-/** Slots among a command's arguments. All functions throw a ReplyError for the first that is wrong. */
+/** Parsing of slot arguments. Each function throws a ReplyError for the first invalid one. */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
 import { wrongArity } from '../../resp/errors.js';
@@ -28,7 +28,10 @@ export function* rangedSlots({ args, command }: Call, first = 2): Generator<numb
   }
 }
 
-/** Slots that are to become `wanted`: none may be so already, or be named twice. */
+/**
+ * Validates slots that are to become `wanted`: none may be in that state already or be listed
+ * twice.
+ */
 export function slotsToBe(
   wanted: 'busy' | 'unassigned',
   call: Call,

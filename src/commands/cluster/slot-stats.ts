@@ -1,4 +1,4 @@
-/** CLUSTER SLOT-STATS. Time and traffic are counted as commands run; memory is added up when it is asked for. */
+/** CLUSTER SLOT-STATS. CPU time and traffic are counted per command; memory is summed on request. */
 
 import type { Work } from '../../datastructs/work.js';
 import type { Database } from '../../keyspace/database.js';
@@ -18,7 +18,7 @@ const BAD_LIMIT = new ReplyError(
   'ERR Limit has to lie in between 1 and 16384 (maximum number of slots).',
 );
 const TWICE = new ReplyError('ERR Multiple filters of the same type are disallowed.');
-/** The memory of a slot with more keys is estimated from so many. */
+/** A slot's memory usage is extrapolated from at most this many keys. */
 const KEYS_MEASURED = 1000;
 
 type Metric = (slot: number) => number;

@@ -1,4 +1,4 @@
-/** CLUSTER subcommands about hash slots: whose they are, and the keys in them. */
+/** CLUSTER subcommands for hash slots: their owners and their keys. */
 import { keySlot, SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';

@@ -1,10 +1,10 @@
-/** What specs of CLUSTER's subcommands share. */
+/** Declarations shared by the CLUSTER subcommands. */
 import type { ArgSpec, CommandFlag } from '../../server/api/command.js';
 
-/** Flags of those that change what this node knows of the cluster. */
+/** Flags of the subcommands that change the cluster configuration. */
 export const CHANGES_CLUSTER: readonly CommandFlag[] = ['admin', 'no_async_loading', 'stale'];
 
-/** Above an epoch that a command names there has to be room to count on. */
+/** Limit for an epoch given as an argument, so that later increments stay exact. */
 export const MAX_GIVEN_EPOCH = 2 ** 48;
 
 export const SLOT_RANGES: ArgSpec = {

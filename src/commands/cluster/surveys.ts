@@ -1,4 +1,4 @@
-/** Commands that look through the slots. Their work is read when it is first asked for. */
+/** Declarations of CLUSTER SLOT-STATS and CLUSTERSCAN. Their handlers are loaded lazily. */
 import { onDemand } from '../../platform/on-demand.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { parseSyntax } from '../declare/syntax.js';

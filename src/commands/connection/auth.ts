@@ -1,4 +1,4 @@
-/** Who speaks, and in which version of the protocol: AUTH and HELLO. */
+/** AUTH and HELLO: authentication and protocol negotiation. */
 
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
@@ -104,7 +104,7 @@ export const hello: CommandSpec = {
   },
 };
 
-/** Names and passwords behind each AUTH, whatever else may be wrong. */
+/** Indexes of the username and password after each AUTH, even if the command is malformed. */
 function credentialsOfHello(args: Args): readonly number[] {
   const found: number[] = [];
   for (let i = 2; i < args.count; i++) {
@@ -116,7 +116,7 @@ function credentialsOfHello(args: Args): readonly number[] {
 }
 
 interface HelloOptions {
-  /** Where AUTH's user name stands; 0: no AUTH. */
+  /** Argument index of AUTH's username, or 0 without AUTH. */
   auth: number;
   name: string | undefined;
 }
@@ -166,7 +166,7 @@ function replyWithServer(call: Call): void {
   reply.bulkText(zone);
 }
 
-/** Makes the client this user. @throws ReplyError if name or password is wrong */
+/** Logs the client in. @throws ReplyError if the username or password is wrong */
 function authenticate(call: Call, name: string, password: Uint8Array): void {
   const { args, canBlock, client, command, server } = call;
   const context = canBlock ? 'toplevel' : 'multi';

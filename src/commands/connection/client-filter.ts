@@ -1,4 +1,6 @@
-/** Which clients CLIENT LIST and CLIENT KILL are about: all filters must hold. `NOT-` turns one around. */
+/**
+ * The filters of CLIENT LIST and CLIENT KILL. A client must match all of them; `NOT-` negates one.
+ */
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -9,7 +11,7 @@ import { untilNul } from '../../text/c-string.js';
 import { clientTypeArg, isOfType } from './client-type.js';
 
 type Test = (client: ClientApi) => boolean;
-/** Makes a test of the value in argument `i`. */
+/** Builds a predicate from the filter value in argument `i`. */
 type Filter = (call: Call, i: number) => Test;
 
 const INVALID_ID = new ReplyError('ERR client-id should be greater than 0');
@@ -40,7 +42,7 @@ const FILTERS: Readonly<Record<string, Filter>> = {
   CAPA: allLetters('capa', /^r*$/, clientCapabilities),
 };
 
-/** These have no `NOT-`. */
+/** These filters have no `NOT-` form. */
 const AGES: Readonly<Record<string, Filter>> = {
   MAXAGE: longAgo('maxage', (client) => client.createdMs),
   IDLE: longAgo('idle', (client) => client.lastInteractionMs),
@@ -52,7 +54,7 @@ const WORDS = [
   'SKIPME',
 ];
 
-/** For COMMAND DOCS: the filters but those that the command declares itself. */
+/** For COMMAND DOCS: all filters except those that the command declares itself. */
 export function filterArgs(declared: readonly string[]): ArgSpec[] {
   return WORDS.filter((token) => !declared.includes(token)).map((token) => ({
     name: token.toLowerCase(),
@@ -63,7 +65,7 @@ export function filterArgs(declared: readonly string[]): ArgSpec[] {
   }));
 }
 
-/** Whether the word begins a filter. */
+/** Whether the argument is the name of a filter. */
 export function isFilterWord(word: string): boolean {
   return WORDS.includes(word.toUpperCase());
 }
@@ -74,7 +76,7 @@ export function filteredClients(
   { skipsCaller }: { skipsCaller: boolean },
 ): ClientApi[] {
   const { args } = call;
-  // Of a filter that is given twice the last counts.
+  // If a filter is given twice, the last one wins.
   const tests = new Map<string, Test>();
   for (let i = 3; i <= args.count; i += 2) {
     if (i === args.count) throw SYNTAX_ERROR;

@@ -1,4 +1,4 @@
-/** Who is connected: CLIENT ID, INFO, LIST, GETNAME, SETNAME, SETINFO, CAPA. */
+/** CLIENT ID, INFO, LIST, GETNAME, SETNAME, SETINFO and CAPA: the identity of connections. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { type ClientApi, ClientFlag, ClientGate } from '../../server/api/client.js';
@@ -92,7 +92,7 @@ export const clientList: CommandSpec = {
 function listed(call: Call): Iterable<ClientApi> {
   const { args, server } = call;
   if (args.count < 4 || !args.is(2, 'ID')) return filteredClients(call, { skipsCaller: false });
-  // Numbers alone may be any, and are answered in their order.
+  // A plain list of IDs accepts any integer, and the reply keeps their order.
   const found: ClientApi[] = [];
   for (let i = 3; i < args.count; i++) {
     if (i > 3 && isFilterWord(args.text(i))) return filteredClients(call, { skipsCaller: false });
@@ -109,7 +109,7 @@ function line(call: Call, client: ClientApi): string {
   let argumentBytes = 0;
   for (let i = 0; i < args.count; i++) argumentBytes += args.len(i);
   return clientInfo(client, nowMs, {
-    // What a transaction runs is EXEC's.
+    // Inside a transaction, the current command is reported as EXEC.
     name: (client.flags & ClientFlag.Multi) === 0 ? command.fullName : 'exec',
     argumentBytes,
     replyBytes: reply.size,

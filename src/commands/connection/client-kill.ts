@@ -1,4 +1,4 @@
-/** CLIENT KILL: ends connections, one by its address or all that pass the filters. */
+/** CLIENT KILL: closes one connection by address, or all that match the filters. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ClientApi } from '../../server/api/client.js';
@@ -87,7 +87,9 @@ export const clientKill: CommandSpec = {
   },
 };
 
-/** @returns how many they are; the caller's own connection ends after the reply */
+/**
+ * Closes the clients and returns their number. The caller's own connection closes after the reply.
+ */
 function kill(call: Call, clients: readonly ClientApi[]): number {
   for (const client of clients) client.close(client === call.client);
   return clients.length;

@@ -43,7 +43,7 @@ export const clientNoTouch: CommandSpec = {
   },
 };
 
-/** Sets or clears a flag of the client, as argument 2 says, and replies. */
+/** Sets (ON) or clears (OFF) a client flag and replies OK. */
 function switchFlag(call: Call, flag: number): void {
   const { args, client, reply } = call;
   if (args.is(2, 'ON')) client.flags |= flag;

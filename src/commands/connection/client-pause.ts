@@ -1,4 +1,6 @@
-/** Waiting clients: CLIENT PAUSE and UNPAUSE make all wait, UNBLOCK ends one's waiting. */
+/**
+ * CLIENT PAUSE and UNPAUSE suspend and resume all clients; CLIENT UNBLOCK wakes one blocked client.
+ */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { ClientApi } from '../../server/api/client.js';
@@ -11,7 +13,7 @@ const TIMEOUT_OUT_OF_RANGE = new ReplyError('ERR timeout is out of range');
 const BAD_PAUSE_MODE = new ReplyError('ERR CLIENT PAUSE mode must be WRITE or ALL');
 const BAD_UNBLOCK_REASON = new ReplyError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
 const UNBLOCKED = new ReplyError('UNBLOCKED client unblocked via CLIENT UNBLOCK');
-/** Unix ms that a signed 64-bit integer can hold. */
+/** The first time in ms that does not fit in a signed 64-bit integer. */
 const LATEST_MS = 2 ** 63;
 
 export const clientPause: CommandSpec = {
@@ -106,7 +108,7 @@ export const clientUnblock: CommandSpec = {
   },
 };
 
-/** Pauses, and commands that work elsewhere, are no blocking commands: they can't be cut short. */
+/** Only blocking commands can be unblocked, not paused clients or asynchronous work. */
 function waitsForKeysOrReplicas(client: ClientApi): boolean {
   const kind = client.blockedBy?.kind;
   return kind === 'keys' || kind === 'wait';

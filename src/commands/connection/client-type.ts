@@ -1,4 +1,4 @@
-/** Kinds of clients, as CLIENT LIST and CLIENT KILL filter by them. */
+/** The client types that CLIENT LIST and CLIENT KILL filter by. */
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ClientApi } from '../../server/api/client.js';
@@ -16,7 +16,7 @@ const TYPES: Readonly<Record<string, ClientType | undefined>> = {
   pubsub: 'pubsub',
 };
 
-/** @throws ReplyError if argument `i` is no kind of client */
+/** @throws ReplyError if argument `i` is not a client type */
 export function clientTypeArg(args: Args, i: number): ClientType {
   const text = args.text(i);
   const name = text.toLowerCase();
@@ -25,7 +25,7 @@ export function clientTypeArg(args: Args, i: number): ClientType {
   return type;
 }
 
-/** A client that watches (MONITOR) is a normal one, although Redis flags it as a replica too. */
+/** A MONITOR client counts as normal, although Redis also flags it as a replica. */
 export function isOfType(client: ClientApi, type: ClientType): boolean {
   return clientType(client.flags) === type;
 }

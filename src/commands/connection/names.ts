@@ -1,18 +1,18 @@
-/** Names that clients give themselves, as fields of CLIENT LIST: nothing that would break a line. */
+/** Validation of client names, which must not break the line format of CLIENT LIST. */
 import { ReplyError } from '../../resp/reply-error.js';
 
 const BAD_NAME = new ReplyError(
   'ERR Client names cannot contain spaces, newlines or special characters.',
 );
-/** Redis checks a C string: what stands behind a NUL byte is never shown. */
+/** Redis validates a C string, so anything after a NUL byte is ignored. */
 const PRINTABLE = /^[!-~]*(?:\0|$)/;
 
-/** Whether a text (latin1) can be a field's value. */
+/** Whether a latin1 string is valid as a field value in CLIENT LIST. */
 export function isPrintableWord(text: string): boolean {
   return PRINTABLE.test(text);
 }
 
-/** @throws ReplyError unless this can be a client's name; the empty one takes a name away */
+/** @throws ReplyError if the name is invalid. The empty name is valid and clears the name. */
 export function checkName(name: string): void {
   if (!isPrintableWord(name)) throw BAD_NAME;
 }

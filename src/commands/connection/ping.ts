@@ -1,4 +1,4 @@
-/** PING and ECHO: is anybody there? */
+/** PING and ECHO. */
 import { wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
@@ -19,7 +19,7 @@ export const ping: CommandSpec = {
     const { args, client, reply } = call;
     if (args.count > 2) throw wrongArity('ping');
     if ((client.flags & ClientFlag.Pubsub) !== 0 && client.resp === 2) {
-      // A RESP2 client in subscribed mode can tell nothing but messages apart, so this is one.
+      // A subscribed RESP2 client expects only messages, so the reply has the form of one.
       reply.array(2);
       reply.bulkText('pong');
       if (args.count === 1) reply.bulkText('');

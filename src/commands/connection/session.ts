@@ -1,4 +1,4 @@
-/** What a connection is set to: SELECT a database, RESET to how it began, QUIT. */
+/** SELECT, RESET and QUIT: the state of a connection. */
 import { DB_INDEX_OUT_OF_RANGE } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -13,7 +13,7 @@ const NOT_AN_INT = new ReplyError(
 const NOT_IN_CLUSTER_MODE = new ReplyError('ERR SELECT is not allowed in cluster mode');
 const NOT_A_NORMAL_CLIENT = new ReplyError('ERR can only reset normal client connections');
 
-/** What RESET takes back. The library's name and version stay: they are still true. */
+/** The flags that RESET clears. The library name and version are kept, since they still apply. */
 const RESET_FLAGS =
   ClientFlag.Monitor |
   ClientFlag.ReplyOff |

@@ -1,6 +1,6 @@
 /**
- * Declares the commands of a module. Every server reads the declarations, so they are short; the handlers are read
- * when the first command comes.
+ * Compact declarations for the commands of modules and arrays. Every server loads the declarations
+ * at startup; the handlers are loaded lazily on first use.
  */
 import type { Call } from '../../server/api/call.js';
 import type {
@@ -18,12 +18,12 @@ import { parseSyntax } from './syntax.js';
 export type Handler = (call: Call) => void;
 
 export interface Family {
-  /** None for commands that Redis has in its core, in a group of their own. */
+  /** Undefined for commands that are part of Redis's core, which set `group` instead. */
   readonly module?: ModuleName;
   readonly group?: CommandGroup;
-  /** Of ACL. */
+  /** The ACL category. */
   readonly category: string;
-  /** By the names of the commands, in small letters: `json.get`, `ft.cursor|read`. */
+  /** The handlers by lowercase command name: `json.get`, `ft.cursor|read`. */
   handlers(): Readonly<Record<string, Handler>>;
 }
 

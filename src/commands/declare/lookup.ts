@@ -1,4 +1,4 @@
-/** From a key among the arguments to a value of a module's type, and back. */
+/** Helpers for module commands: look up a typed value, and signal that it has changed. */
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import type { ModuleValue } from '../../keyspace/module/module-value.js';
@@ -6,9 +6,10 @@ import { WRONG_TYPE } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 
 /**
+ * Returns the value of an entry as an instance of `type`.
  * @param e an entry, from `call.read` or `call.write`
- * @returns undefined for none
- * @throws `wrongType` if it holds something else
+ * @returns undefined for a missing key
+ * @throws `wrongType` if the key holds another type
  */
 export function valueAt<Value extends ModuleValue>(
   { db }: Pick<Call, 'db'>,
@@ -22,7 +23,10 @@ export function valueAt<Value extends ModuleValue>(
   throw wrongType;
 }
 
-/** The value at argument `i` has changed. @param event the name of its notification, if it has one */
+/**
+ * Signals a change to the value at argument `i`.
+ * @param event the keyspace event, if there is one
+ */
 export function valueChanged(call: Call, i: number, value: ModuleValue, event?: string): void {
   call.db.updateMemory(value);
   if (event === undefined) call.changedWithoutEvent(i);

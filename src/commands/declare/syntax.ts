@@ -1,10 +1,10 @@
 /**
- * A command's arguments for COMMAND DOCS, from the line that a manual would print:
+ * Builds a command's argument specs for COMMAND DOCS from a syntax line:
  *
  *     key path value [NX|XX] [LIMIT offset:int count:int] (field score:double)... source:key...
  *
- * Capitals are tokens. `[ ]` may be left out, `( )` holds together, `|` divides choices, `...` repeats. A value is a
- * string unless its type follows, or it is called `key`.
+ * Uppercase words are tokens. `[ ]` is optional, `( )` groups, `|` separates alternatives and `...`
+ * repeats. An argument is a string unless it has a `:type` suffix or is named `key`.
  */
 import type { ArgSpec } from '../../server/api/command.js';
 
@@ -15,7 +15,7 @@ const TYPES: Readonly<Record<string, ArgSpec['type']>> = {
 };
 const ENDS = [undefined, '|', ']', ')'];
 
-/** @param keySpecs how many the command has: its keys belong to them in their order */
+/** @param keySpecs the command's number of key specs; keys are assigned to them in order */
 export function parseSyntax(syntax: string, keySpecs = 1): ArgSpec[] {
   const words: string[] = syntax.match(/\.\.\.|[[\]()|]|(?:(?!\.\.\.)[^\s[\]()|])+/g) ?? [];
   let keys = 0;
@@ -55,7 +55,7 @@ export function parseSyntax(syntax: string, keySpecs = 1): ArgSpec[] {
   return row();
 }
 
-/** Arguments that stand together, as one. A token in front becomes its token. */
+/** Combines a sequence of arguments into one. A leading token becomes the token of the result. */
 function joined(args: ArgSpec[]): ArgSpec {
   const [first, ...rest] = args as [ArgSpec, ...ArgSpec[]];
   if (rest.length === 0) return first;

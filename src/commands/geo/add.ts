@@ -1,7 +1,7 @@
 /**
- * GEOADD: members with places, in a sorted set with geohashes as scores.
+ * GEOADD: adds members to a sorted set, with the geohashes of their coordinates as scores.
  *
- * It is ZADD with scores worked out, and propagates as that.
+ * It is a ZADD with computed scores, and is propagated as one.
  */
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
@@ -60,7 +60,7 @@ export const geoadd: CommandSpec = {
   },
 };
 
-/** The argument where the members begin. @throws ReplyError when options and members make no sense */
+/** Index of the first argument after the options. @throws ReplyError on a syntax error */
 function behindOptions(args: Args): number {
   let from = 2;
   let hasNx = false;

@@ -1,4 +1,4 @@
-/** Arguments of geo commands: coordinates, units, sizes; and how coordinates are replied. */
+/** Parsing of coordinates and units for the GEO commands, and coordinates in replies. */
 
 import type { Zset } from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';
@@ -12,7 +12,10 @@ import * as geohash from './geohash.js';
 const UNKNOWN_UNIT = new ReplyError('ERR unsupported unit provided. please use M, KM, FT, MI');
 const NO_SUCH_MEMBER = new ReplyError('ERR could not decode requested zset member');
 
-/** Arguments `i` and `i + 1` as longitude and latitude. @throws ReplyError when not on the map */
+/**
+ * Parses arguments `i` and `i + 1` as longitude and latitude.
+ * @throws ReplyError if out of range
+ */
 export function placeArgument(args: Args, i: number): Place {
   const longitude = args.double(i);
   const latitude = args.double(i + 1);
@@ -23,7 +26,7 @@ export function placeArgument(args: Args, i: number): Place {
   return { longitude, latitude };
 }
 
-/** Where the member in argument `i` is. @throws ReplyError when there is no such member */
+/** The coordinates of the member in argument `i`. @throws ReplyError if there is no such member */
 export function memberPlace(zset: Zset, args: Args, i: number): Place {
   const p = zset.find(args.buf, args.off(i), args.len(i));
   if (p === 0) throw NO_SUCH_MEMBER;
@@ -32,7 +35,7 @@ export function memberPlace(zset: Zset, args: Args, i: number): Place {
   return { longitude, latitude };
 }
 
-/** Argument `i` as a unit, in metres. @throws ReplyError when it is none */
+/** Parses argument `i` as a unit and returns its length in metres. @throws ReplyError */
 export function unitArgument(args: Args, i: number): number {
   if (args.is(i, 'M')) return 1;
   if (args.is(i, 'KM')) return 1000;
@@ -41,7 +44,7 @@ export function unitArgument(args: Args, i: number): number {
   throw UNKNOWN_UNIT;
 }
 
-/** Replies a coordinate: a double in RESP3, spelled the same as in RESP2. */
+/** Replies with a coordinate: a bulk string in RESP2, a double with the same digits in RESP3. */
 export function replyCoordinate(reply: ReplyWriter, degrees: number): void {
   replyDecimal(reply, coordinateText(degrees));
 }

@@ -1,6 +1,6 @@
 /**
- * The cells to search for all places within a shape: the one its middle lies in, and those of its
- * eight neighbours that the shape may reach into.
+ * The geohash cells that cover a shape: the cell that contains its center, and those of the eight
+ * neighbours that the shape may overlap.
  *
  *     +----+----+----+
  *     | nw | n  | ne |      Cells are chosen as small as they can be so that
@@ -10,8 +10,8 @@
  *     | sw | s  | se |
  *     +----+----+----+
  *
- * Toward the poles cells get narrower (in metres), so larger ones are taken there. Which cells
- * there are, and in which order, decides what COUNT n ANY finds; both are Redis's.
+ * Cells get narrower (in metres) toward the poles, so larger ones are used there. The choice and
+ * order of cells determine what COUNT n ANY returns, so both match Redis.
  */
 import { EARTH_RADIUS_METRES, toDegrees, toRadians } from '../../datastructs/geo/distance.js';
 import { boundsOf, type Cell, type CellBounds, cellOf, MAX_STEP, neighbour } from './geohash.js';
@@ -20,7 +20,7 @@ import type { Shape } from './shape.js';
 /** Half of the map's width, in metres. */
 const MERCATOR_MAX = 20037726.37;
 
-/** Where each cell lies from the middle one: columns east, rows north; in order of search. */
+/** Offsets from the center cell (columns east, rows north), in search order. */
 const DIRECTIONS: readonly (readonly [east: number, north: number])[] = [
   [0, 0],
   [0, 1],
@@ -33,12 +33,12 @@ const DIRECTIONS: readonly (readonly [east: number, north: number])[] = [
   [-1, -1],
 ];
 
-/** The cells to search. The same cell may come twice, but not one after the other. */
+/** The cells to search. A cell may occur twice, but not twice in a row. */
 export function cellsCovering(shape: Shape): Cell[] {
   const { longitude, latitude } = shape;
   const limits = boundingBox(shape);
   let step = estimateStep(shape.radius, latitude);
-  // A polygon may lie far from its middle.
+  // A polygon may extend far from its center.
   const least = shape.kind === 'polygon' ? 1 : Math.max(1, step - 1);
   while (step > least && !isCovered(cellOf(longitude, latitude, step), limits)) step--;
   const middle = cellOf(longitude, latitude, step);
@@ -47,8 +47,8 @@ export function cellsCovering(shape: Shape): Cell[] {
   for (const [east, north] of DIRECTIONS) {
     if (step >= 2 && isOutOfReach(bounds, limits, east, north)) continue;
     const cell = neighbour(middle, east, north);
-    // On coarse maps neighbours meet on the other side. Redis compares each with the one before,
-    // other than the middle.
+    // With very large cells, neighbours wrap around and coincide. Redis compares each cell only
+    // with the previous one, excluding the center.
     const before = cells.length > 1 ? cells[cells.length - 1]! : undefined;
     if (before !== undefined && isSame(before, cell)) continue;
     cells.push(cell);
@@ -57,8 +57,8 @@ export function cellsCovering(shape: Shape): Cell[] {
 }
 
 /**
- * Limits of a shape in degrees. On the side of the pole, a degree of longitude is shorter: there
- * the shape's width is measured.
+ * A shape's bounding box in degrees. The width is measured at the edge nearer to the pole, where a
+ * degree of longitude is shortest.
  */
 export function boundingBox(shape: Shape): CellBounds {
   if (shape.kind === 'polygon') return shape.bounds;
@@ -74,7 +74,10 @@ export function boundingBox(shape: Shape): CellBounds {
   };
 }
 
-/** How many cuts make cells of about the radius. @param radius in metres */
+/**
+ * The step (bits per axis) at which a cell is about as large as the radius.
+ * @param radius in metres
+ */
 function estimateStep(radius: number, latitude: number): number {
   if (radius === 0) return MAX_STEP;
   let step = 1;
@@ -86,7 +89,7 @@ function estimateStep(radius: number, latitude: number): number {
   return Math.max(1, Math.min(MAX_STEP, step));
 }
 
-/** Whether a cell's neighbours reach the limits on all sides (limits may be NaN: then they do). */
+/** Whether a cell's neighbours reach the bounding box on all sides. NaN bounds count as reached. */
 function isCovered(cell: Cell, limits: CellBounds): boolean {
   return !(
     boundsOf(neighbour(cell, 0, 1)).maxLatitude < limits.maxLatitude ||

@@ -1,12 +1,12 @@
-/** Numbers as geo commands spell them: C's `%f` with a fixed number of decimals, ties to even. */
+/** Number formatting for the GEO commands: C's `%f` with fixed decimals, ties rounded to even. */
 
 /** Decimals of coordinates, distances, and of coordinates in error texts. */
 const COORDINATE_DECIMALS = 17;
 const DISTANCE_DECIMALS = 4;
 const ERROR_DECIMALS = 6;
-/** What C makes of a distance that is not a number. */
+/** What Redis prints for a distance of NaN. */
 const NO_DISTANCE = '-922337203685477.5808';
-/** From here on, JavaScript spells numbers with an exponent. */
+/** From this value on, JavaScript formats numbers with an exponent. */
 const EXPONENT_FROM = 1e21;
 
 /** A coordinate, without trailing zeros: `13.36138933897018433`. */
@@ -37,10 +37,10 @@ export function errorText(degrees: number): string {
 const ZERO = 48;
 const POINT = 46;
 
-/** `%.*f`: as toFixed, which rounds ties away from zero. */
+/** C's `%.*f`. Unlike toFixed, it rounds ties to even. */
 function fixed(n: number, decimals: number): string {
   const halves = n * 2 ** (decimals + 1);
-  // Only a multiple of 2^-(decimals + 1) ends in a 5 one place behind.
+  // Only an odd multiple of 2^-(decimals + 1) is an exact tie.
   const mayBeTie = Number.isInteger(halves) && !Number.isInteger(halves / 2);
   const text = mayBeTie ? n.toFixed(decimals + 1) : n.toFixed(decimals);
   if (!mayBeTie) return Object.is(n, -0) ? `-${text}` : text;

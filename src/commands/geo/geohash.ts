@@ -1,21 +1,22 @@
 /**
- * Geohashes: a place on Earth as one number, in which near places mostly share their first bits.
+ * Geohashes: a position on Earth as one number, such that nearby positions usually share a prefix.
  *
- * The map is cut in half by turns, east-west and north-south; each cut adds a bit that says which
- * half. After n cuts in each direction, longitude and latitude are integers of n bits each, the
- * numbers of a column and a row of cells, and the hash interleaves their bits:
+ * The map is bisected alternately by longitude and latitude, and each bisection adds one bit. After
+ * n steps, longitude and latitude are n-bit integers (the column and row of a cell), and the hash
+ * interleaves their bits:
  *
  *     longitude  1 0 1 1             row 11, column 6 of 16 x 16:
  *     latitude    0 1 1 0            hash 10 01 11 10
  *
- * A geo index is a sorted set whose scores are such hashes with 26 cuts, 52 bits, which a double
- * holds exactly. All cells of one larger cell have scores in one range. (G. M. Morton, 1966;
- * G. Niemeyer, geohash.org.)
+ * A geo index is a sorted set whose scores are hashes of 26 steps, or 52 bits, which a double holds
+ * exactly. The scores within any larger cell form one contiguous range. (G. M. Morton, 1966; G.
+ * Niemeyer, geohash.org.)
  *
- * The map is web Mercator's (EPSG:3857): poles are cut off. A place on the very eastern or northern
- * edge gets the number behind the last, 2^n, and so a hash of up to 54 bits, as in Redis.
+ * The latitude limits are those of Web Mercator (EPSG:3857), which excludes the poles. A position
+ * exactly on the eastern or northern edge gets column or row 2^n, and so a hash of up to 54 bits,
+ * as in Redis.
  *
- * Hashes are handled in halves of 13 cuts, 26 bits each; only damaged scores take BigInt.
+ * Hashes are processed in two halves of 13 steps (26 bits). Only out-of-range scores need BigInt.
  */
 
 export const LONGITUDE_MIN = -180;
@@ -23,12 +24,12 @@ export const LONGITUDE_MAX = 180;
 export const LATITUDE_MIN = -85.05112878;
 export const LATITUDE_MAX = 85.05112878;
 
-/** Cuts of a score's hash in each direction. */
+/** Bits per axis in a score. */
 export const MAX_STEP = 26;
 const LONGITUDE_SCALE = LONGITUDE_MAX - LONGITUDE_MIN;
 const LATITUDE_SCALE = LATITUDE_MAX - LATITUDE_MIN;
 const CELLS = 2 ** MAX_STEP;
-/** Cuts in a half of a hash, the same for masks, and the weight of the upper half. */
+/** Bits per axis in half of a hash, the mask for them, and the weight of the upper half. */
 const HALF_STEP = 13;
 const HALF_MASK = 0x1fff;
 const HALF_UNIT = 2 ** 26;
@@ -54,7 +55,7 @@ export interface CellBounds {
   readonly maxLatitude: number;
 }
 
-/** What `decode` found last, in degrees. */
+/** The result of the last `decode`, in degrees. */
 export let longitude = 0;
 export let latitude = 0;
 
@@ -62,7 +63,7 @@ export function isOnMap(lon: number, lat: number): boolean {
   return lon >= LONGITUDE_MIN && lon <= LONGITUDE_MAX && lat >= LATITUDE_MIN && lat <= LATITUDE_MAX;
 }
 
-/** The cell that a place of the map lies in. */
+/** The cell that contains a position. */
 export function cellOf(lon: number, lat: number, step: number): Cell {
   const cells = 1 << step;
   return {
@@ -72,7 +73,7 @@ export function cellOf(lon: number, lat: number, step: number): Cell {
   };
 }
 
-/** The cell so many columns east and rows north; the map goes round in both directions. */
+/** The cell at an offset in columns east and rows north. Both directions wrap around. */
 export function neighbour(cell: Cell, east: number, north: number): Cell {
   const mask = (1 << cell.step) - 1;
   return {
@@ -92,7 +93,7 @@ export function boundsOf(cell: Cell): CellBounds {
   };
 }
 
-/** The least score within a cell; the next cell's (in order of hashes) is `cellScores` more. */
+/** The lowest score in a cell. The next cell in hash order starts `cellScores` higher. */
 export function firstScore(cell: Cell): number {
   return interleave(cell.longitude, cell.latitude) * cellScores(cell);
 }
@@ -103,13 +104,13 @@ export function cellScores(cell: Cell): number {
   return side * side;
 }
 
-/** The score of a place of the map: its hash, if that has more than 53 bits the nearest double. */
+/** The score of a position: its hash, rounded to a double if it has more than 53 bits. */
 export function encode(lon: number, lat: number): number {
   const cell = cellOf(lon, lat, MAX_STEP);
   return interleave(cell.longitude, cell.latitude);
 }
 
-/** As `encode`, all digits. */
+/** Like `encode`, as an exact decimal string. */
 export function encodeText(lon: number, lat: number): string {
   const hash = encode(lon, lat);
   if (Number.isSafeInteger(hash)) return String(hash);
@@ -118,7 +119,7 @@ export function encodeText(lon: number, lat: number): string {
   return String(high * BigInt(HALF_UNIT) + BigInt(lowerHalf(cell.longitude, cell.latitude)));
 }
 
-/** Sets `longitude` and `latitude` to the middle of a score's cell. */
+/** Sets `longitude` and `latitude` to the center of a score's cell. */
 export function decode(score: number): void {
   if (score >= 0 && score < 2 ** 52) {
     const hash = Math.floor(score);
@@ -132,13 +133,13 @@ export function decode(score: number): void {
 }
 
 /**
- * The usual 11 characters of a place: the map from pole to pole, 52 bits, the last one padding.
- * @returns bytes that the next call overwrites
+ * The standard 11-character geohash (latitudes from -90 to 90). The last character is padding.
+ * @returns a buffer that the next call overwrites
  */
 export function geohashText(lon: number, lat: number): Uint8Array {
   const column = Math.floor(((lon - LONGITUDE_MIN) / LONGITUDE_SCALE) * CELLS);
   const row = Math.floor(((lat + 90) / 180) * CELLS);
-  // 25 bits, five letters, from each.
+  // Each half supplies 25 bits, or five characters.
   const upper = upperHalf(column, row);
   const first = upper >>> 1;
   const second = (upper << 24) | (lowerHalf(column, row) >>> 2);
@@ -164,7 +165,7 @@ function lowerHalf(column: number, row: number): number {
   return spread(row & HALF_MASK) | (spread(column & HALF_MASK) << 1);
 }
 
-/** Puts a zero before each of 14 bits. */
+/** Inserts a zero bit before each of 14 bits. */
 function spread(bits: number): number {
   let n = (bits | (bits << 8)) & 0x00ff00ff;
   n = (n | (n << 4)) & 0x0f0f0f0f;
@@ -172,7 +173,7 @@ function spread(bits: number): number {
   return (n | (n << 1)) & 0x55555555;
 }
 
-/** Takes every second of 32 bits, the lowest first. */
+/** Extracts the even-numbered bits of a 32-bit word; the inverse of `spread`. */
 function squash(bits: number): number {
   let n = bits & 0x55555555;
   n = (n | (n >>> 1)) & 0x33333333;
@@ -190,7 +191,9 @@ function setMiddle(column: number, row: number): void {
   latitude = Math.max(LATITUDE_MIN, Math.min(LATITUDE_MAX, (south + north) / 2));
 }
 
-/** A score that is no hash of a cell within the map: ZADD's, or one of the map's very edge. */
+/**
+ * Decodes a score outside the 52-bit range: one set by ZADD, or a position on the edge of the map.
+ */
 function decodeDamaged(score: number): void {
   const bits = asUint64(score);
   const low = Number(bits & 0xffffffffn);
@@ -201,7 +204,7 @@ function decodeDamaged(score: number): void {
   );
 }
 
-/** A double as C on x86-64 makes an unsigned integer of it. */
+/** Converts a double to uint64 as C does on x86-64. */
 function asUint64(score: number): bigint {
   if (score >= 2 ** 64) return 0n;
   if (!(score >= -(2 ** 63))) return 2n ** 63n;

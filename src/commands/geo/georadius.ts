@@ -1,6 +1,6 @@
 /**
- * GEORADIUS, GEORADIUSBYMEMBER and their forms that only read: what GEOSEARCH and GEOSEARCHSTORE
- * have come for. The destination of a stored result stands behind STORE or STOREDIST.
+ * GEORADIUS, GEORADIUSBYMEMBER and their read-only variants, the predecessors of GEOSEARCH and
+ * GEOSEARCHSTORE. The destination key follows STORE or STOREDIST.
  */
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
@@ -143,7 +143,7 @@ function storeKey(keyword: string, from: number): KeySpec {
   };
 }
 
-/** The index, and the last destination that is named, where the key specs cannot tell. */
+/** The source key and the last destination given, which key specs cannot express. */
 function radiusKeys(args: Args): readonly KeyPosition[] {
   const keys: KeyPosition[] = [{ index: 1, flags: [] }];
   for (let i = 5; i + 1 < args.count; i++) {

@@ -1,6 +1,6 @@
 /**
- * A polygon to search in. Its sides are straight lines on the map of longitudes and latitudes, and do not cross
- * the 180th meridian. Distances count from its middle: the mean of its corners as points in space.
+ * The polygon of BYPOLYGON. Its edges are straight lines in longitude and latitude and do not cross
+ * the 180th meridian. Distances are measured from its center, the mean of its vertices in 3D space.
  */
 import { distance, toDegrees, toRadians } from '../../datastructs/geo/distance.js';
 import { type CellBounds, LATITUDE_MAX, type Place } from './geohash.js';
@@ -10,7 +10,7 @@ export interface Polygon extends Place {
   readonly unitMetres: 1;
   readonly corners: readonly Place[];
   readonly bounds: CellBounds;
-  /** From the middle to the farthest corner of the bounds, in metres. */
+  /** Distance from the center to the farthest corner of the bounding box, in metres. */
   readonly radius: number;
 }
 
@@ -27,7 +27,7 @@ export function polygon(corners: readonly Place[]): Polygon {
   return { kind: 'polygon', longitude, latitude, unitMetres: 1, corners, bounds, radius };
 }
 
-/** A place is inside if an odd number of sides lie to the east of it. */
+/** Ray casting: a point is inside if an odd number of edges lie east of it. */
 export function isInPolygon({ bounds, corners }: Polygon, x: number, y: number): boolean {
   if (x < bounds.minLongitude || x > bounds.maxLongitude) return false;
   if (y < bounds.minLatitude || y > bounds.maxLatitude) return false;
@@ -60,7 +60,7 @@ function middleOf(corners: readonly Place[]): Place {
   };
 }
 
-/** The middle must lie in a cell, and the very edge of the map is in none. */
+/** Clamps the center so that it lies in a cell; the map's upper edges belong to none. */
 function within(degrees: number, edge: number): number {
   return Math.max(-edge, Math.min(degrees, edge * (1 - 2 ** -48)));
 }

@@ -1,4 +1,4 @@
-/** GEOPOS, GEOHASH and GEODIST: where members are, and how far from each other. */
+/** GEOPOS, GEOHASH and GEODIST: the positions of members and the distances between them. */
 
 import { distance } from '../../datastructs/geo/distance.js';
 import { KindSet } from '../../keyspace/kinds.js';
@@ -102,13 +102,13 @@ export const geodist: CommandSpec = {
   },
 };
 
-/** The sorted set of argument 1; undefined: there is none. */
+/** Opens the sorted set of argument 1; undefined if the key is missing. */
 function openIndex(call: Call): Zset | undefined {
   const e = call.readKind(1, KindSet.Zset);
   return e === 0 ? undefined : reader.open(call.db, e);
 }
 
-/** Decodes the place of the member in argument `i`. @returns whether there is such a member */
+/** Decodes the position of the member in argument `i`. @returns whether the member exists */
 function locate({ args }: Call, zset: Zset | undefined, i: number): boolean {
   const p = zset === undefined ? 0 : zset.find(args.buf, args.off(i), args.len(i));
   if (p === 0) return false;

@@ -1,8 +1,8 @@
 /**
- * What a search asks for: the options of GEOSEARCH, GEOSEARCHSTORE and the GEORADIUS family.
+ * Parses the options of GEOSEARCH, GEOSEARCHSTORE and the GEORADIUS family.
  *
- * They share one set of options, of which each takes a part. Options are checked in the order they
- * come; what is missing or does not go together is found at the end.
+ * Each command accepts a subset of the same options. They are validated in the order given; missing
+ * and conflicting options are detected at the end.
  */
 
 import type { Zset } from '../../keyspace/zset/zset.js';
@@ -15,36 +15,38 @@ import type { Place } from './geohash.js';
 import { type Polygon, polygon } from './polygon.js';
 import { box, circle, type Shape } from './shape.js';
 
-/** What one of the commands takes. */
+/** The syntax of one command. */
 export interface QueryForm {
-  /** The argument that names the index. */
+  /** Argument index of the source key. */
   readonly source: number;
   /** The first argument that may be an option. */
   readonly options: number;
-  /** Where the middle and the radius stand; by default FROM… and BY… say them. */
+  /**
+   * How the center is given: by FROMMEMBER or FROMLONLAT (`options`), or by positional arguments.
+   */
   readonly middle: 'options' | 'member' | 'coordinates';
   /** Whether STORE and STOREDIST name a destination. */
   readonly storeOption: boolean;
-  /** The argument that always names the destination; 0: none does. */
+  /** Argument index of a positional destination key, or 0. */
   readonly destination: number;
 }
 
 export interface Query {
-  /** Undefined only when there is no index. */
+  /** Undefined only if the source key is missing. */
   readonly shape: Shape | undefined;
   readonly order: 'none' | 'asc' | 'desc';
-  /** Most members wanted; 0: all. */
+  /** Maximum number of results; 0 for no limit. */
   readonly count: number;
-  /** Whether the first `count` found will do, near or not. */
+  /** COUNT's ANY: stop at the first `count` matches, even if they are not the nearest. */
   readonly any: boolean;
   readonly withDistance: boolean;
   readonly withHash: boolean;
   readonly withCoordinates: boolean;
-  /** The argument that names where to store the result; 0: it is replied. */
+  /** Argument index of the destination key, or 0 to reply with the result. */
   readonly destination: number;
-  /** Whether distances are stored as scores, in place of hashes. */
+  /** Whether distances are stored as scores instead of geohashes. */
   readonly storesDistances: boolean;
-  /** The arguments that are units. */
+  /** Indexes of the arguments that are units. */
   readonly units: readonly number[];
 }
 
@@ -55,7 +57,7 @@ const NEGATIVE_RADIUS = new ReplyError('ERR radius cannot be negative');
 const NEGATIVE_SIDE = new ReplyError('ERR height or width cannot be negative');
 const BAD_COUNT = new ReplyError('ERR COUNT must be > 0');
 const ANY_ALONE = new ReplyError('ERR the ANY argument requires COUNT argument');
-/** Each member near a polygon is held against all of its sides. */
+/** Limits the work per member, since each candidate is tested against every edge. */
 const MAX_CORNERS = 10_000;
 const BAD_CORNERS = new ReplyError('ERR invalid number of vertices');
 const FEW_CORNERS = new ReplyError('ERR GEOSEARCH BYPOLYGON must have at least 3 vertices');
@@ -63,12 +65,12 @@ const MANY_CORNERS = new ReplyError(
   `ERR GEOSEARCH BYPOLYGON may have at most ${MAX_CORNERS} vertices`,
 );
 
-/** A shape before its middle is known. */
+/** Builds a shape once its center is known. */
 type Extent = (place: Place) => Shape;
 
 /**
- * Reads a search's arguments.
- * @param zset the index; undefined: there is none, and members are not looked for
+ * Parses the arguments of a search.
+ * @param zset the geo index; if it is undefined (missing key), members are not looked up
  */
 export function parseQuery(args: Args, form: QueryForm, zset: Zset | undefined): Query {
   return new QueryParser(args, form, zset).parse();
@@ -87,7 +89,7 @@ class QueryParser {
   private place: Place | undefined = undefined;
   private extent: Extent | undefined = undefined;
   private polygon: Polygon | undefined = undefined;
-  /** Which of two options was given. */
+  /** Which of the alternative FROM… and BY… options were given. */
   private from: 'none' | 'member' | 'coordinates' = 'none';
   private by: 'none' | 'radius' | 'box' = 'none';
 
@@ -123,7 +125,7 @@ class QueryParser {
     };
   }
 
-  /** Middle and radius of the GEORADIUS family, before the options. */
+  /** Parses the positional center and radius of the GEORADIUS family. */
   private parseFixed(): void {
     const { args, form, zset } = this;
     if (form.middle === 'coordinates') this.place = placeArgument(args, 2);
@@ -133,7 +135,7 @@ class QueryParser {
     this.units.push(form.options - 1);
   }
 
-  /** Takes an option that is one word. */
+  /** Parses an option without arguments. @returns whether argument `i` is one */
   private plainOption(i: number): boolean {
     const { args } = this;
     if (args.is(i, 'WITHDIST')) this.withDistance = true;
@@ -146,7 +148,11 @@ class QueryParser {
     return true;
   }
 
-  /** Takes an option with arguments. @param rest arguments behind it @returns how many it took */
+  /**
+   * Parses an option with arguments.
+   * @param rest arguments after it
+   * @returns how many it consumed
+   */
   private takeOption(i: number, rest: number): number {
     const { args, form } = this;
     if (args.is(i, 'COUNT') && rest >= 1) {
@@ -168,7 +174,10 @@ class QueryParser {
     throw SYNTAX_ERROR;
   }
 
-  /** As `takeOption`, of FROM… and BY…; each may be repeated, but not be joined by its other. */
+  /**
+   * Like `takeOption`, for FROM… and BY…. Each may be repeated, but not combined with its
+   * alternative.
+   */
   private takeShapeOption(i: number, rest: number): number {
     const { args, zset } = this;
     if (args.is(i, 'BYPOLYGON') && rest >= 2 && this.from === 'none' && this.by === 'none') {
@@ -216,7 +225,7 @@ class QueryParser {
     if (this.any && this.count === 0) throw ANY_ALONE;
   }
 
-  /** @param pair of which one must be given */
+  /** @param pair the two options, one of which is required */
   private missing(pair: string): ReplyError {
     const command = untilNul(this.args.text(0));
     return new ReplyError(`ERR exactly one of ${pair} can be specified for ${command}`);
@@ -240,7 +249,7 @@ function boxAt(args: Args, i: number): Extent {
   return (place) => box(place, width, height, unitMetres);
 }
 
-/** The number of corners and their places, from argument `i` on. */
+/** Parses the vertex count and the vertices, starting at argument `i`. */
 function polygonAt(args: Args, i: number): Polygon {
   const length = args.int32(i, BAD_CORNERS);
   if (length < 3 || i + 2 * length >= args.count) throw FEW_CORNERS;

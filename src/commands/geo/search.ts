@@ -1,10 +1,10 @@
 /**
- * Searches a geo index: all members within a shape, sorted and cut as the query asks for, replied
- * or stored.
+ * Searches a geo index: finds the members within a shape, sorts and limits them, and returns or
+ * stores them.
  *
- * Cell by cell, the members with scores of that cell are looked at; those outside the shape are
- * left out. What is found is kept as positions in the sorted set, which stay valid until something
- * changes; names are read when they are replied or stored.
+ * Each covering cell is a score range, whose members are tested against the shape. Matches are kept
+ * as positions in the sorted set, which stay valid until it changes. Member names are read only
+ * when the result is written.
  */
 
 import { type Compare, partialSort } from '../../datastructs/partial-sort.js';
@@ -25,10 +25,10 @@ import { distanceWithin, OUTSIDE, type Shape } from './shape.js';
 
 /** A member within the shape. */
 interface Found {
-  /** In the sorted set. */
+  /** Position in the sorted set. */
   readonly position: number;
   readonly score: number;
-  /** From the shape's middle. */
+  /** Distance from the shape's center. */
   readonly metres: number;
 }
 
@@ -50,7 +50,7 @@ export function search(call: Call, form: QueryForm, event: string): void {
   } else replyFound(call, zset, found, query);
 }
 
-/** Tells units in small letters: Redis 6.2 knows no others. */
+/** Propagates the command with lowercase units, the only form that Redis 6.2 accepts. */
 function propagateUnits(call: Call, units: readonly number[]): void {
   const request: (string | Buffer)[] = asSent(call);
   let isOdd = false;
@@ -89,7 +89,7 @@ function collect(zset: Zset, range: ScoreRange, shape: Shape, limit: number, fou
   }
 }
 
-/** Sorts and cuts. A count without an order means the nearest ones, unless any will do. */
+/** Sorts and applies COUNT. Without an order or ANY, COUNT selects the nearest members. */
 function select(found: Found[], { order, count, any }: Query): Found[] {
   const isCut = count !== 0 && found.length > count;
   const compare = order === 'none' && count !== 0 && !any ? NEAREST : ORDERS[order];
@@ -152,7 +152,7 @@ function storeFound(
   event: string,
 ): void {
   const { destination, storesDistances } = query;
-  // Names are copied out: the index lies in the memory that the result is about to be built in.
+  // Copy the names first: the source lies in the memory in which the result is about to be built.
   const names = new ByteTable();
   for (const { position } of found) {
     zset!.read(position);

@@ -1,11 +1,11 @@
 /**
- * What a search looks for: all within a circle or a box around a place, or within a polygon.
+ * The area of a search: a circle or box around a center, or a polygon.
  *
- * A box is as wide as it says in every latitude; its sides are meridian arcs only near its middle.
+ * A box has the given width at every latitude, so its sides follow meridians only near its center.
  *
- * A search looks at several times as many places as it finds. So a shape knows how many degrees it
- * reaches at most in each direction, a little more than that in fact, and most places outside are
- * left out by two comparisons, without trigonometry.
+ * A search examines several times as many members as it finds. A shape therefore stores a slightly
+ * generous bound on its extent in degrees, and two comparisons reject most members outside it
+ * without trigonometry.
  */
 
 import {
@@ -21,22 +21,22 @@ import { isInPolygon, type Polygon } from './polygon.js';
 export type Shape = CircleOrBox | Polygon;
 
 interface CircleOrBox {
-  /** The middle, in degrees. */
+  /** The center, in degrees. */
   readonly longitude: number;
   readonly latitude: number;
-  /** Metres of the unit that the sizes, and replies, are in. */
+  /** Length in metres of the unit used for sizes and replies. */
   readonly unitMetres: number;
   readonly kind: 'circle' | 'box';
   /** A circle's radius, or half of a box's width and height, in metres. */
   readonly radius: number;
   readonly halfWidth: number;
   readonly halfHeight: number;
-  /** No place within the shape is farther away than that, in degrees. */
+  /** No point of the shape is farther from the center than this, in degrees. */
   readonly longitudeReach: number;
   readonly latitudeReach: number;
 }
 
-/** Degrees that a reach is too long by: far more than rounding can make of any distance. */
+/** Safety margin added to each reach, in degrees; far larger than any rounding error. */
 const REACH_SLACK = 1e-4;
 
 /** @param radius in units */
@@ -63,7 +63,7 @@ export function box(place: Place, width: number, height: number, unitMetres: num
   const halfWidth = (width * unitMetres) / 2;
   const halfHeight = (height * unitMetres) / 2;
   const angle = halfHeight / EARTH_RADIUS_METRES;
-  // Where the box is nearest to a pole, its width is most degrees.
+  // The width spans the most degrees at the edge nearest to a pole.
   const edge = Math.min(toRadians(LATITUDE_MAX), toRadians(Math.abs(place.latitude)) + angle);
   const ratio = Math.sin(halfWidth / EARTH_RADIUS_METRES / 2) / Math.cos(edge);
   const goesAround = !(halfWidth < Math.PI * EARTH_RADIUS_METRES && ratio < 1);
@@ -84,10 +84,10 @@ function reach(angle: number): number {
   return toDegrees(angle) + REACH_SLACK;
 }
 
-/** What `distanceWithin` answers for a place outside. */
+/** The result of `distanceWithin` for a point outside the shape. */
 export const OUTSIDE = -1;
 
-/** How far a place is from the shape's middle, in metres; OUTSIDE if it is not within the shape. */
+/** A point's distance from the shape's center in metres, or OUTSIDE. */
 export function distanceWithin(shape: Shape, longitude: number, latitude: number): number {
   if (shape.kind === 'polygon') {
     if (!isInPolygon(shape, longitude, latitude)) return OUTSIDE;

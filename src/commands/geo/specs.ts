@@ -30,7 +30,7 @@ export const ORDER: ArgSpec = {
 const ANY: ArgSpec = { name: 'any', type: 'pure-token', token: 'ANY', optional: true };
 
 export const COUNT: ArgSpec = countBlock(ANY);
-/** As `COUNT`, of a command that is older than `ANY`. */
+/** Like `COUNT`, for commands that predate `ANY`. */
 export const COUNT_SINCE: ArgSpec = countBlock({ ...ANY, since: '6.2.0' });
 
 export const WITH: readonly ArgSpec[] = [
@@ -39,7 +39,7 @@ export const WITH: readonly ArgSpec[] = [
   { name: 'withhash', type: 'pure-token', token: 'WITHHASH', optional: true },
 ];
 
-/** Longitude and latitude, as texts in RESP2. */
+/** Longitude and latitude; bulk strings in RESP2. */
 export const COORDINATES: ReplySchema = {
   oneOf: [{ tuple: ['bulk', 'bulk'] }, { tuple: ['double', 'double'] }],
 };

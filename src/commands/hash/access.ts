@@ -1,9 +1,9 @@
 /**
- * How hash commands get at their hash: one window (keyspace/hash/hash-fields.ts) that is opened on
- * the key of argument 1. What it shows means nothing between two commands.
+ * How hash commands access their hash: through one shared accessor (keyspace/hash/hash-fields.ts),
+ * opened on the key of argument 1. Its state does not carry over between commands.
  *
- * A field whose deadline has passed is not there for any command but HLEN, HDEL and HSET, and is
- * removed when one of the others meets it, with the hash if it was the last.
+ * An expired field is invisible to all commands except HLEN, HDEL and HSET. A command that looks
+ * one up deletes it, and deletes the hash if it was the last field.
  */
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { dropExpiredField, tellExpired } from '../../keyspace/hash/expire-fields.js';
@@ -18,7 +18,7 @@ export const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 export const FIELD: ArgSpec = { name: 'field', type: 'string' };
 export const FIELD_LIST: ArgSpec = { name: 'field', type: 'string', multiple: true };
 export const VALUE: ArgSpec = { name: 'value', type: 'string' };
-/** Which arguments are fields, for warming: see MemberPrefetcher. */
+/** Which arguments are fields, for MemberPrefetcher. */
 export const ONE_FIELD = { first: 2, step: 1 << 20 };
 export const FIELDS_FROM_SECOND = { first: 2, step: 1 };
 export const PAIRS_FROM_SECOND = { first: 2, step: 2 };
@@ -26,26 +26,26 @@ export const PAIRS_FROM_SECOND = { first: 2, step: 2 };
 /** `field value [field value …]` */
 export const DATA: ArgSpec = { name: 'data', type: 'block', multiple: true, args: [FIELD, VALUE] };
 
-/** Opens the hash for reading. @returns whether there is one @throws ReplyError */
+/** Opens the hash for reading. @returns whether it exists @throws ReplyError */
 export function openForRead(call: Call): boolean {
   const e = call.readKind(1, KindSet.Hash);
   if (e !== 0) FIELDS.open(call.db, e);
   return e !== 0;
 }
 
-/** Opens the hash for a change. @returns whether there is one @throws ReplyError */
+/** Opens the hash for writing. @returns whether it exists @throws ReplyError */
 export function openForWrite(call: Call): boolean {
   const e = call.writeKind(1, KindSet.Hash);
   if (e !== 0) FIELDS.open(call.db, e);
   return e !== 0;
 }
 
-/** Opens the hash for a change, or begins one; `keep` has to follow. @throws ReplyError */
+/** Opens the hash for writing, or starts a new one. Call `keep` afterwards. @throws ReplyError */
 export function openOrBegin(call: Call): void {
   if (!openForWrite(call)) FIELDS.begin(call.db);
 }
 
-/** Has the changed hash accounted for, and gives one that was begun its key. */
+/** Updates the memory accounting of a changed hash, or stores a new hash under its key. */
 export function keep(call: Call): void {
   if (FIELDS.entry !== 0) {
     FIELDS.commitChanges();
@@ -57,10 +57,10 @@ export function keep(call: Call): void {
   }
 }
 
-/** What `meet` has found. */
+/** The results of `meet`. */
 export const Met = { None: 0, Live: 1, Dropped: 2 } as const;
 
-/** Looks for the field of argument `i`; one that is due is removed. @returns whether it is there */
+/** Looks up the field of argument `i`, deleting it if it has expired. @returns whether it exists */
 export function findLive(call: Call, i: number): boolean {
   const met = meet(call, i);
   if (met === Met.Dropped) tellExpired(call.keyspace, FIELDS);
@@ -68,7 +68,7 @@ export function findLive(call: Call, i: number): boolean {
 }
 
 /**
- * As `findLive`, for one of many fields: if one of them was dropped, `tellExpired` has to follow.
+ * Like `findLive`, for one of several fields. If any is dropped, call `tellExpired` afterwards.
  * @returns one of Met
  */
 export function meet(call: Call, i: number): number {
@@ -84,7 +84,7 @@ export function removesExpiredFields(call: Call): boolean {
   return call.removesExpired && call.db.cut?.wouldStall(FIELDS.entry) !== true;
 }
 
-/** Looks for the field of argument `i`, due or not. */
+/** Looks up the field of argument `i`, even if it has expired. */
 export function find(call: Call, i: number): boolean {
   const { args } = call;
   const at = args.base + i;
@@ -99,12 +99,12 @@ export function setField(call: Call, i: number): boolean {
   return FIELDS.set(buf, offs[f]!, lens[f]!, buf, offs[v]!, lens[v]!, hashes[f]!);
 }
 
-/** Says that the next event is about the field of argument `i`, too. */
+/** Adds the field of argument `i` to the fields that the next keyspace event reports. */
 export function noteField(call: Call, i: number): void {
   call.keyspace.fieldListener?.fieldChanged(call.args.view(i));
 }
 
-/** As `noteField`, for all pairs of field and value from argument `first` on. */
+/** Calls `noteField` for each field-value pair from argument `first` on. */
 export function notePairs(call: Call, first: number): void {
   for (let i = first; i < call.args.count; i += 2) noteField(call, i);
 }

@@ -34,7 +34,7 @@ export const hdel: CommandSpec = {
     }
     let removed = 0;
     for (let i = 2; i < args.count && FIELDS.count > 0; i++) {
-      // One that is due is removed and counted like any other.
+      // An expired field is removed and counted like any other.
       if (!find(call, i)) continue;
       FIELDS.remove();
       noteField(call, i);
@@ -45,7 +45,7 @@ export const hdel: CommandSpec = {
   },
 };
 
-/** Tells that fields were removed; a hash that has become empty goes. */
+/** Signals the removal of fields, and deletes the hash if it is now empty. */
 export function tellRemoved(call: Call, removed: number): void {
   call.changed(1, EventClass.Hash, 'hdel');
   call.dirty += removed - 1;

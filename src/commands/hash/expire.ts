@@ -1,9 +1,9 @@
 /**
- * HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT: give fields deadlines; HPERSIST takes them away.
+ * HEXPIRE, HPEXPIRE, HEXPIREAT and HPEXPIREAT set hash field TTLs; HPERSIST removes them.
  *
- * For each field the reply says: -2 there is no such field, 0 the condition is not met, 1 done, 2 the
- * time has passed already, so the field was removed. As with keys, a deadline is propagated as the
- * instant it is (HPEXPIREAT), with the fields that got it and no others; one that has passed, as HDEL.
+ * The reply for each field is -2 (no such field), 0 (condition not met), 1 (set) or 2 (deleted,
+ * because the time is in the past). As with keys, a TTL is propagated as an absolute time
+ * (HPEXPIREAT), and only for the fields that got it. A time in the past is propagated as HDEL.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { tellExpired } from '../../keyspace/hash/expire-fields.js';
@@ -15,7 +15,7 @@ import { oneKey } from '../key-specs.js';
 import { FIELDS, find, KEY, Met, meet, noteField, openForWrite } from './access.js';
 import { FIELDS_ARG, MILLISECOND, parseDeadline, parseFieldList, SECOND } from './field-list.js';
 
-/** What the four commands share. */
+/** Declaration fields shared by the commands. */
 const FORM = {
   since: '7.4.0',
   group: 'hash',
@@ -114,7 +114,7 @@ function persistField(call: Call, i: number): number {
   return DONE;
 }
 
-/** @param unitMs of the time in argument 2 @param fromMs what it counts from, Unix ms */
+/** @param unitMs the unit of the time in argument 2 @param fromMs its origin, in Unix ms */
 function expireFields(call: Call, unitMs: number, fromMs: number): void {
   const { args, reply } = call;
   const found = openForWrite(call);
@@ -147,7 +147,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
   }
 }
 
-/** Gives the field that was found a deadline. @returns what to reply */
+/** Sets the expiry time of the current field. @returns the reply for that field */
 function expireField(call: Call, atMs: number, condition: Condition | undefined): number {
   if (condition !== undefined && !isMet(condition, FIELDS.deadline, atMs)) return UNMET;
   if (call.isPast(atMs)) {
@@ -158,7 +158,7 @@ function expireField(call: Call, atMs: number, condition: Condition | undefined)
   return DONE;
 }
 
-/** Whether a deadline of `current` (0: none, as if it were infinite) may become `atMs`. */
+/** Whether the condition allows changing the expiry time from `current` (0: never) to `atMs`. */
 function isMet(condition: Condition, current: number, atMs: number): boolean {
   if (condition === 'NX') return current === 0;
   if (condition === 'LT') return current === 0 || atMs < current;
@@ -167,8 +167,8 @@ function isMet(condition: Condition, current: number, atMs: number): boolean {
 }
 
 /**
- * Tells of fields that were due, before the changes of others are told: these come with what becomes
- * of the hash, if there are any.
+ * Signals that expired fields were deleted. Call it before signalling the changes to other fields.
+ * If there are such changes, deleting an empty hash is left to the caller.
  */
 export function tellDropped(call: Call, changed: readonly number[]): void {
   const { args, db, keyspace } = call;
@@ -179,7 +179,9 @@ export function tellDropped(call: Call, changed: readonly number[]): void {
   }
 }
 
-/** Tells that the fields of these arguments were removed, for their new time had passed. */
+/**
+ * Signals and propagates the deletion of the given fields, whose new expiry time was in the past.
+ */
 export function removedFields(call: Call, fields: readonly number[]): void {
   const { args } = call;
   changedFields(call, fields, 'hdel');
@@ -194,7 +196,7 @@ export function changedFields(call: Call, fields: readonly number[], event: stri
   call.dirty += fields.length - 1;
 }
 
-/** Propagates a deadline of the fields of these arguments. */
+/** Propagates the expiry time of the given fields as HPEXPIREAT. */
 export function propagateDeadlines(call: Call, atMs: number, fields: readonly number[]): void {
   if (!call.propagating) return;
   const { args } = call;

@@ -1,5 +1,5 @@
 /**
- * What the commands about fields' deadlines share: the list of fields, and the times.
+ * Parsing shared by the hash field TTL commands: times, and the list of fields.
  *
  *     … FIELDS numfields field [field …]
  */
@@ -39,7 +39,7 @@ export const MILLISECOND = 1;
 /** Redis keeps two bits of a field's 48-bit time for later use. */
 const MAX_DEADLINE = 2 ** 46 - 1;
 
-/** How the time behind a word is to be read; undefined: the word is none of them. */
+/** An expiry option (EX, PX, EXAT or PXAT) and how to interpret its argument. */
 export interface TimeForm {
   readonly word: string;
   readonly unitMs: number;
@@ -55,9 +55,9 @@ export const TIME_FORMS: readonly TimeForm[] = [
 ];
 
 /**
- * Reads `FIELDS numfields field …`, which must begin at argument `i` and end the request.
- * @param notPositive what to say of a bad number
- * @returns the number of the argument that is the first field
+ * Parses `FIELDS numfields field …`, which must start at argument `i` and end the request.
+ * @param notPositive the error for an invalid `numfields`
+ * @returns the argument index of the first field
  * @throws ReplyError
  */
 export function parseFieldList(call: Call, i: number, notPositive = NOT_POSITIVE): number {
@@ -70,8 +70,10 @@ export function parseFieldList(call: Call, i: number, notPositive = NOT_POSITIVE
 }
 
 /**
- * When fields shall be due.
- * @param i the argument that holds the time @param unitMs its unit @param fromMs what it counts from
+ * Parses an expiry time for fields.
+ * @param i the argument that holds the time
+ * @param unitMs its unit
+ * @param fromMs its origin
  * @returns Unix ms
  * @throws ReplyError
  */

@@ -1,7 +1,7 @@
 /**
- * HGETALL, HKEYS, HVALS: the whole hash, written straight from it into the reply.
+ * HGETALL, HKEYS and HVALS: the whole hash, copied directly into the reply.
  *
- * Fields that are due are left out, and stay for others to remove.
+ * Expired fields are skipped but not deleted.
  */
 
 import type { Call } from '../../server/api/call.js';
@@ -10,7 +10,7 @@ import { oneKey } from '../key-specs.js';
 import { replyElements } from '../reply-listpack.js';
 import { FIELDS, KEY, openForRead, replyField, replyValue } from './access.js';
 
-/** What the three commands share. */
+/** Declaration fields shared by the commands. */
 const FORM = {
   since: '2.0.0',
   group: 'hash',
@@ -75,7 +75,10 @@ export const hvals: CommandSpec = {
   },
 };
 
-/** Opens the hash and begins an array of as many elements. @returns whether there is a hash */
+/**
+ * Opens the hash and writes an array header for its live fields.
+ * @returns whether the hash exists
+ */
 function beginArray(call: Call): boolean {
   const found = openForRead(call);
   call.reply.array(found ? FIELDS.count - FIELDS.countExpired(call.now) : 0);

@@ -1,8 +1,8 @@
 /**
- * HGETEX: HMGET that also gives the fields deadlines, or takes them away; HGETDEL: HMGET that removes
+ * HGETEX, an HMGET that also sets or removes the fields' TTLs, and HGETDEL, an HMGET that deletes
  * the fields.
  *
- * What they did is propagated as the plain commands for it: HPEXPIREAT, HPERSIST, HDEL.
+ * Their effects are propagated as HPEXPIREAT, HPERSIST or HDEL.
  */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -13,7 +13,7 @@ import { changedFields, propagateDeadlines, removedFields, tellDropped } from '.
 import { FIELDS_ARG, parseDeadline, parseFieldList, TIME_ARGS, TIME_FORMS } from './field-list.js';
 
 const KEEP = -1;
-/** As a deadline: takes the present one away. */
+/** The expiry time that removes a TTL. */
 const PERSIST = 0;
 
 export const hgetex: CommandSpec = {
@@ -91,9 +91,9 @@ function replyNone(call: Call, first: number): void {
 }
 
 /**
- * Replies the fields' values, and changes the fields.
- * @param change of the field that was found; says whether there was anything to change
- * @returns the arguments whose fields were changed
+ * Replies with the fields' values and applies `change` to each field.
+ * @param change modifies the current field and returns whether anything changed
+ * @returns the argument indexes of the changed fields
  */
 function replyAll(call: Call, first: number, change: () => boolean): number[] {
   const { args, reply } = call;

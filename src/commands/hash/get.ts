@@ -111,7 +111,7 @@ export const hlen: CommandSpec = {
   args: [KEY],
   reply: 'integer',
   run(call: Call) {
-    // Fields that are due and not yet removed count, as in Redis 7.4: it costs nothing to say.
+    // As in Redis 7.4, expired fields count until they are deleted, which keeps HLEN O(1).
     call.reply.int(openForRead(call) ? FIELDS.count : 0);
   },
 };

@@ -1,7 +1,8 @@
 /**
- * HIMPORT: many hashes with the same fields. A connection names the fields once, and then sends values only.
+ * HIMPORT: bulk loading of hashes with the same fields. A connection declares the field names once
+ * and then sends only values.
  *
- * The hashes are like any other, and are propagated as DEL and HSET.
+ * The results are ordinary hashes, propagated as DEL and HSET.
  */
 
 import { EventClass } from '../../keyspace/events.js';
@@ -16,9 +17,9 @@ import { propagateElements } from '../propagate-elements.js';
 import { helpCommand } from '../server/help.js';
 import { FIELD_LIST, FIELDS, KEY, VALUE } from './access.js';
 
-/** What the fieldsets of one connection may take, … */
+/** Memory limit for the fieldsets of one connection. */
 const MAX_FIELDSETS_BYTES = 16 * 1024 * 1024;
-/** … where each name counts so much more than its length. */
+/** Each name counts toward that limit with its length plus this overhead. */
 const NAME_OVERHEAD_BYTES = 200;
 const FIRST_FIELD = 3;
 const FIRST_VALUE = 4;
@@ -145,7 +146,10 @@ export const himport: CommandSpec = {
   ],
 };
 
-/** By length and then by bytes, as Redis lists them. @throws ReplyError */
+/**
+ * Sorts the fields by length, then by bytes, as Redis lists them.
+ * @throws ReplyError on a duplicate
+ */
 function sortedFields(args: Args): Fieldset['fields'] {
   const fields = Array.from({ length: args.count - FIRST_FIELD }, (_, place) => ({
     name: new Uint8Array(args.view(FIRST_FIELD + place)),

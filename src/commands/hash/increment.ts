@@ -1,8 +1,9 @@
 /**
- * HINCRBY and HINCRBYFLOAT: counters in the fields of a hash. A field keeps its deadline.
+ * HINCRBY and HINCRBYFLOAT: counters in hash fields. A field keeps its TTL.
  *
- * HINCRBYFLOAT computes in long doubles, as INCRBYFLOAT does (see string/increment-float.ts), and is
- * propagated as the result: as HSET and, since that takes a deadline away, HPEXPIREAT.
+ * HINCRBYFLOAT computes with long doubles, like INCRBYFLOAT (see string/increment-float.ts). It is
+ * propagated as an HSET of the result, plus an HPEXPIREAT if the field has a TTL, which HSET
+ * clears.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { NOT_A_FLOAT } from '../../resp/errors.js';
@@ -34,7 +35,7 @@ const OVERFLOW = new ReplyError('ERR increment or decrement would overflow');
 const INCREMENT_NOT_FINITE = new ReplyError('ERR value is NaN or Infinity');
 const SUM_NOT_FINITE = new ReplyError('ERR increment would produce NaN or Infinity');
 
-/** The sum's digits; it means nothing between calls. */
+/** Scratch buffer for the digits of the sum. */
 const DIGITS = new Uint8Array(INT64_MAX_LENGTH);
 
 export const hincrby: CommandSpec = {
@@ -97,7 +98,7 @@ export const hincrbyfloat: CommandSpec = {
   },
 };
 
-/** As HINCRBY, for numbers beyond 2^53. @param fromZero whether the field has no other value */
+/** HINCRBY for numbers beyond 2^53. @param fromZero whether the field is missing or 0 */
 function addExact(call: Call, fromZero: boolean): void {
   const { value, valueOff, valueLen } = FIELDS;
   const before = fromZero ? 0n : parseInt64(value, valueOff, valueLen)!;
@@ -108,7 +109,7 @@ function addExact(call: Call, fromZero: boolean): void {
   call.reply.int64(sum);
 }
 
-/** Stores the sum, which keeps the field's deadline, and tells. */
+/** Stores the sum, keeping the field's TTL, and signals the change. */
 function store(call: Call, text: Uint8Array, length: number, event: string): void {
   const { args } = call;
   FIELDS.update(args.buf, args.off(2), args.len(2), text, 0, length);
@@ -124,7 +125,7 @@ function propagateResult(call: Call, text: Uint8Array): void {
   if (FIELDS.deadline !== 0) propagateDeadlines(call, FIELDS.deadline, [2]);
 }
 
-/** @throws ReplyError when the bytes are no number */
+/** @throws ReplyError if the bytes are not a number */
 function read(buf: Uint8Array, off: number, len: number, error: ReplyError): LongDouble {
   const value = readLongDouble(buf, off, len);
   if (value === undefined) throw error;

@@ -1,4 +1,4 @@
-/** The commands of group hash. */
+/** The hash commands. */
 
 import type { CommandSpec } from '../../server/api/command.js';
 import { hdel } from './delete.js';

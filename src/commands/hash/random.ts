@@ -1,9 +1,9 @@
 /**
- * HRANDFIELD: random fields of a hash, one, some different ones, or some that may repeat.
+ * HRANDFIELD: one random field, several distinct fields, or several fields with repetition.
  *
- * Fields that are due are removed first, as in Redis 7.4: then every draw hits. Different fields are
- * drawn by number where the hash is much bigger than the count; else one walk over the hash decides
- * at each field by the chance that is left (Knuth's Algorithm S), so nothing is copied.
+ * Expired fields are deleted first, as in Redis 7.4, so every pick is a live field. Distinct fields
+ * are picked at random if the hash is much larger than the count. Otherwise one pass of selection
+ * sampling (Knuth's Algorithm S) chooses them, without copying anything.
  */
 import { removeExpiredFields } from '../../keyspace/hash/expire-fields.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
@@ -28,7 +28,7 @@ const OUTSIDE_LONG = new ReplyError(
 const OUT_OF_RANGE = new ReplyError('ERR value is out of range');
 /** With values, a count is doubled for the reply. */
 const MAX_WITH_VALUES = INT64_MAX / 2n;
-/** A table this many times bigger than the count is drawn from, not walked. */
+/** A hash table at least this many times larger than the count is sampled instead of traversed. */
 const SPARSE = 3;
 
 export const hrandfield: CommandSpec = {
@@ -84,7 +84,7 @@ function parseCount(call: Call): number {
   return Number(count);
 }
 
-/** Opens the hash without its fields that are due. @returns whether there is one, still */
+/** Opens the hash and deletes its expired fields. @returns whether any fields remain */
 function openFresh(call: Call): boolean {
   if (!openForRead(call)) return false;
   if (removesExpiredFields(call)) removeExpiredFields(call.keyspace, FIELDS, call.now);
@@ -94,7 +94,7 @@ function openFresh(call: Call): boolean {
 function replyRepeated(call: Call, count: number, withValues: boolean): void {
   const { random } = call.keyspace;
   beginReply(call, count, withValues);
-  // A listpack is walked once, for the places.
+  // Traverse a listpack once to collect the positions of its fields.
   const places = FIELDS.table === undefined ? allPlaces() : undefined;
   for (let i = 0; i < count; i++) {
     checkDrawn(call.reply);
@@ -107,14 +107,14 @@ function replyRepeated(call: Call, count: number, withValues: boolean): void {
   }
 }
 
-/** @param count at most as many as there are */
+/** @param count at most the number of fields */
 function replyDifferent(call: Call, count: number, withValues: boolean): void {
   beginReply(call, count, withValues);
   if (FIELDS.table !== undefined && count * SPARSE <= FIELDS.count) draw(call, count, withValues);
   else select(call, count, withValues);
 }
 
-/** Draws until there are `count` different ones. */
+/** Picks random fields until there are `count` distinct ones. */
 function draw(call: Call, count: number, withValues: boolean): void {
   const { random } = call.keyspace;
   const drawn = new Set<number>();
@@ -127,7 +127,7 @@ function draw(call: Call, count: number, withValues: boolean): void {
   }
 }
 
-/** Walks over the hash and takes each field with the chance that it takes to end with `count`. */
+/** Selection sampling: takes each field with probability (fields still wanted) / (fields left). */
 function select(call: Call, count: number, withValues: boolean): void {
   const { random } = call.keyspace;
   let left = FIELDS.count;

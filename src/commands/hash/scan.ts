@@ -1,6 +1,6 @@
 /**
- * HSCAN: the fields of a hash, some at each call. A listpack is returned as a whole; for a table the
- * guarantees are the dict's (see datastructs/dict.ts). Fields that are due are passed over.
+ * HSCAN: iterates over a hash. A listpack is returned in one call; a hash table has the guarantees
+ * of the dict's scan (see dict.ts). Expired fields are skipped.
  */
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';

@@ -1,9 +1,9 @@
 /**
- * HSETEX: HSET that also says when the fields expire, perhaps only if none (FNX) or all (FXX) of them
- * are there.
+ * HSETEX: an HSET that also sets the fields' TTL, optionally only if none (FNX) or all (FXX) of the
+ * fields exist.
  *
- * It is propagated as HSET and, for fields that then have a deadline, HPEXPIREAT, which Redis knows since
- * 7.4. Fields whose time has passed already are set and removed again; that is propagated as HDEL.
+ * It is propagated as HSET, plus HPEXPIREAT (Redis 7.4 and later) for the fields that end up with a
+ * TTL. With a time in the past, the fields are set and deleted again, which is propagated as HDEL.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { tellExpired } from '../../keyspace/hash/expire-fields.js';
@@ -28,9 +28,9 @@ interface Options {
   condition: 'FNX' | 'FXX' | undefined;
   keepsTtl: boolean;
   hasTime: boolean;
-  /** When the fields are due, Unix ms; 0: no time is given. */
+  /** Expiry time in Unix ms; 0 if none was given. */
   atMs: number;
-  /** Number of the argument that is the first field. */
+  /** Argument index of the first field. */
   first: number;
 }
 
@@ -101,7 +101,7 @@ function parseOptions(call: Call): Options {
   throw wrongArity(call.command.fullName);
 }
 
-/** @returns the number of the option's last argument @throws ReplyError */
+/** @returns the index of the option's last argument @throws ReplyError */
 function parseOption(call: Call, i: number, options: Options): number {
   const { args } = call;
   if (args.is(i, 'FNX') || args.is(i, 'FXX')) {
@@ -120,7 +120,7 @@ function parseOption(call: Call, i: number, options: Options): number {
   if (i + 1 === args.count) throw NO_TIME;
   options.hasTime = true;
   options.atMs = parseDeadline(call, i + 1, form.unitMs, form.relative ? call.now : 0);
-  // The instant 0 has passed like any other.
+  // 0 means "no time given" here, so use another time in the past.
   if (options.atMs === 0) options.atMs = 1;
   return i + 1;
 }
@@ -133,7 +133,7 @@ function parseCount(call: Call, i: number): void {
   if (count * 2 !== args.count - i - 1) throw wrongArity(call.command.fullName);
 }
 
-/** Removes those of the fields that are due. @returns whether the condition is met */
+/** Deletes those of the given fields that have expired. @returns whether FNX or FXX is satisfied */
 function isMet(call: Call, { condition, first }: Options): boolean {
   const { args } = call;
   let live = 0;
@@ -152,7 +152,7 @@ function setAll(call: Call, { first, keepsTtl, atMs }: Options): void {
   const { args } = call;
   const { buf } = args;
   FIELDS.expect((args.count - first) / 2);
-  // A deadline that is to be replaced need not be taken away first.
+  // A TTL that is about to be replaced need not be removed first.
   const keepsDeadline = keepsTtl || atMs !== 0;
   for (let i = first; i < args.count; i += 2) {
     const f = args.off(i);
@@ -172,7 +172,7 @@ function expireAll(call: Call, options: Options): void {
   const removed: number[] = [];
   for (let i = first; i < args.count; i += 2) {
     if (expired) removed.push(i);
-    if (!find(call, i)) continue; // the same field twice, removed already
+    if (!find(call, i)) continue; // a repeated field that is already deleted
     if (expired) FIELDS.remove();
     else FIELDS.setDeadline(atMs);
   }
@@ -190,7 +190,7 @@ function propagate(call: Call, { first, keepsTtl, atMs }: Options): void {
   if (!call.propagating) return;
   const { args } = call;
   const pairs: Buffer[] = [];
-  /** By deadline, the arguments whose fields have it. */
+  /** Argument indexes of the fields, grouped by expiry time. */
   const timed = new Map<number, number[]>();
   if (keepsTtl) FIELDS.open(call.db, FIELDS.entry);
   for (let i = first; i < args.count; i += 2) {

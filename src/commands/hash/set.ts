@@ -1,8 +1,8 @@
 /**
- * HSET, HMSET, HSETNX: give fields values.
+ * HSET, HMSET and HSETNX.
  *
- * Setting a field takes its deadline away, as SET does a key's. A hash whose next change brings it
- * over the limits of the listpack becomes a table first (see keyspace/hash/hash-fields.ts).
+ * Setting a field removes its TTL, as SET does for a key. If a write would exceed the listpack
+ * limits, the hash is first converted to a hash table (see keyspace/hash/hash-fields.ts).
  */
 import { EventClass } from '../../keyspace/events.js';
 import { wrongArity } from '../../resp/errors.js';

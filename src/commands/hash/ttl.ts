@@ -1,6 +1,6 @@
 /**
- * HTTL, HPTTL, HEXPIRETIME, HPEXPIRETIME: how long fields live, or until when; -1 for a field that
- * has no deadline, -2 for one that is not there. Seconds are rounded up.
+ * HTTL, HPTTL, HEXPIRETIME and HPEXPIRETIME: the TTL or expiry time of hash fields. The reply is -1
+ * for a field without a TTL and -2 for a missing field. Seconds are rounded up.
  */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -8,7 +8,7 @@ import { oneKey } from '../key-specs.js';
 import { FIELDS, find, KEY, openForRead } from './access.js';
 import { FIELDS_ARG, MILLISECOND, parseFieldList, SECOND } from './field-list.js';
 
-/** What the four commands share. */
+/** Declaration fields shared by the commands. */
 const FORM = {
   since: '7.4.0',
   group: 'hash',
@@ -59,7 +59,7 @@ export const hpexpiretime: CommandSpec = {
   },
 };
 
-/** @param fromMs what the times are counted from, Unix ms */
+/** @param fromMs the origin of the returned times, in Unix ms */
 function replyTimes(call: Call, unitMs: number, fromMs: number): void {
   const { args, reply } = call;
   const found = openForRead(call);

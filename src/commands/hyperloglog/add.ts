@@ -1,7 +1,7 @@
 /**
- * PFADD, PFMERGE: what changes a HyperLogLog.
+ * PFADD and PFMERGE: the commands that modify a HyperLogLog.
  *
- * Both forget the cached count. PFMERGE tells of a `pfadd`: it is an addition of many elements.
+ * Both invalidate the cached cardinality, and both emit the `pfadd` keyspace event.
  */
 import {
   emptyRegisters,
@@ -87,7 +87,8 @@ function addElements(call: Call, e: number): number {
     const outcome = hll.add(args.buf, args.off(i), args.len(i), sparseMax);
     if (outcome === Outcome.Changed) updates++;
     if (outcome !== Outcome.Corrupted) continue;
-    // Redis finds this out when the elements before are in; so do we, to hold the same bytes.
+    // Redis detects corruption only after adding the earlier elements. Keep them too, so that both
+    // hold the same bytes.
     storeEdited(call, e);
     throw CORRUPTED;
   }
@@ -95,7 +96,9 @@ function addElements(call: Call, e: number): number {
   return updates;
 }
 
-/** Raises an entry's registers, makes it dense if it is to be, and opens it. */
+/**
+ * Merges `registers` into an entry's HyperLogLog, converting it to dense if asked, and opens it.
+ */
 function raise(call: Call, e: number, registers: Uint8Array, dense: boolean): void {
   const sparseMax = call.server.config.values['hll-sparse-max-bytes'];
   const hll = edit(call, e);

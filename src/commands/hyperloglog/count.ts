@@ -1,8 +1,8 @@
 /**
- * PFCOUNT: of one key, with the count cached in its string; of several, of their union, each time
- * anew.
+ * PFCOUNT. The cardinality of one key is cached in its string; that of a union of keys is computed
+ * on every call.
  *
- * Filling the cache changes the string, so this reading command counts a change and is propagated.
+ * Filling the cache modifies the string, so this read command counts as a change and is propagated.
  */
 import {
   cacheCount,

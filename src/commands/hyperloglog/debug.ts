@@ -1,4 +1,4 @@
-/** PFDEBUG: looks inside a HyperLogLog. GETREG and TODENSE make a sparse one dense. */
+/** PFDEBUG: inspects a HyperLogLog. GETREG and TODENSE convert a sparse one to dense. */
 import {
   denseRegister,
   describeRuns,

@@ -1,9 +1,8 @@
 /**
- * PFSELFTEST: registers keep what they are given, sparse and dense strings agree, and the estimate
- * is within six standard errors.
+ * PFSELFTEST: checks that registers round-trip, that the sparse and dense encodings agree, and that
+ * the estimate is within six standard errors.
  *
- * It holds the server up for as long as it takes, so it adds a million elements, where Redis adds
- * ten.
+ * The test blocks the server, so it adds one million elements where Redis adds ten million.
  */
 import {
   count,

@@ -1,6 +1,6 @@
 /**
- * How HyperLogLogs lie in the keyspace: as raw strings, checked when they are looked up, and
- * written back when an edit has moved them to other bytes.
+ * HyperLogLogs in the keyspace. They are raw strings, validated on lookup and written back if an
+ * edit has moved them to another buffer.
  */
 
 import {
@@ -17,10 +17,10 @@ import type { Call } from '../../server/api/call.js';
 export const CORRUPTED = new ReplyError('INVALIDOBJ Corrupted HLL object detected');
 const NOT_A_HYPERLOGLOG = new ReplyError('WRONGTYPE Key is not a valid HyperLogLog string value.');
 
-/** The window that commands edit through: one command runs at a time. */
+/** One editor serves all commands, since only one runs at a time. */
 const editor = scratch(new HyperLogLog());
 
-/** Opens the string of an entry. @throws ReplyError when it is no HyperLogLog */
+/** Opens the string of an entry. @throws ReplyError if it is not a HyperLogLog */
 export function openChecked(call: Call, e: number): void {
   const { db } = call;
   const kind = db.kind(e);
@@ -29,7 +29,7 @@ export function openChecked(call: Call, e: number): void {
   if (kind === Kind.StringInt || !isHyperLogLog(db.buf, db.off, db.len)) throw NOT_A_HYPERLOGLOG;
 }
 
-/** As `openChecked`, and makes the string raw, so that it may be changed in place. */
+/** Like `openChecked`, and makes the string raw, so that it may be changed in place. */
 export function openRaw(call: Call, e: number): void {
   openChecked(call, e);
   if (call.db.kind(e) === Kind.StringEmbstr) call.db.resizeString(e, call.db.len);
@@ -47,7 +47,7 @@ export function edit(call: Call, e: number): HyperLogLog {
   return editor;
 }
 
-/** Stores what was edited, where that is not done yet, and opens it. */
+/** Writes the edited HyperLogLog back unless it was edited in place, and opens it. */
 export function storeEdited(call: Call, e: number): void {
   const { db } = call;
   if (editor.moved) {

@@ -1,4 +1,4 @@
-/** COPY and MOVE: a key's value to another key, or to the same key of another database. */
+/** COPY copies a value to another key; MOVE transfers a key between databases. */
 
 import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';

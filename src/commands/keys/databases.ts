@@ -1,8 +1,8 @@
 /**
- * Whole databases: DBSIZE, FLUSHDB, FLUSHALL, SWAPDB.
+ * Commands on whole databases: DBSIZE, FLUSHDB, FLUSHALL and SWAPDB.
  *
- * Flushing throws a database's memory away as a whole, whatever SYNC or ASYNC says, so it takes
- * well under a millisecond for any number of keys; the cron gives the memory back bit by bit.
+ * With SYNC and ASYNC alike, a flush discards a database's memory as a whole, so it takes well
+ * under a millisecond for any number of keys. The cron releases the memory incrementally.
  */
 import type { Database } from '../../keyspace/database.js';
 import { DB_INDEX_OUT_OF_RANGE, SYNTAX_ERROR } from '../../resp/errors.js';
@@ -83,7 +83,7 @@ export const flushall: CommandSpec = {
   },
 };
 
-/** @param told what the observer is told: the one database, or undefined for all */
+/** @param told the database to report to observers, or undefined for all */
 function flush(call: Call, databases: readonly Database[], told: Database | undefined): void {
   const { keyspace } = call;
   checkFlushType(call);
@@ -94,7 +94,7 @@ function flush(call: Call, databases: readonly Database[], told: Database | unde
     if (isLazy) keyspace.lazyFreed += db.size;
     db.clear();
   }
-  // A flush is told of even if there was nothing to remove.
+  // A flush is propagated even if the databases were empty.
   if (call.propagating) call.propagateRequest(asSent(call));
   call.reply.ok();
 }
@@ -135,12 +135,13 @@ function swap(call: Call, first: number, second: number): void {
   const own = call.client.db.index;
   if (keyspace.observed) keyspace.observers.swapped(a, b);
   keyspace.swap(first, second);
-  // A client stays with its number, and so gets the other database.
+  // A client keeps its database index, and so now sees the other database.
   for (const client of call.server.clients.all()) {
     if (client.db === a) client.db = b;
     else if (client.db === b) client.db = a;
   }
-  // Nor does one without a connection, that no list has: of a script, of the append-only file.
+  // The same goes for a client without a connection (a script, the AOF loader), which is in no
+  // list.
   call.client.db = keyspace.databases[own]!;
   call.db = call.client.db;
 }

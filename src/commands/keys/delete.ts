@@ -1,9 +1,9 @@
 /**
  * DEL and UNLINK.
  *
- * Redis frees what UNLINK removes in another thread. Here removing a key is cheap whatever it
- * holds: a big value is an object of its own, whose memory goes back in pieces. So the two differ in
- * their names, and in what INFO counts as freed lazily.
+ * Redis frees what UNLINK removes in a background thread. Here deleting a key is always cheap: a
+ * large value is a separate object whose memory is released incrementally. The two commands differ
+ * only in what INFO counts as lazily freed.
  */
 import { EventClass } from '../../keyspace/events.js';
 import type { Call } from '../../server/api/call.js';

@@ -1,4 +1,4 @@
-/** DUMP: a value as bytes that RESTORE makes a key of, here or in another server. */
+/** DUMP: serializes a value for RESTORE, on this or another server. */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';

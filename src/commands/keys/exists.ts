@@ -1,4 +1,4 @@
-/** EXISTS, TOUCH, TYPE: whether keys are there, and what they hold. */
+/** EXISTS, TOUCH and TYPE. */
 import { typeOf } from '../../keyspace/type-of.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

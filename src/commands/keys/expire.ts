@@ -1,11 +1,11 @@
 /**
- * EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT: give a key a time to live; PERSIST takes it away.
+ * EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT set a key's TTL; PERSIST removes it.
  *
- * Whatever unit and origin the time has, it is stored, compared and propagated as the instant when
- * it ends (PEXPIREAT), so that a replica or a replayed log ends at the same instant. An instant
- * that has passed deletes the key at once, and is propagated as the deletion.
+ * Every form is converted to an absolute time in ms, which is stored, compared and propagated (as
+ * PEXPIREAT). The key therefore expires at the same instant on a replica or after an AOF replay. A
+ * time in the past deletes the key at once and is propagated as a deletion.
  *
- * For GT and LT, a key without a time to live counts as one that lives for ever.
+ * For GT and LT, a key without a TTL counts as having an infinite one.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { invalidExpire } from '../../resp/errors.js';
@@ -20,7 +20,7 @@ import { oneKey } from '../key-specs.js';
 const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const CONDITION: ArgSpec = { ...EXPIRE_CONDITION, since: '7.0.0' };
 
-/** What the four commands share. */
+/** Declaration fields shared by the commands. */
 const FORM = {
   group: 'generic',
   complexity: 'O(1)',
@@ -39,7 +39,7 @@ const LT = 1 << 3;
 
 const SECOND = 1000;
 const MILLISECOND = 1;
-/** Times up to here can be made milliseconds and added to the clock without rounding. */
+/** Times up to this can be converted to ms and added to the clock without rounding. */
 const EXACT_TIME = 2 ** 42;
 
 const NX_AND_OTHERS = new ReplyError(
@@ -113,7 +113,7 @@ export const persist: CommandSpec = {
   },
 };
 
-/** @param unitMs of the time in argument 2 @param fromMs what it counts from, Unix ms */
+/** @param unitMs the unit of the time in argument 2 @param fromMs its origin, in Unix ms */
 function expireKey(call: Call, unitMs: number, fromMs: number): void {
   const conditions = call.args.count > 3 ? parseConditions(call) : 0;
   const atMs = instant(call, unitMs, fromMs);
@@ -158,7 +158,7 @@ function parseConditions(call: Call): number {
   return conditions;
 }
 
-/** Whether the key's time to live is such that it may be set to end at `atMs`. */
+/** Whether the conditions allow changing the key's expiry time to `atMs`. */
 function isMet(call: Call, e: number, conditions: number, atMs: number | bigint): boolean {
   const { db } = call;
   const isVolatile = db.isVolatile(e);
@@ -177,7 +177,7 @@ function deleteAtOnce(call: Call, e: number): void {
   call.propagateAs(lazy ? 'UNLINK' : 'DEL', call.args.view(1));
 }
 
-/** Conditions are left out: they were met, and Redis 6.2 and older know none. */
+/** Omits the conditions: they were met, and Redis 6.2 and older do not support them. */
 function propagateInstant(call: Call, atMs: number | bigint): void {
   if (call.propagating) call.propagateAs('PEXPIREAT', call.args.view(1), String(atMs));
 }

@@ -1,8 +1,9 @@
 /**
  * MIGRATE: moves keys to another server.
  *
- * Each key is sent as RESTORE with what DUMP gives; those that the target has taken are deleted here,
- * and propagated as DEL. While they are under way others go on reading (see server/migration).
+ * Each key is sent as a RESTORE of its DUMP payload. Keys that the target accepted are deleted
+ * here, which is propagated as DEL. Other clients can still read the keys during the transfer (see
+ * server/migration).
  */
 import { EventClass } from '../../keyspace/events.js';
 import type { Args } from '../../resp/args.js';
@@ -32,9 +33,9 @@ const FIRST_OPTION = 6;
 interface Options {
   copies: boolean;
   replaces: boolean;
-  /** Numbers of the arguments that are AUTH's. */
+  /** Indexes of the arguments of AUTH or AUTH2. */
   credentials: number[];
-  /** Numbers of the arguments that are keys: from the first up to before the last. */
+  /** The keys are the arguments from `first` up to, but not including, `end`. */
   first: number;
   end: number;
 }
@@ -144,13 +145,13 @@ function runMigrate(call: Call): void {
   };
   const wasReplica = server.replication.isReplica;
   server.migration.send(call, target, { entries, replaces: options.replaces }, (result) => {
-    // Who has got a master meanwhile keeps what that master has.
+    // A server that has become a replica meanwhile must keep the same keys as its master.
     const isDemoted = server.replication.isReplica && !wasReplica;
     finish(call, options.copies || isDemoted ? [] : keys, result);
   });
 }
 
-/** @param keys that are deleted as far as the target has taken them */
+/** @param keys argument indexes of the keys to delete if the target accepted them */
 function finish(call: Call, keys: readonly number[], result: MigrationResult): void {
   const { args, db, reply } = call;
   const deleted: Uint8Array[] = [];
@@ -168,7 +169,7 @@ function finish(call: Call, keys: readonly number[], result: MigrationResult): v
   else reply.ok();
 }
 
-/** @returns undefined if they are no options */
+/** @returns undefined on a syntax error */
 function readOptions(args: Args): Options | undefined {
   const options: Options = {
     copies: false,
@@ -192,7 +193,10 @@ function readOptions(args: Args): Options | undefined {
   return options;
 }
 
-/** As Redis has it: what is no option is passed over; keys in both places are none, for that is an error. */
+/**
+ * As in Redis, unknown options are skipped, and giving both a key and KEYS (an error) yields no
+ * keys.
+ */
 function migratedKeys(args: Args): readonly KeyPosition[] {
   let first = KEY;
   let end = KEY + 1;

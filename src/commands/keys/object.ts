@@ -1,4 +1,4 @@
-/** OBJECT: how a value is kept, and when or how often it was used. */
+/** OBJECT: a value's encoding, reference count and LRU/LFU data. */
 import { idleSeconds, isIdlePolicy, isLfuPolicy, lfuCounter } from '../../keyspace/access-clock.js';
 
 import { Kind } from '../../keyspace/kinds.js';
@@ -9,7 +9,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { helpCommand } from '../server/help.js';
 
-/** What Redis answers for an object that it never frees: the integers 0 to 9999, shared by all. */
+/** The refcount that Redis reports for its shared integers, 0 to 9999. */
 export const SHARED_REFCOUNT = 0x7fffffff;
 const SHARED_DIGITS = 4;
 const MINUS = 45;
@@ -23,7 +23,7 @@ const LFU_NOT_SELECTED = new ReplyError(
     'when switching between policies at runtime LRU and LFU data will take some time to adjust.',
 );
 
-/** What the subcommands share. */
+/** Declaration fields shared by the subcommands. */
 const FORM = {
   group: 'generic',
   complexity: 'O(1)',
@@ -132,7 +132,7 @@ export const object: CommandSpec = {
   ],
 };
 
-/** The entry of argument 2, counted as a hit or miss; a miss is not told to anyone. */
+/** Looks up argument 2. It counts as a hit or miss, but a miss emits no keyspace event. */
 function lookUp(call: Call): number {
   const e = call.peek(2);
   if (e === 0) call.keyspace.misses++;

@@ -1,4 +1,4 @@
-/** RENAME and RENAMENX: give a value and its time to live to another key of the same database. */
+/** RENAME and RENAMENX: move a value and its TTL to another key in the same database. */
 
 import { EventClass } from '../../keyspace/events.js';
 import { typeOf } from '../../keyspace/type-of.js';
@@ -69,7 +69,7 @@ function source(call: Call): number {
   return e;
 }
 
-/** Moves the entry to the key of argument 2, which has none. */
+/** Moves the entry to the key of argument 2, which must not exist. */
 function renameEntry(call: Call, e: number): void {
   const { args, db } = call;
   moveEntry(call, e, db, 2);

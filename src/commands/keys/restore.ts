@@ -1,6 +1,7 @@
 /**
- * RESTORE: makes a key of what DUMP has given. A long payload is read beforehand, in slices, while other
- * clients are served. The command itself runs after that, at once, and sees the keys as they are then.
+ * RESTORE: creates a key from a DUMP payload. A large payload is parsed in advance, in slices,
+ * while other clients are served. The command then runs atomically against the keyspace as it is at
+ * that time.
  */
 
 import { scratch } from '../../datastructs/memory/scratch.js';
@@ -22,10 +23,10 @@ const INVALID_FREQ = new ReplyError('ERR Invalid FREQ value, must be >= 0 and <=
 const INVALID_TTL = new ReplyError('ERR Invalid TTL value, must be >= 0');
 const WRONG_FOOTER = new ReplyError('ERR DUMP payload version or checksum are wrong');
 const BAD_DATA = new ReplyError('ERR Bad data format');
-/** A shorter payload is read in one go. */
+/** A smaller payload is parsed in one step. */
 const SLICED_FROM_BYTES = 32 * 1024;
 const FREQ_MAX = 255;
-/** Of IDLETIME and FREQ: not given. */
+/** IDLETIME or FREQ was not given. */
 const NONE = -1;
 
 interface Options {
@@ -83,7 +84,7 @@ export const restoreAsking: CommandSpec = {
   run: restoreKey,
 };
 
-// What it holds means nothing between calls.
+// Scratch value; it does not carry over between calls.
 const VALUE = scratch(new DetachedValue());
 
 function readAhead({ args, client, server }: Call): boolean {
@@ -132,7 +133,7 @@ function readPayload({ args, client, db, server }: Call): void {
   if (outcome === 'wrong data' || VALUE.kind === Kind.None) throw BAD_DATA;
 }
 
-/** @returns the type of the key that was there; one that was due doesn't count */
+/** Deletes the existing key. @returns its type, or undefined if it was missing or expired */
 function removeOld(call: Call): string | undefined {
   const e = call.peek(1);
   if (e === 0) return undefined;
@@ -147,7 +148,7 @@ function tellDeleted(call: Call): void {
   call.changed(1, EventClass.Generic, 'del');
 }
 
-/** The same request with the time at which the key expires, and ABSTTL behind. */
+/** Propagates the request with an absolute expiry time and ABSTTL. */
 function propagateAbsolute(call: Call, expiry: bigint): void {
   if (!call.propagating) return;
   const { args } = call;
@@ -163,7 +164,7 @@ function setClock({ db, server }: Call, e: number, { idle, uses }: Options): voi
 }
 
 function sum(ttl: bigint, now: bigint): bigint {
-  // As C does it: beyond the greatest number it is negative, and so is past.
+  // Overflow as in C: the sum wraps to a negative time, which is in the past.
   return ttl + now > INT64_MAX ? BigInt.asIntN(64, ttl + now) : ttl + now;
 }
 

@@ -1,9 +1,8 @@
 /**
- * SCAN, KEYS, RANDOMKEY: what keys there are.
+ * SCAN, KEYS and RANDOMKEY.
  *
- * SCAN's guarantee (every key that is there from the first call to the last is returned at least
- * once) is the dict's; see there. SCAN removes keys that are due when it meets them; KEYS only
- * passes them over.
+ * SCAN returns every key that exists throughout the iteration at least once; the dict's scan
+ * guarantees this. SCAN deletes the expired keys that it finds, whereas KEYS only skips them.
  */
 import type { Database } from '../../keyspace/database.js';
 import { typeOf } from '../../keyspace/type-of.js';
@@ -72,7 +71,7 @@ export const keys: CommandSpec = {
       return;
     }
     const { dict } = db;
-    // To a match, `*` is not the empty key; but KEYS * means all.
+    // The glob `*` does not match the empty string, but KEYS * returns every key.
     const matchesAll = args.len(1) === 1 && pattern[0] === STAR;
     const begun = reply.beginDeferred();
     let count = 0;
@@ -88,7 +87,7 @@ export const keys: CommandSpec = {
   },
 };
 
-/** Keys that RANDOMKEY draws at most while none may be removed (as in Redis). */
+/** RANDOMKEY's maximum number of attempts while expired keys cannot be deleted, as in Redis. */
 const HELD_TRIES = 100;
 
 export const randomkey: CommandSpec = {
@@ -109,7 +108,7 @@ export const randomkey: CommandSpec = {
         reply.nil();
         return;
       }
-      // During CLIENT PAUSE keys that are due stay: there may be no other.
+      // During CLIENT PAUSE expired keys are not deleted, and all keys may be expired.
       if (!isExpired(call, db, e) || (keyspace.expiryHeld && tries === HELD_TRIES)) {
         replyKey(call, e);
         return;
@@ -119,7 +118,7 @@ export const randomkey: CommandSpec = {
   },
 };
 
-/** Whether SCAN returns this key; if it is due, it is removed. */
+/** Whether SCAN returns this key. Deletes the key if it has expired. */
 export function isWanted(call: Call, e: number, options: ScanOptions): boolean {
   const { db, keyspace } = call;
   const { dict } = db;
@@ -138,7 +137,7 @@ function isExpired(call: Call, db: Database, e: number): boolean {
   return db.isVolatile(e) && db.expiry(e) < call.now;
 }
 
-/** Replies an array of this key, or an empty one. */
+/** Replies with an array that holds this key, or an empty one if it is missing or expired. */
 function replyOnly(call: Call, e: number): void {
   if (e === 0 || isExpired(call, call.db, e)) {
     call.reply.array(0);

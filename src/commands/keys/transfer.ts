@@ -1,10 +1,12 @@
-/** What RENAME, MOVE and COPY do: give a value to another key, perhaps in another database. */
+/**
+ * Shared by RENAME, MOVE and COPY: transfers a value to another key, possibly in another database.
+ */
 import type { Database } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
 import { DB_INDEX_OUT_OF_RANGE } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
 
-/** Moves an entry to the key of argument `i` in `target`, which has none. */
+/** Moves an entry to the key of argument `i` in `target`, which must not exist. */
 export function moveEntry(call: Call, e: number, target: Database, i: number): void {
   const { args } = call;
   const moved = call.db.moveTo(e, target, args.buf, args.off(i), args.len(i));
@@ -12,7 +14,7 @@ export function moveEntry(call: Call, e: number, target: Database, i: number): v
   tellNew(call, target, i);
 }
 
-/** Copies an entry's value and time to live to the key of argument `i` in `target`. */
+/** Copies an entry's value and TTL to the key of argument `i` in `target`. */
 export function copyEntry(call: Call, e: number, target: Database, i: number): void {
   const { args } = call;
   const copied = call.db.copyTo(e, target, args.buf, args.off(i), args.len(i));

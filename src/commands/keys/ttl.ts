@@ -1,8 +1,8 @@
 /**
- * TTL, PTTL, EXPIRETIME, PEXPIRETIME: how long a key lives, and until when.
+ * TTL, PTTL, EXPIRETIME and PEXPIRETIME: a key's TTL or expiry time.
  *
- * All answer -2 for a key that does not exist and -1 for one that lives for ever. Seconds are
- * rounded to the nearest. Times beyond 2^53 ms are worked out with all their 64 bits.
+ * All return -2 for a missing key and -1 for a key without a TTL. Seconds are rounded to the
+ * nearest integer. Times too large for a double are computed with all 64 bits.
  */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -10,10 +10,10 @@ import { oneKey } from '../key-specs.js';
 
 const NO_KEY = -2;
 const NO_EXPIRY = -1;
-/** Times up to here are exact as numbers, and so is what is worked out from them. */
+/** Up to this time, arithmetic on numbers is exact. */
 const EXACT_MS = 2 ** 52;
 
-/** What the commands share. */
+/** Declaration fields shared by the commands. */
 const FORM = {
   group: 'generic',
   complexity: 'O(1)',
@@ -68,7 +68,7 @@ export const pexpiretime: CommandSpec = {
   },
 };
 
-/** Replies the time from `fromMs` until the key of argument 1 expires. */
+/** Replies with the ms from `fromMs` until the key of argument 1 expires. */
 function replyMs(call: Call, fromMs: number): void {
   const e = lookUp(call);
   if (e === 0) return;
@@ -77,7 +77,7 @@ function replyMs(call: Call, fromMs: number): void {
   else call.reply.int64(call.db.expiryExact(e) - BigInt(fromMs));
 }
 
-/** As `replyMs`, in seconds. */
+/** Like `replyMs`, in seconds. */
 function replySeconds(call: Call, fromMs: number): void {
   const e = lookUp(call);
   if (e === 0) return;
@@ -89,7 +89,7 @@ function replySeconds(call: Call, fromMs: number): void {
   call.reply.int64((call.db.expiryExact(e) - BigInt(fromMs) + 500n) / 1000n);
 }
 
-/** The entry of argument 1 if it has a time to live; else 0, and the reply is written. */
+/** Returns the entry of argument 1 if it has a TTL. Otherwise writes the reply and returns 0. */
 function lookUp(call: Call): number {
   const e = call.look(1);
   if (e !== 0 && call.db.isVolatile(e)) return e;

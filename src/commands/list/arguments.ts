@@ -25,7 +25,7 @@ export function parseEnd(args: Args, i: number): ListEnd {
   throw SYNTAX_ERROR;
 }
 
-/** LPOP or RPOP: what popping at this end is propagated as. */
+/** LPOP or RPOP: the command that a pop at this end is propagated as. */
 export function popName(end: ListEnd): string {
   return end === ListEnd.Head ? 'LPOP' : 'RPOP';
 }

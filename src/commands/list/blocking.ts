@@ -1,8 +1,8 @@
 /**
- * BLPOP, BRPOP, BLMPOP, BLMOVE, BRPOPLPUSH: as their sisters without the B, but where these find
- * nothing the client waits for a list to come.
+ * BLPOP, BRPOP, BLMPOP, BLMOVE and BRPOPLPUSH: like their non-blocking counterparts, but the client
+ * blocks if there is no element to pop.
  *
- * What they did is propagated as the sister's command.
+ * Each is propagated as its non-blocking counterpart.
  */
 import { KindSet } from '../../keyspace/kinds.js';
 import { ListEnd } from '../../keyspace/list/list.js';
@@ -147,7 +147,7 @@ function blockingPop(call: Call, end: ListEnd): void {
   waitForKeys(call, 1, last - 1, deadlineMs);
 }
 
-/** Waits for one of `n` keys, the arguments from `first` on. */
+/** Blocks on the `n` keys that start at argument `first`. */
 function waitForKeys(call: Call, first: number, n: number, deadlineMs: number): void {
   if (!call.canBlock) {
     call.reply.nilArray();
@@ -157,12 +157,14 @@ function waitForKeys(call: Call, first: number, n: number, deadlineMs: number): 
   call.blockOnKeys({ keys, deadlineMs, nullReply: 'array' });
 }
 
-/** Redis looks whether there is a source before it moves an element: that counts as another use. */
+/**
+ * Redis looks the source up once more before moving an element, which counts as an extra access.
+ */
 function useSource(call: Call): void {
   call.writeKind(1, KindSet.List);
 }
 
-/** Waits for the list that an element is to be moved from. */
+/** Blocks on the source list. */
 function waitForSource(call: Call, deadlineMs: number): void {
   if (!call.canBlock) call.reply.nil();
   else call.blockOnKeys({ keys: [1], deadlineMs, nullReply: 'array' });

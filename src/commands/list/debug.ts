@@ -1,6 +1,6 @@
 /**
- * What DEBUG tells about lists and listpacks. Redis prints structures on its standard output; here
- * they go to the log.
+ * The DEBUG subcommands for lists and listpacks. Redis prints the structures to standard output;
+ * respd writes them to the server log.
  */
 import { Listpack } from '../../datastructs/listpack.js';
 import { PACKED_THRESHOLD } from '../../datastructs/quicklist/limits.js';
@@ -68,7 +68,7 @@ export function debugQuicklist(call: Call): void {
   reply.status('Quicklist structure printed on stdout');
 }
 
-/** DEBUG QUICKLIST-PACKED-THRESHOLD size; 0 for what it is at first. */
+/** DEBUG QUICKLIST-PACKED-THRESHOLD size; 0 restores the default. */
 export function debugPackedThreshold({ args, keyspace, reply }: Call): void {
   const bytes = parseMemory(args.text(2));
   if (bytes === undefined || bytes > THRESHOLD_MAX) throw BAD_THRESHOLD;

@@ -118,8 +118,8 @@ export const lrem: CommandSpec = {
 };
 
 /**
- * An index of 32 bits: Redis cuts LSET's to that, so 2^32 names the first element.
- * @throws ReplyError if it is no 64-bit integer
+ * Parses LSET's index. Redis truncates it to 32 bits, so 2^32 is the first element.
+ * @throws ReplyError if it is not a 64-bit integer
  */
 function index32(args: Args, i: number): number {
   const index = args.int(i);
@@ -132,7 +132,7 @@ function parseSide(args: Args, i: number): ListEnd {
   throw SYNTAX_ERROR;
 }
 
-/** Moves the cursor to the first element of `list` that is argument `i`. */
+/** Moves the cursor to the first element of `list` that equals argument `i`. */
 function findPivot(args: Args, i: number): boolean {
   needle.set(args.buf, args.off(i), args.len(i));
   let found = cursor.seek(list, 0);

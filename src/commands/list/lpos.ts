@@ -1,4 +1,4 @@
-/** LPOS: at which indexes an element is. */
+/** LPOS: the indexes at which an element occurs in a list. */
 import { KindSet } from '../../keyspace/kinds.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -20,11 +20,11 @@ const MAXLEN_NEGATIVE = new ReplyError("ERR MAXLEN can't be negative");
 const INT64_MIN_TEXT = '-9223372036854775808';
 
 interface Options {
-  /** Which match is the first to tell: 1 is the first from the head, -1 from the tail. */
+  /** The first match to return: 1 is the first from the head, -1 the first from the tail. */
   rank: number;
-  /** How many matches, 0: all; -1: one, and not as an array. */
+  /** Number of matches to return; 0 for all; -1 (no COUNT) for one, not wrapped in an array. */
   count: number;
-  /** How many elements are looked at. */
+  /** Maximum number of elements to compare. */
   maxLen: number;
 }
 
@@ -99,9 +99,9 @@ function replyAll({ reply }: Call, options: Options): void {
 }
 
 /**
- * Looks for the needle in `list`, from the rank's end on.
- * @param max matches from the rank on, 0: all
- * @returns the last match told, -1: none
+ * Searches `list` for the needle, from the end that the rank's sign selects.
+ * @param max number of matches to report, starting at the rank; 0 for all
+ * @returns the index of the last match reported, or -1
  */
 function search(
   { rank, maxLen }: Options,

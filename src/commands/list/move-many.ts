@@ -1,11 +1,11 @@
 /**
- * LMOVEM and BLMOVEM: several elements go from one list to another as one step.
+ * LMOVEM and BLMOVEM: move several elements from one list to another atomically.
  *
- * All are taken out first, and then pushed: one by one (OBO), or so that they keep their order (BULK). That is
- * propagated as a pop and a push.
+ * All elements are popped first and then pushed, either one by one (OBO) or preserving their order
+ * (BULK). The command is propagated as a pop and a push.
  *
- * With EXACTLY a client waits for a list that is there, but too short. So whatever makes a list longer calls
- * `signalReady`.
+ * With EXACTLY, a client can block on a list that exists but is too short. Every command that
+ * lengthens a list must therefore call `signalReady`.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
@@ -89,7 +89,7 @@ export const blmovem: CommandSpec = {
   },
 };
 
-/** @param i where COUNT or EXACTLY may stand */
+/** @param i argument index of the optional COUNT or EXACTLY */
 function parseMove(args: Args, i: number): Move {
   const from = parseEnd(args, 3);
   const to = parseEnd(args, 4);
@@ -135,11 +135,11 @@ function take(end: ListEnd): Buffer {
   return element;
 }
 
-/** @param length of the source before */
+/** @param length the source's length before the move */
 function propagateMove(call: Call, { from, to }: Move, pushed: Buffer[], length: number): void {
   const source = call.args.view(1);
   const count = String(pushed.length);
-  // A list that is moved onto itself must not be empty in between: it would lose its time to live.
+  // A list moved onto itself must never be empty in between, or it would lose its TTL.
   const isWhole = pushed.length === length;
   if (!isWhole) call.propagateAs(popName(from), source, count);
   propagateElements(call, to === ListEnd.Head ? 'LPUSH' : 'RPUSH', 2, pushed);

@@ -1,6 +1,6 @@
 /**
- * LMOVE, RPOPLPUSH: an element goes from an end of one list to an end of another, or of the same, as
- * one step: a queue whose workers lose nothing.
+ * LMOVE and RPOPLPUSH: atomically move an element from one end of a list to one end of the same or
+ * another list. This is the basis of reliable queues.
  */
 import { type ByteRange, HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { EventClass } from '../../keyspace/events.js';
@@ -14,7 +14,7 @@ import { removed } from './pop.js';
 import { addList, pushEvent } from './push.js';
 import { destination, list } from './windows.js';
 
-/** A longer element is not kept in the buffer that serves all commands, in bytes. */
+/** An element of more bytes than this gets its own buffer instead of the shared one. */
 const CARRIED_MAX = 64 * 1024;
 const carried = new HeapBytes();
 

@@ -1,5 +1,5 @@
 /**
- * LPOP, RPOP: elements are taken from an end; LMPOP: from the first of several lists that has any.
+ * LPOP and RPOP pop from one end of a list; LMPOP pops from the first non-empty of several lists.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
@@ -75,7 +75,7 @@ export const lmpop: CommandSpec = {
   },
 };
 
-/** What `numkeys key … LEFT|RIGHT [COUNT n]` says. */
+/** The parsed form of `numkeys key … LEFT|RIGHT [COUNT n]`. */
 export interface MultiPop {
   readonly keys: number;
   readonly end: ListEnd;
@@ -98,9 +98,9 @@ export function parseMultiPop({ args }: Call, at: number): MultiPop {
 }
 
 /**
- * Pops up to `count` elements from the first list among the `keys` arguments from `first` on, and
- * replies with its key and them.
- * @returns whether there was one
+ * Pops up to `count` elements from the first non-empty list, and replies with its key and the
+ * elements. The candidates are the `keys` arguments that start at `first`.
+ * @returns whether there was such a list
  */
 export function popFromFirst(
   call: Call,
@@ -124,7 +124,7 @@ export function popFromFirst(
   return false;
 }
 
-/** Replies with the element at an end of `list`, which is argument `i`'s, and takes it away. */
+/** Pops one element from `list`, whose key is argument `i`, and replies with it. */
 export function popOne(call: Call, i: number, end: ListEnd): void {
   list.peek(end);
   call.reply.bulk(list.buf, list.off, list.len);
@@ -132,7 +132,7 @@ export function popOne(call: Call, i: number, end: ListEnd): void {
   removed(call, i, list, end, 1);
 }
 
-/** As `popOne`, for `n` elements (there are so many), as an array. */
+/** Like `popOne`, with an array of `n` elements. The list must have that many. */
 function popMany(call: Call, i: number, end: ListEnd, n: number): void {
   const { length } = list;
   if (end === ListEnd.Head) replyRange(call.reply, list, 0, n);
@@ -141,7 +141,7 @@ function popMany(call: Call, i: number, end: ListEnd, n: number): void {
   removed(call, i, list, end, n);
 }
 
-/** What follows when `n` elements were popped from a list: removes it if it is empty now; tells. */
+/** Finishes a pop of `n` elements: signals the change, and deletes the list if it is empty. */
 export function removed(call: Call, i: number, from: List, end: ListEnd, n: number): void {
   call.changed(i, EventClass.List, end === ListEnd.Head ? 'lpop' : 'rpop');
   call.dirty += n - 1;

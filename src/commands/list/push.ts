@@ -1,4 +1,4 @@
-/** LPUSH, RPUSH: elements are added at an end; LPUSHX, RPUSHX: to a list that exists only. */
+/** LPUSH and RPUSH push elements onto a list; LPUSHX and RPUSHX do so only if it exists. */
 import type { Listpack } from '../../datastructs/listpack.js';
 import { EventClass } from '../../keyspace/events.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
@@ -68,7 +68,7 @@ export const rpushx: CommandSpec = {
   },
 };
 
-/** Stores a list of no elements yet under argument `i`, which has no entry. @returns the entry */
+/** Creates an empty list at the key of argument `i`, which must not exist. @returns the entry */
 export function addList(call: Call, i: number): number {
   return call.addRaw(i, Kind.ListListpack, EMPTY_LIST, 0, EMPTY_LIST.length);
 }
@@ -95,9 +95,9 @@ function push(call: Call, end: ListEnd, e: number): void {
   call.reply.int(list.length);
 }
 
-/** From so many elements on, a listpack grows once for all of them, … */
+/** A push of at least this many elements grows the listpack once for all of them. */
 const MANY = 4;
-/** … by their bytes and at most so many more for each. */
+/** The most bytes that a listpack adds to an element. */
 const ELEMENT_OVERHEAD = 10;
 
 function pushAll(listpack: Listpack, end: ListEnd, args: Args, bytes: number): void {

@@ -1,4 +1,4 @@
-/** LLEN, LINDEX, LRANGE: what is in a list; LTRIM: only a range of it stays. */
+/** LLEN, LINDEX and LRANGE read a list; LTRIM trims it to a range. */
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
@@ -39,7 +39,7 @@ export const lindex: CommandSpec = {
   run(call: Call) {
     const { args, db, reply } = call;
     const e = call.readKind(1, KindSet.List);
-    // A missing key hides a bad index, as in Redis.
+    // As in Redis, the index is not validated if the key is missing.
     if (e === 0) {
       reply.nil();
       return;
@@ -110,7 +110,7 @@ export const ltrim: CommandSpec = {
     list.removeRange(0, before);
     list.removeRange(length - before - behind, behind);
     call.changed(1, EventClass.List, 'ltrim');
-    // It is told of, but a trim that took nothing is no change.
+    // The event is always emitted, but a trim that removed nothing does not count as a change.
     call.dirty += before + behind - 1;
     if (list.length === 0) call.emptied(1, e);
     else list.shrink();

@@ -5,7 +5,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { replyElements } from '../reply-listpack.js';
 import { cursor } from './windows.js';
 
-/** Replies with `n` elements from this index on, of a list that has them. */
+/** Replies with `n` elements starting at `index`. The range must lie within the list. */
 export function replyRange(reply: ReplyWriter, list: List, index: number, n: number): void {
   reply.array(n);
   if (n === 0) return;

@@ -1,18 +1,19 @@
 /**
- * How a client is told that it listens to something, or does no more: by a message (a push in
- * RESP3), one for each name, in place of a reply. As messages, they come even when replies are off.
+ * Confirmations of subscribe and unsubscribe. The client gets one message (a push in RESP3) per
+ * channel or pattern instead of a reply. Messages are delivered even with CLIENT REPLY OFF.
  */
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
 
 /**
- * @param word such as `subscribe` @param name what it is about; undefined: nothing was listened to
- * @param count how many of this sort the client listens to now
+ * @param word the message kind, such as `subscribe`
+ * @param name the channel or pattern; undefined if the client had no subscription
+ * @param count the client's subscription count
  */
 export function confirm(call: Call, word: string, name: Buffer | undefined, count: number): void {
   const { client, reply, server } = call;
   if ((client.flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) {
-    // What is written as a reply now would be taken back.
+    // Anything written as a reply would be discarded.
     server.pubsub.tell(client, encodeConfirmation(client.resp, word, name, count));
     return;
   }

@@ -1,4 +1,4 @@
-/** The commands that publish messages and listen to them. */
+/** The Pub/Sub commands. */
 import type { CommandSpec } from '../../server/api/command.js';
 import { publish, spublish } from './publish.js';
 import { pubsub } from './pubsub.js';

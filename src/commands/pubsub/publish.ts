@@ -1,6 +1,7 @@
 /**
- * PUBLISH and SPUBLISH: a message to all who listen now, those who listen at a replica included. In a cluster
- * messages go over the bus: to all nodes, or to those of the shard.
+ * PUBLISH and SPUBLISH: send a message to the current subscribers, including those connected to
+ * replicas. In a cluster, messages travel over the bus to all nodes (PUBLISH) or to the nodes of
+ * the shard (SPUBLISH).
  */
 
 import type { Call } from '../../server/api/call.js';
@@ -59,7 +60,10 @@ function passOn({ args, db, propagating, server }: Call, kind: 'channel' | 'shar
   else if (propagating) server.propagation.also(db, args, PropagateTo.Replicas);
 }
 
-/** Whether it is what a master in a cluster tells its replicas of slots. */
+/**
+ * Passes a master's control message about slot migration to the cluster.
+ * @returns whether it was one
+ */
 function isForCluster({ args, client, server }: Call): boolean {
   if (server.cluster === undefined || (client.flags & ClientFlag.Master) === 0) return false;
   return server.cluster.moves.hearMaster(args.text(1), args.text(2));

@@ -1,4 +1,4 @@
-/** PUBSUB: what is listened to, and by how many. */
+/** PUBSUB: lists channels and counts subscribers. */
 import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import type { TopicKind } from '../../server/api/pubsub.js';

@@ -1,6 +1,6 @@
 /**
- * SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their opposites. They have no reply of their own: for each
- * name the client gets one message (see confirm.ts), also when nothing has changed.
+ * SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their UNSUBSCRIBE counterparts. They have no ordinary
+ * reply: the client gets one message per name (see confirm.ts), even if nothing changed.
  */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -57,7 +57,7 @@ export const ssubscribe: CommandSpec = {
   channels: { first: 1, last: -1, isPattern: false, use: 'subscribe' },
   args: [{ name: 'shardchannel', type: 'string', multiple: true }],
   run(call) {
-    // In a transaction, too, where the other two are let pass for old clients' sake.
+    // Rejected in a transaction too, where SUBSCRIBE and PSUBSCRIBE are allowed for compatibility.
     if (!call.canBlock) throw NOT_WHERE_NONE_MAY_WAIT;
     begin(call, 'shard', 'ssubscribe');
   },
@@ -110,7 +110,7 @@ function begin(call: Call, kind: TopicKind, word: string): void {
   }
 }
 
-/** @param topicsOf those of this kind */
+/** @param topicsOf selects the client's subscriptions of this kind */
 function end(
   call: Call,
   kind: TopicKind,

@@ -1,4 +1,4 @@
-/** FAILOVER: has a replica take this master's place. */
+/** FAILOVER: a coordinated failover from this master to one of its replicas. */
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -45,7 +45,7 @@ export const failover: CommandSpec = {
   },
 };
 
-/** @throws ReplyError for words that are none, or come twice */
+/** @throws ReplyError for an unknown or repeated option */
 function parseOptions(args: Args): FailoverOptions {
   let target: MasterAddress | undefined;
   let timeoutMs: number | undefined;

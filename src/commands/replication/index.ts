@@ -1,4 +1,4 @@
-/** The commands of masters and replicas, as far as a server by itself can answer them. */
+/** The replication commands. */
 import type { CommandSpec } from '../../server/api/command.js';
 import { failover } from './failover.js';
 import { replicaof, role, slaveof } from './role.js';

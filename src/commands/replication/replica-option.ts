@@ -1,4 +1,4 @@
-/** REPLCONF's options: what a replica says of itself before it asks for the stream. */
+/** REPLCONF's options, with which a replica describes itself before PSYNC. */
 
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -10,7 +10,7 @@ import { splitArgs } from '../../text/quote.js';
 const ADDRESS_MAX = 255;
 const BAD_FILTER = new ReplyError('ERR Missing rdb-filter-only values');
 
-/** Takes over argument `i`. @throws ReplyError if it is no value for that */
+/** Stores argument `i` as the option's value. @throws ReplyError if it is invalid */
 type Setter = (options: ReplicaOptions, args: Args, i: number) => void;
 
 const SETTERS: Readonly<Record<string, Setter | undefined>> = {
@@ -26,7 +26,7 @@ const SETTERS: Readonly<Record<string, Setter | undefined>> = {
     }
     options.address = args.text(i);
   },
-  // Those that it doesn't know are no error: a newer replica can do more.
+  // Unknown capabilities are ignored, since a newer replica may have more.
   capa({ capabilities }, args, i) {
     if (args.is(i, 'EOF')) capabilities.eof = true;
     else if (args.is(i, 'PSYNC2')) capabilities.psync2 = true;
@@ -52,7 +52,7 @@ const SETTERS: Readonly<Record<string, Setter | undefined>> = {
   },
 };
 
-/** @returns undefined: there is none of this name */
+/** @returns undefined for an unknown option */
 export function replicaOption(name: string): Setter | undefined {
   const key = name.toLowerCase();
   return Object.hasOwn(SETTERS, key) ? SETTERS[key] : undefined;

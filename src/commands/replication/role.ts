@@ -1,4 +1,4 @@
-/** Which part a server plays: ROLE, and REPLICAOF (SLAVEOF), which changes it. */
+/** ROLE reports the server's replication role; REPLICAOF (SLAVEOF) changes it. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
@@ -86,7 +86,7 @@ export const replicaof: CommandSpec = {
     const { config, log, replication } = server;
     if (config.values['cluster-enabled']) throw NOT_IN_CLUSTER;
     if (replication.failover.state !== 'no-failover') throw NOT_NOW;
-    // Whoever looks for the reason of a change finds it in the log.
+    // The server log records which client requested the change.
     const by = () => `(user request from '${clientInfo(client, server.clock.monotonicNow())}')`;
     if (args.is(1, 'NO') && args.is(2, 'ONE')) {
       if (replication.isReplica) {

@@ -1,4 +1,4 @@
-/** What replicas and masters say to each other: REPLCONF, PSYNC, SYNC. */
+/** The commands of the replication protocol: REPLCONF, PSYNC and SYNC. */
 
 import type { Args } from '../../resp/args.js';
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../resp/errors.js';
@@ -81,7 +81,7 @@ export const replconf: CommandSpec = {
         acknowledge(call, i);
         return;
       }
-      // A master has asked: who follows it answers when its stream is applied.
+      // Sent by a master. The replica's link sends the ACK as it applies the replication stream.
       if (args.is(i, 'GETACK')) return;
       const name = args.text(i);
       const option = replicaOption(name);
@@ -94,7 +94,7 @@ export const replconf: CommandSpec = {
   },
 };
 
-/** `ACK offset [FACK offset]`: it gets no answer, whatever it says. */
+/** `ACK offset [FACK offset]`. It never gets a reply, even if it is malformed. */
 function acknowledge({ args, client, server }: Call, i: number): void {
   const offset = integerAt(args, i + 1);
   if (Number.isNaN(offset)) return;
@@ -103,12 +103,15 @@ function acknowledge({ args, client, server }: Call, i: number): void {
   server.replication.replicas.acknowledge(client, offset, synced);
 }
 
-/** NaN if it is none. */
+/** @returns NaN if the argument is not an integer */
 function integerAt(args: Args, i: number): number {
   return parseInteger(args.buf, args.off(i), args.len(i));
 }
 
-/** Whether the client gets the stream already, or monitors: it must not get a reply. */
+/**
+ * Whether the client already receives the replication stream or MONITOR output, and so must get no
+ * reply.
+ */
 function isReplica(client: ClientApi): boolean {
   return (client.flags & ClientFlag.Replica) !== 0;
 }

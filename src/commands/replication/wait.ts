@@ -1,4 +1,4 @@
-/** WAIT: until so many replicas have what the client has written. */
+/** WAIT: blocks until enough replicas have acknowledged the client's writes. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

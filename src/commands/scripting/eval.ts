@@ -1,9 +1,12 @@
-/** EVAL, EVALSHA, FCALL and their read-only forms. What they do is in server/scripting. */
+/**
+ * Declarations of EVAL, EVALSHA, FCALL and their read-only variants, implemented in
+ * server/scripting.
+ */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { countedKeys } from '../key-specs.js';
 
-/** The arguments behind the script, its digest or the function's name. */
+/** The arguments after the script, its SHA-1 or the function name. */
 const KEYS_AND_ARGS = [
   { name: 'numkeys', type: 'integer' },
   { name: 'key', type: 'key', keySpec: 0, optional: true, multiple: true },
@@ -19,7 +22,7 @@ const COMMON = {
   reply: 'any',
 } as const satisfies Partial<CommandSpec>;
 
-/** It may do anything, as long as the script does not say otherwise. */
+/** Without flags of its own, a script may both read and write. */
 const READS_AND_WRITES = {
   ...COMMON,
   flags: ['noscript', 'skip_monitor', 'may_replicate', 'no_mandatory_keys', 'stale'],

@@ -1,4 +1,4 @@
-/** FUNCTION: libraries of functions. What they are is in server/scripting/libraries.ts. */
+/** FUNCTION: manages function libraries, which are implemented in server/scripting/libraries.ts. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -24,7 +24,7 @@ const COMMON = {
   flags: ['noscript'],
 } as const satisfies Partial<CommandSpec>;
 
-/** Of commands that change all shards of a cluster. */
+/** For subcommands that modify the libraries, and so go to all shards of a cluster. */
 const CHANGES = {
   ...COMMON,
   flags: ['noscript', 'write'],
@@ -173,7 +173,7 @@ function listOptions({ args }: Call): { pattern: string | undefined; withCode: b
       if (++i === args.count) throw NO_PATTERN;
       pattern = args.text(i);
     } else {
-      // Redis doesn't trim this one at its end, as it does others.
+      // Unlike in other errors, Redis does not trim trailing newlines from this argument.
       const argument = untilNul(args.text(i)).replace(/[\r\n]/g, ' ');
       throw new ReplyError(`ERR Unknown argument ${argument}`);
     }

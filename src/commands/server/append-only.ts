@@ -1,4 +1,4 @@
-/** The append-only file: BGREWRITEAOF, and WAITAOF, which waits until changes are on the disk. */
+/** The AOF commands: BGREWRITEAOF, and WAITAOF, which waits until writes are fsynced. */
 import { MUST_BE_POSITIVE } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';

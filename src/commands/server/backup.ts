@@ -1,4 +1,7 @@
-/** BACKUP: files that hold the data of a chosen instant (see server/persistence/backup.ts). */
+/**
+ * BACKUP: produces files that hold the dataset at a chosen instant (see
+ * server/persistence/backup.ts).
+ */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { replyFields } from '../reply-fields.js';

@@ -1,10 +1,11 @@
-/** HELP of a container of subcommands. */
+/** The HELP subcommand of container commands. */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 
 /**
- * The HELP subcommand.
- * @param container in capitals @param lines usage, then indented explanation, of each subcommand
+ * Declares a HELP subcommand.
+ * @param container the command's name in uppercase
+ * @param lines each subcommand's syntax, followed by its indented description
  */
 export function helpCommand(
   container: string,
@@ -29,7 +30,7 @@ export function helpCommand(
   };
 }
 
-/** A help text with the lines that all of them have. */
+/** Adds the standard first line and the closing HELP entry. */
 export function helpLines(container: string, lines: readonly string[]): readonly string[] {
   return [
     `${container} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`,

@@ -1,4 +1,7 @@
-/** HOTKEYS: watches for a while which keys take most time and traffic (see server/hot-keys.ts). */
+/**
+ * HOTKEYS: tracks which keys use the most CPU time and traffic (see
+ * server/observability/hot-keys.ts).
+ */
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -91,7 +94,7 @@ const start: CommandSpec = {
     hotKeys.start({ byCpu, byNet, count, durationMs: seconds * 1000, sampleRatio });
     reply.ok();
 
-    /** Whether a metric is among those named; others are for servers to come. */
+    /** Whether the metric was given. Unknown metrics are ignored, for forward compatibility. */
     function tokens(name: string, twice: ReplyError): boolean {
       let found = false;
       for (let i = 4; i < 4 + metrics && i < args.count; i++) {

@@ -1,4 +1,4 @@
-/** INFO: what the server knows of itself (see server/info for the sections). */
+/** INFO. Its sections are defined in server/info. */
 import { onDemand } from '../../platform/on-demand.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

@@ -1,10 +1,13 @@
-/** Replies about commands, written once: a declaration never changes, and many clients ask at their start. */
+/**
+ * A cache of serialized replies about commands. Declarations never change, and many clients request
+ * them on connect.
+ */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Command } from '../../server/api/command-table.js';
 
 type Describe = (reply: ReplyWriter, command: Command) => void;
 
-/** @returns what does the same as `describe`, from bytes that live as long as the command does */
+/** @returns a memoized `describe`, whose cached bytes live as long as the command */
 export function keptReplies(describe: Describe): Describe {
   const resp2 = new WeakMap<Command, Buffer>();
   const resp3 = new WeakMap<Command, Buffer>();
@@ -18,7 +21,7 @@ export function keptReplies(describe: Describe): Describe {
     const { buf, pos, overflow } = reply;
     const chunks = overflow.length;
     describe(reply, command);
-    // One that met the buffer's end is kept another time.
+    // A reply that ran past the end of the buffer is not cached this time.
     const isWhole = reply.buf === buf && overflow.length === chunks && !reply.isAbandoned;
     if (isWhole) kept.set(command, Buffer.from(buf.subarray(pos, reply.pos)));
   };

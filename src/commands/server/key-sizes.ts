@@ -1,6 +1,7 @@
 /**
- * INFO keysizes: how many keys have which length, by powers of two. The keys are counted when it is asked for, so
- * writes pay nothing for it. Keys that change meanwhile may be counted twice, or not at all.
+ * INFO keysizes: histograms of value sizes, in powers of two. They are computed on request, so
+ * writes pay nothing for them. A key that changes during the computation may be counted twice or
+ * missed.
  */
 
 import type { Work } from '../../datastructs/work.js';
@@ -48,7 +49,7 @@ function histogramsOf(db: Database): Record<string, Histogram> {
 }
 
 class Histogram {
-  /** By the number of bits of the length. */
+  /** Indexed by the bit length of the size. */
   private readonly counts: number[] = Array(33).fill(0);
 
   constructor(

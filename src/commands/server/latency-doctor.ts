@@ -1,4 +1,4 @@
-/** LATENCY DOCTOR: what was slow, in words, and what can be done about it. */
+/** LATENCY DOCTOR: a plain-text report on latency spikes, with advice. */
 import type { LatencyEvent, LatencySeries } from '../../server/api/latency.js';
 
 /** What the advice depends on. */
@@ -10,7 +10,10 @@ export interface LatencySettings {
   readonly hz: number;
 }
 
-/** @param nowSec by the monotonic clock @returns a text for people, ending with a newline */
+/**
+ * @param nowSec by the monotonic clock
+ * @returns a human-readable report that ends with a newline
+ */
 export function diagnoseLatency(
   events: readonly LatencySeries[],
   settings: LatencySettings,
@@ -59,7 +62,7 @@ function adviceFor(event: LatencyEvent, settings: LatencySettings): readonly str
   return ADVICE[event];
 }
 
-/** How to find out which commands it was. */
+/** Advice on using the slow log to identify the slow commands. */
 function slowLogAdvice({ slowLogUsec, thresholdMs }: LatencySettings): string[] {
   const all = `CONFIG SET slowlog-log-slower-than ${thresholdMs * 1000}`;
   if (slowLogUsec < 0) {
@@ -74,7 +77,7 @@ function slowLogAdvice({ slowLogUsec, thresholdMs }: LatencySettings): string[] 
   return advice;
 }
 
-/** From here on the expire cycle runs often enough. */
+/** At this `hz` or more, raising it is not recommended. */
 const HZ_ENOUGH = 100;
 
 const SMALLER_VALUES =

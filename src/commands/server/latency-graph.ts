@@ -1,5 +1,5 @@
 /**
- * LATENCY GRAPH: a series of samples as a picture of letters.
+ * LATENCY GRAPH: a series of samples as an ASCII graph.
  *
  *     command - high 500 ms, low 101 ms (all time high 500 ms)
  *     ----------------------------------------------------------------------------
@@ -11,8 +11,8 @@
  *     2311           how long ago it was, read downwards: 2m, 31s, 1s …
  *     m1ss
  *
- * 80 columns at most; more samples follow below. The lowest sample is at the bottom of the picture
- * and the highest at its top, whatever they are.
+ * A graph has at most 80 columns; further samples continue below it. The vertical axis runs from
+ * the lowest sample to the highest.
  */
 import type { LatencySample, LatencySeries } from '../../server/api/latency.js';
 
@@ -57,7 +57,7 @@ function columns(samples: readonly LatencySample[], low: number, high: number): 
   return text;
 }
 
-/** @param step of the column, counted from the row's lowest */
+/** @param step the column's height in steps, relative to the bottom of this row */
 function cell(step: number): string {
   if (step < 0) return ' ';
   return STEPS[step] ?? FULL;

@@ -1,4 +1,4 @@
-/** LATENCY: what has taken long, by kind of event; and how long commands take, as histograms. */
+/** LATENCY: latency spikes by event, and histograms of command execution times. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';

@@ -1,9 +1,9 @@
 /**
- * LOLWUT: a picture, never the same twice, and the version.
+ * LOLWUT: a random picture and the version.
  *
- * Two pieces, chosen by VERSION. 5 draws, in Braille dots, rows of Lissajous figures that lose their
- * order from top to bottom; 6 lets one of Wolfram's elementary automata grow from a random row.
- * Without a version (or with another), the version line is all there is, as in Redis 7.2.
+ * VERSION 5 draws rows of Lissajous figures in Braille dots, with increasing disorder from top to
+ * bottom. VERSION 6 runs one of Wolfram's elementary cellular automata from a random row. With any
+ * other version or none, the reply is just the version line, as in Redis 7.2.
  */
 
 import { REDIS_VERSION } from '../../platform/version.js';
@@ -29,7 +29,7 @@ const DOT_BITS = [
 /** Points of a figure per dot of its width: enough to have no gaps. */
 const POINTS_PER_DOT = 12;
 
-/** Rules that make more than stripes. */
+/** Rules that produce more interesting patterns than stripes. */
 const RULES = [18, 22, 30, 45, 54, 60, 73, 90, 105, 110, 126, 150] as const;
 
 export const lolwut: CommandSpec = {
@@ -45,7 +45,7 @@ export const lolwut: CommandSpec = {
   run({ args, server, reply }: Call) {
     const versioned = args.count >= 3 && args.is(1, 'VERSION');
     const version = versioned ? args.int(2) : 7;
-    // The piece's own arguments stand behind.
+    // The picture's own arguments follow.
     const first = versioned ? 3 : 1;
     let art = '';
     if (version === 5) art = figures(args, first, server.random);
@@ -54,7 +54,7 @@ export const lolwut: CommandSpec = {
   },
 };
 
-/** The number in argument `i` within [1, max]; `otherwise` when there is none. */
+/** Argument `i` clamped to [1, max], or `otherwise` if it is absent. */
 function size(args: Args, i: number, otherwise: number, max: number): number {
   return i < args.count ? Math.min(Math.max(args.int(i), 1), max) : otherwise;
 }
@@ -89,7 +89,7 @@ class Canvas {
     this.dots = new Uint8Array(width * this.height);
   }
 
-  /** One figure; `disorder` (0 to 1) moves its phase, shape and place. */
+  /** Draws one figure. `disorder` (0 to 1) randomizes its phase, shape and position. */
   figure(column: number, row: number, disorder: number, random: () => number): void {
     const wander = () => (random() - 0.5) * disorder;
     const phase = Math.PI / 2 + wander() * Math.PI;
@@ -147,7 +147,10 @@ function automaton(args: Args, first: number, random: () => number): string {
   return `${text}\nRule ${rule}, after Stephen Wolfram, 1983. `;
 }
 
-/** A cell's next state is the rule's bit of that number which it makes with its neighbours. */
+/**
+ * A cell and its two neighbours form a 3-bit number, which selects the rule's bit for the next
+ * state.
+ */
 function nextGeneration(cells: readonly number[], rule: number): number[] {
   const n = cells.length;
   return cells.map((cell, i) => {

@@ -1,21 +1,21 @@
-/** What MEMORY DOCTOR finds. */
+/** MEMORY DOCTOR: a plain-text report on memory problems, with advice. */
 import type { MemoryReport } from '../../server/api/server.js';
 import { humanBytes } from '../../text/memory-units.js';
 
 const MB = 1024 * 1024;
-/** Below this, ratios say nothing. */
+/** Below this usage, the ratios are not meaningful. */
 const ENOUGH_BYTES = 5 * MB;
 const PEAK_RATIO = 1.5;
 const RESIDENT_RATIO = 1.4;
-/** What Node.js itself takes, about, which is no excess. */
+/** Approximate memory of Node.js itself, which does not count as excess. */
 const NODE_BYTES = 150 * MB;
 const FREE_BLOCKS_RATIO = 1.1;
-/** An excess that is worth a word, in bytes. */
+/** The smallest excess that is reported. */
 const MUCH_BYTES = 10 * MB;
 const BIG_CLIENT_BYTES = 200 * 1024;
 const MANY_SCRIPTS = 1000;
 
-/** @returns a text for people, ending with a newline */
+/** @returns a human-readable report that ends with a newline */
 export function diagnose(report: MemoryReport, clients: number): string {
   const { usedBytes } = report;
   if (usedBytes < ENOUGH_BYTES) {

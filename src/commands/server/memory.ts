@@ -1,4 +1,4 @@
-/** MEMORY: what takes how much of it. */
+/** MEMORY: memory usage of keys and of the server. */
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Call } from '../../server/api/call.js';
@@ -30,7 +30,7 @@ const usage: CommandSpec = {
   ],
   reply: { oneOf: ['integer', 'null'] },
   run({ args, db, reply }: Call) {
-    // SAMPLES is checked and not needed: objects know their size.
+    // SAMPLES is validated but unused: values track their own size.
     for (let i = 3; i < args.count; i += 2) {
       if (!args.is(i, 'SAMPLES') || i + 1 === args.count) throw SYNTAX_ERROR;
       if (args.int(i + 1) < 0) throw SYNTAX_ERROR;
@@ -152,7 +152,7 @@ export const memory: CommandSpec = {
   ],
 };
 
-/** A number that is told as it is, or as a double. */
+/** A field of MEMORY STATS: an integer unless it is marked as a double. */
 type Field = readonly [name: string, value: number, isDouble?: 'double'];
 
 function fieldsBeforeDatabases(report: MemoryReport, linkBytes: number): Field[] {

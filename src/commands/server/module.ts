@@ -1,6 +1,6 @@
 /**
- * MODULE. LIST names those of Redis whose commands are built in. None can be loaded: modules are shared
- * libraries in C, made for the inside of Redis.
+ * MODULE. LIST reports the Redis modules whose commands respd has built in. No module can be
+ * loaded, because modules are native libraries written against Redis's C API.
  */
 
 import { ReplyError } from '../../resp/reply-error.js';

@@ -1,4 +1,4 @@
-/** MONITOR: has a client told of every command (see server/monitors.ts). */
+/** MONITOR: streams every executed command to a client (see server/observability/monitors.ts). */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import { ClientFlag } from '../../server/api/client.js';
@@ -16,7 +16,7 @@ export const monitor: CommandSpec = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   reply: 'OK',
   run({ canBlock, client, reply, server }: Call) {
-    // A transaction or script has to end with its reply: nothing can follow.
+    // A transaction or script expects exactly one reply per command.
     if (!canBlock) throw CANNOT_STREAM;
     // As in Redis, a second MONITOR gets no answer.
     if ((client.flags & ClientFlag.Replica) !== 0) return;

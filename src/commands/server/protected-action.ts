@@ -1,9 +1,14 @@
-/** Commands that `enable-debug-command` and `enable-module-command` allow: to nobody, to all, or to
- * clients of this machine. */
+/**
+ * Enforces `enable-debug-command` and `enable-module-command`, which allow their command to no
+ * client, to all, or only to local ones.
+ */
 import { Refusal } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 
-/** @throws Refusal unless the client may use what `directive` guards. @param name in capitals */
+/**
+ * @param name the command's name in uppercase
+ * @throws Refusal unless `directive` allows this client
+ */
 export function requireAllowed(
   { client, server }: Call,
   name: string,

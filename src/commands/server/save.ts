@@ -1,4 +1,4 @@
-/** SAVE, BGSAVE and LASTSAVE: snapshots on disk. */
+/** SAVE, BGSAVE and LASTSAVE: writing the RDB file. */
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';

@@ -1,4 +1,4 @@
-/** SHUTDOWN: ends the server. */
+/** SHUTDOWN: stops the server. */
 import type { Args } from '../../resp/args.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -47,7 +47,7 @@ export const shutdown: CommandSpec = {
   },
 };
 
-/** @throws SYNTAX_ERROR for words that are none, or don't go together */
+/** @throws SYNTAX_ERROR for unknown or conflicting options */
 function parseOptions(args: Args): ShutdownOptions | 'abort' {
   const options: ShutdownOptions = { now: false, force: false };
   let abort = false;

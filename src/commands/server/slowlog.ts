@@ -1,4 +1,4 @@
-/** SLOWLOG and COMMANDLOG: the commands that have taken long, or were large. */
+/** SLOWLOG and COMMANDLOG: the logs of slow commands, large requests and large replies. */
 
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';

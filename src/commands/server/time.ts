@@ -15,7 +15,7 @@ export const time: CommandSpec = {
   tips: ['nondeterministic_output'],
   reply: { tuple: ['bulk', 'bulk'] },
   run({ inScript, server, reply }: Call) {
-    // For a script, time stands still.
+    // Time is frozen while a script runs.
     const now = inScript ? server.scripting.frozenMicros : server.clock.unixMicros();
     const seconds = Math.floor(now / MICROS);
     reply.array(2);

@@ -1,9 +1,9 @@
 /**
- * SUNION, SDIFF and their STORE forms.
+ * SUNION, SDIFF and their STORE variants.
  *
- * A difference can be had in two ways: look for each member of the first set in all others, or
- * collect the first set and remove the members of all others from it. Which takes less is reckoned
- * from the sizes, with a bonus for the first, which allocates less.
+ * There are two ways to compute a difference: look up each member of the first set in all others,
+ * or copy the first set and remove the members of all others from it. The cheaper one is estimated
+ * from the sizes, with a bias toward the first, which allocates less.
  */
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
@@ -119,8 +119,9 @@ function difference(call: Call, sources: Sources): FreeSet {
 }
 
 /**
- * Whether the set can be its own union or difference. A listpack that RESTORE took without a close look
- * (`sanitize-dump-payload no`) may hold a member twice; the result of a command on sets never does.
+ * Whether the set is certain to have no duplicates. A listpack that RESTORE accepted without deep
+ * validation (`sanitize-dump-payload no`) may hold a member twice, but a union or difference must
+ * not.
  */
 function isWithoutRepeats(set: KeySet): boolean {
   return set.kind !== Kind.SetListpack;

@@ -53,7 +53,7 @@ export const sunioncard: CommandSpec = {
   args: [...KEYS, { name: 'approx', type: 'pure-token', token: 'APPROX', optional: true }, LIMIT],
   run(call: Call) {
     const end = endOfKeys(call);
-    // APPROX allows an estimate. The exact number is one.
+    // APPROX permits an estimate; respd returns the exact count anyway.
     const limit = parseLimit(call, end, 'APPROX');
     call.reply.int(countUnion(call, openSources(call, 2, end).sets, limit));
   },
@@ -73,14 +73,17 @@ export const sdiffcard: CommandSpec = {
   },
 };
 
-/** The number of the first argument behind the keys. */
+/** Index of the first argument after the keys. */
 function endOfKeys({ args }: Call): number {
   const keys = args.intWithin(1, 1, LONG_MAX, NO_KEYS, NO_KEYS);
   if (keys > args.count - 2) throw TOO_MANY_KEYS;
   return 2 + keys;
 }
 
-/** LIMIT's argument, from argument `from` on; Infinity: none, or 0. @param flag may stand there too */
+/**
+ * Parses LIMIT from argument `from` on; Infinity if it is absent or 0.
+ * @param flag another option to accept
+ */
 function parseLimit({ args }: Call, from: number, flag?: string): number {
   let limit = 0;
   for (let i = from; i < args.count; i++) {
@@ -104,7 +107,7 @@ function countOwn(set: KeySet, others: readonly KeySet[], limit: number): number
   return count;
 }
 
-/** The biggest set is not walked: only what the others add to it is collected. */
+/** Avoids traversing the largest set: only the members that it lacks are collected. */
 function countUnion({ db }: Call, sets: KeySet[], limit: number): number {
   const biggest = sets.sort((a, b) => a.size - b.size).pop();
   if (biggest === undefined) return 0;

@@ -1,7 +1,8 @@
 /**
- * SINTER, SINTERSTORE: what is in all of the sets.
+ * SINTER and SINTERSTORE.
  *
- * The smallest set is walked, and each member looked for in the others, the next smallest first.
+ * The smallest set is traversed, and each of its members is looked up in the others, from smallest
+ * to largest.
  */
 import { Kind } from '../../keyspace/kinds.js';
 import { FreeSet } from '../../keyspace/set/free-set.js';
@@ -67,7 +68,7 @@ export const sinterstore: CommandSpec = {
   },
 };
 
-/** The sets, each once, in rising order of size; undefined if one of them is not there. */
+/** The distinct sets, smallest first; undefined if any key is missing. */
 export function smallestFirst(call: Call, from: number, end: number): KeySet[] | undefined {
   const { sets, someMissing } = openSources(call, from, end);
   if (someMissing) return undefined;
@@ -81,7 +82,10 @@ export function isInOthers(sets: readonly KeySet[]): boolean {
   return true;
 }
 
-/** Begins as the smallest set is kept, or as a listpack; ends as an intset if it can be one. */
+/**
+ * The result starts as an intset if the smallest set is one, otherwise as a listpack. It ends as an
+ * intset if possible.
+ */
 function intersection(call: Call, sets: readonly KeySet[]): FreeSet {
   const smallest = sets[0]!;
   const kind = smallest.kind === Kind.SetIntset ? Kind.SetIntset : Kind.SetListpack;

@@ -1,4 +1,4 @@
-/** SADD, SREM, SISMEMBER, SMISMEMBER, SCARD, SMOVE: members that the caller names. */
+/** SADD, SREM, SISMEMBER, SMISMEMBER, SCARD and SMOVE. */
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { KeySet } from '../../keyspace/set/key-set.js';
@@ -188,7 +188,7 @@ function mustBeSet({ db }: Call, e: number): void {
   if (((KindSet.Set >>> db.kind(e)) & 1) === 0) throw WRONG_TYPE;
 }
 
-/** Whether argument `i` is a member of the set, as the reply's number. */
+/** The integer reply for whether the set contains argument `i`. */
 function holds({ args }: Call, set: KeySet | undefined, i: number): 0 | 1 {
   return set?.has(args.buf, args.off(i), args.len(i), args.hash(i)) ? 1 : 0;
 }

@@ -1,8 +1,8 @@
 /**
- * Looking at the sets of a command's keys.
+ * Access to the sets at a command's keys.
  *
- * A KeySet is a view, which needs no memory of the set's own size; a few are kept and used again, so
- * that a command on one set allocates nothing.
+ * A KeySet is a small view of a set, not a copy. Views are pooled, so a command on one set
+ * allocates nothing.
  */
 
 import { EMPTY_INTSET } from '../../datastructs/intset.js';
@@ -14,12 +14,12 @@ import { EMPTY_LISTPACK } from '../../keyspace/set/set-value.js';
 import type { Call } from '../../server/api/call.js';
 import { isInt64 } from '../../text/int64.js';
 
-/** Views kept for commands on many keys. */
+/** Size of the pool, for commands on many keys. */
 const VIEWS_MAX = 64;
-/** What they look at means nothing between calls. */
+/** The pool. A view's state does not carry over between commands. */
 const views: KeySet[] = [];
 
-/** A view, one for each number; what it looked at before is to be attached. */
+/** The pooled view with this index. The caller must attach it to a set. */
 export function view(number: number): KeySet {
   const kept = views[number];
   if (kept !== undefined) return kept;
@@ -41,9 +41,10 @@ export function writeSet(call: Call, i: number): KeySet | undefined {
 }
 
 /**
- * Makes an empty set under argument `i`, which has no entry, in the encoding that suits its first
- * member.
- * @param member which argument that is @param count members to be expected
+ * Creates an empty set at the key of argument `i`, which must not exist. The encoding depends on
+ * the first member and the expected size.
+ * @param member argument index of the first member
+ * @param count expected number of members
  */
 export function createSet(call: Call, i: number, member: number, count: number): KeySet {
   const { args, db } = call;
@@ -60,7 +61,7 @@ export function createSet(call: Call, i: number, member: number, count: number):
   return view(0).attach(db, e);
 }
 
-/** Replies all members. */
+/** Replies with all members. */
 export function replyMembers(call: Call, set: KeySet): void {
   const { reply } = call;
   reply.set(set.size);

@@ -1,10 +1,10 @@
 /**
- * SPOP and SRANDMEMBER: members by chance, each as likely as the others.
+ * SPOP and SRANDMEMBER: uniformly random members.
  *
- * Distinct members are drawn with Floyd's algorithm (Bentley: More Programming Pearls, 13), or by
- * Knuth's selection sampling (The Art of Computer Programming 3.4.2, S) where a walk is cheaper.
+ * Distinct members are picked with Floyd's algorithm (Bentley: More Programming Pearls, 13), or by
+ * Knuth's selection sampling (The Art of Computer Programming 3.4.2, S) if a traversal is cheaper.
  *
- * SPOP is propagated as what came of it: SREM of the members, or DEL when none is left.
+ * SPOP is propagated as its effect: an SREM of the members, or a DEL if none is left.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -18,11 +18,14 @@ import { checkDrawn } from '../draw-limit.js';
 import { oneKey } from '../key-specs.js';
 import { readSet, replyMembers, writeSet } from './open.js';
 
-/** SPOP takes members out while what remains, so many times over, is more than they are … */
+/**
+ * SPOP removes members in place if (remaining members) * TAKE_OUT_FACTOR > count. Otherwise it
+ * moves the remaining members to a new set. OBJECT ENCODING can reveal the difference.
+ */
 const TAKE_OUT_FACTOR = 5;
-/** … and moves what remains to a new set else. The choice can be seen: OBJECT ENCODING. */
+/** Members per propagated SREM. */
 const SREM_BATCH = 1024;
-/** SRANDMEMBER walks through the whole set if it wants more than one in so many. */
+/** SRANDMEMBER traverses the whole set if count * WALK_FACTOR exceeds its size. */
 const WALK_FACTOR = 3;
 const LEAST_COUNT = -(2n ** 63n) + 1n;
 const COUNT_OUT_OF_RANGE = new ReplyError(
@@ -100,11 +103,11 @@ function popAll(call: Call, set: KeySet): void {
   );
 }
 
-/** Few of many: takes random members out. */
+/** Pops a small share of the set by removing random members in place. */
 function takeOut(call: Call, set: KeySet, count: number, gone: Uint8Array[]): void {
   const { random } = call.keyspace;
   if (set.kind === Kind.SetListpack) {
-    // One walk: each member is taken with the chance that makes all choices equally likely.
+    // Selection sampling, in one pass.
     let left = set.size;
     let wanted = count;
     for (set.rewind(); wanted > 0 && set.next(); left--) {
@@ -123,7 +126,7 @@ function takeOut(call: Call, set: KeySet, count: number, gone: Uint8Array[]): vo
   set.commitChanges();
 }
 
-/** Most of them: takes out what remains, hands over the rest, and begins anew with what remains. */
+/** Pops most of the set: moves `count` random members to a new set, and replies with the rest. */
 function keepSome(call: Call, set: KeySet, count: number, gone: Uint8Array[]): void {
   const { random } = call.keyspace;
   const kept = new FreeSet(
@@ -139,7 +142,7 @@ function keepSome(call: Call, set: KeySet, count: number, gone: Uint8Array[]): v
   set.replaceBy(kept);
 }
 
-/** Replies the current member and takes note that it goes. */
+/** Replies with the current member and records it for propagation. */
 function hand(call: Call, set: KeySet, gone: Uint8Array[]): void {
   call.reply.bulk(set.buf, set.off, set.len);
   if (call.propagating) gone.push(currentMember(set));
@@ -188,7 +191,7 @@ function parseCount({ args }: Call): number {
   return count;
 }
 
-/** @param count negative: so many draws, in which a member may come again */
+/** @param count if negative, -count members with repetition */
 function replyRandom(call: Call, set: KeySet, count: number): void {
   const { reply } = call;
   const { size } = set;
@@ -214,7 +217,7 @@ function drawEach(call: Call, set: KeySet, count: number): void {
   }
 }
 
-/** One walk, in which each member is taken with the chance that makes all choices equally likely. */
+/** Selection sampling: one pass, in which every subset of `count` members is equally likely. */
 function choose(call: Call, set: KeySet, count: number): void {
   const { keyspace, reply } = call;
   const { size } = set;
@@ -230,7 +233,10 @@ function choose(call: Call, set: KeySet, count: number): void {
   }
 }
 
-/** As many draws as members wanted: one that has come already stands for the last it could be. */
+/**
+ * Floyd's algorithm: exactly `count` picks. A repeated pick is replaced by the highest candidate
+ * index.
+ */
 function drawDistinct(call: Call, set: KeySet, count: number): void {
   const { keyspace, reply } = call;
   const drawn = new Set<number>();

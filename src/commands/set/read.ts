@@ -1,4 +1,4 @@
-/** SMEMBERS and SSCAN: all members, at once or some at each call. */
+/** SMEMBERS and SSCAN: all members of a set, at once or with a cursor. */
 import { Kind } from '../../keyspace/kinds.js';
 import type { KeySet } from '../../keyspace/set/key-set.js';
 import type { Call } from '../../server/api/call.js';
@@ -53,7 +53,7 @@ export const sscan: CommandSpec = {
     const cursor = parseCursor(args, 2);
     const set = readSet(call, 1);
     if (set === undefined) {
-      // Options are not even looked at.
+      // The options are not validated if the key is missing.
       replyNothingScanned(reply);
       return;
     }
@@ -63,7 +63,7 @@ export const sscan: CommandSpec = {
   },
 };
 
-/** A step through a hashtable. */
+/** One scan step through a hash table. */
 function replySome(call: Call, set: KeySet, from: number, options: ScanOptions): void {
   const { reply } = call;
   const { dict } = set.table!;

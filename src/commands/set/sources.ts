@@ -1,4 +1,4 @@
-/** What SINTER, SUNION, SDIFF and their STORE forms share: many sets in, one set out. */
+/** Input and output shared by SINTER, SUNION, SDIFF and their STORE variants. */
 import { EventClass } from '../../keyspace/events.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import type { FreeSet } from '../../keyspace/set/free-set.js';
@@ -8,15 +8,15 @@ import { deleteDestination } from '../delete-destination.js';
 import { view } from './open.js';
 
 export interface Sources {
-  /** The sets that there are, each key once, in the order of the arguments. */
+  /** The existing sets in argument order, without duplicates. */
   readonly sets: KeySet[];
-  /** Whether a key has no set: an empty one. */
+  /** Whether any key is missing, which counts as an empty set. */
   readonly someMissing: boolean;
-  /** Whether the first key has a set. */
+  /** Whether the first key exists. */
   readonly hasFirst: boolean;
-  /** Whether the first key is named once more. */
+  /** Whether the first key is given more than once. */
   readonly firstTwice: boolean;
-  /** Keys that have a set, and members of these; what is named twice is counted twice. */
+  /** Number of existing keys; `members` is their total size. A repeated key counts each time. */
   readonly named: number;
   readonly members: number;
 }
@@ -24,7 +24,7 @@ export interface Sources {
 /** Looks up the sets of arguments `from` to `end` - 1. @throws WRONGTYPE */
 export function openSources(call: Call, from: number, end: number): Sources {
   const entries: number[] = [];
-  // All lookups first: one may remove a key that is due.
+  // Do all lookups first, because a lookup may delete an expired key.
   for (let i = from; i < end; i++) entries.push(call.readKind(i, KindSet.Set));
   const first = entries[0]!;
   const sets: KeySet[] = [];
@@ -50,7 +50,10 @@ export function openSources(call: Call, from: number, end: number): Sources {
   };
 }
 
-/** Stores the result at argument 1 (an empty one deletes it), replies its size, and tells. */
+/**
+ * Stores the result at argument 1, or deletes that key if the result is empty, and replies with its
+ * size.
+ */
 export function storeResult(call: Call, result: FreeSet, event: string): void {
   const { size } = result;
   if (size === 0) {
@@ -65,7 +68,7 @@ export function storeResult(call: Call, result: FreeSet, event: string): void {
   call.changed(1, EventClass.Set, event);
 }
 
-/** The result is empty: deletes argument 1, whatever it is. */
+/** Handles an empty result: deletes the key of argument 1, whatever its type. */
 export function storeNothing(call: Call): void {
   deleteDestination(call, 1);
   call.reply.int(0);

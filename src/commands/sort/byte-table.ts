@@ -1,15 +1,15 @@
 /**
- * A growing list of byte strings, one behind the other in a single buffer:
+ * A growable list of byte strings, packed into one buffer:
  *
  *     buf    a b c | d e | | f …
  *     offs   0       3   5 5
  *     lens   3       2   0 1
  *
- * SORT copies what it sorts: looking up keys for BY and GET may remove keys, and move others.
+ * SORT copies its elements because the lookups for BY and GET may delete keys and move others.
  */
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 
-/** So few that Node has them at hand. */
+/** Small enough to come from Node's Buffer pool. */
 const FIRST_BYTES = 2048;
 
 export class ByteTable {
@@ -20,7 +20,7 @@ export class ByteTable {
   /** Bytes in use. */
   private end = 0;
 
-  /** @returns the new one's number: they count from 0 */
+  /** @returns the new string's index */
   add(bytes: Uint8Array, off: number, len: number): number {
     this.makeRoom(len);
     const { buf, end } = this;

@@ -1,4 +1,4 @@
-/** The elements that SORT sorts: all of a list, set or sorted set, or a range in its own order. */
+/** The input of SORT: a whole list, set or sorted set, or a range of it in its native order. */
 import type { Database } from '../../keyspace/database.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import { ZsetSkiplist } from '../../keyspace/zset/zset-skiplist.js';
@@ -9,7 +9,7 @@ import { ByteTable } from './byte-table.js';
 
 /** Part of a collection in its own order, or in the reverse. */
 export interface ElementRange {
-  /** Index of the first element, from the end that it begins at. */
+  /** Index of the first element, counted from the tail if `reversed`. */
   readonly start: number;
   readonly count: number;
   readonly reversed: boolean;
@@ -44,8 +44,8 @@ export function isSet(db: Database, e: number): boolean {
 }
 
 /**
- * Makes a sorted set a skip list, whatever its size: Redis does so to whatever it sorts, and it
- * shows in OBJECT ENCODING.
+ * Converts a sorted set to a skip list, whatever its size. Redis does this to any sorted set that
+ * it sorts, and OBJECT ENCODING shows it.
  */
 export function unpackZset(db: Database, e: number): void {
   if (e === 0 || db.kind(e) !== Kind.ZsetListpack) return;

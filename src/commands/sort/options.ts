@@ -6,18 +6,18 @@ import { ClientGate } from '../../server/api/client.js';
 import { hasPlace } from './pattern.js';
 
 export interface SortOptions {
-  /** The argument with BY's pattern; 0: there is none. */
+  /** Argument index of BY's pattern, or 0. */
   readonly by: number;
-  /** Whether BY's pattern names no key, so that nothing is sorted. */
+  /** Whether BY's pattern has no `*`, which turns sorting off. */
   readonly unsorted: boolean;
-  /** The arguments with GET's patterns. */
+  /** Argument indexes of the GET patterns. */
   readonly gets: readonly number[];
   readonly descending: boolean;
   readonly alpha: boolean;
   readonly limitStart: number;
   /** Negative: no limit. */
   readonly limitCount: number;
-  /** The argument that names where to store the result; 0: it is replied. */
+  /** Argument index of the STORE destination, or 0 to reply with the result. */
   readonly destination: number;
 }
 
@@ -54,7 +54,7 @@ export function parseSortOptions(call: Call, mayStore: boolean): SortOptions {
     } else if (mayStore && rest >= 1 && args.is(i, 'STORE')) destination = ++i;
     else if (rest >= 1 && args.is(i, 'BY')) {
       by = ++i;
-      // As in Redis, a pattern without a place leaves it at that, even if another follows.
+      // As in Redis, a pattern without `*` turns sorting off even if another BY follows.
       if (!hasPlace(args.view(by))) unsorted = true;
       else if (inCluster) throw NO_BY_IN_CLUSTER;
       else if (!mayReadAllKeys(call)) throw NO_BY_BY_ACL;
@@ -68,7 +68,7 @@ export function parseSortOptions(call: Call, mayStore: boolean): SortOptions {
   return { by, unsorted, gets, descending, alpha, limitStart, limitCount, destination };
 }
 
-/** BY and GET name keys that are known only once the elements are read. */
+/** The keys that BY and GET read are unknown in advance, so the user needs access to all keys. */
 function mayReadAllKeys({ args, client, command, server }: Call): boolean {
   if ((client.gate & ClientGate.Restricted) === 0) return true;
   return server.acl.mayReadAllKeys(client, command, args);

@@ -1,11 +1,11 @@
 /**
- * The order that SORT puts elements in: by numbers or, with ALPHA, by bytes; of the elements
- * themselves or of what BY names for each.
+ * SORT's ordering: numeric or, with ALPHA, by bytes. The sort key is the element itself or the
+ * value that BY looks up for it.
  *
- * An element for which BY finds nothing counts as 0, or comes before all texts. Equal numbers are
- * told apart by the elements' bytes; equal texts stay in the order they came in, unless LIMIT wants
- * only a part. Texts that are replied are compared up to their first NUL, as C's strcoll does in
- * the C locale; texts that are stored, as a whole.
+ * If BY finds no value, the key is 0, or with ALPHA sorts first. Numeric ties are broken by the
+ * elements' bytes. Equal strings keep their input order, unless LIMIT causes a partial sort. For a
+ * reply, strings are compared up to their first NUL, like C's strcoll in the C locale; for STORE
+ * they are compared whole.
  */
 
 import { compareBytes } from '../../datastructs/memory/move-bytes.js';
@@ -19,7 +19,7 @@ import { ByteTable } from './byte-table.js';
 import { Pattern } from './pattern.js';
 
 export interface SortOrder {
-  /** The argument with BY's pattern; 0: by the elements themselves. */
+  /** Argument index of BY's pattern, or 0 to sort by the elements themselves. */
   readonly by: number;
   readonly alpha: boolean;
   readonly descending: boolean;
@@ -29,12 +29,12 @@ export interface SortOrder {
 
 const NOT_NUMERIC = new ReplyError("ERR One or more scores can't be converted into double");
 const LEADING_BLANKS = /^[ \t\n\v\f\r]+/;
-/** The number of the text of an element that BY finds nothing for. */
+/** The string index of an element for which BY finds no value. */
 const MISSING = -1;
 
 /**
- * Numbers of the elements in order, of which at least those from `first` to `last` are right.
- * @throws ReplyError when one of the numbers to sort by is none
+ * The indexes of the elements, sorted at least from position `first` to `last`.
+ * @throws ReplyError if a sort key is not a number
  */
 export function sortedOrder(
   call: Call,
@@ -55,7 +55,7 @@ export function sortedOrder(
   }
   const numbers: number[] = [];
   for (let i = 0; i < elements.count; i++) numbers.push(i);
-  // Of texts that are equal, Redis keeps the order unless both BY and LIMIT are given.
+  // Redis keeps the input order of equal strings unless both BY and LIMIT are given.
   const mayMix = order.by !== 0 || !order.alpha;
   if (mayMix && !isWhole) {
     partialSort(numbers, compare, first, last);
@@ -94,7 +94,7 @@ function compareIn(texts: ByteTable, { stored }: SortOrder): Compare<number> {
   return (a, b) => compareBytes(buf, offs[a]!, lens[a]!, buf, offs[b]!, lens[b]!);
 }
 
-/** Gathers what BY names for each element. @returns its number in `texts`, or MISSING */
+/** Collects each element's BY value in `texts`. @returns per element its index there, or MISSING */
 function namedTexts(call: Call, elements: ByteTable, by: number, texts: ByteTable): Int32Array {
   const pattern = new Pattern(call.args.view(by));
   const numbers = new Int32Array(elements.count).fill(MISSING);
@@ -105,7 +105,7 @@ function namedTexts(call: Call, elements: ByteTable, by: number, texts: ByteTabl
   return numbers;
 }
 
-/** The number of each element, or of what BY names for it. */
+/** The numeric sort key of each element. */
 function weights(call: Call, elements: ByteTable, by: number): number[] {
   const { buf, offs, lens, count } = elements;
   const numbers: number[] = [];
@@ -119,7 +119,7 @@ function weights(call: Call, elements: ByteTable, by: number): number[] {
   return numbers;
 }
 
-/** A number as C's strtod reads it: blanks may stand in front, no text at all is 0. */
+/** Parses a number like C's strtod: leading whitespace is allowed, and the empty string is 0. */
 function weight(buf: Uint8Array, off: number, len: number): number {
   const plain = parseDouble(buf, off, len);
   if (!Number.isNaN(plain)) return plain;

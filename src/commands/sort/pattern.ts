@@ -1,13 +1,13 @@
 /**
- * Patterns of BY and GET: which key's value belongs to an element.
+ * The patterns of BY and GET, which map an element to the value of another key.
  *
  *     weight_*        the string at weight_ELEMENT
  *     user_*->name    the field `name` of the hash at user_ELEMENT
  *     #               the element itself
  *
- * The first star stands for the element; a pattern without one names nothing. The arrow counts only
- * behind the star, and only if something follows it. As in C, star and arrow are looked for up to
- * the first NUL.
+ * The element replaces the first `*`; a pattern without one matches no key. `->` is special only
+ * after the `*`, and only if a field name follows. As in C, both are searched for up to the first
+ * NUL.
  */
 
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
@@ -33,13 +33,15 @@ export class Pattern {
   off = 0;
   len = 0;
 
-  /** Key name before and behind the element; undefined: the pattern names no key. */
+  /**
+   * The parts of the key name before and after the element; undefined if the pattern has no `*`.
+   */
   private readonly before: Buffer | undefined;
   private readonly behind: Buffer;
   /** Field of a hash, undefined for a string's key. */
   private readonly field: Buffer | undefined;
   private readonly isElement: boolean;
-  /** A request of nothing but the key, for the lookup. */
+  /** A request that consists of just the key, for the lookup. */
   private readonly key = new Args(
     Buffer.alloc(0),
     new Int32Array(1),
@@ -123,5 +125,5 @@ function textOf(pattern: Buffer): Buffer {
 }
 
 const EMPTY = new Uint8Array(0);
-/** The window for looking at hashes: one command runs at a time. */
+/** One hash accessor is enough, since only one command runs at a time. */
 const fields = scratch(new HashFields());

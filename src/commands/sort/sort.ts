@@ -1,11 +1,11 @@
 /**
- * SORT and SORT_RO: the elements of a list, set or sorted set in order, or values that belong to
- * them, replied or stored.
+ * SORT and SORT_RO: sort the elements of a list, set or sorted set, and return or store them or
+ * values looked up from them.
  *
- *     elements ──BY──> numbers or texts ──> order ──LIMIT──> part ──GET──> values
+ *     elements ──BY──> numbers or strings ──> order ──LIMIT──> range ──GET──> values
  *
- * With a BY pattern that names no key, nothing is sorted: a list or sorted set comes in its own
- * order, of which LIMIT then takes a part without looking at the rest.
+ * A BY pattern without `*` turns sorting off. A list or sorted set then keeps its native order, and
+ * LIMIT reads only the requested range.
  */
 import type { Args } from '../../resp/args.js';
 import type { Call } from '../../server/api/call.js';
@@ -121,7 +121,7 @@ export const sortRo: CommandSpec = {
   },
 };
 
-/** The sorted key, and the last destination that is named. */
+/** The source key and the last STORE destination. */
 function sortKeys(args: Args): readonly KeyPosition[] {
   const keys: KeyPosition[] = [{ index: 1, flags: ['RO', 'access'] }];
   for (let i = 2; i < args.count; i++) {
@@ -134,10 +134,10 @@ function sortKeys(args: Args): readonly KeyPosition[] {
   return keys;
 }
 
-/** What is to be replied: some of the elements, in this order. */
+/** The elements to return, in order. */
 interface Selection {
   readonly elements: ByteTable;
-  /** Their numbers; undefined: as they are. */
+  /** Indexes into `elements`; undefined for the input order. */
   readonly numbers: readonly number[] | undefined;
   readonly start: number;
   readonly count: number;
@@ -162,7 +162,7 @@ function select(call: Call, e: number, options: SortOptions): Selection {
   const { start, count } = limited(size, options);
   const { destination, descending } = options;
   const ofSet = isSet(db, e);
-  // A set has no order of its own; one that others can repeat is needed to store it, and in scripts.
+  // A set has no defined order, so STORE and scripts sort it to get a deterministic result.
   const isForced = options.unsorted && ofSet && (destination !== 0 || call.inScript);
   if (options.unsorted && !ofSet) {
     const elements = rangeOfElements(db, e, { start, count, reversed: descending });
@@ -180,7 +180,7 @@ function select(call: Call, e: number, options: SortOptions): Selection {
   return { elements, numbers, start, count };
 }
 
-/** LIMIT's range, within what there is. */
+/** LIMIT's range, clamped to the collection. */
 function limited(size: number, { limitStart, limitCount }: SortOptions): ElementLimits {
   const start = Math.max(limitStart, 0);
   if (start >= size) return { start: size, count: 0 };
@@ -211,7 +211,7 @@ function replyValues(call: Call, selection: Selection, gets: readonly number[]):
   }
 }
 
-/** As `replyValues`, into a table; what is not there is an empty string. */
+/** Like `replyValues`, but into a table. A missing value becomes an empty string. */
 function valuesToStore(call: Call, selection: Selection, gets: readonly number[]): ByteTable {
   const { elements, numbers, start, count } = selection;
   const patterns = gets.map((i) => new Pattern(call.args.view(i)));

@@ -1,4 +1,4 @@
-/** SORT's result as a list under the destination's key. */
+/** SORT … STORE: stores the result as a list. */
 import { maxNodeBytes, maxNodeCount } from '../../datastructs/quicklist/limits.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
 import { EventClass } from '../../keyspace/events.js';
@@ -10,7 +10,9 @@ import type { ByteTable } from './byte-table.js';
 
 type Quicklist = ReturnType<typeof newQuicklist>;
 
-/** Stores the elements under argument `i`, in place of whatever there is; none: removes it. */
+/**
+ * Replaces the key of argument `i` with a list of the elements, or deletes it if there are none.
+ */
 export function storeList(call: Call, i: number, elements: ByteTable): void {
   if (elements.count === 0) {
     deleteDestination(call, i);
@@ -37,7 +39,7 @@ function putList(call: Call, i: number, elements: ByteTable): void {
   call.putRaw(i, Kind.ListListpack, listpack, 0, len);
 }
 
-/** Whether all of it is one listpack within the limits of the smaller encoding. */
+/** Whether the list is a single node that fits the limits of the listpack encoding. */
 function fitsListpack({ nodes, count }: Quicklist, fill: number): boolean {
   return (
     nodes.length === 1 &&

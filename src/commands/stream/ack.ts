@@ -1,3 +1,4 @@
+/** XACK: removes entries from the pending entries list (PEL) of a consumer group. */
 import { ID_KEY_BYTES, StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
@@ -28,7 +29,7 @@ export const xack: CommandSpec = {
       reply.int(0);
       return;
     }
-    // All or nothing: a bad ID behind good ones must not leave those acknowledged.
+    // Validate all IDs first, so that an invalid one leaves nothing acknowledged.
     for (let i = 3; i < args.count; i++) parseId(args, i, id);
     let acknowledged = 0;
     for (let i = 3; i < args.count; i++) {

@@ -1,9 +1,10 @@
 /**
- * XADD: appends an entry.
+ * XADD: appends an entry to a stream.
  *
- * Its ID is given, or made from the clock (`*`), or its time is given and the rest made (`ms-*`);
- * in every case it must be above all IDs that the stream has ever had. XADD with `*` and no options
- * is the hot path: nothing is allocated; guarded by `npm run bench -- streams`.
+ * The ID is explicit, generated from the clock (`*`), or has an explicit time and a generated
+ * sequence number (`ms-*`). It must be greater than every ID that the stream has ever had. XADD
+ * with `*` and no options is the hot path and allocates nothing; guarded by
+ * `npm run bench -- streams`.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -159,7 +160,7 @@ export const xadd: CommandSpec = {
     if (isTrimmed) call.notify(1, EventClass.Stream, 'xtrim');
     if (isTrimmed && isFirst && !trim?.heedsGroups)
       call.propagateAs('XTRIM', args.bytes(1), 'MAXLEN', String(stream.length));
-    // Else its blocks are the database's, which counts them itself.
+    // Otherwise its blocks are in the database's arena, which accounts for them.
     if (stream.home.owned) db.updateMemory(stream);
     if (!trimsApart && (source !== GIVEN || idAt > 2))
       propagate(call, idAt, isTrimmed ? stream.length : NOT_TRIMMED, message);
@@ -193,7 +194,7 @@ function parseSource(args: Args, i: number): number {
   return parseNewId(args, i, newId) ? GIVEN : FROM_TIME;
 }
 
-/** Makes `newId` the new entry's ID. @throws ReplyError if there is none above the last */
+/** Sets `newId` to the new entry's ID. @throws ReplyError if it would not exceed the last ID */
 function makeId(call: Call, stream: Stream | undefined, source: number): void {
   const last = stream?.lastId ?? NO_ID;
   if (last.isMax) throw EXHAUSTED;
@@ -219,8 +220,8 @@ function checkSize(args: Args, first: number): void {
 }
 
 /**
- * The entry with its ID and, instead of options that Redis 5 does not know, the length that the stream
- * was trimmed to.
+ * Propagates the entry with its actual ID. Trim options that Redis 5 lacks are replaced by the
+ * exact MAXLEN that resulted.
  */
 function propagate(
   call: Call,

@@ -1,4 +1,4 @@
-/** The arguments of XCLAIM: IDs until one is none, then options. */
+/** Parses XCLAIM's arguments: IDs up to the first argument that is not one, then options. */
 import { type Counter, counter } from '../../keyspace/stream/counter.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -14,19 +14,22 @@ const BAD_RETRY_COUNT = new ReplyError('ERR Invalid RETRYCOUNT option argument f
 
 export interface ClaimOptions {
   readonly ids: readonly StreamId[];
-  /** Entries delivered less long ago stay with their consumer. */
+  /** Entries with a shorter idle time stay with their consumer. */
   readonly minIdleMs: number;
-  /** When the entries are said to have been delivered, Unix ms. */
+  /** The delivery time to record, in Unix ms. */
   readonly deliveredMs: number;
-  /** How often they are said to have been; undefined: once more than before. */
+  /** The delivery count to record; undefined to increment it. */
   readonly retryCount: Counter | undefined;
   /** Whether entries that are not pending are claimed, too. */
   readonly force: boolean;
-  /** Whether only IDs are wanted, and the deliveries not counted. */
+  /** JUSTID: reply with IDs only, and do not increment the delivery count. */
   readonly justId: boolean;
-  /** The group is moved on to this entry if it has not come so far. */
+  /** LASTID: advances the group's last delivered ID if that is lower. */
   readonly lastId: StreamId;
-  /** Whether it is a claim that another server has propagated (see propagate.ts): its TIME stands for the clock. */
+  /**
+   * Whether the claim was propagated by another server (see propagate.ts); its TIME then replaces
+   * the clock.
+   */
   readonly isReplayed: boolean;
   /** The argument of IDLE. */
   readonly idleMs: number | undefined;
@@ -66,7 +69,8 @@ export function parseClaimOptions(call: Call): ClaimOptions {
     } else if (more && args.is(i, 'LASTID')) parseId(args, ++i, lastId);
     else throw unknownOption(untilNul(args.text(i)));
   }
-  // A time that can't be is a client's clock that is wrong: no reason to fail.
+  // An impossible time comes from a client's wrong clock, so use the current time instead of
+  // failing.
   if (deliveredMs < 0 || (deliveredMs > now && !isReplayed)) deliveredMs = now;
   return { ids, minIdleMs, deliveredMs, retryCount, force, justId, lastId, isReplayed, idleMs };
 }

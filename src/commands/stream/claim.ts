@@ -1,8 +1,9 @@
 /**
- * XCLAIM, XAUTOCLAIM: give pending entries to another consumer, when the one that had them seems to
- * have gone: they have been idle for long enough.
+ * XCLAIM and XAUTOCLAIM: transfer pending entries to another consumer once they have been idle long
+ * enough to presume that their consumer has failed.
  *
- * An entry that has been deleted from the stream since can't be claimed; it stops being pending.
+ * An entry that has since been deleted from the stream cannot be claimed; it is removed from the
+ * pending entries list (PEL).
  */
 
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
@@ -34,13 +35,13 @@ import { replyEntry, replyId } from './reply.js';
 const BAD_COUNT = new ReplyError('ERR COUNT must be > 0');
 const BAD_MIN_IDLE = new ReplyError('ERR Invalid min-idle-time argument for XAUTOCLAIM');
 
-/** Entries that XAUTOCLAIM claims by default, and at most. */
+/** XAUTOCLAIM's default COUNT; COUNT_MAX is its maximum. */
 const DEFAULT_COUNT = 100;
 const COUNT_MAX = 2 ** 59 - 1;
-/** Pending entries that it looks at, for each that it may claim. */
+/** XAUTOCLAIM examines at most this many pending entries per unit of COUNT. */
 const ATTEMPTS_PER_COUNT = 10;
 
-/** What the two commands share. */
+/** Declaration fields shared by the commands. */
 const FORM = {
   group: 'stream',
   arity: -6,
@@ -91,7 +92,7 @@ export const xclaim: CommandSpec = {
     claim.end();
     if (movesOn && !options.isReplayed) propagateGroupId(call, 1, 2, group);
     if ((movesOn || options.isReplayed) && !claim.hasChanged) call.dirty++;
-    // Who waits with CLAIM may have less long to wait.
+    // A client blocked in XREADGROUP … CLAIM may now have a shorter wait.
     if (group.queue !== undefined) call.signalReady(1);
     reply.endDeferred(begun, 'array', claimed);
     stream.moveIfOutgrown();
@@ -116,7 +117,7 @@ export const xautoclaim: CommandSpec = {
   history: [['7.0.0', 'Also returns the deleted entries that were pending.']],
   reply: { tuple: ['bulk', { arrayOf: 'any' }, { arrayOf: 'bulk' }] },
   run(call: Call) {
-    // Counts, and tells of a miss, also where an option is wrong.
+    // Counts the hit or miss, and emits the miss event, even if an option is invalid.
     call.forChange(call.read(1));
     const options = parseAutoClaim(call);
     const { stream, group } = requireGroup(call, 1, 2, foundStream);
@@ -136,7 +137,10 @@ export const xautoclaim: CommandSpec = {
   },
 };
 
-/** Redis up to 7.2 and earlier releases of respd propagate a delivery as a claim alone, without the counter. */
+/**
+ * Redis up to 7.2 and earlier releases of respd propagate a delivery as just a claim, without
+ * `entries-read`, so the counter is advanced here.
+ */
 function moveGroup(stream: Stream, group: ConsumerGroup, options: ClaimOptions): void {
   const { ids, isReplayed, lastId } = options;
   if (isReplayed && ids[0]?.compare(lastId) === 0) passEntry(stream, group, lastId);
@@ -174,7 +178,9 @@ function parseAutoClaim(call: Call): AutoClaimOptions {
   };
 }
 
-/** Claims what may be claimed from an ID on. @returns also the ID where to go on; 0-0: none */
+/**
+ * Claims eligible entries from `options.start` on. `next` is the next cursor, or 0-0 at the end.
+ */
 function claimFrom(
   claim: Claim,
   group: ConsumerGroup,
@@ -197,7 +203,7 @@ function claimFrom(
   return { claimed, deleted, next: ok ? next.readKey(it.key, 0) : next };
 }
 
-/** Claiming for one consumer. */
+/** The state of one command that claims entries for a consumer. */
 class Claim {
   /** Whether the pending list has changed. */
   hasChanged = false;
@@ -221,7 +227,7 @@ class Claim {
     this.cursor = new EntryCursor().attach(stream);
   }
 
-  /** Claims an entry. @returns whether it now is the consumer's */
+  /** Tries to claim an entry. @returns whether it was claimed */
   take(id: StreamId): boolean {
     const { call, group, options } = this;
     id.writeKey(idKey, 0);
@@ -246,7 +252,7 @@ class Claim {
     return true;
   }
 
-  /** To be called when all is taken: sets and propagates the consumer's times. */
+  /** Call after the last `take`: sets and propagates the consumer's seen-time and active-time. */
   end(): void {
     const { call, consumer, hasClaimed, options } = this;
     if (options.isReplayed) {
@@ -261,7 +267,7 @@ class Claim {
     else propagatePoll(call, 1, 2, consumer);
   }
 
-  /** Replies an entry that was claimed. */
+  /** Replies with a claimed entry. */
   reply(id: StreamId): void {
     const { reply } = this.call;
     if (this.options.justId) replyId(reply, id);

@@ -1,4 +1,6 @@
-/** The name that IDMPAUTO gives a message: a hash of its fields and values, in whatever order they come. */
+/**
+ * IDMPAUTO's idempotent ID: a hash of a message's fields and values, independent of their order.
+ */
 import { createHash } from 'node:crypto';
 import type { Args } from '../../resp/args.js';
 

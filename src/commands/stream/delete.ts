@@ -1,4 +1,7 @@
-/** XDELEX, XACKDEL: remove entries with regard to groups. Both are propagated as XACK and XDEL. */
+/**
+ * XDELEX and XACKDEL: delete entries under a policy for consumer group references. Both are
+ * propagated as XACK and XDEL.
+ */
 
 import { EventClass } from '../../keyspace/events.js';
 import type { ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
@@ -72,7 +75,9 @@ function parseOptions(args: Args, from: number) {
   return { policy, first, count };
 }
 
-/** @param group which acknowledges first: what is not pending in it stays */
+/**
+ * @param group for XACKDEL, the group to acknowledge in first; entries not pending there are kept
+ */
 function remove(
   call: Call,
   optionsAt: number,

@@ -1,4 +1,6 @@
-/** XGROUP: makes and removes consumer groups and their consumers, and moves a group. */
+/**
+ * XGROUP: creates and deletes consumer groups and consumers, and sets a group's last delivered ID.
+ */
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { type ConsumerGroup, ENTRIES_READ_UNKNOWN } from '../../keyspace/stream/consumer-group.js';
@@ -23,9 +25,9 @@ const NO_KEY = new ReplyError(
     'the MKSTREAM option to create an empty stream automatically.',
 );
 
-/** Options begin behind XGROUP CREATE key group id. */
+/** The options follow `XGROUP CREATE key group id`. */
 const FIRST_OPTION = 5;
-/** Arguments of CREATE at most: Redis takes each option once, though in any order. */
+/** CREATE's maximum argument count: Redis allows each option once, in any order. */
 const CREATE_MAX = 8;
 const SETID_COUNTS = [5, 7];
 
@@ -77,7 +79,7 @@ const create: CommandSpec = {
       told(call, 'xgroup-create');
       db.updateMemory(stream);
     }
-    // Redis 6.2 knows one option, once.
+    // Redis 6.2 accepts only a single option, so a longer form is rewritten.
     if (args.count <= FIRST_OPTION + 1) return;
     const names = [args.bytes(2), args.bytes(3)];
     const options = makesStream ? ['MKSTREAM'] : [];
@@ -146,7 +148,7 @@ const destroy: CommandSpec = {
     call.db.updateMemory(stream);
     call.reply.int(1);
     told(call, 'xgroup-destroy');
-    // Who waits for it in XREADGROUP shall learn that it is gone.
+    // Clients blocked on this group in XREADGROUP must get an error.
     call.signalReady(2);
   },
 };
@@ -267,7 +269,7 @@ function openGroup(call: Call): { stream: Stream; group: ConsumerGroup } {
   return { stream, group };
 }
 
-/** Counts and notifies a change of groups, which is none of the stream's value. */
+/** Counts a change to the groups and emits its event, without marking the key as modified. */
 function told(call: Call, event: string): void {
   call.dirty++;
   call.notify(2, EventClass.Stream, event);

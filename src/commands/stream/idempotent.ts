@@ -1,9 +1,10 @@
 /**
- * Messages that are added only once: XADD's options IDMP and IDMPAUTO; XCFGSET; XIDMPRECORD.
+ * Idempotent producers: XADD's IDMP and IDMPAUTO options, XCFGSET and XIDMPRECORD.
  *
- * A replica must not apply its own `stream-idmp-*` defaults, so a stream's first message is propagated as XCFGSET
- * and XIDMPRECORD. A duplicate is propagated as an XCFGSET of the unchanged IDMP-MAXSIZE alone: respd counts it,
- * Redis ignores it. The XADD itself would add an entry where the message has expired.
+ * A replica must not apply its own `stream-idmp-*` defaults, so a stream's first idempotent message
+ * is propagated with XCFGSET and XIDMPRECORD. A duplicate is propagated as an XCFGSET of just the
+ * unchanged IDMP-MAXSIZE, which respd counts and Redis ignores. Propagating the XADD itself would
+ * add an entry on a server where the idempotent ID has already expired.
  */
 
 import { hasEntry } from '../../keyspace/stream/edges.js';
@@ -58,8 +59,9 @@ export interface Message {
 }
 
 /**
- * @param earlier where one of the options was found before, or 0
- * @returns the last argument of the option that begins at `i`; 0 if none does
+ * Recognizes IDMP or IDMPAUTO at argument `i`.
+ * @param earlier index of an earlier occurrence of either option, or 0
+ * @returns the index of the option's last argument, or 0 if there is no such option
  */
 export function takeIdmp(args: Args, i: number, earlier: number): number {
   const word = args.is(i, 'IDMP') ? 'IDMP' : 'IDMPAUTO';
@@ -81,11 +83,14 @@ export function messageAt(args: Args, i: number, first: number): Message {
   return { producer, name: nameOfContent(args, first) };
 }
 
-/** Answers an XADD with `*` whose message was added before. @returns whether it was */
+/**
+ * Replies with the original entry's ID if the message is a duplicate.
+ * @returns whether it is one
+ */
 export function answerRepeat(call: Call, stream: Stream | undefined, message: Message): boolean {
   const { producer, name } = message;
   if (stream?.idempotency === undefined) return false;
-  // Redis propagates `*` for repeats alone, which they stay however late the log is read.
+  // Redis propagates `*` only for duplicates, which stay duplicates however late they are replayed.
   const id = isObeyed(call.client)
     ? stream.lastId
     : stream.idempotency.find(producer, name, call.now);
@@ -97,12 +102,12 @@ export function answerRepeat(call: Call, stream: Stream | undefined, message: Me
   return true;
 }
 
-/** Whether replicas may lack the stream's limits. */
+/** Whether replicas may not know the stream's IDMP limits yet. */
 export function isFirstMessage(stream: Stream | undefined): boolean {
   return stream?.idempotency?.isUnused ?? true;
 }
 
-/** To follow the entry, in place of XADD's IDMP option. */
+/** Propagated after the entry, instead of XADD's IDMP option. */
 export function propagateFirstMessage(
   call: Call,
   stream: Stream,
@@ -125,7 +130,7 @@ export function remember(
   id: StreamId,
 ): void {
   const idempotency = Idempotency.of(stream, call.db.limits);
-  // By the entry's time, so that whoever reads the log later forgets the same.
+  // Expire by the entry's time, so that a later replay drops the same IDs.
   idempotency.sweep(Math.min(call.now, id.ms));
   idempotency.add(producer, name, id);
   keep(call, stream, idempotency);

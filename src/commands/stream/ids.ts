@@ -1,8 +1,8 @@
 /**
- * Entry IDs as arguments: `1526919030474-55`, or only its first part; in ranges also `-` and `+`
- * for the least and greatest, and `(` before an ID that is itself left out.
+ * Parses stream IDs: `1526919030474-55`, or just the time part. Ranges also accept `-` and `+` for
+ * the lowest and highest ID, and a `(` prefix for an exclusive bound.
  *
- * Each part is read as C's strtoull does, which takes blanks, a sign and leading zeros too.
+ * Each part is parsed like C's strtoull, which also accepts whitespace, a sign and leading zeros.
  */
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import type { Args } from '../../resp/args.js';
@@ -26,7 +26,7 @@ export const IDS_ARG: ArgSpec = {
   ],
 };
 
-/** What a missing second part means. */
+/** The default for an omitted sequence number. */
 export const FIRST_SEQ = 0;
 export const LAST_SEQ = 1;
 
@@ -52,19 +52,19 @@ export function parseIdList(args: Args, first: number, count: number): StreamId[
   return Array.from({ length: count }, (_, k) => parseId(args, first + k));
 }
 
-/** Whether argument `i` is an ID, and that ID. */
+/** Parses argument `i` into `id`. @returns whether it is a valid ID */
 export function tryId(args: Args, i: number, id: StreamId): boolean {
   return readId(args.buf, args.off(i), args.len(i), FIRST_SEQ, id);
 }
 
-/** As `parseId`, where `-` and `+` stand for the least and the greatest ID. */
+/** Like `parseId`, where `-` and `+` stand for the least and the greatest ID. */
 export function parseAnyId(args: Args, i: number, id: StreamId): StreamId {
   return readAny(args, i, FIRST_SEQ, id);
 }
 
 /**
- * The ID of an entry to be added, of which the second part may be `*`.
- * @returns whether the second part is given
+ * Parses XADD's ID, whose sequence number may be `*`.
+ * @returns whether the sequence number is explicit
  */
 export function parseNewId(args: Args, i: number, id: StreamId): boolean {
   const { buf } = args;
@@ -113,7 +113,7 @@ function readAny(args: Args, i: number, missingSeq: number, id: StreamId): Strea
   return id;
 }
 
-/** Reads an ID. @returns whether it is one */
+/** Parses an ID. @returns whether it is valid */
 function readId(
   buf: Uint8Array,
   off: number,
@@ -154,7 +154,7 @@ function readMs(buf: Uint8Array, off: number, len: number, id: StreamId): boolea
   return big !== undefined;
 }
 
-/** A number of a few digits and nothing else; -1 for anything else. */
+/** Fast path for a short run of digits; -1 for anything else. */
 function readDigits(buf: Uint8Array, off: number, len: number): number {
   if (len === 0 || len > EXACT_DIGITS) return -1;
   let value = 0;

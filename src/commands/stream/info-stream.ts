@@ -1,4 +1,4 @@
-/** XINFO STREAM, and with FULL all of it: entries, groups, what is pending. */
+/** XINFO STREAM. FULL adds entries, groups, consumers and pending entries. */
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
@@ -32,7 +32,7 @@ export function replyStream(call: Call, stream: Stream): void {
   replyOne(reply, cursor.beginReverse(FIRST, LAST));
 }
 
-/** @param count at most so many of each: entries, pending entries; 0: all */
+/** @param count the most entries to list, also per list of pending entries; 0 for all */
 export function replyStreamFull(call: Call, stream: Stream, count: number): void {
   const { reply } = call;
   replyCommon(call, stream, 2);
@@ -44,9 +44,9 @@ export function replyStreamFull(call: Call, stream: Stream, count: number): void
 }
 
 /**
- * Begins the map. Clients of Redis 7 count its fields and refuse unknown ones: so those of Redis 8 are there only
- * where their feature is used.
- * @param more fields that follow
+ * Starts the reply map. Redis 7 clients count its fields and reject unknown ones, so the Redis 8
+ * fields appear only if their feature is in use.
+ * @param more number of fields that the caller adds
  */
 function replyCommon({ now, reply }: Call, stream: Stream, more: number): void {
   const facts = stream.idempotency === undefined ? [] : idempotencyFacts(stream.idempotency, now);
@@ -132,7 +132,10 @@ function replyConsumer(
   replyPending(reply, stream, group, consumer, count);
 }
 
-/** A list of pending entries. @param consumer whose; undefined: the group's, which says whose */
+/**
+ * Replies with a consumer's pending entries or, if `consumer` is undefined, the group's with their
+ * owners.
+ */
 function replyPending(
   reply: ReplyWriter,
   { home: { arena } }: Stream,

@@ -1,4 +1,4 @@
-/** XINFO: what a stream, its groups and their consumers are at. */
+/** XINFO: the state of a stream, its consumer groups and their consumers. */
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { NEVER_ACTIVE } from '../../keyspace/stream/consumer-group.js';
 import type { Stream } from '../../keyspace/stream/stream.js';
@@ -16,7 +16,7 @@ import { replyId, replyProgress } from './reply.js';
 const KEY: ArgSpec = { name: 'key', type: 'key', keySpec: 0 };
 const DEFAULT_FULL_COUNT = 10;
 
-/** What the subcommands share. */
+/** Declaration fields shared by the subcommands. */
 const FORM = {
   since: '5.0.0',
   group: 'stream',

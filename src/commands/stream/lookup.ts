@@ -1,4 +1,4 @@
-/** Finding streams, groups and consumers, and what is said when they are not there. */
+/** Lookup of streams, groups and consumers, and the errors for missing ones. */
 import { EventClass } from '../../keyspace/events.js';
 import { Kind, KindSet } from '../../keyspace/kinds.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
@@ -58,7 +58,10 @@ export function createConsumer(call: Call, key: number, group: ConsumerGroup, i:
   return consumer;
 }
 
-/** A copy of a name in argument `i`, to be kept: on the heap, not in a slab that it would hold fast. */
+/**
+ * Copies the name in argument `i` to its own allocation, so that keeping it does not pin a Buffer
+ * slab.
+ */
 export function keptName(call: Call, i: number): Uint8Array {
   return new Uint8Array(call.args.view(i));
 }
@@ -79,14 +82,14 @@ export function requireGroup(
   return { stream, group };
 }
 
-/** @param where what the message ends with */
+/** @param where a suffix for the error message */
 export function noKeyOrGroup(call: Call, key: number, name: number, where = ''): ReplyError {
   const { args } = call;
   const [k, group] = [untilNul(args.text(key)), untilNul(args.text(name))];
   return new ReplyError(`NOGROUP No such key '${k}' or consumer group '${group}'${where}`);
 }
 
-/** For commands that are told apart only once the key is known to exist. */
+/** The error for commands that have already established that the key exists. */
 export function noGroup(call: Call, key: number, name: number): ReplyError {
   const { args } = call;
   const [k, group] = [untilNul(args.text(key)), untilNul(args.text(name))];

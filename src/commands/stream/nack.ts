@@ -1,4 +1,7 @@
-/** XNACK: a consumer gives entries back. They stay pending, for nobody, and any claim takes them at once. */
+/**
+ * XNACK: a consumer releases entries. They stay pending without an owner, and any claim can take
+ * them at once.
+ */
 import { NOT_FOUND } from '../../datastructs/rax/rax.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { minus } from '../../keyspace/stream/counter.js';
@@ -21,7 +24,7 @@ const TOO_FEW = new ReplyError("ERR number of IDs doesn't match numids");
 const NO_IDS = new ReplyError('ERR syntax error, expected IDS keyword');
 const BAD_RETRY_COUNT = new ReplyError('ERR Invalid RETRYCOUNT value, must be >= 0');
 
-/** What each mode makes of the number of deliveries. */
+/** How each mode changes the delivery count. */
 const MODES = new Map<string, (count: Counter) => Counter>([
   ['SILENT', (count) => (count > 0 ? minus(count, 1) : 0)],
   ['FAIL', (count) => count],

@@ -1,4 +1,4 @@
-/** XPENDING: what is pending in a group, as a summary or entry by entry. */
+/** XPENDING: a group's pending entries, as a summary or one by one. */
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
 import { deliveries, deliveryTime } from '../../keyspace/stream/pending.js';

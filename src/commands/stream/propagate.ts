@@ -1,15 +1,17 @@
 /**
- * Propagation of consumer groups, by effects. A delivery depends on who asks when, so it is replaced with:
+ * Consumer group commands are propagated as their effects. A delivery depends on which consumer
+ * asks and when, so it is replaced with:
  *
  *     XCLAIM key group consumer 0 id TIME ms RETRYCOUNT n FORCE JUSTID LASTID id    for each entry
  *     XGROUP SETID key group id ENTRIESREAD n                                       if the group has moved
  *     XCLAIM key group consumer 0 0-0 IDLE ms TIME ms                               the consumer's times
  *
- * The TIME of a replayed claim is also the consumer's seen-time and active-time. The third form is sent where
- * that is not enough: TIME is the seen-time, and the active-time is IDLE before it. No entry has the ID 0-0, so
- * Redis accepts the command and claims nothing.
+ * The TIME of a replayed claim also sets the consumer's seen-time and active-time. The third form
+ * is sent when that is not enough: TIME is the seen-time, and the active-time is TIME minus IDLE.
+ * No entry has the ID 0-0, so Redis accepts the command and claims nothing.
  *
- * Keys and group names are not copied: the effects are queued before the request's buffer is reused.
+ * Keys and group names are not copied: the effects are queued before the request's buffer is
+ * reused.
  */
 import {
   type Consumer,
@@ -24,12 +26,14 @@ import type { Call } from '../../server/api/call.js';
 /** A poll that delivers nothing is propagated at most this often, so that idle consumers cause few writes. */
 const POLL_PROPAGATION_MS = 60_000;
 
-/** Has nothing propagated but what `propagateAs` is given. */
+/**
+ * Suppresses propagation of the command itself; only what is passed to `propagateAs` is propagated.
+ */
 export function propagateOnlyEffects(call: Call): void {
   call.rewritten ??= [];
 }
 
-/** @param key, group arguments that name them @param address of the pending entry */
+/** @param key, groupName argument indexes @param address of the pending entry */
 export function propagateClaim(
   call: Call,
   key: number,
@@ -68,8 +72,8 @@ export function propagateClaim(
 }
 
 /**
- * Where a group stands, when no claim says so. How many entries it has passed stands in a command of its
- * own: Redis 6.2 and older refuse that one, and must have moved the group before.
+ * Propagates a group's last delivered ID when no claim carries it. ENTRIESREAD goes in a separate,
+ * second command, because Redis 6.2 and older reject it but must still get the ID.
  */
 export function propagateGroupId(
   call: Call,
@@ -84,7 +88,7 @@ export function propagateGroupId(
   if (group.entriesRead !== ENTRIES_READ_UNKNOWN) propagateEntriesRead(call, key, groupName, group);
 }
 
-/** The group's counter, after claims that have moved it. */
+/** Propagates the group's `entries-read`, after claims that advanced the group. */
 export function propagateEntriesRead(
   call: Call,
   key: number,
@@ -98,7 +102,7 @@ export function propagateEntriesRead(
   call.propagateRequest(request);
 }
 
-/** A new consumer that no claim creates. */
+/** Propagates a new consumer that no propagated claim would create. */
 export function propagateConsumer(
   call: Call,
   key: number,

@@ -14,7 +14,7 @@ const START: ArgSpec = { name: 'start', type: 'string' };
 const END: ArgSpec = { name: 'end', type: 'string' };
 const COUNT: ArgSpec = { name: 'count', type: 'integer', token: 'COUNT', optional: true };
 
-/** What the two commands share. */
+/** Declaration fields shared by the commands. */
 const FORM = {
   since: '5.0.0',
   group: 'stream',
@@ -70,7 +70,7 @@ export const xlen: CommandSpec = {
 const startId = new StreamId();
 const endId = new StreamId();
 
-/** No COUNT is given. */
+/** COUNT was not given. */
 const ALL = -1;
 
 function answer(

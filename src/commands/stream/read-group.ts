@@ -1,10 +1,12 @@
 /**
- * XREADGROUP: entries of streams for one consumer of a group. `>` stands for entries that no
- * consumer of the group has got yet: they become this one's and are pending until acknowledged. Any
- * other ID asks for the consumer's own history: what is pending for it, behind that ID.
- * With CLAIM, `>` first takes over what has been pending for long, for whomever.
+ * XREADGROUP: reads stream entries as one consumer of a group.
  *
- * A consumer that is new is created by reading. What is propagated are the claims that came of it.
+ * The ID `>` requests entries not yet delivered to any consumer of the group. They become pending
+ * for this consumer until they are acknowledged. Any other ID requests the consumer's history: its
+ * pending entries after that ID. With CLAIM, `>` first takes over entries that have been idle long
+ * enough, from any consumer.
+ *
+ * Reading creates the consumer if needed. The command is propagated as the resulting claims.
  */
 
 import { scratch } from '../../datastructs/memory/scratch.js';
@@ -124,7 +126,7 @@ interface GroupRead {
   readonly isHistory: boolean;
 }
 
-/** For each stream the ID behind which to read; undefined for `>`. */
+/** For each stream, the ID after which to read; undefined for `>`. */
 function parseIds(call: Call, options: ReadOptions): (StreamId | undefined)[] {
   const { args } = call;
   const ids: (StreamId | undefined)[] = [];
@@ -145,7 +147,10 @@ function parseIds(call: Call, options: ReadOptions): (StreamId | undefined)[] {
   return ids;
 }
 
-/** Sees to the consumer. @returns what to read; undefined if the stream has nothing new */
+/**
+ * Creates or updates the consumer.
+ * @returns what to read, or undefined if the stream has nothing new
+ */
 function prepare(
   call: Call,
   options: ReadOptions,
@@ -161,7 +166,7 @@ function prepare(
   if (consumer === undefined) {
     consumer = createConsumer(call, key, group, options.groupAt + 1);
     call.db.updateMemory(stream);
-    // What is delivered to it will say so otherwise.
+    // If entries are delivered, their propagated claims create the consumer.
     const isToldByClaims = hasNews && !options.noAck;
     if (!isToldByClaims) propagateConsumer(call, key, options.groupAt, consumer);
   }
@@ -200,7 +205,7 @@ function longestIdleMs(call: Call, stream: Stream, group: ConsumerGroup): number
   return idleEntries(call, stream, group).next().value?.idleMs ?? -1;
 }
 
-/** When the first pending entry will be old enough for a reader who waits. */
+/** Milliseconds until a pending entry is idle long enough for a blocked CLAIM reader. */
 function nextClaimInMs(call: Call, options: ReadOptions): number | undefined {
   if (options.minIdleMs === undefined || options.deadlineMs === undefined) return undefined;
   let idleMs = -1;
@@ -221,7 +226,7 @@ function serve(call: Call, read: GroupRead, limit: ReadLimit): void {
   }
   if (limit.taken === 0) propagatePoll(call, key, options.groupAt, consumer);
   else if (read.isHistory || options.noAck) propagateTimes(call, key, options.groupAt, consumer);
-  // The claims carry the times.
+  // The propagated claims already carry the consumer's times.
   else consumer.propagatedSeenTime = call.now;
   limit.end();
   read.stream.moveIfOutgrown();
@@ -229,7 +234,7 @@ function serve(call: Call, read: GroupRead, limit: ReadLimit): void {
   call.dirty++;
 }
 
-/** Takes over entries that have been pending for long enough. */
+/** Claims the entries that have been idle long enough. */
 function serveIdle(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { stream, group, consumer, options } = read;
   const { arena } = stream.home;
@@ -244,7 +249,7 @@ function serveIdle(call: Call, read: GroupRead, limit: ReadLimit): void {
     limit.take();
     claimed.push(entry);
   }
-  // Only now: each goes to the end of the queue, and would be met again.
+  // Transfer them only now: each moves to the end of the queue, where the loop would see it again.
   for (const { id, key, address } of claimed) {
     group.give(key, address, consumer);
     group.stamp(key, address, call.now);
@@ -254,7 +259,7 @@ function serveIdle(call: Call, read: GroupRead, limit: ReadLimit): void {
   }
 }
 
-/** Delivers entries that no consumer of the group has got. */
+/** Delivers entries that the group has not delivered before. */
 function serveNew(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { stream, group, consumer, key, options } = read;
   const { noAck, groupAt } = options;
@@ -278,11 +283,11 @@ function serveNew(call: Call, read: GroupRead, limit: ReadLimit): void {
     if (noAck) propagateGroupId(call, key, groupAt, group);
     else propagateEntriesRead(call, key, groupAt, group);
   }
-  // Who waits with CLAIM has something to wait for now.
+  // Clients blocked with CLAIM now have pending entries to time.
   if (group.queue !== undefined) call.signalReady(key);
 }
 
-/** Delivers entries again that are pending for the consumer. */
+/** Redelivers the consumer's pending entries. */
 function serveHistory(call: Call, read: GroupRead, limit: ReadLimit): void {
   const { stream, group, consumer } = read;
   const { arena } = stream.home;
@@ -307,6 +312,6 @@ function serveHistory(call: Call, read: GroupRead, limit: ReadLimit): void {
   }
 }
 
-// Scratch: what they hold means nothing between calls.
+// Scratch objects; their state does not carry over between calls.
 const cursor = scratch(new EntryCursor());
 const idKey = new Uint8Array(ID_KEY_BYTES);

@@ -1,4 +1,6 @@
-/** How much more XREAD and XREADGROUP may answer: COUNT of each stream, MAXCOUNT and MAXSIZE of all together. */
+/**
+ * Tracks the reply limits of XREAD and XREADGROUP: COUNT per stream, MAXCOUNT and MAXSIZE overall.
+ */
 
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -18,19 +20,19 @@ export class ReadLimit {
     this.start = reply.size;
   }
 
-  /** Whether no further stream gets a turn. */
+  /** Whether an overall limit is reached, so that no further stream is read. */
   get isFull(): boolean {
     const { maxCount, maxBytes } = this.options;
     if (maxCount !== 0 && this.total >= maxCount) return true;
     return maxBytes !== 0 && this.total > 0 && this.reply.size - this.start >= maxBytes;
   }
 
-  /** Whether this stream may give another entry. */
+  /** Whether another entry of the current stream may be added. */
   get isOpen(): boolean {
     return this.taken === 0 || (this.taken !== this.options.count && !this.isFull);
   }
 
-  /** Begins the entries of the stream at an argument. */
+  /** Starts the part of the reply for the stream at argument `key`. */
   begin(args: Args, key: number): void {
     const { reply } = this;
     if (!reply.resp3) reply.array(2);

@@ -22,17 +22,17 @@ const BELOW_COUNT = new ReplyError('ERR MAXCOUNT must be greater than or equal t
 const NO_GROUP_OPTION = new ReplyError('ERR Missing GROUP option for XREADGROUP');
 
 export interface ReadOptions {
-  /** At most so many entries of each stream; 0: all. */
+  /** COUNT: the most entries per stream; 0 for no limit. */
   readonly count: number;
-  /** Of all streams together; 0: no limit. */
+  /** MAXCOUNT, and MAXSIZE in `maxBytes`: limits for all streams together; 0 for no limit. */
   readonly maxCount: number;
   readonly maxBytes: number;
-  /** Pending entries that are idle for so long come first; undefined: none do. */
+  /** CLAIM: pending entries idle at least this long are served first. Undefined without CLAIM. */
   readonly minIdleMs: number | undefined;
   readonly noAck: boolean;
-  /** Until when to wait, Unix ms; 0: for ever. Undefined: not at all. */
+  /** When BLOCK times out, in ms of the monotonic clock; 0 for never. Undefined without BLOCK. */
   readonly deadlineMs: number | undefined;
-  /** Arguments that name the group (the consumer's name follows); 0: none. */
+  /** Argument index of the group name, which the consumer name follows; 0 without GROUP. */
   readonly groupAt: number;
   /** The first key's argument, and how many keys there are; their IDs follow in the same order. */
   readonly keysAt: number;
@@ -65,7 +65,10 @@ export const STREAMS_ARG: ArgSpec = {
   ],
 };
 
-/** The keys: the first half of what follows STREAMS. @param from where to look for that word */
+/**
+ * The keys are the first half of the arguments after STREAMS.
+ * @param from where to start looking for it
+ */
 export function streamKeys(from: number): KeySpec {
   return {
     flags: ['RO', 'access'],
@@ -76,7 +79,7 @@ export function streamKeys(from: number): KeySpec {
 
 const WITH_VALUE = ['BLOCK', 'COUNT', 'CLAIM', 'MAXCOUNT', 'MAXSIZE'];
 
-/** The keys where a group or consumer is called STREAMS, too. */
+/** Finds the keys even if a group or consumer is named STREAMS. */
 export function readKeys(args: Args): readonly KeyPosition[] {
   let i = 1;
   for (; i < args.count && !args.is(i, 'STREAMS'); i++) {
@@ -144,7 +147,9 @@ function parseCap(args: Args, i: number, name: string): number {
   return cap;
 }
 
-/** Has the client wait for one of the streams to get more, or answers that there is nothing. */
+/**
+ * Blocks the client until one of the streams gets new entries, or replies nil if it may not block.
+ */
 export function waitOrNull(
   call: Call,
   options: ReadOptions,
@@ -162,7 +167,10 @@ export function waitOrNull(
   call.blockOnKeys(request === undefined ? wait : { ...wait, request });
 }
 
-/** The request with the IDs that `$` stood for; undefined where there is no `$`. */
+/**
+ * The request with each `$` or `+` replaced by the ID that it stood for; undefined if there is
+ * none.
+ */
 export function withoutDollars(
   args: Args,
   options: ReadOptions,

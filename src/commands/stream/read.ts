@@ -1,7 +1,7 @@
 /**
- * XREAD: entries of one or more streams behind the given IDs; with BLOCK, it waits for one.
+ * XREAD: the entries after given IDs in one or more streams. With BLOCK, it waits for new entries.
  *
- * Its reply is a map from streams to entries; streams that have nothing new are left out.
+ * The reply maps streams to entries and omits streams that have nothing new.
  */
 import { hasEntryBehind, lastEntryId } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
@@ -74,7 +74,7 @@ export const xread: CommandSpec = {
   },
 };
 
-/** The ID behind which to read, for each stream. `+` asks for the last entry. */
+/** For each stream, the ID after which to read. `+` requests the last entry. */
 function parseIds(call: Call, options: ReadOptions): StreamId[] {
   const { args } = call;
   const ids: StreamId[] = [];
@@ -94,7 +94,7 @@ function parseIds(call: Call, options: ReadOptions): StreamId[] {
   return ids;
 }
 
-/** Replies what the `k`th stream has behind an ID, which is changed. */
+/** Replies with the entries of the `k`th stream after `id`. Modifies `id`. */
 function serve(call: Call, options: ReadOptions, k: number, id: StreamId): void {
   const { args, reply } = call;
   const key = options.keysAt + k;
@@ -105,7 +105,7 @@ function serve(call: Call, options: ReadOptions, k: number, id: StreamId): void 
   replyRange(reply, stream, id, LAST, options.count);
 }
 
-/** As `serve`, of all streams that have news, as long as there is room. */
+/** Like `serve`, for all streams with new entries, up to MAXCOUNT and MAXSIZE. */
 function serveCapped(call: Call, options: ReadOptions, served: number[], ids: StreamId[]): void {
   const { args, reply } = call;
   const limit = new ReadLimit(reply, options);

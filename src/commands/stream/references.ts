@@ -1,6 +1,9 @@
 /**
- * What groups have to do with an entry that goes. KEEPREF: it stays pending. DELREF: it is pending no more.
- * ACKED: it goes only if every group has read and acknowledged it.
+ * The policies for consumer group references to an entry that is being deleted:
+ *
+ *     KEEPREF  the entry stays in the groups' pending lists
+ *     DELREF   it is removed from them
+ *     ACKED    it is deleted only if every group has read and acknowledged it
  */
 
 import type { ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
@@ -41,7 +44,10 @@ export function acknowledgeInAll(call: Call, stream: Stream, id: StreamId): void
   for (const group of stream.groups?.inAnyOrder() ?? []) acknowledge(call, group, id);
 }
 
-/** Trims with DELREF or ACKED, and propagates what came of it. @returns how many entries were removed */
+/**
+ * Trims with DELREF or ACKED, and propagates the effects.
+ * @returns how many entries were removed
+ */
 export function trimByPolicy(
   call: Call,
   stream: Stream,
@@ -53,7 +59,7 @@ export function trimByPolicy(
   if (last === undefined) return 0;
   if (policy === 'DELREF') for (const id of removed) acknowledgeInAll(call, stream, id);
   const head = ['XTRIM', call.args.bytes(1)];
-  // There are no older words for a gap: XDEL would change the greatest deleted ID.
+  // Older commands cannot express a trim that leaves a gap: XDEL would change max-deleted-entry-id.
   const leavesGap = stream.length > 0 && stream.firstId.compare(last) < 0;
   if (!leavesGap) call.propagateAs(...head, 'MAXLEN', String(stream.length));
   else if (last.increment()) call.propagateAs(...head, 'MINID', last.toString(), 'ACKED');

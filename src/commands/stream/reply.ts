@@ -42,7 +42,7 @@ export function replyRange(
   replyFound(reply, stream, isAll(stream, start, end), count);
 }
 
-/** As `replyRange`, the last entry first. */
+/** Like `replyRange`, the last entry first. */
 export function replyReverse(
   reply: ReplyWriter,
   stream: Stream,
@@ -59,7 +59,7 @@ function isAll(stream: Stream, start: StreamId, end: StreamId): boolean {
   return start.compare(stream.firstId) <= 0 && end.compare(stream.lastId) >= 0;
 }
 
-/** Replies what the cursor has before it. */
+/** Replies with the entries that remain in the cursor's range. */
 function replyFound(reply: ReplyWriter, stream: Stream, isWhole: boolean, count: number): void {
   if (isWhole) {
     const n = count === 0 ? stream.length : Math.min(count, stream.length);
@@ -93,5 +93,5 @@ export function replyProgress(reply: ReplyWriter, stream: Stream, group: Consume
   else replyCounter(reply, lag);
 }
 
-// Scratch: what it holds means nothing between calls.
+// Scratch cursor; its state does not carry over between calls.
 const cursor = scratch(new EntryCursor());

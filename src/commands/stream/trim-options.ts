@@ -23,9 +23,11 @@ const LIMIT_OF_EXACT = new ReplyError(
   'ERR syntax error, LIMIT cannot be used without the special ~ option',
 );
 
-/** Nodes that an approximate trim without LIMIT removes at most … */
+/** Without LIMIT, an approximate trim removes at most this many nodes' worth of entries. */
 const DEFAULT_LIMIT_NODES = 100;
-/** … and entries, when nodes may have any number of them, and in any case. */
+/**
+ * The default limit in entries if the node size is unlimited; DEFAULT_LIMIT_MAX caps any default.
+ */
 const DEFAULT_LIMIT = 10_000;
 const DEFAULT_LIMIT_MAX = 1_000_000;
 
@@ -51,7 +53,7 @@ export const TRIM_ARGS: readonly ArgSpec[] = [
   { name: 'count', type: 'integer', token: 'LIMIT', optional: true, since: '6.2.0' },
 ];
 
-/** Trim options as they are found, one after the other. */
+/** Collects trim options as the caller parses its arguments. */
 export class TrimOptions {
   /** The argument that holds the threshold; 0: no trimming is asked for. */
   thresholdAt = 0;
@@ -64,7 +66,7 @@ export class TrimOptions {
 
   constructor(private readonly call: Call) {}
 
-  /** @returns the number of the last argument taken, 0 if none of these options begins at `i` */
+  /** @returns the index of the last argument consumed, or 0 if no trim option starts at `i` */
   take(i: number): number {
     const { args } = this.call;
     if (i + 1 >= args.count) return this.takePolicy(i);
@@ -91,7 +93,7 @@ export class TrimOptions {
     if (this.limit !== 0 && this.thresholdAt === 0) throw LIMIT_ALONE;
   }
 
-  /** Whether groups have a part in it. Then `run` propagates what it does. */
+  /** Whether the policy involves consumer groups. If so, `run` propagates its own effects. */
   get heedsGroups(): boolean {
     return this.policy === 'DELREF' || this.policy === 'ACKED';
   }
@@ -106,7 +108,7 @@ export class TrimOptions {
       : trimStream(stream, target);
   }
 
-  /** Refuses a LIMIT of an exact trim, except from those that must be obeyed. */
+  /** Rejects LIMIT on an exact trim, unless the command comes from the master or the AOF. */
   checkLimit(): void {
     if (this.hasLimit && !this.isApproximate && !isObeyed(this.call.client)) throw LIMIT_OF_EXACT;
   }

@@ -1,4 +1,4 @@
-/** XTRIM, XDEL: entries go; XSETID: what a stream remembers of those that went. */
+/** XTRIM and XDEL remove entries. XSETID sets the IDs and counters that outlive removed entries. */
 import { EventClass } from '../../keyspace/events.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
 import { counter } from '../../keyspace/stream/counter.js';
@@ -67,7 +67,7 @@ export const xtrim: CommandSpec = {
     call.dirty += removed - 1;
     call.db.updateMemory(stream);
     if (trim.heedsGroups) return;
-    // What was done, not how: Redis 5 knows this form, too.
+    // Propagate the resulting length, a form that Redis 5 also understands.
     call.propagateAs('XTRIM', args.bytes(1), 'MAXLEN', String(stream.length));
   },
 };

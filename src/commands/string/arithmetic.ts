@@ -1,4 +1,4 @@
-/** The two sorts of numbers that INCREX counts in: integers of 64 bits, and long doubles. */
+/** The two number types of INCREX: 64-bit integers and long doubles. */
 import { EMBSTR_MAX } from '../../keyspace/database.js';
 import { Kind } from '../../keyspace/kinds.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -17,10 +17,10 @@ import {
 import { replyDecimal } from '../reply-decimal.js';
 
 export interface Arithmetic<T> {
-  /** What an error calls such a number. */
+  /** The type's name in error messages. */
   readonly noun: string;
   readonly event: string;
-  /** For a step to a bound that is no such number. */
+  /** The error for a saturated increment that does not fit the type. */
   readonly overflow: ReplyError;
   readonly zero: T;
   readonly min: T;
@@ -32,7 +32,7 @@ export interface Arithmetic<T> {
   /** Whether it is from `min` to `max`. */
   fits(n: T): boolean;
   format(n: T): string;
-  /** The kind of string that holds a number of this length. */
+  /** The string encoding for a number of this length. */
   kind(length: number): number;
   reply(reply: ReplyWriter, n: T): void;
 }

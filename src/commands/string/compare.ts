@@ -1,6 +1,6 @@
 /**
- * Conditions on a key's string, by its bytes or by its digest, as SET takes them; DIGEST; and DELEX and Valkey's
- * DELIFEQ, which delete on such a condition and are propagated as DEL.
+ * Conditions on a string's value or digest (IFEQ, IFNE, IFDEQ, IFDNE), and the DIGEST command.
+ * DELEX and Valkey's DELIFEQ delete a key on such a condition and are propagated as DEL.
  */
 import { xxh3 } from '../../datastructs/hashing/xxh3.js';
 import type { Database } from '../../keyspace/database.js';
@@ -83,8 +83,9 @@ export const delifeq: CommandSpec = {
 };
 
 /**
- * Compares an entry's string with argument `i`. No entry is unequal to everything.
- * @param bits of SetOption, with one of COMPARISONS @throws ReplyError
+ * Compares an entry's string with argument `i`. A missing key is unequal to everything.
+ * @param bits of SetOption, including one of COMPARISONS
+ * @throws ReplyError
  */
 export function isComparisonMet({ args, db }: Call, e: number, bits: number, i: number): boolean {
   const wantsEqual = (bits & (SetOption.IfEq | SetOption.IfDeq)) !== 0;
@@ -100,7 +101,10 @@ export function isComparisonMet({ args, db }: Call, e: number, bits: number, i: 
   );
 }
 
-/** DELEX's entry; 0 if there is none that meets the condition. @throws ReplyError */
+/**
+ * The entry that DELEX deletes; 0 if the key is missing or fails the condition.
+ * @throws ReplyError
+ */
 function entryOnCondition(call: Call): number {
   const { args, db } = call;
   if (args.count !== 4) throw wrongArity(call.command.fullName);

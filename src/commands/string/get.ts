@@ -1,9 +1,8 @@
 /**
- * GET, and the commands that read a whole string and do something to its key: GETEX sets or takes
- * away the time to live, GETDEL deletes.
+ * GET, GETEX (which also sets or removes the TTL) and GETDEL (which also deletes the key).
  *
- * What those two did is propagated as the plain command for it (PEXPIREAT, PERSIST, DEL), so a
- * replica neither reads nor looks at its clock; a GETEX that changes nothing is not propagated.
+ * GETEX and GETDEL are propagated as PEXPIREAT, PERSIST or DEL, so a replica neither reads the
+ * value nor consults its clock. A GETEX that changes nothing is not propagated.
  */
 import { EventClass } from '../../keyspace/events.js';
 import type { Call } from '../../server/api/call.js';
@@ -59,7 +58,7 @@ export const getex: CommandSpec = {
     const found = parseOptions(args, 2, GETEX_OPTIONS);
     const bits = optionBits(found);
     const e = call.readString(1);
-    // A missing key hides a bad time, as in Redis.
+    // As in Redis, the time is not validated if the key is missing.
     const timeAt = e !== 0 ? timeArgument(found) : 0;
     const atMs = timeAt !== 0 ? deadline(call, timeAt, bits) : 0;
     replyString(call, e);
@@ -105,7 +104,7 @@ function persist(call: Call, e: number): void {
   call.propagateAs('PERSIST', call.args.view(1));
 }
 
-/** Removes a key whose new time has passed already. */
+/** Deletes a key whose new expiry time is in the past. */
 function removeExpired(call: Call, e: number): void {
   const lazy = call.server.config.values['lazyfree-lazy-expire'];
   call.keyspace.noteExpired(call.db, e);

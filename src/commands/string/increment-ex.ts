@@ -1,8 +1,9 @@
 /**
- * INCREX: a counter with bounds and a time to live, as a rate limiter needs it.
+ * INCREX: a counter with bounds and a TTL, as needed for rate limiting.
  *
- * A sum beyond a bound changes nothing, or with SATURATE ends at the bound. The reply is the new value and the
- * step that was really made. It is propagated as the SET of the result.
+ * A result outside the bounds changes nothing, or with SATURATE is clamped to the bound. The reply
+ * is the new value and the increment actually applied. The command is propagated as a SET of the
+ * result.
  */
 import { EventClass } from '../../keyspace/events.js';
 import type { Args } from '../../resp/args.js';
@@ -56,15 +57,15 @@ export const increx: CommandSpec = {
   },
 };
 
-/** Unlike those of SET, none may be repeated. */
+/** INCREX's options. Unlike SET's, they may not be repeated. */
 class IncrexOptions {
   step: bigint | LongDouble | undefined = undefined;
   saturates = false;
-  /** ENX: a time to live that is there stays. */
+  /** ENX: an existing TTL is kept. */
   keepsTtl = false;
   /** A bit of SetOption, or 0. */
   lifetime = 0;
-  // Numbers of arguments; 0: none.
+  // Argument indexes; 0 if the option is absent.
   timeAt = 0;
   lowerAt = 0;
   upperAt = 0;
@@ -125,7 +126,7 @@ function increment<T>(call: Call, numbers: Arithmetic<T>, step: T, options: Incr
   else store(call, e, numbers, after, atMs, lifetime);
 }
 
-/** @param atMs when the key shall expire; 0: as before, or never with PERSIST */
+/** @param atMs the new expiry time; 0 keeps the TTL, or with PERSIST removes it */
 function store<T>(
   call: Call,
   e: number,

@@ -1,10 +1,10 @@
 /**
- * INCRBYFLOAT: adds to a decimal number, with Redis's precision and spelling.
+ * INCRBYFLOAT, with Redis's precision and number format.
  *
- * Redis computes in C's `long double`, which on x86 has 64 bits of precision, and prints 17
- * decimals without trailing zeros; text/longdouble.ts does the same, so 10.5 + 0.1 is `10.6` here
- * and there. The result is kept as a string even if it reads as an integer. It is propagated as
- * the SET of its text, since another machine may compute otherwise.
+ * Redis computes in C's `long double`, which has 64 bits of precision on x86, and prints 17
+ * decimals without trailing zeros. text/longdouble.ts does the same, so 10.5 + 0.1 is `10.6` on
+ * both. The result is stored as a string even if it is a whole number. It is propagated as a SET,
+ * since another machine may round differently.
  */
 import { EMBSTR_MAX } from '../../keyspace/database.js';
 import { EventClass } from '../../keyspace/events.js';
@@ -67,14 +67,14 @@ function add(call: Call, e: number, buf: Uint8Array, off: number, len: number): 
   finish(call, e, text, text.length);
 }
 
-/** @throws ReplyError when the bytes are no number */
+/** @throws ReplyError if the bytes are not a number */
 function read(buf: Uint8Array, off: number, len: number): LongDouble {
   const value = readLongDouble(buf, off, len);
   if (value === undefined) throw NOT_A_FLOAT;
   return value;
 }
 
-/** Stores the result, never as an integer, and tells it. */
+/** Stores the result, never in the integer encoding, then replies and propagates. */
 function finish(call: Call, e: number, text: Buffer, length: number): void {
   const kind = length <= EMBSTR_MAX ? Kind.StringEmbstr : Kind.StringRaw;
   if (e === 0) call.addString(1, text, 0, length, kind);

@@ -1,12 +1,10 @@
 /**
- * Counters: INCR, DECR, INCRBY, DECRBY on signed 64-bit integers.
+ * Counters: INCR, DECR, INCRBY and DECRBY on signed 64-bit integers.
  *
- * An integer is kept as its digits (Kind.StringInt), so GET and the propagation need no
- * conversion; here it is read, added to and written back. A JavaScript number holds integers
- * exactly up to 2^53, which no counter of up to 15 digits leaves by a small step. So the common
- * path is: digits to number, add, reply. The reply's digits are the new value's digits: they are
- * copied from the reply buffer into the value, in place if there are as many as before. Larger
- * numbers take the same way through BigInt.
+ * An integer is stored as its digits (Kind.StringInt), so GET and propagation need no conversion.
+ * The common path, for values within ±2^53, parses the digits into a number, adds, and writes the
+ * reply. The reply's digits are then copied from the reply buffer into the value, in place if the
+ * length is unchanged. Larger values go the same way through BigInt.
  *
  * INCR and DECR allocate nothing on the common path; guarded by `npm run bench`.
  */
@@ -119,7 +117,7 @@ function add(call: Call, step: number): void {
   storeReply(call, e);
 }
 
-/** As `add`, for numbers beyond 2^53. @param e the entry of argument 1, a string, or 0 */
+/** Like `add`, for numbers beyond 2^53. @param e the entry of argument 1, a string, or 0 */
 function addExact(call: Call, e: number, step: bigint): void {
   const { db } = call;
   let value: bigint | undefined = 0n;
@@ -134,7 +132,7 @@ function addExact(call: Call, e: number, step: bigint): void {
   storeReply(call, e);
 }
 
-/** Stores the integer that was just replied, `:123\r\n`, as the new value. */
+/** Stores the integer just written as the reply, such as `:123\r\n`, as the new value. */
 function storeReply(call: Call, e: number): void {
   const { db, reply } = call;
   const { buf } = reply;
@@ -144,7 +142,7 @@ function storeReply(call: Call, e: number): void {
   if (e === 0) {
     call.addString(1, buf, at, end - at, Kind.StringInt);
   } else if (end - at === db.len && db.kind(e) === Kind.StringInt) {
-    // As many digits as before: they go where `db` is still open.
+    // Same length as before: overwrite the digits of the string that `db` still has open.
     const value = db.buf;
     for (let to = db.off; at < end; at++, to++) value[to] = buf[at]!;
   } else {

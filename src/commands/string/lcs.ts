@@ -1,9 +1,8 @@
 /**
- * LCS: the longest common subsequence of two strings. How it is found: text/lcs.ts.
+ * LCS: the longest common subsequence of two strings. The algorithm is in text/lcs.ts.
  *
- * By default the reply is the subsequence itself, with LEN its length, with IDX the runs of bytes
- * that it is made of, as positions in both strings, the last run first. A missing key counts as an
- * empty string.
+ * The reply is the subsequence itself, its length with LEN, or with IDX its matching ranges in both
+ * strings, last range first. A missing key counts as an empty string.
  */
 import { isString } from '../../keyspace/kinds.js';
 import { SYNTAX_ERROR } from '../../resp/errors.js';

@@ -1,9 +1,8 @@
 /**
- * MGET, MSET, MSETNX, MSETEX: several keys with one command, as one step that no other client sees half
- * done.
+ * MGET, MSET, MSETNX and MSETEX: atomic operations on several keys.
  *
- * MSETNX looks at all keys before it sets the first, so it sets all or none. A key may be named
- * twice; the last value stays. So it is with MSETEX, which is propagated as one SET for each key.
+ * MSETNX and MSETEX check all keys before setting any, so they set all or none. If a key is given
+ * twice, its last value wins. MSETEX is propagated as one SET per key.
  */
 
 import { EventClass } from '../../keyspace/events.js';
@@ -168,7 +167,7 @@ function checkPairs(call: Call): void {
   if (call.args.count % 2 === 0) throw wrongArity(call.command.fullName);
 }
 
-/** @param uses whether a key that is there counts as used */
+/** @param uses whether overwriting an existing key counts as an access */
 function storePairs(call: Call, uses: boolean): void {
   const { count } = call.args;
   for (let i = 1; i < count; i += 2) {

@@ -1,15 +1,17 @@
 /**
- * The options that SET, MSETEX and GETEX share, and the times to live that they carry.
+ * The options shared by SET, MSETEX and GETEX, and their expiry times.
  *
  *     SET key value [NX | XX] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL]
  *     GETEX key                     [EX s | PX ms | EXAT s | PXAT ms | PERSIST]
  *
- * In place of NX or XX, SET takes a comparison: IFEQ or IFNE and a value, IFDEQ or IFDNE and a digest.
+ * Instead of NX or XX, SET accepts a comparison: IFEQ or IFNE with a value, or IFDEQ or IFDNE with
+ * a digest.
  *
- * Options may stand in any order and be repeated (`EX 1 EX 2` means 2 seconds), but no two of one
- * bracket may meet. All that was found fits one number, so that reading options allocates nothing:
+ * Options may come in any order and be repeated (`EX 1 EX 2` means 2 seconds), but the alternatives
+ * within one bracket exclude each other. The result is packed into one number, so parsing allocates
+ * nothing:
  *
- *     found = number of the argument that holds the time * OPTION_SPAN + bits of SetOption
+ *     found = (argument index of the time) * OPTION_SPAN + (bits of SetOption)
  */
 
 import type { Args } from '../../resp/args.js';
@@ -45,27 +47,27 @@ const { Nx, Xx, Get, Ex, Px, ExAt, PxAt, KeepTtl, Persist, IfEq, IfNe, IfDeq, If
 
 /** Options that are followed by a time. */
 const TIMES = Ex | Px | ExAt | PxAt;
-/** Options that say what becomes of the time to live: one of them at most. */
+/** Options that affect the TTL; they exclude each other. */
 const LIFETIMES = TIMES | KeepTtl | Persist;
 /** Options that are followed by something to compare the old value with. */
 export const COMPARISONS = IfEq | IfNe | IfDeq | IfDne;
-/** One of them at most. */
+/** These options exclude each other. */
 const CONDITIONS = Nx | Xx | COMPARISONS;
-/** What MSETEX takes. */
+/** The options of MSETEX. */
 export const MSETEX_OPTIONS = Nx | Xx | TIMES | KeepTtl;
-/** What SET takes. */
+/** The options of SET. */
 export const SET_OPTIONS = CONDITIONS | Get | TIMES | KeepTtl;
-/** What GETEX takes. */
+/** The options of GETEX. */
 export const GETEX_OPTIONS = TIMES | Persist;
 
-/** Times up to here can be made milliseconds and added to the clock without rounding. */
+/** Times up to this can be converted to ms and added to the clock without rounding. */
 const EXACT_TIME = 2 ** 42;
 
 /**
- * Reads the options from argument `from` to the last.
+ * Parses the options from argument `from` to the end.
  * @param accepted bits of SetOption
- * @returns see above; take it apart by `optionBits` and `timeArgument`
- * @throws ReplyError syntax error
+ * @returns the packed result; unpack it with `optionBits` and `timeArgument`
+ * @throws ReplyError on a syntax error
  */
 export function parseOptions(args: Args, from: number, accepted: number): number {
   let bits = 0;
@@ -86,12 +88,12 @@ export function optionBits(found: number): number {
   return found & OPTION_MASK;
 }
 
-/** The number of the argument that holds the time; 0 if none does. */
+/** Argument index of the time, or 0. */
 export function timeArgument(found: number): number {
   return Math.floor(found / OPTION_SPAN);
 }
 
-/** The number of the argument behind SET's comparison; 0 if it has none. */
+/** Argument index of the operand of SET's comparison, or 0. */
 export function comparedArgument(args: Args): number {
   let found = 0;
   for (let i = 3; i < args.count; i++) {
@@ -102,7 +104,7 @@ export function comparedArgument(args: Args): number {
   return found;
 }
 
-/** The choice of a time, or this word. */
+/** The argument spec for EX, PX, EXAT, PXAT or the given token. */
 export function expirationArgument(token: 'KEEPTTL' | 'PERSIST'): ArgSpec {
   return {
     name: 'expiration',
@@ -119,11 +121,11 @@ export function expirationArgument(token: 'KEEPTTL' | 'PERSIST'): ArgSpec {
 }
 
 /**
- * When a key shall expire.
+ * Parses an expiry time.
  * @param i the argument that holds the time
- * @param bits of SetOption: which unit it has, and whether it counts from now
- * @returns Unix ms; a bigint where a number would not be exact
- * @throws ReplyError when it is no integer, not positive, or beyond 64 bits
+ * @param bits of SetOption, which give its unit and whether it is relative
+ * @returns Unix ms; a bigint if a number would not be exact
+ * @throws ReplyError if it is not a positive integer or overflows 64 bits
  */
 export function deadline(call: Call, i: number, bits: number): number | bigint {
   const time = call.args.int(i);
@@ -167,7 +169,7 @@ export function optionAt(args: Args, i: number): number {
   }
 }
 
-/** The options that may not stand beside this one. */
+/** The options that conflict with this one. */
 function excludedBy(option: number): number {
   if ((option & LIFETIMES) !== 0) return LIFETIMES & ~option;
   return (option & CONDITIONS) !== 0 ? CONDITIONS & ~option : 0;

@@ -1,9 +1,9 @@
 /**
- * Parts of strings: STRLEN, GETRANGE, SUBSTR (its old name), SETRANGE, APPEND.
+ * STRLEN, GETRANGE, SUBSTR (its old name), SETRANGE and APPEND.
  *
- * The two that write turn a value into a raw string, even one that was an integer, and change it
- * in place. A long string has room to grow in its own buffer (LargeString), so that appending N
- * times costs time proportional to the bytes appended.
+ * SETRANGE and APPEND convert the value to a raw string, even an integer, and modify it in place. A
+ * long string has its own buffer with spare capacity (LargeString), so repeated appends take time
+ * proportional to the bytes appended.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -115,7 +115,7 @@ export const append: CommandSpec = {
   },
 };
 
-/** GETRANGE: both ends belong to the part; negative numbers count from the string's end. */
+/** GETRANGE. Both bounds are inclusive, and negative ones count from the end. */
 function replyRange(call: Call): void {
   const { args, db, reply } = call;
   let start = args.int(2);

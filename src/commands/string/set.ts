@@ -1,13 +1,12 @@
 /**
- * SET and the older commands that are special cases of it: SETNX, SETEX, PSETEX, GETSET.
+ * SET and the older commands that are special cases of it: SETNX, SETEX, PSETEX and GETSET.
  *
- * SET replaces whatever a key holds, of any type, and with it the time to live unless told to keep
- * it. A time to live is stored and propagated as the instant when it ends (`PXAT`), never as a
- * duration, so that a replica or a replayed log ends at the same instant. An instant that has
- * passed already is no error: the key is set, and gone at the next look.
+ * SET replaces a value of any type, and clears the TTL unless KEEPTTL is given. A TTL is stored and
+ * propagated as an absolute time (`PXAT`), so the key expires at the same instant on a replica or
+ * after an AOF replay. A time in the past is not an error: the key is set, and expires on its next
+ * lookup.
  *
- * SET with three arguments is the hottest write there is: no options are parsed, nothing is
- * allocated; guarded by `npm run bench`.
+ * SET without options is the hottest write path and allocates nothing; guarded by `npm run bench`.
  */
 
 import { EventClass } from '../../keyspace/events.js';
@@ -174,7 +173,7 @@ export const getset: CommandSpec = {
   },
 };
 
-/** SET's key, of which only GET reads the value. */
+/** Returns SET's key, flagged as accessed only if GET is given. */
 function setKeys(args: Args): readonly KeyPosition[] {
   for (let i = 3; i < args.count; i++) {
     if (args.is(i, 'GET')) return [{ index: 1, flags: ['RW', 'access', 'update'] }];
@@ -194,7 +193,7 @@ function setWithOptions(call: Call): void {
   }
   const wantsOld = (bits & SetOption.Get) !== 0;
   if (wantsOld) replyString(call, call.readString(1));
-  // Who reads it as well has used it twice.
+  // With GET, this lookup counts as a second access.
   const e = call.overwrite(1);
 
   if ((bits & (e === 0 ? SetOption.Xx : SetOption.Nx)) !== 0) {
@@ -212,7 +211,7 @@ function setWithOptions(call: Call): void {
   if (!wantsOld) reply.ok();
 }
 
-/** As in the Redis that has comparisons, an instant that has passed deletes the key at once. */
+/** As in the Redis versions that have comparisons, a time in the past deletes the key at once. */
 function setOnComparison(call: Call, bits: number, atMs: number | bigint): void {
   const { args, reply } = call;
   const wantsOld = (bits & SetOption.Get) !== 0;
@@ -241,13 +240,13 @@ function setForTime(call: Call, unit: number): void {
   call.reply.ok();
 }
 
-/** Stores argument `i` under argument 1, whose entry is `e` (0: none), without a time to live. */
+/** Stores argument `i` at the key of argument 1, without a TTL. @param e the key's entry, or 0 */
 function storePlain(call: Call, e: number, i: number): void {
   storeArgument(call, 1, e, i, false);
   call.changed(1, EventClass.String, 'set');
 }
 
-/** As `storePlain`; the key then expires at `atMs`. */
+/** Like `storePlain`; the key then expires at `atMs`. */
 function storeUntil(call: Call, e: number, i: number, atMs: number | bigint): void {
   const stored = storeArgument(call, 1, e, i, true);
   call.db.setExpiry(stored, atMs);
@@ -263,7 +262,7 @@ function propagateUntil(call: Call, i: number, atMs: number | bigint): void {
   call.propagateAs('SET', args.view(1), args.view(i), 'PXAT', String(atMs));
 }
 
-/** Propagates all arguments but GET, whose reply nobody would read. */
+/** Propagates the command without GET, whose reply would be discarded. */
 function propagateWithoutGet(call: Call): void {
   if (!call.propagating) return;
   const { args } = call;

@@ -1,7 +1,7 @@
 /**
- * What all string commands do: store an argument under a key, reply a key's string.
+ * Shared by the string commands: storing an argument at a key, and replying with a key's string.
  *
- * Allocates nothing (SET, GET, MSET and MGET stand on it); guarded by `npm run bench`.
+ * SET, GET, MSET and MGET depend on this code, which allocates nothing; guarded by `npm run bench`.
  */
 import { fitsWell, SPARE_MAX_BYTES } from '../../datastructs/memory/spare-buffers.js';
 import { EventClass } from '../../keyspace/events.js';
@@ -12,8 +12,8 @@ import type { Call } from '../../server/api/call.js';
 
 /**
  * Stores argument `value` as the string of the key at argument `key`.
- * @param e the key's entry, 0 if it has none
- * @param keepTtl whether an entry's time to live stays
+ * @param e the key's entry, or 0 if the key is missing
+ * @param keepTtl whether an existing TTL is kept
  * @returns the key's entry
  */
 export function storeArgument(
@@ -56,7 +56,7 @@ function tellReplaced(call: Call, key: number, e: number): void {
   call.replaced(call.db, key, typeOf(call.db, e), 'string');
 }
 
-/** Has the entry of argument `key` expire at `atMs`, and tells. */
+/** Sets the expiry time of the key at argument `key` and emits the `expire` event. */
 export function expireKey(call: Call, key: number, e: number, atMs: number | bigint): void {
   call.db.setExpiry(e, atMs);
   call.noteExpiry(call.db, e);
@@ -71,7 +71,7 @@ export function deleteKey(call: Call, e: number): void {
   if (call.propagating) call.propagateAs('DEL', call.args.view(1));
 }
 
-/** Propagates a SET without conditions. @param atMs when the key expires; 0: `keepTtl` says */
+/** Propagates an unconditional SET. @param atMs the expiry time; if it is 0, `keepTtl` applies */
 export function propagateSet(
   call: Call,
   key: number,
@@ -85,7 +85,7 @@ export function propagateSet(
   else call.propagateAs('SET', name, value);
 }
 
-/** Replies an entry's string, null for no entry. */
+/** Replies with an entry's string, or nil if `e` is 0. */
 export function replyString(call: Call, e: number): void {
   const { db, reply } = call;
   if (e === 0) {

@@ -1,4 +1,4 @@
-/** MULTI, EXEC, DISCARD, WATCH, UNWATCH. What they do is in server/transactions.ts. */
+/** Declarations of MULTI, EXEC, DISCARD, WATCH and UNWATCH, implemented in server/transactions. */
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { allKeys } from '../key-specs.js';

@@ -1,10 +1,10 @@
 /**
  * ZADD and ZINCRBY.
  *
- * All scores are read before anything changes. Conditions are bits, tested per member:
+ * All scores are validated before anything changes. The conditions are bits, tested per member:
  *
- *     NX  only new members         XX  only members that are there
- *     GT  only greater scores      LT  only lesser ones (new members are added by both)
+ *     NX  only add new members     XX  only update existing members
+ *     GT  only raise scores        LT  only lower scores (both still add new members)
  *
  * The common case (one member, no option) allocates nothing; guarded by `npm run bench` (zadd).
  */
@@ -120,9 +120,9 @@ function add(call: Call, given: number): void {
 }
 
 /**
- * ZADD for a command that has worked the scores out. Its options NX, XX and CH stand behind the key.
- * @param from the argument behind the options
- * @param step arguments for each member, of which its name is the last
+ * ZADD with precomputed scores, for GEOADD. The options NX, XX and CH follow the key.
+ * @param from index of the first argument after the options
+ * @param step arguments per member, of which the last is its name
  */
 export function addWithScores(call: Call, from: number, step: number, scores: number[]): void {
   const { args } = call;
@@ -140,8 +140,9 @@ export function addWithScores(call: Call, from: number, step: number, scores: nu
 }
 
 /**
- * Opens `writer` for so many members. @param member argument of the first
- * @returns false: there is nothing to do, and that was replied
+ * Opens `writer` for adding `members` members.
+ * @param member argument index of the first member
+ * @returns false if there is nothing to do; the reply is then already written
  */
 function open(call: Call, e: number, members: number, member: number, options: number): boolean {
   if (e !== 0) {
@@ -200,8 +201,8 @@ function addOne(args: Args, i: number, score: number, options: number): number {
 }
 
 /**
- * Adds a number to the score of argument `i`.
- * @throws ReplyError when infinities cancel each other
+ * Increments the score of the member in argument `i`.
+ * @throws ReplyError if the result is NaN (infinities of opposite sign)
  */
 function increment(call: Call, e: number, i: number, by: number, options: number): void {
   const { args, reply } = call;
@@ -242,7 +243,7 @@ function tell(call: Call, event: string, changes: number): void {
   call.dirty += changes - 1;
 }
 
-/** The first argument behind the key that is no option. */
+/** Index of the first argument after the key and the options. */
 function behindOptions(args: Args): number {
   let i = 2;
   while (i < args.count && optionAt(args, i) !== Option.None) i++;
@@ -268,7 +269,10 @@ function optionAt(args: Args, i: number): number {
   return Option.None;
 }
 
-/** @param from where the pairs begin @throws ReplyError when options and pairs make no sense */
+/**
+ * @param from index of the first pair
+ * @throws ReplyError for malformed pairs or conflicting options
+ */
 function checkOptions(args: Args, from: number, options: number): void {
   const words = args.count - from;
   if (words === 0 || (words & 1) !== 0) throw SYNTAX_ERROR;
@@ -288,7 +292,7 @@ function hasAll(options: number, wanted: number): boolean {
   return (options & wanted) === wanted;
 }
 
-/** What is replied when nothing was added or changed, or without INCR. */
+/** Replies with the count, or with nil for an INCR that did nothing. */
 function replyCounts(call: Call, options: number, added: number, updated: number): void {
   if ((options & Option.Incr) !== 0) call.reply.nil();
   else call.reply.int((options & Option.Ch) !== 0 ? added + updated : added);

@@ -1,11 +1,11 @@
 /**
- * ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD.
+ * ZUNION, ZINTER, ZDIFF, their STORE variants, and ZINTERCARD.
  *
- * A member's score in the result is made of its weighted scores: their sum, or the least or greatest
- * of them; a difference keeps the first set's. Sources are taken from the smallest to the biggest:
- * an intersection then looks up as few members as possible.
+ * A member's resulting score is the sum, minimum or maximum of its weighted scores; a difference
+ * keeps the score from the first set. Unions and intersections process their inputs from smallest
+ * to largest, which minimizes an intersection's lookups.
  *
- * With AGGREGATE COUNT every score is taken for 1. Infinities that cancel each other give 0.
+ * With AGGREGATE COUNT, every score counts as 1. Infinities of opposite sign add up to 0.
  */
 import type { Database } from '../../keyspace/database.js';
 import { KindSet } from '../../keyspace/kinds.js';
@@ -28,10 +28,10 @@ const NEGATIVE_LIMIT = new ReplyError("ERR LIMIT can't be negative");
 type Operation = 'union' | 'inter' | 'diff';
 type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
-/** What a command takes. */
+/** The syntax of one command. */
 interface CombineCommand {
   readonly operation: Operation;
-  /** Number of the argument `numkeys`; the keys follow. */
+  /** Argument index of `numkeys`; the keys follow it. */
   readonly numkeys: number;
   readonly takesScores: boolean;
   readonly takesWeights: boolean;
@@ -233,16 +233,18 @@ function storeResult(call: Call, operation: Operation): void {
   call.reply.int(size);
 }
 
-// ---- what is asked for
+// ---- parsing
 
-/** Looks the keys up before it reads the options: a key of another type hides an error in these. */
+/**
+ * Looks the keys up before parsing the options, so WRONGTYPE takes precedence over a syntax error.
+ */
 function parseRequest(call: Call, command: CombineCommand): CombineRequest {
   const { args } = call;
   const count = args.int(command.numkeys);
   if (count < 1) throw noKeys(call.command.fullName);
   const first = command.numkeys + 1;
   if (count > args.count - first) throw SYNTAX_ERROR;
-  // All lookups before the first look: one that removes a key that is due moves others.
+  // Do all lookups before opening any set: deleting an expired key moves other values.
   const entries: number[] = [];
   for (let i = first; i < first + count; i++) {
     entries.push(call.readKind(i, KindSet.Zset | KindSet.Set));
@@ -338,7 +340,7 @@ function intersect(sources: readonly Source[], aggregate: Aggregate, result: Sco
 
 function subtract(sources: readonly Source[], result: ScoreTable): void {
   const [first, ...others] = sources as [Source, ...Source[]];
-  // The biggest first: there a member is most likely found.
+  // Largest first, since a member is most likely to be found there.
   others.sort((a, b) => b.size - a.size);
   for (first.rewind(); first.next(); ) {
     let i = 0;

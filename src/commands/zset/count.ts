@@ -1,4 +1,4 @@
-/** How many members there are: ZCARD, ZCOUNT, ZLEXCOUNT. */
+/** ZCARD, ZCOUNT and ZLEXCOUNT: counting members. */
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';

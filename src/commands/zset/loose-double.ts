@@ -1,7 +1,7 @@
 /**
- * Doubles where Redis asks C's strtod alone, without the checks of other commands: the ends of score
- * ranges. There blanks may stand in front, no text at all is 0, a number too big is infinite, one
- * too small is 0, and what stands behind a NUL byte is not seen.
+ * Lenient parsing of score range bounds, where Redis calls C's strtod without its usual checks.
+ * Leading whitespace is allowed, the empty string is 0, overflow gives infinity, underflow gives 0,
+ * and anything after a NUL byte is ignored.
  */
 import { untilNul } from '../../text/c-string.js';
 import { parseDouble } from '../../text/double.js';
@@ -9,7 +9,7 @@ import { spellNumber } from '../../text/number-syntax.js';
 
 const LEADING_BLANKS = /^[ \t\n\v\f\r]+/;
 
-/** @returns NaN if the text is no number */
+/** @returns NaN if the bytes are not a number */
 export function parseLooseDouble(buf: Uint8Array, off: number, len: number): number {
   const strict = parseDouble(buf, off, len);
   if (!Number.isNaN(strict)) return strict;
@@ -22,7 +22,7 @@ export function parseLooseDouble(buf: Uint8Array, off: number, len: number): num
   if (!Number.isNaN(value)) return value;
   const spelled = spellNumber(trimmed);
   if (spelled === undefined) return Number.NaN;
-  // A number beyond what a double holds, at either end.
+  // The number overflows or underflows a double.
   const bitsPerDigit = spelled.kind === 'hexadecimal' ? 4 : 1;
   const size = spelled.digits.length * bitsPerDigit + spelled.exponent > 0 ? Infinity : 0;
   return spelled.negative ? -size : size;

@@ -1,16 +1,16 @@
 /**
- * ZPOPMIN, ZPOPMAX, ZMPOP, and those that wait for members: BZPOPMIN, BZPOPMAX, BZMPOP.
+ * ZPOPMIN, ZPOPMAX and ZMPOP, and their blocking variants BZPOPMIN, BZPOPMAX and BZMPOP.
  *
- * All come down to taking members from one end of the first set that is there. What differs is the
- * reply's shape:
+ * All of them pop members from one end of the first non-empty set. They differ in the shape of the
+ * reply:
  *
  *     ZPOPMIN k          [ member, score ]                   flat, also in RESP3
  *     ZPOPMIN k 2        [ m, s, m, s ]                      RESP3: [ [ m, s ], [ m, s ] ]
  *     BZPOPMIN k 0       [ key, member, score ]
  *     ZMPOP 1 k MIN      [ key, [ [ m, s ], … ] ]
  *
- * A replica must take the same members, whatever it waits for: all but ZPOPMIN and ZPOPMAX are
- * propagated as one of these two.
+ * A replica must pop the same members without blocking, so all are propagated as ZPOPMIN or
+ * ZPOPMAX.
  */
 import { EventClass } from '../../keyspace/events.js';
 import { KindSet } from '../../keyspace/kinds.js';
@@ -169,14 +169,14 @@ function popOne(call: Call, max: boolean): void {
 // ---- many keys
 
 interface ManyRequest {
-  /** Numbers of the first and last key's arguments. */
+  /** Argument indexes of the first and last key. */
   readonly first: number;
   readonly last: number;
   readonly max: boolean;
   readonly count: number;
 }
 
-/** @param at number of the argument `numkeys` */
+/** @param at argument index of `numkeys` */
 function parseMany(args: Args, at: number): ManyRequest {
   const keys = args.intWithin(at, 1, Number.MAX_VALUE, NO_KEYS, NO_KEYS);
   const where = at + keys + 1;
@@ -192,8 +192,8 @@ function parseMany(args: Args, at: number): ManyRequest {
 }
 
 /**
- * @param usesTwice whether the key counts as used once more, as by Redis's BZMPOP
- * @returns false, without a reply, when no key is there
+ * @param usesTwice whether to count a second access to the key, as Redis's BZMPOP does
+ * @returns false, without replying, if none of the keys exists
  */
 function popMany(
   call: Call,
@@ -214,13 +214,13 @@ function popMany(
   return true;
 }
 
-/** Number of the first of these arguments that is a key with a set; 0 if none is. */
+/** Argument index of the first key that exists, or 0. */
 function firstThere(call: Call, first: number, last: number): number {
   for (let i = first; i <= last; i++) if (call.writeKind(i, KindSet.Zset) !== 0) return i;
   return 0;
 }
 
-// ---- waiting
+// ---- blocking
 
 function popOrWait(call: Call, max: boolean): void {
   const { args, reply } = call;
@@ -239,7 +239,9 @@ function popOrWait(call: Call, max: boolean): void {
   call.propagateAs(max ? 'ZPOPMAX' : 'ZPOPMIN', args.view(key));
 }
 
-/** Waits for one of these arguments' keys, or answers at once where nobody may wait. */
+/**
+ * Blocks on the keys from argument `first` to `last`, or replies nil if the client may not block.
+ */
 function wait(call: Call, first: number, last: number, deadlineMs: number): void {
   if (!call.canBlock) {
     call.reply.nilArray();
@@ -249,11 +251,12 @@ function wait(call: Call, first: number, last: number, deadlineMs: number): void
   call.blockOnKeys({ keys, deadlineMs, nullReply: 'array' });
 }
 
-// ---- taking
+// ---- popping
 
 /**
- * Replies `n` members with their scores, the outermost first, removes them, and tells.
- * @param i number of the key's argument @param nested whether each is an array of its own
+ * Pops `n` members, replies with them and their scores, and signals the change.
+ * @param i the key's argument index
+ * @param nested whether each pair is an array of its own
  */
 function take(
   call: Call,
@@ -274,7 +277,7 @@ function take(
     if (left > 1) p = max ? zset.prev(p) : zset.next(p);
   }
   const remaining = zset.size - n;
-  // Of a set that goes as a whole, nothing needs to be taken out.
+  // If the whole set is deleted, its members need not be removed first.
   if (remaining > 0) {
     zset.removeRange(max ? remaining : 0, n);
     writer.commitChanges();

@@ -1,14 +1,13 @@
 /**
  * ZRANDMEMBER.
  *
- *     no count     one member
- *     n >= 0       up to n different members
- *     n < 0        -n members, drawn anew each time
+ *     no count    one member
+ *     n >= 0      up to n distinct members
+ *     n < 0       -n members, with repetition
  *
- * A member is drawn by its rank, so all are equally likely. Different ones are drawn as ranks, too:
- * of a big set a few (Floyd's algorithm, see `drawRanks`); if many are wanted, or the set is small,
- * one walk over the set takes each member with the probability that is left for it (Knuth,
- * Algorithm S).
+ * Members are picked by rank, so all are equally likely. A few distinct members of a large set are
+ * picked with Floyd's algorithm (see `drawRanks`). For a large count or a small set, one pass of
+ * selection sampling (Knuth's Algorithm S) is used.
  */
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Zset } from '../../keyspace/zset/zset.js';
@@ -26,9 +25,9 @@ const OUT_OF_RANGE = new ReplyError('ERR value is out of range');
 const NO_MAGNITUDE = new ReplyError(
   `ERR value is out of range, value must between -${INT64_MAX} and ${INT64_MAX}`,
 );
-/** How many times bigger the set must be than the number wanted for drawing ranks to pay. */
+/** Picking ranks pays off if the set is more than this many times larger than the count. */
 const DRAW_FACTOR = 3;
-/** Up to this size, a walk is cheaper than drawing ranks and finding them. */
+/** Up to this size, one traversal is cheaper than picking ranks and seeking to them. */
 const WALK_SIZE = 128;
 
 export const zrandmember: CommandSpec = {
@@ -93,7 +92,7 @@ function parseCount(call: Call, withScores: boolean): number {
   return Number(exact);
 }
 
-/** `count` members, each drawn anew. */
+/** `count` members, with repetition. */
 function replyAnew(call: Call, zset: Zset, count: number, withScores: boolean): void {
   beginMembers(call.reply, count, withScores);
   for (let left = count; left > 0; left--) {

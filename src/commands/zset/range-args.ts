@@ -1,8 +1,8 @@
 /**
- * The ends of ranges as clients write them.
+ * Parses the bounds of score and lexicographical ranges.
  *
- *     scores    1.5   (1.5   -inf   +inf         `(` leaves the end itself out
- *     members   [a    (a     -      +            `-` is before and `+` behind all members
+ *     scores    1.5  (1.5  -inf  +inf       `(` makes the bound exclusive
+ *     members   [a   (a    -     +          `-` sorts before all members, `+` after them
  */
 import { type MemberBound, MemberRange, ScoreRange } from '../../keyspace/zset/zset.js';
 import type { Args } from '../../resp/args.js';
@@ -17,17 +17,14 @@ const PLUS = 43;
 const MINUS = 45;
 const OPEN_BRACKET = 91;
 
-/** @param min,max numbers of arguments @throws ReplyError */
+/** @param min,max argument indexes @throws ReplyError */
 export function parseScoreRange(args: Args, min: number, max: number): ScoreRange {
   const minScore = parseScore(args, min);
   const maxScore = parseScore(args, max);
   return new ScoreRange(minScore, maxScore, isExclusive(args, min), isExclusive(args, max));
 }
 
-/**
- * @param min,max numbers of arguments; their bytes are not copied
- * @throws ReplyError
- */
+/** @param min,max argument indexes; their bytes are not copied @throws ReplyError */
 export function parseMemberRange(args: Args, min: number, max: number): MemberRange {
   return new MemberRange(parseMember(args, min), parseMember(args, max));
 }

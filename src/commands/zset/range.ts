@@ -5,9 +5,8 @@
  *     by score    ZRANGE k 1 5 BYSCORE     ZRANGEBYSCORE, ZREVRANGEBYSCORE
  *     by member   ZRANGE k [a [c BYLEX     ZRANGEBYLEX, ZREVRANGEBYLEX
  *
- * Whatever the kind, a range comes down to a first position, a number of members and a direction, so
- * a reply's length is known before its first element, and the members go from the set right into the
- * reply.
+ * Every kind of range resolves to a start position, a count and a direction. The reply's length is
+ * therefore known up front, and members are copied directly from the set into the reply.
  */
 import { KindSet } from '../../keyspace/kinds.js';
 import {
@@ -37,21 +36,21 @@ const SCORES_BY_LEX = new ReplyError(
 
 type RangeKind = 'rank' | 'score' | 'lex';
 
-/** What a command fixes; undefined: an option decides. */
+/** The settings that a command implies; undefined means that an option decides. */
 interface RangeCommand {
-  /** Number of the source's argument; the ends follow. */
+  /** Argument index of the source key; the bounds follow it. */
   readonly source: number;
   readonly kind: RangeKind | undefined;
   readonly reversed: boolean | undefined;
   readonly takesScores: boolean;
 }
 
-/** What is asked for. */
+/** A parsed range request. */
 interface RangeRequest {
   kind: RangeKind;
   reversed: boolean;
   withScores: boolean;
-  /** Members to pass over; negative: there are none. */
+  /** LIMIT's offset. A negative one gives an empty result. */
   offset: number;
   /** Negative: all. */
   limit: number;
@@ -260,7 +259,7 @@ function propagateByRank(
   { from, count }: FoundRange,
   reversed: boolean,
 ): void {
-  // From 1 to 0 there is nothing.
+  // An empty range is propagated as the ranks 1 to 0.
   const first = count === 0 ? 1 : zset.rank(from) - (reversed ? count - 1 : 0);
   const { args } = call;
   call.propagateAs(
@@ -283,14 +282,14 @@ function copyMembers(zset: Zset, { from, count }: FoundRange, reversed: boolean)
   }
 }
 
-// ---- what is asked for
+// ---- parsing
 
 function parseRequest(args: Args, command: RangeCommand): RangeRequest {
   const request = parseOptions(args, command);
   const { kind, reversed } = request;
   if (request.limit !== -1 && kind === 'rank') throw LIMIT_BY_RANK;
   if (request.withScores && kind === 'lex') throw SCORES_BY_LEX;
-  // By score and by member, a reversed range names its upper end first.
+  // A reversed score or lexicographical range gives its upper bound first.
   const first = command.source + 1;
   const swapped = reversed && kind !== 'rank';
   const min = swapped ? first + 1 : first;
@@ -334,7 +333,7 @@ function parseOptions(args: Args, command: RangeCommand): RangeRequest {
   return request;
 }
 
-// ---- what is found
+// ---- selecting
 
 function select(zset: Zset, request: RangeRequest): FoundRange {
   const { kind, reversed } = request;
@@ -352,7 +351,7 @@ function selectRanks(zset: Zset, { start, stop, reversed }: RangeRequest): Found
   return { from: zset.at(reversed ? size - 1 - first : first), count: last - first + 1 };
 }
 
-/** What the set has selected, less what LIMIT leaves out. */
+/** Applies LIMIT to the range selected in `zset`. */
 function limited(zset: Zset, { offset, limit, reversed }: RangeRequest): FoundRange {
   const left = zset.count - offset;
   if (offset < 0 || left <= 0) return { from: 0, count: 0 };

@@ -137,7 +137,9 @@ function removeSelected(call: Call, e: number, zset: Zset, event: string): void 
   removeRange(call, e, zset, count > 0 ? zset.rank(zset.from) : 0, count, event);
 }
 
-/** Removes members of the set in `writer`, replies how many, and tells. */
+/**
+ * Removes a rank range from the set in `writer`, replies with the count, and signals the change.
+ */
 function removeRange(
   call: Call,
   e: number,
@@ -149,7 +151,7 @@ function removeRange(
   call.reply.int(count);
   if (count === 0) return;
   const left = zset.size - count;
-  // Of a set that goes as a whole, nothing needs to be taken out.
+  // If the whole set is deleted, its members need not be removed first.
   if (left > 0) {
     zset.removeRange(rank, count);
     writer.commitChanges();

@@ -35,7 +35,7 @@ export function replyMembers(
   }
 }
 
-/** A score: as `reply.double`, but an integer's digits go straight to their place. */
+/** Like `reply.double`, with a fast path for integer scores in RESP2. */
 export function replyScore(reply: ReplyWriter, score: number): void {
   if (Number.isSafeInteger(score) && !reply.resp3 && !Object.is(score, -0)) reply.bulkInt(score);
   else reply.double(score);

@@ -1,9 +1,9 @@
 /**
- * ZSCAN: members and scores, some at each call.
+ * ZSCAN: cursor-based iteration over a sorted set.
  *
- * A listpack is returned at once. A skip list's members are visited in the order of its dict, whose
- * cursor holds while the set changes (see datastructs/dict.ts). Scores of these are written with all
- * 17 digits, as Redis does here and nowhere else.
+ * A listpack is returned in one call. A skip list's members are visited through its dict, whose
+ * cursor stays valid while the set changes (see dict.ts). Their scores are formatted with 17
+ * significant digits, which Redis does only here.
  */
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Zset } from '../../keyspace/zset/zset.js';

@@ -1,4 +1,4 @@
-/** What is known of single members: ZSCORE, ZMSCORE, ZRANK, ZREVRANK. */
+/** ZSCORE, ZMSCORE, ZRANK and ZREVRANK: the score and rank of individual members. */
 import { KindSet } from '../../keyspace/kinds.js';
 import { SYNTAX_ERROR, wrongArity } from '../../resp/errors.js';
 import type { Call } from '../../server/api/call.js';
@@ -86,7 +86,7 @@ export const zrevrank: CommandSpec = {
   },
 };
 
-/** Replies the score of the member in argument `i`. @param e 0: there is no set */
+/** Replies with the score of the member in argument `i`. @param e the key's entry, or 0 */
 function replyScoreOf(call: Call, e: number, i: number): void {
   const { args, reply } = call;
   const zset = e === 0 ? undefined : reader.open(call.db, e);

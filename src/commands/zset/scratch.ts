@@ -1,6 +1,6 @@
 /**
- * The views through which the handlers look at the set of their key. They are filled anew by every
- * command; what they hold means nothing between two calls.
+ * The shared views through which handlers access sorted sets. Each command opens them anew; their
+ * state does not carry over.
  */
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { ZsetReader, ZsetWriter } from '../../keyspace/zset/open.js';

@@ -1,6 +1,6 @@
 /**
- * What ZUNION and its like combine: sorted sets and plain sets, whose members all have the score 1,
- * and keys that are not there, which are empty.
+ * An input of ZUNION, ZINTER or ZDIFF: a sorted set, a plain set (every score is 1), or a missing
+ * key (empty).
  */
 import type { Database } from '../../keyspace/database.js';
 import { KindSet } from '../../keyspace/kinds.js';
@@ -27,7 +27,7 @@ export class Source {
   private readonly set: KeySet | undefined;
   private place = 0;
 
-  /** @param e the key's entry, which must hold a set of either kind; 0: there is none */
+  /** @param e the entry of a set or sorted set, or 0 for a missing key */
   constructor(db: Database, e: number) {
     const isSet = e !== 0 && ((KindSet.Set >>> db.kind(e)) & 1) !== 0;
     this.set = isSet ? new KeySet().attach(db, e) : undefined;
@@ -64,14 +64,14 @@ export class Source {
     return true;
   }
 
-  /** Whether it has the current member of another. */
+  /** Whether this source contains the current member of another. */
   has({ buf, off, len, hash }: Source): boolean {
     const { set, zset } = this;
     if (set !== undefined) return set.has(buf, off, len, hash);
     return zset?.has(buf, off, len, hash) ?? false;
   }
 
-  /** As `has`; `score` is the member's score then. */
+  /** Like `has`, and sets `score` to the member's score. */
   find(other: Source): boolean {
     const { zset } = this;
     this.score = SET_SCORE;

@@ -37,7 +37,7 @@ export const WHERE: ArgSpec = {
   ],
 };
 
-/** Which arguments are members, for warming: see MemberPrefetcher. */
+/** Which arguments are members, for MemberPrefetcher. */
 export const ONE_MEMBER = { first: 2, step: 1 << 20 };
 export const THIRD_MEMBER = { first: 3, step: 1 << 20 };
 export const MEMBERS = { first: 2, step: 1 };

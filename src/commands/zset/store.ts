@@ -1,9 +1,9 @@
 /**
- * Sorted sets as results: ZRANGESTORE, ZUNIONSTORE and their like, GEOSEARCHSTORE.
+ * Stores the results of ZRANGESTORE, ZUNIONSTORE, GEOSEARCHSTORE and similar commands.
  *
- * A result is built beside the keyspace (ZsetWriter.begin), so that the destination may be one of
- * the sources. It replaces whatever is there, with its time to live; if it is empty, the
- * destination is removed.
+ * A result is built outside the keyspace (ZsetWriter.begin), so the destination may also be a
+ * source. It replaces the destination's value and clears its TTL. An empty result deletes the
+ * destination.
  */
 
 import { EventClass } from '../../keyspace/events.js';
@@ -14,7 +14,7 @@ import { deleteDestination } from '../delete-destination.js';
 import { propagateElements } from '../propagate-elements.js';
 import { reader } from './scratch.js';
 
-/** Stores a set that was begun and is not empty under argument `i`, which has no entry. */
+/** Stores a newly built, non-empty set at the key of argument `i`, which must not exist. */
 export function addZset(call: Call, i: number, built: ZsetWriter): void {
   const { object } = built;
   const { buf, off, len } = built.bytes.range;
@@ -23,8 +23,9 @@ export function addZset(call: Call, i: number, built: ZsetWriter): void {
 }
 
 /**
- * Stores a set that was begun as a command's result under argument `i`, and tells.
- * @param event the notification's name
+ * Stores a newly built set as a command's result at the key of argument `i`, and signals the
+ * change.
+ * @param event the keyspace event
  */
 export function storeZset(call: Call, i: number, built: ZsetWriter, event: string): void {
   if (built.zset.size === 0) {

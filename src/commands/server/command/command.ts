@@ -1,4 +1,4 @@
-/** COMMAND: what commands there are and what is known of each, from their declarations. */
+/** COMMAND: introspection of the command table, derived from the declarations. */
 import type { Call } from '../../../server/api/call.js';
 import type { CommandSpec } from '../../../server/api/command.js';
 import { helpCommand } from '../help.js';

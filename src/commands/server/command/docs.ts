@@ -10,7 +10,7 @@ import type { ArgSpec, CommandSpec } from '../../../server/api/command.js';
 import type { Command } from '../../../server/api/command-table.js';
 import { keptReplies } from '../kept-replies.js';
 
-/** A map's pair: its name, and what writes its value. */
+/** One map entry: its name, and a function that writes its value. */
 type Pair = readonly [name: string, write: () => void];
 
 export const commandDocs: CommandSpec = {

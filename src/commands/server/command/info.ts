@@ -1,7 +1,8 @@
 /**
- * COMMAND INFO: arity, flags, keys, ACL categories and hints of commands.
+ * COMMAND INFO: the arity, flags, keys, ACL categories and tips of commands.
  *
- * The reply's shape is the one that clients parse since Redis 2.8, with what 7.0 added behind it:
+ * The reply has the layout that clients have parsed since Redis 2.8, followed by the later
+ * additions:
  *
  *     name, arity, flags, first key, last key, step, categories, tips, key specs, subcommands
  *
@@ -14,7 +15,7 @@ import type { CommandFlag, CommandSpec, KeyFlag, KeySpec } from '../../../server
 import type { Command } from '../../../server/api/command-table.js';
 import { keptReplies } from '../kept-replies.js';
 
-/** Flags that are told, in this order; the others are the server's own business. */
+/** The flags that are reported, in this order. All others are internal. */
 const TOLD_FLAGS: readonly (CommandFlag | 'movablekeys')[] = [
   'write',
   'readonly',
@@ -80,7 +81,7 @@ export const commandInfo: CommandSpec = {
   },
 };
 
-/** One command's description, its subcommands' inside. */
+/** Writes one command's description, including its subcommands. */
 export const replyCommandInfo = keptReplies(describe);
 
 function describe(reply: ReplyWriter, command: Command): void {
@@ -105,7 +106,7 @@ function describe(reply: ReplyWriter, command: Command): void {
   replySubcommands(reply, command);
 }
 
-/** What a command does to a key, as a set of statuses. */
+/** Replies with a key's access flags, as a set of simple strings. */
 export function replyKeyFlags(reply: ReplyWriter, flags: readonly KeyFlag[]): void {
   statusSet(
     reply,

@@ -11,7 +11,7 @@ const NO_KEY_ARGUMENTS = new ReplyError('ERR The command has no key arguments');
 const WRONG_COUNT = new ReplyError('ERR Invalid number of arguments specified for command');
 const INVALID_ARGUMENTS = new ReplyError('ERR Invalid arguments specified for command');
 
-/** Arguments before the command that is asked about. */
+/** Number of arguments before the command being analyzed. */
 const BEFORE = 2;
 
 const ARGUMENTS: readonly ArgSpec[] = [
@@ -65,7 +65,7 @@ function replyArgument({ args, reply }: Call, index: number): void {
   reply.bulk(args.buf, args.off(BEFORE + index), args.len(BEFORE + index));
 }
 
-/** @throws ReplyError when the command that is asked about is none, or has no keys */
+/** @throws ReplyError if the given command is unknown, malformed or has no keys */
 function keysAsked(call: Call): readonly KeyPosition[] {
   const asked = askedCommand(call);
   if (asked === undefined) throw INVALID_COMMAND;
@@ -80,7 +80,7 @@ function keysAsked(call: Call): readonly KeyPosition[] {
 
 function askedCommand({ args, server }: Call): Command | undefined {
   const command = server.commands.byName(args.text(BEFORE));
-  // A name with a bar is none here: the subcommand has an argument of its own.
+  // Reject names such as `config|get`: the subcommand must be a separate argument.
   if (command === undefined || command.parent !== undefined) return undefined;
   if (command.subcommands === undefined || args.count === BEFORE + 1) return command;
   return command.subcommands.get(args.text(BEFORE + 1).toLowerCase());

@@ -45,11 +45,11 @@ export const commandList: CommandSpec = {
   },
 };
 
-/** What `FILTERBY kind value` selects; of several, the last counts. @throws SYNTAX_ERROR */
+/** Parses `FILTERBY kind value` into a predicate. @throws SYNTAX_ERROR */
 function filterOf(args: Args): Filter {
   let filter: Filter = () => true;
   for (let i = 2; i < args.count; i += 3) {
-    // Redis takes FILTERBY as the last three words only.
+    // Redis accepts FILTERBY only as the last three arguments.
     if (!args.is(i, 'FILTERBY') || args.count - 1 - i !== 2) throw SYNTAX_ERROR;
     filter = filterBy(args, i + 1, args.bytes(i + 2));
   }

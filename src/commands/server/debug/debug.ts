@@ -1,8 +1,8 @@
 /**
- * DEBUG: looks behind the data, switches the server's mechanisms, breaks it on purpose. For tests;
- * `enable-debug-command` says who may.
+ * DEBUG: inspects internals, toggles server mechanisms and injects faults. It is meant for tests,
+ * and `enable-debug-command` controls access to it.
  *
- * It is no container: its subcommands are arguments, each with its own number of further ones.
+ * Unlike in container commands, the subcommands are plain arguments, each with its own arity.
  */
 
 import type { Dict } from '../../../datastructs/dict.js';
@@ -48,7 +48,7 @@ const CANNOT_RESTART = new ReplyError('ERR failed to restart the server. Check s
 const TOO_MUCH_BYTES = 2 ** 63;
 const FUZZ_ROUNDS = 100_000;
 const CLOCK_MASK = 0xffffff;
-/** Of a DUMP payload: type, version, checksum. */
+/** The bytes that a DUMP payload adds to a value: type, version and checksum. */
 const PAYLOAD_FRAME_BYTES = 1 + 2 + 8;
 
 interface Subcommand {
@@ -134,7 +134,7 @@ function atLeast(args: number, run: (call: Call) => void): Subcommand {
   return { minArgs: args, maxArgs: ANY, run };
 }
 
-/** As C's atoi: digits at the front count, anything else is 0. */
+/** Parses a flag like C's atoi: leading digits count, and anything else is 0. */
 function flag(text: string): boolean {
   return (Number.parseInt(text, 10) || 0) !== 0;
 }
@@ -158,7 +158,7 @@ function setActiveExpire({ args, server, reply }: Call): void {
   reply.ok();
 }
 
-/** Saves all keys, forgets them, and loads them again. */
+/** Saves the RDB file, deletes all keys, and loads the file. */
 function reload(call: Call): void {
   const { args, server } = call;
   let saves = true;
@@ -176,7 +176,7 @@ function reload(call: Call): void {
   answerLoad(call, loaded, 'DB reloaded by DEBUG RELOAD', RELOAD_FAILED);
 }
 
-/** Forgets all keys, and loads the append-only file. */
+/** Deletes all keys and loads the AOF. */
 function loadAof(call: Call): void {
   const { loading } = call.server;
   loading.flushAof();
@@ -185,7 +185,7 @@ function loadAof(call: Call): void {
   answerLoad(call, loaded, 'Append Only File loaded by DEBUG LOADAOF', LOAD_AOF_FAILED);
 }
 
-/** Answers now, or when it is done. @param message for the log if it went well */
+/** Replies once loading has finished. @param message written to the server log on success */
 function answerLoad(
   call: Call,
   loaded: boolean | Promise<boolean>,
@@ -200,13 +200,13 @@ function answerLoad(
   });
 }
 
-/** A pause before each write to the append-only file, in microseconds. */
+/** Sets a delay before each AOF write, in microseconds. */
 function flushSleep({ args, reply, server }: Call): void {
   server.appendOnly.flushSleepMicros = Number.parseInt(args.text(2), 10) || 0;
   reply.ok();
 }
 
-/** Forgets all keys and libraries, without telling it on. */
+/** Deletes all keys and libraries without propagating it. */
 function empty({ keyspace, server }: Call): void {
   if (keyspace.observed) keyspace.observers.flushed(undefined);
   for (const db of keyspace.databases) db.clear();
@@ -223,7 +223,10 @@ function pauseCron({ args, server, reply }: Call): void {
   reply.ok();
 }
 
-/** The clients share one reply buffer, which neither shrinks nor has a peak: checked, no effect. */
+/**
+ * Validated but without effect: clients share one reply buffer, which has no peak and never
+ * shrinks.
+ */
 function replyBuffer(call: Call): void {
   const { args, reply } = call;
   if (args.is(2, 'PEAK-RESET-TIME')) {
@@ -242,14 +245,14 @@ function rewriteConfig({ server, reply }: Call): void {
   else reply.error(`ERR CONFIG-REWRITE-FORCE-ALL failed: ${failure.reason}`);
 }
 
-// ---- the log, errors and crashes
+// ---- server log, errors and crashes
 
 function log({ args, server, reply }: Call): void {
   server.log.warning(`DEBUG LOG: ${args.utf8(2)}`);
   reply.ok();
 }
 
-/** An error reply of the caller's own words, which statistics don't count. */
+/** Replies with the caller's string as an error, which the error statistics do not count. */
 function error({ args, reply }: Call): void {
   const text = args.text(2).replace(/[\r\n]/g, ' ');
   const bytes = Buffer.from(`-${text}\r\n`, 'latin1');
@@ -261,7 +264,7 @@ function panic({ server }: Call): void {
   server.debug.crash({ kind: 'panic', message: `DEBUG PANIC called at Unix time ${seconds}` });
 }
 
-/** Redis replaces its process by a new one; Node.js cannot, so it answers as Redis does then. */
+/** Redis re-executes itself. respd cannot, so it replies as Redis does when that fails. */
 function restart({ args, server }: Call): void {
   if (args.count > 2) args.int(2);
   server.log.warning('DEBUG RESTART: a process of Node.js cannot start itself anew.');
@@ -309,7 +312,7 @@ function tablesOfDatabase({ args, keyspace, reply }: Call): void {
   reply.verbatim(databaseTables(db, args.count > 3 && args.is(3, 'FULL')));
 }
 
-/** Sets, hashes and sorted sets that are no longer small have a hash table. */
+/** Sets, hashes and sorted sets have a hash table once they outgrow their compact encoding. */
 function tablesOfKey(call: Call): void {
   const { args, db, reply } = call;
   const e = call.peek(2);
@@ -321,7 +324,7 @@ function tablesOfKey(call: Call): void {
 
 // ---- self-test
 
-/** Random patterns against random texts: the matcher must end, and not fall over. */
+/** Matches random patterns against random strings. The matcher must terminate and not throw. */
 function stringMatchTest({ server, reply }: Call): void {
   for (let i = 0; i < FUZZ_ROUNDS; i++) {
     const pattern = randomBytes(server.random);

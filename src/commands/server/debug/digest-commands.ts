@@ -1,6 +1,6 @@
 /**
- * DEBUG DIGEST: a fingerprint of the data, equal for equal data, whatever the order in which it came
- * and however it is encoded. The same as Redis's for the same data, so that the two can be compared.
+ * DEBUG DIGEST: a digest of the dataset that depends on neither insertion order nor encoding. It
+ * equals Redis's digest of the same data, so the two servers can be compared.
  *
  * Source: the comment on computeDatasetDigest in Redis's debug.c
  */
@@ -8,10 +8,10 @@ import type { Database } from '../../../keyspace/database.js';
 import { Digest } from './digest.js';
 import { mixContent } from './digest-content.js';
 
-/** Stands for a time to live, whatever it is: two servers may differ by a few ms. */
+/** Marks a key that has a TTL. The time is omitted, since two servers may differ by a few ms. */
 const EXPIRES = Buffer.from('!!expire!!');
 
-/** The digest of all databases, keys that are due but not yet removed included. */
+/** The digest of all databases, including expired keys that are not deleted yet. */
 export function datasetDigest(databases: readonly Database[]): string {
   const total = new Digest();
   for (const db of databases) {
@@ -28,7 +28,7 @@ export function datasetDigest(databases: readonly Database[]): string {
   return total.toString();
 }
 
-/** The digest of one value and whether it expires; of nothing (`e` is 0) it is all zeros. */
+/** The digest of one value and of whether it has a TTL; all zeros for a missing key (`e` is 0). */
 export function valueDigest(db: Database, e: number): string {
   const digest = new Digest();
   if (e !== 0) mixValue(digest, db, e);

@@ -27,10 +27,10 @@ const TYPE_NUMBERS = {
   stream: 6,
 };
 
-/** Stands for a field's deadline. */
+/** Marks a field that has a TTL. */
 const FIELD_EXPIRES = Buffer.from('!!hexpire!!');
 
-/** Mixes the type and content of the value of an entry in. */
+/** Mixes an entry's type and content into the digest. */
 export function mixContent(digest: Digest, db: Database, e: number): void {
   const type = typeName(db.kind(e));
   digest.mixNumber(TYPE_NUMBERS[type]);

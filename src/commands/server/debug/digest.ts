@@ -1,8 +1,8 @@
 /**
- * A fingerprint of 20 bytes, and the two ways to add something to it:
+ * A 20-byte digest, with two ways to add data:
  *
- *     add(x):   digest ^= SHA1(x)                     the order does not matter: sets, keys
- *     mix(x):   digest = SHA1(digest ^ SHA1(x))       it does: lists, fields and their values
+ *     add(x):  digest ^= SHA1(x)                 order-independent: sets, keys
+ *     mix(x):  digest = SHA1(digest ^ SHA1(x))   order-dependent: lists, fields and their values
  *
  * Source: the comments on xorDigest and mixDigest in Redis's debug.c
  */
@@ -13,13 +13,13 @@ const SIZE = 20;
 export class Digest {
   private readonly bytes = Buffer.alloc(SIZE);
 
-  /** Adds something, or another digest, whose order does not matter. */
+  /** Adds data or another digest, independently of order. */
   add(data: Uint8Array | Digest): void {
     const hash = sha1(data instanceof Digest ? data.bytes : data);
     for (let i = 0; i < SIZE; i++) this.bytes[i]! ^= hash[i]!;
   }
 
-  /** Adds something that comes after all that was added before. */
+  /** Adds data so that the result depends on the order. */
   mix(data: Uint8Array): void {
     this.add(data);
     sha1(this.bytes).copy(this.bytes);
@@ -36,7 +36,7 @@ export class Digest {
   }
 }
 
-/** Node.js has the faster way from 20.12 on. */
+/** The faster crypto.hash exists since Node.js 20.12. */
 const hasOneShot = typeof crypto.hash === 'function';
 
 function sha1(data: Uint8Array): Buffer {

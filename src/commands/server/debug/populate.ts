@@ -36,7 +36,7 @@ function isThere(call: Call, db: Database, key: Buffer): boolean {
   return false;
 }
 
-/** `value:<i>`, cut or filled with zero bytes to `size`; as it is when that is 0. */
+/** `value:<i>`, truncated or zero-padded to `size` unless that is 0. */
 function populateValue(i: number, size: number): Buffer {
   const text = Buffer.from(`value:${i}`);
   if (size === 0) return text;

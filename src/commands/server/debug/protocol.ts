@@ -43,7 +43,7 @@ const SAMPLES: Readonly<Record<string, (reply: ReplyWriter) => void>> = {
   },
   push(reply) {
     if (!reply.resp3) throw RESP3_ONLY;
-    // A push is no reply: the client waits for one, and gets the push behind it.
+    // A push is not a reply, and the client expects one. Send the reply first, then the push.
     reply.bulkText('Some real reply following the push reply');
     reply.push(2);
     reply.bulkText('server-cpu-usage');
@@ -54,7 +54,7 @@ const SAMPLES: Readonly<Record<string, (reply: ReplyWriter) => void>> = {
   false: (reply) => reply.bool(false),
 };
 
-/** @param type in any case @throws ReplyError for a type that is none */
+/** @param type case-insensitive @throws ReplyError for an unknown type */
 export function replySample(reply: ReplyWriter, type: string): void {
   const name = type.toLowerCase();
   if (!Object.hasOwn(SAMPLES, name)) throw WRONG_NAME;

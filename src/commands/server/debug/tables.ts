@@ -10,11 +10,11 @@ export function databaseTables(db: Database, full: boolean): string {
   return `[Dictionary HT]\n${dictTables(db.dict, full)}[Expires HT]\n${expiryTable(db)}`;
 }
 
-/** A hash table, and the one that it is being moved to. */
+/** A hash table and, during rehashing, its target table. */
 export function dictTables(dict: Dict, full: boolean): string {
   const [main, target] = dict.buckets;
   if (target === 0) return tableText(0, main, dict.size, full ? dict.chainLengths(0) : undefined);
-  // To count means to walk a table: the smaller one tells of both.
+  // Counting entries means traversing a table, so count the smaller one and derive the other.
   const moved =
     target < main ? entriesOf(dict.chainLengths(1)) : dict.size - entriesOf(dict.chainLengths(0));
   return (
@@ -23,7 +23,7 @@ export function dictTables(dict: Dict, full: boolean): string {
   );
 }
 
-/** Times to live stand in a dense table, without buckets. */
+/** Expiry times are stored in a dense table, which has no buckets. */
 function expiryTable(db: Database): string {
   return tableText(0, db.expires.size, db.expires.size, undefined);
 }
@@ -37,7 +37,7 @@ function tableText(
 ): string {
   const title = which === 0 ? 'main hash table' : 'rehashing target';
   let text = `Hash table ${which} stats (${title}):\n`;
-  // A target is empty until its first bucket has moved: its size is worth telling.
+  // A rehashing target is empty until the first bucket has moved, but its size is still reported.
   if (entries === 0 && which === 0) return `${text}No stats available for empty dictionaries\n`;
   text += ` table size: ${buckets}\n number of elements: ${entries}\n`;
   return chains === undefined || entries === 0 ? text : text + chainText(chains, buckets, entries);
