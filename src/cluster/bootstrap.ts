@@ -1,7 +1,8 @@
 /**
- * A cluster that is started as a whole, without data. Each node is given a nodes.conf that names all, so nobody has
- * to meet. And since no node has ever served, none can have been replaced: the waits that guard against that are
- * left out (state/health.ts).
+ * Bootstraps a whole, empty cluster at once. Each node gets a nodes.conf that already lists all
+ * nodes, so no CLUSTER MEET is needed. Such a node is called "newborn" until its cluster state is
+ * first ok. It has never served a client and cannot have been replaced in a failover, so it skips
+ * the startup delays that guard against that (state/health.ts).
  */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import type { Replication } from '../replication/replication.js';
@@ -15,10 +16,14 @@ export interface PlannedNode {
   readonly busPort: number;
 }
 
-/** A variable of respd's own, which Redis skips. The node's first save leaves it out. */
+/** A respd-specific nodes.conf variable, which Redis ignores. The node's first save drops it. */
 export const NEWBORN_LINE = 'vars newborn 1\n';
 
-/** The first nodes.conf of each node. @param masters so many come first; the others are their replicas in turn */
+/**
+ * Generates the initial nodes.conf of each node.
+ * @param masters the first `masters` nodes are masters; the others become their replicas,
+ *   round-robin
+ */
 export function firstNodesFiles(nodes: readonly PlannedNode[], masters: number): string[] {
   const firstSlot = (shard: number) => Math.round((shard * SLOT_COUNT) / masters);
   return nodes.map((myself) => {
@@ -35,8 +40,10 @@ export function firstNodesFiles(nodes: readonly PlannedNode[], masters: number):
 }
 
 /**
- * Clients are told of a replica only when its offset is above 0, which takes the master's first PING and then some
- * gossip: 10 s and more. A newborn node does its part of that at once.
+ * Speeds up the first sync of a newborn node. CLUSTER SLOTS lists a replica only once its
+ * replication offset is above 0, which normally takes the master's first PING plus some gossip: 10
+ * s or more. Here the master sends that PING as soon as a replica is online, and the replica
+ * broadcasts its offset immediately.
  */
 export class FirstSync {
   private pingedReplicas = 0;
@@ -48,7 +55,7 @@ export class FirstSync {
     replication.link.cron();
   }
 
-  /** At the end of each turn. @returns whether there is more to do */
+  /** Called at the end of each turn. @returns whether it must be called again */
   resume(): boolean {
     const { facts, myself } = this.state.view;
     if (!myself.isMaster) {

@@ -1,14 +1,15 @@
 /**
- * A server as a node of a cluster, put together: the state machine, and all that carries out what it decides.
+ * Cluster mode: connects the cluster state machine to the components that carry out its decisions.
  *
  *     Bus ── packets ──┐                    ┌──> Bus          packets to other nodes
  *     timer ── ticks ──┼──> ClusterState ───┼──> NodesStore   nodes.conf
- *     commands ────────┘                    ├──> NodeRole     whom the server replicates
- *                                           ├──> Routes       which commands are served here
- *                                           └──> SlotMoves    whole slots that come and go; keys of lost ones
+ *     commands ────────┘                    ├──> NodeRole     master or replica, and of which node
+ *                                           ├──> Routes       which slots are served here
+ *                                           └──> SlotMoves    atomic slot migration; keys of lost slots
  *
- * Its life: `lock`, `restore` (who it was), `listen`, then the data are loaded, then `begin`. It talks to nobody before
- * that: a master that loads for long is to be replaced.
+ * Startup order: acquire `lock`, `restore` from nodes.conf, `listen`, load the data set, `begin`.
+ * The node refuses bus connections until `begin`, so that a master that takes long to load is
+ * failed over.
  */
 import type { Duplex } from 'node:stream';
 import { Args } from '../resp/args.js';
@@ -35,7 +36,7 @@ import { SlotMoves } from './slot-migration/slot-moves.js';
 import { ClusterState } from './state/cluster-state.js';
 import type { ClusterOutputs } from './state/outside.js';
 
-/** Whatever `hz` says. */
+/** The period of the cluster cron, independent of `hz`. */
 const TICK_MS = 100;
 
 export class Cluster implements ClusterApi, ServerPart {
@@ -49,11 +50,13 @@ export class Cluster implements ClusterApi, ServerPart {
   private readonly store: NodesStore;
   private readonly explainer: Explainer;
   private firstSync: FirstSync | undefined = undefined;
-  /** Of the next tick; undefined: it has not begun, or has stopped. */
+  /** Timer of the next tick. Undefined before `begin` and after `stop`. */
   private timer: TimerHandle | undefined = undefined;
-  /** Whether clients may wait here for what is elsewhere by now. */
+  /** Whether blocked or subscribed clients may be waiting on slots that have moved. */
   private hasNewRoutes = false;
-  /** Whether an admin is about to be answered: what was changed has to be on the disk first. */
+  /**
+   * Whether a CLUSTER command ran in this turn. Its changes must be saved before the reply is sent.
+   */
   private hasNewOrders = false;
 
   constructor(private readonly parts: ClusterParts) {
@@ -86,9 +89,12 @@ export class Cluster implements ClusterApi, ServerPart {
     return this.parts.clock.monotonicNow();
   }
 
-  // ---- its life
+  // ---- lifecycle
 
-  /** Is the node again that its file tells of. @param text in place of the file @throws LoadError */
+  /**
+   * Restores the node's state from nodes.conf. @param text used instead of the file @throws
+   * LoadError
+   */
   restore(text?: string): void {
     const { view } = this.state;
     view.nowMs = this.nowMs;
@@ -112,7 +118,7 @@ export class Cluster implements ClusterApi, ServerPart {
     this.tick();
   }
 
-  /** The end of a turn, before replies leave. */
+  /** Runs at the end of a turn, before replies are sent. */
   beforeSleep(): void {
     if (this.firstSync?.resume() === false) this.firstSync = undefined;
     if (this.hasNewOrders) this.store.saveIfStale();
@@ -131,12 +137,12 @@ export class Cluster implements ClusterApi, ServerPart {
     void this.listener.close();
   }
 
-  /** Takes a connection of the bus that is no socket of its own. */
+  /** Accepts a bus connection over a stream that did not come through the listener. */
   attach(stream: Duplex, peer: Peer): void {
     this.accept(StreamTransport.over(stream), peer);
   }
 
-  // ---- what comes in
+  // ---- inputs of the state machine
 
   private accept(transport: Transport, peer: Peer): void {
     if (this.timer === undefined) transport.destroy();
@@ -157,7 +163,7 @@ export class Cluster implements ClusterApi, ServerPart {
   }
 
   private receive(packet: Packet, link: BusConnection): void {
-    // A script that was left halfway would write on behind the offset that the replica waits for.
+    // A suspended script could write past the offset that the replica waits for.
     if (packet.type === 'mfstart' && this.parts.scripting.isSuspended) return;
     this.state.receive(packet, link, this.nowMs);
     const sender = this.state.view.nodes.get(packet.header.sender);
@@ -173,7 +179,7 @@ export class Cluster implements ClusterApi, ServerPart {
     else pubsub.publishShard(args, 0, 1);
   }
 
-  // ---- what the state decides
+  // ---- outputs of the state machine
 
   private outputs(): ClusterOutputs {
     const { bus, role } = this;

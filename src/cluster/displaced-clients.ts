@@ -1,9 +1,13 @@
-/** Clients that wait for keys, or listen to shard channels, of slots that are no longer served here. */
+/**
+ * Redirects clients that are blocked on keys, and unsubscribes clients from shard channels, when
+ * this node no longer serves the slot. Redis: `clusterRedirectBlockedClientIfNeeded`,
+ * `removeChannelsInSlot`.
+ */
 import { encodeConfirmation } from '../commands/pubsub/confirm.js';
 import { keySlot } from '../keyspace/key-slot.js';
 import type { ClusterParts } from './parts.js';
 
-/** To be called between two commands. */
+/** Must be called between commands. */
 export function sendClientsOn({ blocking, clients, pubsub, routes }: ClusterParts): void {
   blocking.refuse(clients.all(), ({ client, command, request }) =>
     routes.router.routeWaiting(client, command, request),

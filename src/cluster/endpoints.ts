@@ -1,4 +1,4 @@
-/** How a node is named to a client. */
+/** Chooses the endpoint (IP or host name, and port) under which a node is reported to a client. */
 import type { ClientApi } from '../server/api/client.js';
 import { ipOf } from '../server/clients/peers.js';
 import type { Config } from '../server/config/config.js';
@@ -7,7 +7,11 @@ import { type NodeFacts, nodeFacts } from './node-line.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterView } from './state/view.js';
 
-/** Where a client finds a node. One that has met no other doesn't know its own address, but the client does. */
+/**
+ * A node's address as seen by `client`. A node that has met no other does not know its own IP, so
+ * it reports the address that the client connected to. With `cluster-one-host`, that address is
+ * used for all nodes.
+ */
 export function factsFor(
   client: ClientApi,
   node: ClusterNode,
@@ -19,7 +23,9 @@ export function factsFor(
   return isHere ? { ...facts, ip: ipOf(client.laddr) || facts.ip } : facts;
 }
 
-/** @returns undefined: the client is to use the host that it has asked */
+/**
+ * @returns undefined for `unknown-endpoint`: the client reuses the host that it sent the request to
+ */
 export function endpointOf({ hostname, ip }: NodeFacts, { values }: Config): string | undefined {
   switch (values['cluster-preferred-endpoint-type']) {
     case 'ip':
@@ -32,8 +38,8 @@ export function endpointOf({ hostname, ip }: NodeFacts, { values }: Config): str
 }
 
 /**
- * Whether clients would be sent to an IP address that is no longer the node's. This node may have taken it over
- * itself, and would then redirect them in a loop.
+ * Whether a redirect would name an IP address that no longer belongs to `node`. This node may have
+ * been given that address itself, and would then redirect clients in a loop.
  */
 export function isAddressLost(node: ClusterNode, view: ClusterView, { values }: Config): boolean {
   if (values['cluster-preferred-endpoint-type'] !== 'ip') return false;
@@ -42,7 +48,7 @@ export function isAddressLost(node: ClusterNode, view: ClusterView, { values }: 
   return isOwn || node.is(NodeFlag.NoAddress);
 }
 
-/** The port of the kind that the client uses. */
+/** The TLS port for a TLS client, otherwise the plain port. */
 export function portFor(client: ClientApi, node: NodeFacts): number {
   return client.isTls ? node.tlsPort : node.port;
 }

@@ -1,6 +1,6 @@
 /**
- * CLUSTER EXPLAIN: what is wrong with the cluster, who disagrees on what, and what to do, in sentences. It asks
- * nobody: it compares what this node knows with what each other node has last said of itself.
+ * CLUSTER EXPLAIN: describes the cluster's problems and their fixes in plain sentences. It sends no
+ * packets, and only compares the local view with the last packet header received from each node.
  */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import { type Header, MessageFlag, NodeFlag } from './bus/packet.js';

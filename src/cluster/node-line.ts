@@ -1,5 +1,5 @@
 /**
- * A node as one line of text, in the file of nodes and in CLUSTER NODES:
+ * Formats a node as a line of nodes.conf or CLUSTER NODES (Redis: `clusterGenNodeDescription`):
  *
  *     <id> <address> <flags> <master's id or -> <ping sent> <pong received> <epoch> <link> <slots> …
  *
@@ -11,7 +11,7 @@ import { NodeFlag } from './bus/packet.js';
 import type { ClusterNode } from './state/cluster-node.js';
 import type { ClusterView } from './state/view.js';
 
-/** In the order in which they are named. */
+/** In output order. */
 export const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
   ['myself', NodeFlag.Myself],
   ['master', NodeFlag.Master],
@@ -23,7 +23,7 @@ export const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
   ['nofailover', NodeFlag.NoFailover],
 ];
 
-/** How a node can be reached, and what it is called. */
+/** A node's addresses and names. */
 export interface NodeFacts {
   readonly ip: string;
   readonly port: number;
@@ -33,7 +33,7 @@ export interface NodeFacts {
   readonly nodeName: string;
 }
 
-/** Of other nodes by what they say; of this one by its configuration. */
+/** Other nodes' values come from the bus; this node's come from its configuration. */
 export function nodeFacts({ myself, settings }: ClusterView, node: ClusterNode): NodeFacts {
   if (node !== myself) return node;
   const { announced } = settings;
@@ -47,7 +47,7 @@ export function nodeFacts({ myself, settings }: ClusterView, node: ClusterNode):
   };
 }
 
-/** @param address the second field @param ranges the slots to be named */
+/** @param address the second field of the line @param ranges the slots to list */
 export function nodeLine(
   view: ClusterView,
   node: ClusterNode,
@@ -67,12 +67,13 @@ export function nodeLine(
     node.epoch,
     isMyself || node.link?.isOpen ? 'connected' : 'disconnected',
     ...ranges.map(({ from, to }) => (from === to ? from : `${from}-${to}`)),
-    // A replica knows its master's, but tools would try to close them there.
+    // A replica mirrors its master's open slots but hides them: tools would try to close them
+    // there.
     ...(isMyself && node.isMaster ? openSlots(view) : []),
   ].join(' ');
 }
 
-/** Slots that are on their way, in order: `[5->-<target>]`, `[7-<-<source>]`. */
+/** MIGRATING and IMPORTING slots, sorted: `[5->-<target>]`, `[7-<-<source>]`. */
 function openSlots({ slots }: ClusterView): string[] {
   const open = [
     ...Array.from(slots.migrating, ([slot, { id }]) => ({ slot, text: `[${slot}->-${id}]` })),

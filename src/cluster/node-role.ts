@@ -1,4 +1,7 @@
-/** The server's data as the cluster sees them: whom they are replicated from, how far, and how long ago. */
+/**
+ * Connects the cluster to replication. It applies role changes, and reports the replication offset
+ * and the age of the data, which decide whether and when a replica may start an election.
+ */
 import { Args } from '../resp/args.js';
 import { PropagateTo } from '../server/api/propagation.js';
 import type { MasterAddress } from '../server/api/replication.js';
@@ -11,22 +14,26 @@ const DATE_TOLERANCE_MS = 100;
 
 export class NodeRole implements ServerFacts {
   private master: ClusterNode | undefined = undefined;
-  /** Since when it follows that master, by the monotonic clock. */
+  /** Monotonic time at which this node started to follow `master`. */
   private followedMs = 0;
-  /** When it last heard from an earlier master of the same shard, or from this one at another address. */
+  /**
+   * Last contact with a previous master of the same shard, or with this master at its old address.
+   */
   private seenBeforeMs: number | undefined = undefined;
-  /** The shard that the data are of. */
+  /** ID of the shard that the data set came from. */
   private dataShard = '';
-  /** The date minus the monotonic clock. */
+  /** Unix time minus monotonic time. */
   private dateOffsetMs = 0;
 
-  /** @param confirmMaster as `MasterIdentity.confirm` */
+  /** @param confirmMaster see `MasterIdentity.confirm` */
   constructor(
     private readonly parts: ClusterParts,
     private readonly confirmMaster: (onConfirmed: () => void) => void,
   ) {}
 
-  /** Before the data are loaded: they are of the shard that the node was in. */
+  /**
+   * Called before the data set is loaded, which is assumed to belong to the shard in nodes.conf.
+   */
   restore({ master, shardId }: ClusterNode): void {
     this.dataShard = shardId;
     this.setMaster(master);
@@ -37,21 +44,22 @@ export class NodeRole implements ServerFacts {
     if (myself.isMaster || this.seenSinceFollowedMs !== undefined) this.dataShard = myself.shardId;
   }
 
-  /** @param master undefined: the server is one */
+  /** @param master undefined to become a master */
   follow(master: ClusterNode | undefined): void {
     const { clock, replication, scripting } = this.parts;
     this.seenBeforeMs = master?.shardId === this.dataShard ? this.masterSeenMs : undefined;
     this.setMaster(master);
     if (master === undefined) replication.lead();
     else {
-      // What a script that was left halfway has written is in no stream: only a full copy takes it back.
+      // The writes of a suspended script are not in the replication stream. Only a full sync undoes
+      // them.
       if (scripting.isSuspended) replication.changeId();
       replication.follow(this.addressOf(master));
     }
     this.followedMs = clock.monotonicNow();
   }
 
-  /** To be called within a command. */
+  /** Flushes the data set. Must be called within a command. */
   dropData(): void {
     const { keyspace, propagation, replication } = this.parts;
     if (keyspace.observed) keyspace.observers.flushed(undefined);
@@ -88,9 +96,9 @@ export class NodeRole implements ServerFacts {
 
   get hasMastersData(): boolean {
     const { config, replication } = this.parts;
-    // With a factor of 0 the operator wants a master at any price, also one that has lost its data.
+    // A validity factor of 0 means "always fail over", even to a replica that has lost its data.
     const takesAny = config.values['cluster-replica-validity-factor'] === 0;
-    // Diverged data are better than none. Their offset is 0, so every other replica goes first.
+    // Diverged data is better than none. Its offset is 0, so every other replica ranks first.
     const hasData = replication.position !== undefined || replication.applier.divergence.hasData;
     if (!hasData && !takesAny) return false;
     return this.seenSinceFollowedMs !== undefined || this.master?.shardId === this.dataShard;
@@ -123,7 +131,8 @@ export class NodeRole implements ServerFacts {
   unixMs(monotonicMs: number): number {
     const { clock } = this.parts;
     const offsetMs = clock.now() - clock.monotonicNow();
-    // Two clocks are never read at once, and the same time is to have the same date each time it is told.
+    // The two clocks cannot be read atomically. Ignore jitter, so that a timestamp always converts
+    // to the same value.
     if (Math.abs(offsetMs - this.dateOffsetMs) > DATE_TOLERANCE_MS) this.dateOffsetMs = offsetMs;
     return monotonicMs + this.dateOffsetMs;
   }

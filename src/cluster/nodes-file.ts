@@ -1,11 +1,13 @@
 /**
- * The file of nodes (nodes.conf): what a node knows of its cluster, kept over a restart. A line for each node
- * (node-line.ts), and one for the epochs. Redis 3 to 7.4 and Valkey can take it over, and the other way round.
+ * The nodes.conf format: the cluster state that survives a restart. It has one line per node
+ * (node-line.ts) and one for the epochs. The file is interchangeable with those of Redis 3 to 7.4
+ * and Valkey. Redis: `clusterLoadConfig`, `clusterSaveConfig`.
  *
  *     <id> 10.0.0.1:6379@16379,host.example,tls-port=0,shard-id=<id> myself,master - 0 0 3 connected 0-5460
  *     vars currentEpoch 6 lastVoteEpoch 4
  *
- * It is read whole or not at all: who starts with half of it could vote twice, or claim what is another's.
+ * Parsing is all or nothing: a node that started with part of its state could vote twice, or claim
+ * another node's slots.
  */
 
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
@@ -17,9 +19,9 @@ import { ClusterNode } from './state/cluster-node.js';
 import { Roles } from './state/roles.js';
 import type { ClusterView } from './state/view.js';
 
-/** A line has at least so many fields; slots follow. */
+/** Number of fields before the slots. */
 const FIELDS = 8;
-/** Beyond it there would be no room to count on. */
+/** Leaves headroom for increments within the safe integer range. */
 const MAX_EPOCH = 2 ** 52;
 const MAX_PORT = 65535;
 const FLAGS = new Map([...FLAG_NAMES, ['noflags', 0] as const]);
@@ -27,7 +29,7 @@ const ID = new RegExp(`^[a-z0-9]{${ID_LENGTH}}$`);
 const SLOTS = /^(\d+)(?:-(\d+))?$/;
 const OPEN_SLOT = /^\[(\d+)-([<>])-([a-z0-9]+)\]$/;
 
-/** What is wrong with the file, and in which line. */
+/** A malformed nodes.conf. The message names the line. */
 export class NodesFileError extends Error {}
 
 // ---- writing
@@ -36,7 +38,8 @@ export function writeNodes(view: ClusterView): string {
   let text = '';
   for (const node of view.nodes.values()) {
     if (node.is(NodeFlag.Handshake)) continue;
-    // Slots that it has given up would be its own again after a start, and under its newest epoch.
+    // Save only claimed slots. After a restart, disclaimed ones would count as claimed again, under
+    // the newest epoch.
     text += `${nodeLine(view, node, addressField(view, node), view.slots.claimedRangesOf(node))}\n`;
   }
   return `${text}vars currentEpoch ${view.currentEpoch} lastVoteEpoch ${view.lastVoteEpoch}\n`;
@@ -54,7 +57,7 @@ interface NodeRecord {
   readonly id: string;
   readonly flags: number;
   readonly address: Address;
-  /** Empty: none. */
+  /** The master's node ID, or empty. */
   readonly master: string;
   readonly epoch: number;
   readonly slots: readonly SlotRange[];
@@ -68,13 +71,13 @@ interface Address {
   readonly busPort: number;
   readonly hostname: string;
   readonly nodeName: string;
-  /** Empty: not told, as by versions before 7.2. */
+  /** Empty in files from Redis before 7.2. */
   readonly shardId: string;
 }
 
 /**
- * @param view of a node that knows nobody yet
- * @throws NodesFileError; the view is as before then
+ * @param view a view that knows no other nodes yet
+ * @throws NodesFileError, leaving `view` unchanged
  */
 export function readNodes(text: string, view: ClusterView): void {
   const records = new Map<string, NodeRecord>();
@@ -104,7 +107,7 @@ export function readNodes(text: string, view: ClusterView): void {
   view.lastVoteEpoch = epochs.lastVoteEpoch;
 }
 
-/** `vars currentEpoch 6 lastVoteEpoch 4`. Others may come in later versions. */
+/** Parses `vars currentEpoch 6 lastVoteEpoch 4`. Unknown variables are ignored. */
 function readEpochs(words: readonly string[], epochs: Record<string, number>): void {
   for (let i = 1; i < words.length; i += 2) {
     const name = words[i]!;
@@ -143,7 +146,7 @@ function readNode(words: readonly string[], usesTls: boolean): NodeRecord {
   };
 }
 
-/** A node has one role, and does not doubt itself. */
+/** Normalizes flags: a node has exactly one role, and `myself` has no failure flags. */
 function possibleFlags(flags: number): number {
   const role = flags & NodeFlag.Replica || NodeFlag.Master;
   const kept =
@@ -151,7 +154,7 @@ function possibleFlags(flags: number): number {
   return role | (flags & kept);
 }
 
-/** `ip:port`, then perhaps `@busport`, `,hostname` and `,name=value` …, of which later versions have more. */
+/** Parses `ip:port[@busport][,hostname][,name=value …]`. Unknown names are ignored. */
 function readAddress(text: string, usesTls: boolean): Address {
   const [place, hostname = '', ...pairs] = text.split(',');
   const values = new Map(pairs.map((pair) => pair.split('=', 2) as [string, string | undefined]));
@@ -159,7 +162,7 @@ function readAddress(text: string, usesTls: boolean): Address {
   if (colon === -1) throw new NodesFileError(`'${place}' is no address`);
   const [main, bus] = place!.slice(colon + 1).split('@');
   const port = portNumber(main);
-  // Who knows of one port only says which kind it is by how the bus is used.
+  // Old files have a single port. It is the TLS port if the bus uses TLS.
   const isOld = !values.has('tcp-port') && !values.has('tls-port');
   const ofKind = (name: string, isMain: boolean) =>
     values.has(name) ? portNumber(values.get(name)) : isMain ? port : 0;
@@ -203,11 +206,11 @@ function nodeId(text: string): string {
   return text;
 }
 
-// ---- taking over what was read
+// ---- applying the parsed records
 
 function apply(records: readonly NodeRecord[], view: ClusterView): void {
   for (const record of records) {
-    // Who had not said yet who it is has to be met again.
+    // A node that was still in handshake must be met again.
     if ((record.flags & NodeFlag.Handshake) === 0) addNode(record, view);
   }
   for (const { id, slots } of records) {
@@ -218,7 +221,7 @@ function apply(records: readonly NodeRecord[], view: ClusterView): void {
   for (const { flags, id, master, open } of records) {
     const node = view.nodes.get(id);
     if (node === undefined) continue;
-    // A replica is of its master's shard, whatever the file says: some versions write it otherwise.
+    // A replica gets its master's shard ID, since some Redis versions write a different one.
     const leader = view.nodes.get(master);
     if ((flags & NodeFlag.Replica) !== 0 && leader !== node) roles.setReplica(node, leader);
     if (node !== view.myself || !node.isMaster) continue;
@@ -239,7 +242,7 @@ function addNode({ address, epoch, flags, id }: NodeRecord, view: ClusterView): 
   Object.assign(node, { busPort, flags, hostname, ip, nodeName, port, tlsPort });
   node.shardId = shardId || id;
   if (!isMyself && ip === '') node.flags |= NodeFlag.NoAddress;
-  // A replica's is its master's.
+  // A replica's line holds its master's config epoch.
   node.configEpoch = (flags & NodeFlag.Replica) === 0 ? epoch : 0;
   node.failedMs = (flags & NodeFlag.Fail) === 0 ? 0 : nowMs;
   node.failedWithSlots = node.isMaster;

@@ -1,14 +1,19 @@
 /**
  * `nodes.conf.lock`: keeps two nodes from sharing nodes.conf, and needs no cleanup after a crash.
  *
- * The holder takes flock(2) on the file, which is exact across containers. Since that is not available everywhere
- * (platform/flock.ts), it also describes itself in the file and rewrites that line every second:
+ * The holder takes flock(2) on the file, which works across containers. Since flock is not
+ * available everywhere (platform/flock.ts), the holder also describes itself in the file and
+ * rewrites that line every second:
  *
  *     <pid> <bus host> <bus port> <namespace> flock|lease <token> <renewals>
  *
- * Unless both sides have flock, a starting node judges the holder by that line. In its own pid and network namespace
- * the holder is alive if its process exists and its bus port answers. Elsewhere those mean nothing, and it is alive
- * if the line changes within the lease. A holder that stalled past its lease finds another token there, and exits.
+ * Unless both sides have flock, a starting node uses that line to decide whether the holder is
+ * alive:
+ * - Same PID and network namespace: alive if its process exists and its bus port accepts a
+ *   connection.
+ * - Another container or machine: alive if the line changes within the lease.
+ *
+ * A holder that stalled for longer than its lease finds another token in the file, and exits.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
@@ -21,7 +26,9 @@ import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { systemErrorText } from '../text/system-error.js';
 import type { ClusterParts } from './parts.js';
 
-/** In real time, whatever clock the server has: the other side is another process. */
+/**
+ * These use real time rather than the server's clock, because the other side is another process.
+ */
 const RENEW_MS = 1000;
 const LEASE_MS = 5000;
 const POLL_MS = 100;
@@ -35,14 +42,16 @@ interface BusAddress {
 interface Holder extends BusAddress {
   readonly line: string;
   readonly pid: number;
-  /** Undefined, like the token, in the lines of older versions. */
+  /** Undefined, like the token, in lock files of older respd versions. */
   readonly namespace: string | undefined;
   readonly hasFlock: boolean;
   readonly token: string | undefined;
 }
 
 export class NodesLock {
-  /** Whether another node has taken it over: this one must not write nodes.conf any more. */
+  /**
+   * Whether another node has taken over the lock. This node must then no longer write nodes.conf.
+   */
   isLost = false;
   private readonly configPath: string;
   private readonly path: string;
@@ -54,7 +63,7 @@ export class NodesLock {
   /** Set while the lock is held. */
   private timer: NodeJS.Timeout | undefined = undefined;
 
-  /** @param bus where this node's bus listens, once it does */
+  /** @param bus provides this node's bus address once it is listening */
   constructor(
     private readonly parts: ClusterParts,
     private readonly bus: { readonly address: BusAddress },
@@ -64,7 +73,10 @@ export class NodesLock {
     this.path = `${this.configPath}.lock`;
   }
 
-  /** A lock file that cannot be written is only logged, like nodes.conf itself. @throws LoadError: it is taken */
+  /**
+   * An unwritable lock file is only logged, like an unwritable nodes.conf.
+   * @throws LoadError if another node holds the lock
+   */
   async acquire(): Promise<void> {
     const { disk, log } = this.parts;
     if (disk === undefined) return;
@@ -97,7 +109,7 @@ export class NodesLock {
     this.timer = setInterval(() => this.renew(), RENEW_MS).unref();
     this.renew();
     if (disk.isFile(this.path)) return;
-    // The holder has shut down meanwhile, and removed the file that is open here.
+    // The previous holder shut down in the meantime and unlinked the file that we opened.
     this.release();
     await this.take(disk);
   }
@@ -114,7 +126,7 @@ export class NodesLock {
       if (this.renewals > 1 && this.isTakenOver()) this.lose();
       else this.parts.disk!.writeAt(fd, line, 0, line.length, 0);
     } catch {
-      // A failing disk is reported by whoever saves data. The next renewal tries again.
+      // Disk errors are reported when data is saved. The next renewal retries.
     }
   }
 
@@ -129,7 +141,7 @@ export class NodesLock {
     try {
       if (timer !== undefined && !this.isTakenOver()) disk.remove(this.path);
     } catch {
-      // The next node takes it over.
+      // A leftover lock file is harmless: the next node takes it over.
     } finally {
       disk.close(fd);
     }
@@ -152,7 +164,7 @@ export class NodesLock {
   private readHolder(): Holder | undefined {
     const disk = this.parts.disk!;
     if (!disk.isFile(this.path)) return undefined;
-    // The tail of a longer line may follow the first.
+    // The file is overwritten in place, so the tail of a longer, older line may follow.
     const line = readSmallFile(disk, this.path).toString('latin1').split('\n', 1)[0]!;
     const [pid, host = '', port, namespace, kind, token] = line.split(' ');
     if (!(Number(pid) > 0)) return undefined;
@@ -196,14 +208,14 @@ export class NodesLock {
   }
 }
 
-/** Equal for processes to which pids and local addresses mean the same. */
+/** Identifies the machine and its PID and network namespaces. */
 function ownNamespace(): string {
   const hash = createHash('sha1').update(hostname());
   try {
     hash.update(readFileSync('/proc/sys/kernel/random/boot_id'));
     for (const kind of ['pid', 'net']) hash.update(readlinkSync(`/proc/self/ns/${kind}`));
   } catch {
-    // Not Linux: the host name has to do.
+    // Not Linux: use the host name alone.
   }
   return hash.digest('hex').slice(0, 16);
 }

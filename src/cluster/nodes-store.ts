@@ -1,6 +1,7 @@
 /**
- * nodes.conf on the disk (its text: nodes-file.ts). A node that can't write it says so and serves on; what
- * depends on the file, a vote above all, is left undone.
+ * Loads and saves nodes.conf (the format is in nodes-file.ts). If the file cannot be written, Redis
+ * exits. respd logs the error and keeps serving, but refuses anything that must be persisted first,
+ * such as a vote.
  */
 import { dirname, resolve } from 'node:path';
 import { hasFile, readSmallFile, replaceSmallFile } from '../persistence/small-file.js';
@@ -14,14 +15,14 @@ import type { ClusterParts } from './parts.js';
 import type { StrayKeys } from './slot-migration/stray-keys.js';
 import type { ClusterView } from './state/view.js';
 
-/** The last line of a whole file. */
+/** Matches the last line of a complete file. */
 const EPOCHS = /^\s*vars .*lastVoteEpoch\s+\d/m;
-/** A variable of respd's own, which Redis skips: see stray-keys.ts. */
+/** A respd-specific variable, which Redis ignores. See slot-migration/stray-keys.ts. */
 const STRAYS = /^vars straySlots (\S+)/m;
 const MYSELF = /^\s*\S+\s+\S+\s+\S*myself/m;
 
 export class NodesStore {
-  /** Why the last write has failed; undefined: it has not. */
+  /** The error of the last write, or undefined if it succeeded. */
   failure: string | undefined = undefined;
   private isStale = false;
   private readonly path: string;
@@ -38,7 +39,7 @@ export class NodesStore {
 
   // ---- reading
 
-  /** @param given in place of the file's text @throws LoadError */
+  /** @param given used instead of the file's content @throws LoadError */
   read(given?: string): void {
     const { log } = this.parts;
     const { path, view } = this;
@@ -63,11 +64,14 @@ export class NodesStore {
     }
   }
 
-  /** The file has lost its end. Other nodes know the rest, but not whether this one has voted. */
+  /**
+   * Recovers a truncated file. Gossip restores the missing nodes, but not `lastVoteEpoch`, so the
+   * node assumes that it has voted in the current epoch.
+   */
   private readTorn(text: string): void {
     const { view } = this;
     const lastLine = text.slice(text.lastIndexOf('\n') + 1);
-    // Its last word may be half of a number. Without its slots a line is still one.
+    // The last field may be a truncated number. A line is still valid without some of its slots.
     const kept = /^.*connected(?: \S+(?= ))*/.exec(lastLine)?.[0] ?? '';
     const whole = text.slice(0, text.length - lastLine.length) + kept;
     const knowsItself = MYSELF.test(whole);
@@ -81,23 +85,26 @@ export class NodesStore {
     this.parts.log.warning(`${this.path} has lost its end, and is kept as *.torn. ${outcome}`);
   }
 
-  /** Empty where there is no such file. */
+  /** Returns '' if the file does not exist. */
   private textOf(path: string): string {
     const { disk } = this.parts;
     if (disk === undefined || !hasFile(disk, path)) return '';
-    // What a file system had not written when the power failed may read as zeros.
+    // After a power failure, unwritten blocks may read as zeros.
     const text = plainFile(readSmallFile(disk, path)).toString('latin1');
     return text.split('\0', 1)[0]!;
   }
 
   // ---- writing
 
-  /** @returns whether what the node knows is on the disk */
+  /** Saves durably. @returns whether the write succeeded */
   save(): boolean {
     return this.write('power failure');
   }
 
-  /** @param outlasts after worse than this the file may be the one before */
+  /**
+   * @param outlasts the failure that the write must survive. 'crash' skips the fsync of the
+   *   directory.
+   */
   private write(outlasts: 'crash' | 'power failure'): boolean {
     const { disk, log } = this.parts;
     this.isStale = false;
@@ -120,12 +127,12 @@ export class NodesStore {
         );
       }
     }
-    // The state tries again until it works.
+    // The state machine retries every second until a save succeeds.
     this.view.isSaveOwed = this.failure !== undefined;
     return this.failure === undefined;
   }
 
-  /** Has it saved by the next `saveIfStale`. @returns whether that is likely to work */
+  /** Schedules a save for the next `saveIfStale`. @returns false if the last write failed */
   saveSoon(): boolean {
     this.isStale = true;
     return this.failure === undefined;

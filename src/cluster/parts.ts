@@ -1,4 +1,4 @@
-/** What a node of a cluster needs of the server around it. */
+/** The server components that cluster mode depends on. */
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Disk } from '../persistence/disk.js';
 import type { Replication } from '../replication/replication.js';
@@ -29,9 +29,9 @@ export interface ClusterParts {
   readonly config: Config;
   readonly cron: Cron;
   readonly dial: Dial;
-  /** Where nodes.conf is kept; undefined: nowhere, the server has no files. */
+  /** Holds nodes.conf. Undefined if the server uses no files. */
   readonly disk: Disk | undefined;
-  /** Whether the process goes on while the bus listens. */
+  /** Whether the bus listener keeps the process alive. */
   readonly keepsProcess: boolean;
   readonly keyspace: Keyspace;
   readonly log: Log;
@@ -48,6 +48,6 @@ export interface ClusterParts {
   exit(code: number): void;
   /** In [0, 1). */
   random(): number;
-  /** So many random bytes, as hexadecimal digits. */
+  /** Random bytes, hex-encoded. */
   randomHex(bytes: number): string;
 }

@@ -1,4 +1,4 @@
-/** What a node tells clients of its cluster: CLUSTER INFO, NODES, SLOTS, SHARDS, LINKS. */
+/** Builds the data behind CLUSTER INFO, NODES, SLOTS, SHARDS and LINKS. */
 import { ReplyError } from '../resp/reply-error.js';
 import type { ClientApi } from '../server/api/client.js';
 import type {
@@ -136,7 +136,7 @@ export class Reports implements ClusterReports {
 
   private line(node: ClusterNode, client: ClientApi): string {
     const { config, view } = this;
-    // A node that is alone names no address here, as in Redis.
+    // As in Redis, a node that has met no other reports an empty IP here.
     const facts = config.values['cluster-one-host']
       ? factsFor(client, node, view, config)
       : nodeFacts(view, node);
@@ -171,7 +171,7 @@ export class Reports implements ClusterReports {
   }
 }
 
-/** By id, so that all nodes answer alike. */
+/** Sorted by node ID, so that all nodes give the same reply. */
 function replicasOf(master: ClusterNode): ClusterNode[] {
   return [...master.replicas].sort((a, b) => (a.id < b.id ? -1 : 1));
 }

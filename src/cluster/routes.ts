@@ -1,4 +1,8 @@
-/** `SlotRoutes` as this node's state has it: worked out anew whenever that has changed. */
+/**
+ * Implements `SlotRoutes`: the per-slot routing table that is consulted for each command. It is
+ * rebuilt whenever the cluster state changes. A slot migration can also "hold" slots, which blocks
+ * their commands.
+ */
 import { SLOT_COUNT } from '../keyspace/key-slot.js';
 import type { ClientApi } from '../server/api/client.js';
 import type { Clock } from '../server/api/clock.js';
@@ -21,9 +25,12 @@ export class Routes implements SlotRoutes {
   readonly served = new Uint8Array(SLOT_COUNT);
   readonly router: SlotRouter;
   validUntilMs = Number.POSITIVE_INFINITY;
-  /** Given by `update` before any command runs: what runs commands is made before the cluster. */
+  /**
+   * Set by `update` before any command runs. The executor needs Routes before the cluster is
+   * constructed.
+   */
   private view: ClusterView = undefined!;
-  /** By who has asked for it. */
+  /** Keyed by the owner of the hold. */
   private readonly held = new Map<object, Hold>();
 
   constructor(
@@ -34,7 +41,7 @@ export class Routes implements SlotRoutes {
     this.router = new SlotRouter(this, clock, config);
   }
 
-  /** Takes over what has changed. */
+  /** Rebuilds the table from `view`. */
   update(view: ClusterView): void {
     this.view = view;
     const { isUp, myself, slots } = view;
@@ -51,14 +58,20 @@ export class Routes implements SlotRoutes {
       for (const slot of hold.slots) served[slot] = Served.Nobody;
   }
 
-  /** The state has had its tick: nobody can take this node's place for a while. */
+  /**
+   * Called after each tick. This master cannot be failed over within a node timeout, so the table
+   * is valid until then.
+   */
   confirm(nowMs: number): void {
     const { myself, settings, size } = this.view;
     const patienceMs = Math.max(settings.nodeTimeoutMs, MIN_PATIENCE_MS);
     this.validUntilMs = myself.isMaster && size > 1 ? nowMs + patienceMs : Number.POSITIVE_INFINITY;
   }
 
-  /** Commands for these slots wait, in place of those that `who` has named before. No key expires meanwhile. */
+  /**
+   * Blocks commands for `slots`, replacing the previous hold of `who`. Expiry and eviction pause
+   * during any hold.
+   */
   hold(who: object, slots: readonly number[], waits: Hold['waits']): void {
     const { held, pauses } = this;
     if (slots.length > 0) held.set(who, { slots: new Set(slots), waits });

@@ -1,8 +1,11 @@
-/** Directives as the state of a cluster asks for them. */
+/**
+ * Adapts the server's configuration to `ClusterSettings`, with getters so that CONFIG SET takes
+ * effect at once.
+ */
 import type { Config } from '../server/config/config.js';
 import type { ClusterSettings } from './state/outside.js';
 
-/** Ports that the server listens on; 0: none. */
+/** The server's client ports, 0 if not listening. */
 interface OwnPorts {
   readonly port: number;
   readonly tlsPort: number;

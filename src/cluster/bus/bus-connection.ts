@@ -1,4 +1,7 @@
-/** One connection of the bus: packets go out as they are sent, and come in one by one. */
+/**
+ * One cluster bus connection (Redis's `clusterLink`): writes encoded packets, and splits incoming
+ * bytes into packets.
+ */
 import type { Duplex } from 'node:stream';
 import { guarded } from '../../platform/guarded.js';
 import type { Clock } from '../../server/api/clock.js';
@@ -8,11 +11,10 @@ import type { BusLink, ClusterNode } from '../state/cluster-node.js';
 import { PacketReader } from './packet-reader.js';
 
 export interface ConnectionEvents {
-  /** @param packet valid during the call */
+  /** @param packet valid only during the call */
   onPacket(connection: BusConnection, packet: Buffer): void;
-  /** The other side has sent what is no packet. */
+  /** The peer sent a bad signature or packet length. */
   onBadPacket(connection: BusConnection): void;
-  /** It has ended. */
   onClose(connection: BusConnection): void;
 }
 
@@ -22,9 +24,9 @@ export class BusConnection implements BusLink {
   localIp = '';
   readonly createdMs: number;
   readonly createdUnixMs: number;
-  /** When its last whole packet came, by the monotonic clock. */
+  /** Monotonic time at which the last complete packet arrived. */
   heardMs: number;
-  /** What this node has dialled. */
+  /** The stream of an outbound connection, set while it is still connecting. */
   dialled: Duplex | undefined = undefined;
   private transport: Transport | undefined = undefined;
   private readonly reader = new PacketReader();
@@ -40,7 +42,7 @@ export class BusConnection implements BusLink {
     this.heardMs = this.createdMs;
   }
 
-  /** There is a way to the other side. */
+  /** Starts reading, once the connection is established. */
   open(transport: Transport, peer: Peer): void {
     this.transport = transport;
     this.remoteIp = ipOf(peer.addr);
@@ -69,7 +71,7 @@ export class BusConnection implements BusLink {
     this.fail();
   }
 
-  /** It leads nowhere, and somebody has to know. */
+  /** Closes the connection and, unlike `close`, reports it through `onClose`. */
   fail(): void {
     this.close();
     this.events.onClose(this);
@@ -84,12 +86,12 @@ export class BusConnection implements BusLink {
     (this.transport ?? this.dialled)?.destroy();
   }
 
-  /** Bytes that wait to be sent. */
+  /** Bytes in the send buffer. */
   get sendBytes(): number {
     return this.transport?.buffered ?? 0;
   }
 
-  /** … and all that it holds. */
+  /** Bytes in the send and receive buffers. */
   get bytes(): number {
     return this.sendBytes + this.reader.bytes;
   }

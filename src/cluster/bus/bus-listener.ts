@@ -1,4 +1,4 @@
-/** The port that other nodes connect to. */
+/** Listens on the cluster bus port, with TLS if `tls-cluster` is set. */
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import type { Log } from '../../server/api/log.js';
 import { networkPeer, type Peer } from '../../server/clients/peers.js';
@@ -17,7 +17,7 @@ export interface BusListenerParts {
   readonly config: Config;
   readonly log: Log;
   readonly network: Network;
-  /** Whether the process goes on while it listens. */
+  /** Whether the listening socket keeps the process alive. */
   readonly keepsProcess: boolean;
   onConnection(transport: Transport, peer: Peer): void;
 }
@@ -46,17 +46,19 @@ export class BusListener {
     });
   }
 
-  /** The port in use; 0: none. */
+  /** The bound port, or 0 if not listening. */
   get port(): number {
     return this.listener.port;
   }
 
-  /** Where a process of this machine finds it. */
+  /** An address at which local processes can reach the bus. */
   get address(): { host: string; port: number } {
     return { host: reachableAt(this.listener.addresses), port: this.port };
   }
 
-  /** Where the port of clients is any free one, so is that of the bus. @throws ListenError */
+  /**
+   * Starts listening. If the client port is ephemeral (0), so is the bus port. @throws ListenError
+   */
   async open(): Promise<void> {
     const { config, log } = this.parts;
     const { values } = config;
@@ -70,7 +72,10 @@ export class BusListener {
     await this.listener.listen({ bind: values.bind, port });
   }
 
-  /** A certificate is all that the bus knows a node by: it is asked for whatever holds for clients. */
+  /**
+   * Certificates are the only authentication on the bus, so they are required regardless of
+   * `tls-auth-clients`.
+   */
   private configureTls(): void {
     const values = { ...this.parts.config.values, 'tls-auth-clients': 'yes' as const };
     if (values['tls-cluster']) this.acceptor.use(acceptorSettings(serverOptions(values), values));

@@ -1,5 +1,6 @@
 /**
- * The cluster bus: connections with other nodes, and what goes over them. Each of two nodes opens one.
+ * The cluster bus: manages the connections to other nodes, and encodes, decodes and counts packets.
+ * Each pair of nodes has two connections, one opened by each side.
  *
  *     ClusterState ──send──> codec ──> BusConnection ──> the other node
  *                  <─packet─ codec <── BusConnection <──
@@ -19,7 +20,10 @@ import { BusConnection, type ConnectionEvents } from './bus-connection.js';
 import { decodePacket, encodePacket, packetType } from './codec.js';
 import { PACKET_TYPES, type Packet, type PacketType } from './packet.js';
 
-/** Who is no node of this cluster may be silent for a node timeout or so long, and begin a packet of so many bytes. */
+/**
+ * Limits for a peer that is not a known node: idle time (at least the node timeout), and buffered
+ * bytes.
+ */
 const UNKNOWN_PEER_MS = 5000;
 const UNKNOWN_PEER_BYTES = 1024 * 1024;
 
@@ -38,12 +42,12 @@ export type PacketCounts = Record<PacketType, number>;
 export class Bus implements ConnectionEvents {
   readonly sent = noPackets();
   readonly received = noPackets();
-  /** Connections that were ended since too much waited to be sent. */
+  /** Number of connections closed for exceeding `cluster-link-sendbuf-limit`. */
   overLimit = 0;
-  /** DEBUG DROP-CLUSTER-PACKET-FILTER: packets of this type are lost. */
+  /** DEBUG DROP-CLUSTER-PACKET-FILTER: received packets of this type are dropped. */
   dropped: PacketType | undefined = undefined;
   private readonly throttle = new LogThrottle();
-  /** A packet that goes to all is encoded once. */
+  /** Cache, so that a broadcast pub/sub message is encoded only once. */
   private readonly encoded = new WeakMap<Packet, Buffer>();
   private readonly connections = new Set<BusConnection>();
 
@@ -53,14 +57,14 @@ export class Bus implements ConnectionEvents {
     return this.connections;
   }
 
-  /** Bytes that all connections hold. */
+  /** Bytes buffered by all connections. */
   get bytes(): number {
     let bytes = 0;
     for (const connection of this.connections) bytes += connection.bytes;
     return bytes;
   }
 
-  /** Begins to connect with a node. */
+  /** Starts an outbound connection. The result is reported through `onOpen` or `onClose`. */
   connect(node: ClusterNode, host: string): BusConnection {
     const { clock, config, dial, onOpen } = this.parts;
     const connection = new BusConnection(node, false, clock, this);
@@ -81,13 +85,13 @@ export class Bus implements ConnectionEvents {
       stream.on('error', (error) => this.refused(connection, stream, error));
       stream.on('close', () => this.refused(connection, stream));
     } catch (error) {
-      // Nobody may be told before `connect` has returned.
+      // Callbacks must not run before `connect` has returned.
       clock.defer(() => this.refused(connection, undefined, error as Error));
     }
     return connection;
   }
 
-  /** No connection has come about. */
+  /** Handles a failed connection attempt. */
   private refused(connection: BusConnection, stream: Duplex | undefined, error?: Error): void {
     stream?.destroy();
     if (connection.isOpen || !this.connections.has(connection)) return;
@@ -97,7 +101,7 @@ export class Bus implements ConnectionEvents {
     this.onClose(connection);
   }
 
-  /** Somebody has connected: its first packet says who. */
+  /** Accepts an inbound connection. Its node is unknown until a packet identifies it. */
   accept(transport: Transport, peer: Peer): void {
     const connection = new BusConnection(undefined, true, this.parts.clock, this);
     this.connections.add(connection);
@@ -121,7 +125,7 @@ export class Bus implements ConnectionEvents {
     for (const connection of this.connections) this.close(connection);
   }
 
-  /** Ends connections that the other side doesn't read from, and those of strangers who get nowhere. */
+  /** Closes connections that exceed the send buffer limit, or the limits for unknown peers. */
   checkLimits(): void {
     const { clock, config } = this.parts;
     const limit = config.values['cluster-link-sendbuf-limit'];

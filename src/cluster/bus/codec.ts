@@ -1,11 +1,12 @@
 /**
- * Packets of the cluster bus as bytes. All numbers are big-endian.
+ * Encodes and decodes cluster bus packets (`clusterMsg` in Redis's cluster.h). All integers are
+ * big-endian.
  *
- *     header (2256 bytes) │ PING, PONG, MEET: what is said of other nodes (104 bytes each), extensions
- *                         │ the others: as `bodyOf` writes them
+ *     header (2256 bytes) │ PING, PONG, MEET: gossip entries (104 bytes each), then extensions
+ *                         │ other types: see `bodyOf`
  *
- * What comes from others may hold anything: a length that doesn't fit, ids that are none, numbers that no node
- * can mean. Such a packet is none.
+ * Received packets are untrusted. The decoder rejects a packet with inconsistent lengths, malformed
+ * node IDs or out-of-range numbers.
  */
 import { isIP } from 'node:net';
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
@@ -28,7 +29,7 @@ const RESPD_MARK = 0x72737064; // rspd
 const VERSION = 1;
 const SLOT_BYTES = SLOT_COUNT / 8;
 const IP_LENGTH = 46;
-/** Where the header's fields stand. */
+/** Byte offsets of the header fields. */
 const At = {
   length: 4,
   version: 8,
@@ -63,20 +64,23 @@ const Extension = {
   ShardId: 3,
   OpenSlots: 0x7273,
 } as const;
-/** Open slots come in groups: partner's id, 1 if migrating (2 bytes), count (2), then the slots (2 each). */
+/**
+ * Open slots are sent in groups: partner's node ID, 1 if migrating (2 bytes), count (2), then the
+ * slots (2 each).
+ */
 const GROUP_HEAD = ID_LENGTH + 4;
-/** Ids of nodes are of these characters. */
+/** A valid node or shard ID. */
 const ID = /^[0-9a-z]{40}$/;
 const HOST_NAME = /^[\w.-]{1,255}$/;
 
-/** Length of the packet that begins here. @returns undefined: these are no packets */
+/** Length of the packet at `off`. @returns undefined for a bad signature or length */
 export function packetLength(buf: Buffer, off: number): number | undefined {
   if (buf.readUInt32BE(off) !== SIGNATURE) return undefined;
   const length = buf.readUInt32BE(off + At.length);
   return length < HEADER_LENGTH ? undefined : length;
 }
 
-// ---- writing
+// ---- encoding
 
 export function encodePacket(packet: Packet): Buffer {
   const body = bodyOf(packet);
@@ -183,11 +187,12 @@ function writeNumber(value: number, buf: Buffer, off: number): void {
   buf.writeBigUInt64BE(BigInt(value), off);
 }
 
-// ---- reading
+// ---- decoding
 
 /**
- * A packet that has come whole. What it holds is copied out of `buf`.
- * @param buf the packet alone @returns undefined: it can't be read
+ * Decodes a packet. The result does not reference `buf`.
+ * @param buf exactly one complete packet
+ * @returns undefined if the packet is malformed or has another protocol version
  */
 export function decodePacket(buf: Buffer): Packet | undefined {
   if (buf.readUInt16BE(At.version) !== VERSION) return undefined;
@@ -197,7 +202,7 @@ export function decodePacket(buf: Buffer): Packet | undefined {
   return readPacket(type, header, buf);
 }
 
-/** The type that a packet says it has, for counters; undefined: there is none such. */
+/** The type field of an unvalidated packet, for statistics. Undefined for an unknown type. */
 export function packetType(buf: Buffer): PacketType | undefined {
   return PACKET_TYPES[buf.readUInt16BE(At.type)];
 }
@@ -216,7 +221,7 @@ function readHeader(buf: Buffer): Header | undefined {
     currentEpoch,
     configEpoch,
     slots: new Uint8Array(buf.subarray(At.slots, At.slots + SLOT_BYTES)),
-    // A replica that has no master yet says -1.
+    // A replica that has no master yet sends -1.
     offset: offset ?? 0,
     master,
     ip,
@@ -296,7 +301,7 @@ function readGossip(buf: Buffer, at: number): GossipEntry | undefined {
   };
 }
 
-/** Kinds that are not known are skipped. @returns undefined: their lengths don't fit */
+/** Skips extensions of unknown types. @returns undefined if the lengths are inconsistent */
 function readExtensions(buf: Buffer, begin: number, count: number): Extensions | undefined {
   let hostname: string | undefined;
   let nodeName: string | undefined;
@@ -343,20 +348,23 @@ function readGroups(buf: Buffer, begin: number, end: number): OpenSlots[] | unde
   return groups;
 }
 
-/** Some announce a host name in its place, and Redis lets them. @returns undefined: it is neither */
+/**
+ * Also accepts a host name, because Redis lets nodes announce one as their IP. @returns undefined
+ * if it is neither
+ */
 function readIp(buf: Buffer, at: number): string | undefined {
   const ip = text(buf, at, IP_LENGTH);
   return ip === '' || HOST_NAME.test(ip) || isIP(ip) !== 0 ? ip : undefined;
 }
 
-/** Characters up to the first zero; an id of zeros is ''. */
+/** Reads a NUL-terminated field. An all-zero node ID reads as ''. */
 function text(buf: Buffer, at: number, length: number): string {
   const all = buf.toString('latin1', at, at + length);
   const end = all.indexOf('\0');
   return end < 0 ? all : all.slice(0, end);
 }
 
-/** @returns undefined: no node can have counted so far */
+/** Reads a uint64. @returns undefined if it is not a safe integer */
 function readNumber(buf: Buffer, at: number): number | undefined {
   const value = Number(buf.readBigUInt64BE(at));
   return Number.isSafeInteger(value) ? value : undefined;

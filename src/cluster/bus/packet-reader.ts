@@ -1,21 +1,22 @@
-/** Packets out of the pieces in which they come. */
+/** Reassembles cluster bus packets from the chunks of a byte stream. */
 import { packetLength } from './codec.js';
 
-/** A packet's length stands in its first bytes. */
+/** The signature and the total length are a packet's first 8 bytes. */
 const LENGTH_END = 8;
-/** Longer packets are none: the longest that nodes send is a message to a channel, of 512 MB at most. */
+/** Maximum packet length. The longest legitimate packet carries a pub/sub message of 512 MB. */
 const LONGEST = 513 * 1024 * 1024;
 
 export class PacketReader {
   private chunks: Buffer[] = [];
-  /** Bytes that wait for the rest of their packet. */
+  /** Buffered bytes of an incomplete packet. */
   bytes = 0;
-  /** How many it takes to go on. */
+  /** Bytes that must be buffered before parsing can continue. */
   private needed = LENGTH_END;
 
   /**
-   * @param chunk valid during the call @param onPacket told of each packet that has come whole, likewise
-   * @returns false: these are no packets
+   * @param chunk valid only during the call
+   * @param onPacket called for each complete packet, which is valid only during the callback
+   * @returns false for a bad signature or length
    */
   take(chunk: Buffer, onPacket: (packet: Buffer) => void): boolean {
     let rest = chunk;

@@ -1,84 +1,91 @@
 /**
- * What nodes of a cluster say to each other: one type for each kind of packet. codec.ts has them as bytes.
- *
+ * The packet types of the cluster bus, in decoded form. codec.ts has the wire format.
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/
  */
 
-/** Characters of a node's or a shard's id. */
+/** Length of a node ID or shard ID. */
 export const ID_LENGTH = 40;
 
 const MAX_NAME_LENGTH = 255;
 
-/** A node's name as it can stand in a log and in the file of nodes, where blanks and commas part fields. */
+/**
+ * Sanitizes a node name for the server log and for nodes.conf, where spaces and commas are
+ * separators.
+ */
 export function printableName(name: string): string {
   return name.slice(0, MAX_NAME_LENGTH).replace(/[^\w./-]/g, '_');
 }
 
-/** What a node is, and is thought of: bits as the bus has them. */
+/** Node flags, with their values on the wire (`CLUSTER_NODE_*` in Redis). */
 export const NodeFlag = {
   Master: 1,
   Replica: 2,
-  /** It does not answer: this is what one node thinks. */
+  /** PFAIL: unreachable from this node. */
   Pfail: 4,
-  /** … and this what most masters think. */
+  /** FAIL: unreachable from a majority of masters. */
   Fail: 8,
   Myself: 16,
-  /** It has not said yet who it is. */
+  /** The node's real ID is not known yet. */
   Handshake: 32,
   NoAddress: 64,
-  /** The next packet to it is a MEET. */
+  /** Send the node MEET instead of PING. */
   Meet: 128,
-  /** A master that replicas of others may move to. */
+  /** A master that is a valid target for replica migration. */
   MigrateTo: 256,
-  /** A replica that does not take over by itself. */
+  /** A replica that never starts an automatic failover. */
   NoFailover: 512,
-  /** It reads extensions. */
+  /** The node supports ping extensions. */
   Extensions: 1024,
 } as const;
 
 /** Bits of `Header.messageFlags`. */
 export const MessageFlag = {
-  /** The master has paused its clients: a replica is taking over by hand. */
+  /** The master has paused its clients for a manual failover. */
   Paused: 1,
   /** respd only: the sender is a replica that has diverged from its master. */
   Diverged: 0x80,
-  /** A vote is asked for though the master is up. */
+  /** Vote even though the master is not FAIL (Redis's FORCEACK, for manual failovers). */
   ForceVote: 2,
-  /** Extensions follow, or the sender could read them. */
+  /** The packet has extensions, or the sender supports them. */
   Extensions: 4,
 } as const;
 
-/** What each packet begins with: the sender as it sees itself. */
+/** The header of every packet: the sender's description of itself. */
 export interface Header {
   readonly sender: string;
   readonly currentEpoch: number;
-  /** A replica sends its master's, of this and of the slots. */
+  /** A replica sends its master's config epoch and slots. */
   readonly configEpoch: number;
   /** Slot j is bit `j & 7` of byte `j >> 3`. */
   readonly slots: Uint8Array;
-  /** Of the replication stream. */
+  /** Replication offset. */
   readonly offset: number;
-  /** Empty: it is a master. */
+  /** The master's node ID, or empty if the sender is a master. */
   readonly master: string;
-  /** Empty: the address that its connection comes from. */
+  /** The announced IP. If empty, the receiver uses the connection's remote address. */
   readonly ip: string;
-  /** For clients, of the bus's own kind (TLS or not), and of the other; 0: there is none. */
+  /**
+   * Client ports, 0 if absent. `port` is the TLS port if the bus uses TLS, and `otherPort` the
+   * plain one; otherwise the reverse.
+   */
   readonly port: number;
   readonly otherPort: number;
   readonly busPort: number;
   /** Bits of NodeFlag. */
   readonly flags: number;
-  /** Whether it has respd's mark, in bytes that Redis leaves empty and never reads. */
+  /**
+   * Whether the packet carries respd's marker, in reserved bytes that Redis zeroes and never reads.
+   */
   readonly isRespd: boolean;
   readonly isClusterOk: boolean;
   /** Bits of MessageFlag. */
   readonly messageFlags: number;
 }
 
-/** What the sender thinks of another node. */
+/** The sender's view of a third node. */
 export interface GossipEntry {
   readonly id: string;
-  /** Unix seconds; 0: none is pending. */
+  /** Unix time in seconds; 0 if no PING is pending. */
   readonly pingSent: number;
   readonly pongReceived: number;
   readonly ip: string;
@@ -88,22 +95,25 @@ export interface GossipEntry {
   readonly flags: number;
 }
 
-/** Slots on their way between the sender and one other master. */
+/** Slots that are MIGRATING or IMPORTING between the sender and one other master. */
 export interface OpenSlots {
   readonly partner: string;
-  /** False: they are importing. */
+  /** False if they are importing. */
   readonly isMigrating: boolean;
   readonly slots: readonly number[];
 }
 
 export interface Extensions {
-  /** Undefined: there is none. */
+  /** Undefined if the sender announces none. */
   readonly hostname?: string | undefined;
   readonly nodeName?: string | undefined;
   readonly shardId?: string | undefined;
-  /** Nodes that are to stay away, for so many seconds. */
+  /** Nodes removed by CLUSTER FORGET, with the remaining time of their ban. */
   readonly forgotten?: readonly { readonly id: string; readonly seconds: number }[];
-  /** respd's own, from a master to its replicas: all that are open. Undefined: it doesn't say. */
+  /**
+   * respd only: all open slots of a master, sent to its replicas. Undefined if the extension is
+   * absent.
+   */
   readonly openSlots?: readonly OpenSlots[] | undefined;
 }
 
@@ -117,7 +127,7 @@ export interface PingPacket extends Headed {
   readonly extensions: Extensions;
 }
 
-/** The sender has found that a node has failed. */
+/** Announces that the sender has marked `node` as FAIL. */
 export interface FailPacket extends Headed {
   readonly type: 'fail';
   readonly node: string;
@@ -129,12 +139,12 @@ export interface PublishPacket extends Headed {
   readonly message: Uint8Array;
 }
 
-/** Asks for a vote, gives one, or asks the master to pause its clients. */
+/** Packets without a body: FAILOVER_AUTH_REQUEST, FAILOVER_AUTH_ACK (a vote) and MFSTART. */
 export interface PlainPacket extends Headed {
   readonly type: 'auth-req' | 'auth-ack' | 'mfstart';
 }
 
-/** Whose slots are whose, for who does not know yet. */
+/** Tells a node with a stale configuration about the slots and config epoch of `node`. */
 export interface UpdatePacket extends Headed {
   readonly type: 'update';
   readonly node: string;
@@ -142,7 +152,7 @@ export interface UpdatePacket extends Headed {
   readonly slots: Uint8Array;
 }
 
-/** From a module of Redis to its like. */
+/** A message between Redis modules. respd ignores it. */
 export interface ModulePacket extends Headed {
   readonly type: 'module';
 }
@@ -157,7 +167,7 @@ export type Packet =
 
 export type PacketType = Packet['type'];
 
-/** By their number on the bus, with the names that CLUSTER INFO has for them. */
+/** Indexed by the type number on the wire. The names are those of CLUSTER INFO. */
 export const PACKET_TYPES: readonly PacketType[] = [
   'ping',
   'pong',

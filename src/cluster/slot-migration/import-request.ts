@@ -1,4 +1,7 @@
-/** A move that its target begins: it asks the source to send. When the source does, a SlotImport takes its place. */
+/**
+ * A slot migration started on the target (CLUSTER MIGRATION IMPORT). It asks the source to export,
+ * and is replaced by a SlotImport when the source connects.
+ */
 import { bytesFromText } from '../../server/config/config-text.js';
 import type { RespClient } from '../../server/network/resp-client.js';
 import { Move } from './move.js';

@@ -1,4 +1,7 @@
-/** What the two ends of a move of slots have in common: its name, its state, and why it can't go on. */
+/**
+ * Base class for both ends of an atomic slot migration: its name, state, timestamps and failure
+ * conditions.
+ */
 
 import type { Dict } from '../../datastructs/dict.js';
 import type { MoveFacts, MoveState, SlotRange } from '../../server/api/cluster/slot-moves.js';
@@ -25,12 +28,12 @@ export abstract class Move {
   abstract readonly operation: MoveFacts['operation'];
   readonly slots: readonly number[];
   isOver = false;
-  /** When the other node was last heard, by the monotonic clock. */
+  /** Monotonic time of the last contact with the other node. */
   protected heardMs: number;
   private message = '';
   private readonly createdMs: number;
   private updatedMs: number;
-  /** When commands for the slots began to wait, Unix ms. */
+  /** Unix time in ms at which commands for the slots were blocked. */
   private pausedAtMs: number | undefined = undefined;
   private readonly dict: Dict;
 
@@ -46,13 +49,16 @@ export abstract class Move {
     this.dict = parts.keyspace.databases[0]!.dict;
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   abstract tick(): void;
 
-  /** Frees what it holds. */
+  /** Releases resources when the migration ends. */
   protected abstract release(): void;
 
-  /** Something has changed in the cluster. To be called within the state's input: it must give none. */
+  /**
+   * Called when the cluster state has changed. Runs inside a `ClusterState` input, and must not
+   * start another.
+   */
   changed(): void {
     this.canContinue();
   }
@@ -85,7 +91,9 @@ export abstract class Move {
     if (state === 'failover-paused') this.pausedAtMs = this.updatedMs;
   }
 
-  /** Becomes a client of the other node. @returns undefined: it can't, and `onClose` was told */
+  /**
+   * Connects to a node's client port. @returns undefined on failure, after calling `events.onClose`
+   */
   protected dial(
     { ip: host, port, tlsPort }: ClusterNode,
     events: RespClientEvents,
@@ -101,13 +109,13 @@ export abstract class Move {
     }
   }
 
-  /** The requests that such a client begins with. */
+  /** The AUTH command for such a connection, if `masterauth` is set. */
   protected get login(): string[][] {
     const { masterauth, masteruser } = this.parts.config.values;
     return masterauth ? [['AUTH', ...(masteruser ? [masteruser] : []), masterauth]] : [];
   }
 
-  /** Ends it if something stands in its way. */
+  /** Fails the migration if `obstacle` reports a reason. @returns whether it is still running */
   protected canContinue(): boolean {
     const obstacle = this.obstacle();
     if (obstacle !== undefined) this.end('failed', obstacle);

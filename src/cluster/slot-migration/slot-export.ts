@@ -1,14 +1,16 @@
 /**
- * The source's end of a move. It is a client of the target, which gets the slots as plain commands.
+ * The source side of an atomic slot migration. The source connects to the target as a client, and
+ * sends the slots' content as ordinary commands.
  *
  *     connecting        AUTH, CLUSTER SYNCSLOTS BEGIN
- *     snapshotting      slot after slot, and the writes to those that are copied (slot-stream.ts)
- *     replicating       until the target has run all that was sent
- *     failover-paused   commands for the slots wait; the rest, WAIT for a replica there, SYNCSLOTS PREPARE
- *     failover-granted  SYNCSLOTS TAKE: the target claims the slots under a new epoch, and says so on the bus
+ *     snapshotting      copy slot by slot, and forward writes to copied slots (slot-stream.ts)
+ *     replicating       wait until the target has executed everything sent so far
+ *     failover-paused   block the slots; send the rest, WAIT for a replica of the target, SYNCSLOTS PREPARE
+ *     failover-granted  SYNCSLOTS TAKE: the target claims the slots under a new config epoch, and broadcasts that
  *
- * Up to the last step a failure changes nothing here. In it, a lost connection leaves open whose the slots are:
- * commands for them wait until the bus tells. The target may take them only for a short while, so that comes soon.
+ * A failure before the last step changes nothing on the source. If the connection is lost during
+ * the last step, the owner of the slots is unknown, and they stay blocked until the cluster bus
+ * reveals it. That happens soon, because the target may take the slots only within HANDOVER_MS.
  */
 import { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -20,24 +22,24 @@ import { Move, type MoveParts, type MovePlan } from './move.js';
 import { SlotStream } from './slot-stream.js';
 import { slotsText } from './slots-text.js';
 
-/** Each of the two last steps may take so long. */
+/** Timeout for each of the last two steps. */
 const HANDOVER_MS = 2000;
 const KEEPALIVE_MS = 1000;
-/** Nothing more is made ready while more than this waits to be sent. */
+/** Backpressure: copying pauses while more than this is waiting in the send buffer. */
 const WINDOW_BYTES = 256 * 1024;
 
 export class SlotExport extends Move {
   readonly operation = 'EXPORT';
   private link: RespClient | undefined = undefined;
   private readonly stream = new SlotStream(this.parts, this.slots, () => this.runSoon());
-  /** What the target echoes when it has come to a question; no key holds it. */
+  /** A random ECHO argument that marks a position in the reply stream. See `ask`. */
   private readonly token = Buffer.from(this.parts.randomHex(20));
-  /** Takes the answer to the question that is under way. */
+  /** Callback of the pending `ask`. */
   private onAnswer: ((reply: Reply) => void) | undefined = undefined;
   private lastReply: Reply = null;
   private targetHasReplicas = false;
   private isScheduled = false;
-  /** By the monotonic clock: when something was sent last, and when a step of the handover has to be over. */
+  /** Monotonic times: the last send, and the timeout of the current handover step. */
   private sentMs = 0;
   private deadlineMs = Number.POSITIVE_INFINITY;
 
@@ -118,7 +120,7 @@ export class SlotExport extends Move {
     const { blocking, pauses, scripting } = this.parts;
     if (this.link!.queuedBytes > WINDOW_BYTES) return;
     this.flush();
-    // Writes that have passed the gate already could no longer be made to wait.
+    // Wait for writes that have already passed the gate, since a hold can no longer block them.
     if (scripting.isSuspended || blocking.hasReady || pauses.isPaused('writes')) return;
     if (this.state === 'snapshotting') this.copySome();
     else if (this.state === 'replicating' && this.onAnswer === undefined) this.prepare();
@@ -149,7 +151,10 @@ export class SlotExport extends Move {
     });
   }
 
-  /** Until all that was sent is there, and at one of its replicas: what was in two places stays so. */
+  /**
+   * Waits until the target, and one of its replicas if it has any, has everything sent so far.
+   * Replicated data thus stays replicated.
+   */
   private awaitTarget(then: () => void): void {
     this.ask(['WAIT', this.targetHasReplicas ? '1' : '0', '0'], then);
   }
@@ -162,7 +167,7 @@ export class SlotExport extends Move {
     this.send('CLUSTER', 'SYNCSLOTS', 'TAKE', String(cluster.view.currentEpoch));
   }
 
-  /** The target was told to take the slots, and has not claimed them. */
+  /** Resolves a migration whose target was sent TAKE but has not claimed the slots. */
   private findOutcome(): void {
     const { clock, cluster } = this.parts;
     const { target } = this.plan;
@@ -172,7 +177,7 @@ export class SlotExport extends Move {
     const isGone = target.is(NodeFlag.Fail) || !cluster.view.nodes.has(target.id);
     if (!isGone && !hasSpoken) return;
     try {
-      // If it has taken them unheard, its claim must not win when it comes back.
+      // Take a greater epoch, so that the target's claim loses if it did take the slots unnoticed.
       cluster.command(nowMs, (admin) => admin.takeSlots(this.slots, cluster.view.currentEpoch + 1));
       this.end('failed', 'The target has not claimed the slots');
     } catch (error) {
@@ -207,7 +212,10 @@ export class SlotExport extends Move {
     this.runSoon();
   }
 
-  /** Replies to data are not counted: the answer is the one before the echo. */
+  /**
+   * Sends a command followed by ECHO of the token. Replies are not counted, so the command's reply
+   * is recognized as the one before the echo.
+   */
   private ask(words: string[], onAnswer: (reply: Reply) => void): void {
     this.onAnswer = onAnswer;
     this.send(...words);

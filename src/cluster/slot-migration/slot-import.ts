@@ -1,9 +1,10 @@
 /**
- * The target's end of a move (the steps: slot-export.ts). The source's commands run like a client's, and so reach
- * this node's replicas and append-only file. Until the slots are taken, their keys count as stray ones.
+ * The target side of an atomic slot migration (slot-export.ts describes the steps). The source's
+ * commands run like a client's, and so reach this node's replicas and AOF. Until the handover, the
+ * imported keys count as stray keys (stray-keys.ts).
  *
- * Other clients are redirected, but a command that names no key (FT.DROPINDEX DD) can still reach the imported keys.
- * The copy then no longer equals the source's data, so the move fails.
+ * Other clients are redirected, but a command that names no key (FT.DROPINDEX DD) can still reach
+ * the imported keys. The copy then differs from the source's data, so the migration fails.
  */
 import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
@@ -15,7 +16,7 @@ import type { StrayKeys } from './stray-keys.js';
 
 export class SlotImport extends Move implements KeyspaceObserver {
   readonly operation = 'IMPORT';
-  /** Until when the source waits for the slots to be taken, by the monotonic clock. */
+  /** Monotonic time after which the slots must not be taken, because the source stops waiting. */
   private deadlineMs = 0;
   private readonly imported = new Set(this.slots);
   private wasModified = false;
@@ -42,12 +43,12 @@ export class SlotImport extends Move implements KeyspaceObserver {
     this.deadlineMs = this.parts.clock.monotonicNow() + withinMs;
   }
 
-  /** Takes the slots. @throws ReplyError: it has not, and never will */
+  /** Takes ownership of the slots. @throws ReplyError if it has not taken them, which is final */
   finish(sourceEpoch: number): void {
     const { clock, cluster, pauses } = this.parts;
     const nowMs = clock.monotonicNow();
     if (nowMs > this.deadlineMs) this.end('failed', 'The handover took too long');
-    // A new epoch would take its own slots back from a replica that has taken over.
+    // A new config epoch would take this node's own slots back from a replica that has replaced it.
     const mayBeReplaced = pauses.has('failover') || !cluster.view.isUp;
     if (mayBeReplaced) this.end('failed', 'The target is failing over, or sees the cluster down');
     if (!this.canContinue()) throw new ReplyError(`ERR ${this.facts().message}`);

@@ -1,10 +1,10 @@
 /**
- * CLUSTER MIGRATESLOTS and MIGRATION: whole slots move to another respd, atomically.
- * Clients use them at the source until all
- * has arrived, and at the target from then on: they meet one MOVED, and no ASK or TRYAGAIN.
+ * Atomic slot migration between respd nodes: CLUSTER MIGRATESLOTS (Valkey 9) and CLUSTER MIGRATION
+ * (Redis 8). Clients use the source until all keys have arrived, and the target afterwards. They
+ * see one MOVED, and no ASK or TRYAGAIN.
  *
- * Here: who may begin a move, and which there are. Its two ends: slot-export.ts and slot-import.ts.
- *
+ * This file validates requests and tracks the running and finished migrations. The two ends of a
+ * migration are in slot-export.ts and slot-import.ts.
  * Source of syntax and replies: https://valkey.io/commands/cluster-migrateslots/
  */
 
@@ -24,14 +24,14 @@ import { SlotImport } from './slot-import.js';
 import { parseSlots } from './slots-text.js';
 import { STRAYS_CHANNEL, StrayKeys } from './stray-keys.js';
 
-/** So many moves that have ended are remembered. */
+/** Number of finished migrations that are remembered. */
 const HISTORY_MAX = 1000;
 
 export class SlotMoves implements SlotMovesApi {
   readonly strays: StrayKeys;
   private readonly parts: MoveParts;
   private readonly view: ClusterView;
-  /** Both with the newest first. */
+  /** Both lists are ordered newest first. */
   private running: Move[] = [];
   private history: MoveFacts[] = [];
 
@@ -46,7 +46,7 @@ export class SlotMoves implements SlotMovesApi {
     this.strays.tick();
   }
 
-  /** Something has changed in the cluster. */
+  /** Called when the cluster state has changed. */
   changed(): void {
     for (const move of this.running) move.changed();
     this.strays.changed();
@@ -79,7 +79,7 @@ export class SlotMoves implements SlotMovesApi {
     if (!myself.isMaster) refuse('Slot migration can only be used on primary nodes.');
     if (slots.importing.size > 0) refuse('Slots are being manually imported');
     if (slots.migrating.size > 0) refuse('Slots are being manually migrated');
-    // The new epoch of an import would claim slots again that an export has just handed over.
+    // The new config epoch of an import would reclaim slots that an export has just handed over.
     if (this.running.some((move) => move.operation !== operation)) this.requireNone();
   }
 
@@ -183,7 +183,7 @@ export class SlotMoves implements SlotMovesApi {
       refuse('Target node does not agree about current slot ownership');
     }
     const replicas = this.replicasToAwait(source);
-    // One that was cancelled a moment ago is not to stand in the way.
+    // End imports whose source has just cancelled them, so that they do not block this one.
     for (const move of this.running) move.changed();
     this.dropRequest(name);
     if (this.firstMoving(slots) !== undefined) {
@@ -191,14 +191,16 @@ export class SlotMoves implements SlotMovesApi {
     }
     const plan = { name, ranges: toRanges(slots), source, target: myself };
     this.running = [new SlotImport(this.parts, plan, client, this.strays), ...this.running];
-    // Half of a key must not go, nor one whose life the source is about to lengthen.
+    // Pause eviction and expiry: a key may be partly copied, or the source may be about to extend
+    // its TTL.
     pauses.set('slot import', { waits: 'eviction' });
     return replicas;
   }
 
   /**
-   * How many replicas the source can wait for. If its data are replicated, a disconnected one counts too: it could
-   * come back, be elected without the slots' keys, and lose writes that WAIT has confirmed at the source.
+   * The number of replicas that the source can WAIT for. If the source has replicas, a disconnected
+   * replica of this node counts too: it could come back, be elected without the imported keys, and
+   * lose writes that WAIT confirmed on the source.
    */
   private replicasToAwait(source: ClusterNode): number {
     const { myself } = this.view;
@@ -212,7 +214,7 @@ export class SlotMoves implements SlotMovesApi {
     return myself.replicas.size;
   }
 
-  /** The source has begun a move: if this node has asked for it, the request is done. */
+  /** Removes the ImportRequest, if any, for a migration that the source has now begun. */
   private dropRequest(name: string): void {
     if (this.history.some((move) => move.name === name))
       refuse('The migration has ended on the target');

@@ -1,15 +1,16 @@
 /**
- * The commands that give another node the content of some slots, and keep it up to date.
+ * Produces the commands that copy a set of slots to another node and keep the copy up to date.
  *
  *     slots   copied copied copied │ being copied │ not yet   not yet
- *     writes  are sent as well     │ wait         │ will be in the copy
+ *     writes  are forwarded        │ are blocked  │ will be in the copy
  *
- * Most slots are copied within one slice, and nobody waits. A big collection goes as many small commands, so it
- * stalls neither node.
+ * Most slots are copied within one slice, so no client is blocked. A large collection is sent as
+ * many small commands, so it stalls neither node.
  *
- * A write is forwarded by the slot of the keys that it names, so it must not change a key of another slot. Commands
- * that name no key wait while any slot is held (slot-router.ts), and propagate one DEL per key. A compaction rule
- * can cross slots if it was loaded from a standalone server's file: slots linked like that are copied as one group.
+ * A write is forwarded by the slot of the keys that it names, so it must not change a key of
+ * another slot. Commands that name no key are blocked while any slot is held (slot-router.ts), and
+ * propagate one DEL per key. A time series compaction rule can span slots if it was loaded from a
+ * standalone server's RDB file. Slots linked like that are copied as one group.
  */
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
@@ -27,17 +28,20 @@ import { firstSlot } from '../../server/execution/slot-router.js';
 import type { PropagationSink } from '../../server/propagation/propagation.js';
 import type { ClusterParts } from '../parts.js';
 
-/** After so many bytes the time is looked at. */
+/** Bytes produced between two checks of the clock. */
 const STEP_BYTES = 16 * 1024;
 
 export class SlotStream implements PropagationSink {
   readonly target = PropagateTo.All;
-  /** The group of slots that is partly copied: they must not change. */
+  /** The partly copied group of slots. Writes to them must be blocked. */
   readonly halfCopied = new Set<number>();
-  /** Why the copy has stopped for good. */
+  /** The error that aborted the copy, if any. */
   failure: string | undefined = undefined;
   private readonly out = new ChunkWriter(false);
-  /** Other commands stand apart until a slot is whole: a slice may end in the middle of a command. */
+  /**
+   * Buffers forwarded writes and control commands until a slot is complete, because a slice may end
+   * in the middle of a command in `out`.
+   */
   private readonly others = new ChunkWriter(false);
   private readonly copied = new Set<number>();
   private readonly slots: ReadonlySet<number>;
@@ -45,7 +49,7 @@ export class SlotStream implements PropagationSink {
   private readonly steps = this.copy();
   private sliceEndUs = 0;
 
-  /** @param onWritten a client's write is to be sent */
+  /** @param onWritten called when a client's write has been queued */
   constructor(
     private readonly parts: ClusterParts,
     slots: readonly number[],
@@ -54,26 +58,26 @@ export class SlotStream implements PropagationSink {
     this.slots = new Set(slots);
   }
 
-  /** Copies for a slice of time. @returns whether the copy is over: complete, or with a `failure` */
+  /** Copies for one slice. @returns whether the copy has ended, complete or with a `failure` */
   copySome(): boolean {
     this.parts.propagation.propagatePending();
     this.sliceEndUs = this.parts.clock.micros() + SLICE_US.slotMigration;
     return this.steps.next().done === true;
   }
 
-  /** Has a command sent behind those that clients have run so far. */
+  /** Queues a command after the writes forwarded so far. */
   add(args: Args): void {
     const { others } = this;
     others.reserve(encodedBytesMax(args));
     others.length = writeArgs(others.buf, others.length, args);
   }
 
-  /** Of such commands, that were not taken yet. */
+  /** Bytes queued by `add` and not yet taken. */
   get addedBytes(): number {
     return this.others.length;
   }
 
-  /** What can be sent now. */
+  /** Removes and returns the bytes that are ready to send. */
   take(): Buffer {
     if (this.halfCopied.size === 0) this.mergeOthers();
     return this.out.take();
@@ -109,7 +113,7 @@ export class SlotStream implements PropagationSink {
       if (this.failure !== undefined) return;
       encoder.begin(db, e);
       while (!encoder.step(STEP_BYTES) || out.length > lookAt) {
-        // A slot that is begun gets a second slice to be finished in.
+        // Allow a second slice to finish a started slot, since yielding blocks its writers.
         if (clock.micros() > this.sliceEndUs + SLICE_US.slotMigration) yield;
         lookAt = out.length + STEP_BYTES;
       }
@@ -139,7 +143,7 @@ export class SlotStream implements PropagationSink {
     this.onWritten();
   }
 
-  // Nobody is sent to the target before all has come, so it need not know what belongs together.
+  // No client is redirected to the target before the handover, so MULTI and EXEC are not needed.
   multi(): void {}
 
   exec(): void {}

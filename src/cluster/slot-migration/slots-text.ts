@@ -1,4 +1,7 @@
-/** Slots as one word, between nodes and in nodes.conf: `0-10,20-20`. */
+/**
+ * Serializes a set of slots as a single argument, such as `0-10,20-20`, for CLUSTER SYNCSLOTS and
+ * nodes.conf.
+ */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { toRanges } from '../state/slot-map.js';
 
@@ -7,7 +10,7 @@ export function slotsText(slots: Iterable<number>): string {
   return ranges.map(({ from, to }) => `${from}-${to}`).join(',');
 }
 
-/** @returns none if the text is not one that `slotsText` makes */
+/** The inverse of `slotsText`. @returns an empty array if `text` is malformed */
 export function parseSlots(text: string): number[] {
   const slots: number[] = [];
   for (const word of text.split(',', SLOT_COUNT)) {

@@ -1,10 +1,12 @@
 /**
- * Keys of slots that are not this node's, and that nobody must ever be served: it has lost the slots, or has got a
- * part of them by a move that has not come to its end. A master removes them, a slice at a time.
+ * Deletes stray keys: keys in slots that this node has lost, or has partly received in an
+ * unfinished migration. They must never be served. A master deletes them in slices, where Redis's
+ * `delKeysInSlot` blocks.
  *
- * Whoever has the data next has to know which slots these are, or it would take their keys for ones that an admin
- * has to rescue. So they stand in nodes.conf, and replicas are told by a message in the stream, which does no harm
- * to those that are not respd.
+ * A restarted node or a promoted replica must know which slots are affected. Otherwise it would
+ * keep their keys for an administrator to rescue (`Admin.adoptKeys`). The slots are therefore saved
+ * in nodes.conf, and sent to replicas as a PUBLISH in the replication stream, which is harmless to
+ * Redis replicas.
  */
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
@@ -14,19 +16,25 @@ import type { ClusterView } from '../state/view.js';
 import { parseSlots, slotsText } from './slots-text.js';
 
 export const STRAYS_CHANNEL = '__respd__:stray-slots';
-/** After so many keys the time is looked at. */
+/** Keys deleted between two checks of the clock. */
 const STEP_KEYS = 64;
-/** Replicas that have come meanwhile are told after so long. */
+/** The PUBLISH is repeated at this interval, for replicas that have connected since. */
 const REPEAT_MS = 1000;
 
 export class StrayKeys {
-  /** Slots whose keys are to go. */
+  /** Slots whose keys are to be deleted. */
   private readonly dropped = new Set<number>();
   /** Slots that are being imported. */
   private readonly expected = new Set<number>();
-  /** What a file or a master has said: to go, unless they are this node's when it is a master. */
+  /**
+   * Stray slots read from nodes.conf or sent by the master. As a master, this node empties those
+   * that it does not serve.
+   */
   private inherited: readonly number[] = [];
-  /** As a replica: slots that its master has lost and not yet emptied. It may be replaced before it can say so. */
+  /**
+   * On a replica: slots that its master has lost and not yet emptied. The master may fail before it
+   * reports them.
+   */
   private readonly mastersLost = new Set<number>();
   private told = '';
   private toldMs = 0;
@@ -46,12 +54,12 @@ export class StrayKeys {
     return slotsText([...this.dropped, ...this.expected, ...this.inherited, ...this.mastersLost]);
   }
 
-  /** @param text what `toString` has given: before a restart, or on the master */
+  /** @param text the result of `toString`, from before a restart or from the master */
   restore(text: string): void {
     this.inherited = parseSlots(text);
   }
 
-  /** An import begins: from empty slots. */
+  /** Starts an import, after emptying the slots. */
   expect(slots: readonly number[]): void {
     for (const slot of slots) {
       this.empty(slot, Number.POSITIVE_INFINITY);
@@ -60,7 +68,7 @@ export class StrayKeys {
     this.noteChange();
   }
 
-  /** They are this node's now. */
+  /** Ends a successful import: the keys are no longer stray. */
   keep(slots: readonly number[]): void {
     for (const slot of slots) this.expected.delete(slot);
     this.noteChange();
@@ -77,11 +85,11 @@ export class StrayKeys {
     this.removeSoon();
   }
 
-  /** The node may have another role, or other slots. */
+  /** Called when the node's role or slots may have changed. */
   changed(): void {
     const { myself, slots } = this.view;
     if (!myself.isMaster) {
-      // Its master says what goes.
+      // A replica deletes nothing itself: its master propagates the deletions.
       this.inherited = [...this.inherited, ...this.dropped];
       this.dropped.clear();
       return;
@@ -100,7 +108,7 @@ export class StrayKeys {
     this.noteChange();
   }
 
-  /** At the start, when nobody is served yet. */
+  /** Deletes all stray keys at once. Used at startup, before clients are served. */
   removeAll(): void {
     this.changed();
     this.remove(Number.POSITIVE_INFINITY);
@@ -140,7 +148,7 @@ export class StrayKeys {
     if (this.dropped.size === 0) this.noteChange();
   }
 
-  /** @returns false: the time is over */
+  /** Deletes the keys of a slot. @returns false if time ran out first */
   private empty(slot: number, untilUs: number): boolean {
     const { clock, keyspace } = this.parts;
     const db = keyspace.databases[0]!;

@@ -1,23 +1,29 @@
 /**
- * Where nodes are. A node that has moved is found by its own PING, by gossip, or by the host name that it has
- * announced. The name is the only way if all have moved at once.
+ * Tracks node addresses. A node's new address is learned from its own PING, from gossip, or by
+ * resolving its announced host name. Redis does not use the host name for this, but it is the only
+ * way to recover when all nodes have moved at once.
  */
 import { type GossipEntry, type Header, NodeFlag } from '../bus/packet.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 import type { ClusterView } from './view.js';
 
-/** A name is tried once the address has been silent for so long, and then no more often. */
+/**
+ * The host name is tried after the IP has been silent for this long, and at most at this interval.
+ */
 const NAME_TURN_MS = 1000;
 
 export type Address = Pick<GossipEntry, 'ip' | 'port' | 'otherPort' | 'busPort'>;
 
 export class Addresses {
-  /** Whether a member of the cluster has reached this node since its start. */
+  /** Whether another node has confirmed this node's own IP by connecting to it since startup. */
   private isOwnConfirmed = false;
 
   constructor(private readonly view: ClusterView) {}
 
-  /** Begins a link to a node, if there is something to dial. Address and name take turns. */
+  /**
+   * Opens the outbound link to a node, if it has an address. For a silent node, the IP and the host
+   * name alternate.
+   */
   dial(node: ClusterNode): void {
     const { nowMs, outputs } = this.view;
     node.pingSentMs ||= nowMs;
@@ -31,27 +37,30 @@ export class Addresses {
     } else if (hasAddress) node.link = outputs.connect(node, node.ip);
   }
 
-  /** The node itself has answered over the link to it. */
+  /**
+   * The expected node has answered on the outbound link. If it was dialed by name, adopts the new
+   * address.
+   */
   reached(node: ClusterNode, link: BusLink, header: Header): void {
     if (!node.isDialedByName) return;
     node.isDialedByName = false;
     this.move(node, addressOf(header, link));
   }
 
-  /** Another node has answered there. */
+  /** A node with a different ID has answered on the outbound link: marks `node` as NOADDR. */
   mistaken(node: ClusterNode): void {
     const { view } = this;
     view.dropLink(node);
     if (node.isDialedByName) return;
     view.log('notice', `Another node answers at the address of ${node}: it has none now.`);
     node.flags |= NodeFlag.NoAddress;
-    // Its ports are needed along with its name.
+    // Keep the ports if the node can still be dialed by name.
     if (node.hostname !== '') node.ip = '';
     else this.set(node, { ip: '', port: 0, otherPort: 0, busPort: 0 });
     view.changed();
   }
 
-  /** A node is said to be at an address. If that is a new one, the link to the old one ends. */
+  /** Updates a node's address and, if it has changed, closes the link to the old one. */
   update(node: ClusterNode, address: Address): void {
     if (this.move(node, address)) this.view.dropLink(node);
   }
@@ -67,7 +76,7 @@ export class Addresses {
     return true;
   }
 
-  /** @returns false: it is the same as before */
+  /** @returns whether the address has changed */
   set(node: ClusterNode, address: Address): boolean {
     const { busPort, ip } = address;
     const { usesTls } = this.view.settings;
@@ -79,7 +88,7 @@ export class Addresses {
     return !isSame;
   }
 
-  /** Others connect to the address that they know: it is this node's own. */
+  /** Learns this node's own IP from the local address of an inbound link. */
   learnOwn({ localIp, node }: BusLink, type: 'ping' | 'meet'): void {
     const { view } = this;
     const { myself } = view;
@@ -94,7 +103,7 @@ export class Addresses {
   }
 }
 
-/** Where the sender of a packet is. */
+/** The address of a packet's sender. */
 export function addressOf({ busPort, ip, otherPort, port }: Header, link: BusLink): Address {
   return { ip: ip || link.remoteIp, port, otherPort, busPort };
 }

@@ -1,4 +1,7 @@
-/** What admins change by CLUSTER's subcommands. Arguments are checked already; what fails says why. */
+/**
+ * The CLUSTER subcommands that change cluster state (Redis: `clusterCommand`). The command handlers
+ * have already parsed the arguments. Methods throw ReplyError on failure.
+ */
 
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -28,7 +31,7 @@ export class Admin {
 
   // ---- nodes
 
-  /** Brings another node into the cluster. Does nothing if that is under way. */
+  /** CLUSTER MEET. Does nothing if a handshake with that address is in progress. */
   meet(ip: string, port: number, busPort: number): void {
     this.parts.handshakes.begin({ ip, port, otherPort: 0, busPort }, NodeFlag.Meet);
   }
@@ -37,7 +40,7 @@ export class Admin {
     const { view } = this.parts;
     const node = view.nodes.get(id);
     if (node === undefined) {
-      // Others may have spread it already.
+      // Another node's FORGET may have arrived over the bus first.
       if (view.isBanned(id)) return;
       throw unknownNode(id);
     }
@@ -88,7 +91,7 @@ export class Admin {
     manual.begin(isForced);
   }
 
-  /** @param isHard with new ids, and epochs from 0 on */
+  /** CLUSTER RESET. @param isHard also takes new node and shard IDs, and resets the epochs to 0 */
   reset(isHard: boolean): void {
     const { election, manual, roles, view } = this.parts;
     const { myself } = view;
@@ -131,7 +134,10 @@ export class Admin {
     view.give(toRanges(slots), view.myself);
   }
 
-  /** The end of an atomic import: the slots are this master's, under an epoch above the source's and all others. */
+  /**
+   * Completes an atomic import: takes the slots under a config epoch greater than the source's and
+   * all known ones.
+   */
   takeSlots(slots: readonly number[], sourceEpoch: number): void {
     const { view } = this.parts;
     this.checkOwner();
@@ -139,14 +145,17 @@ export class Admin {
     this.claim(slots, Math.max(view.currentEpoch, sourceEpoch) + 1);
   }
 
-  /** The old owner's claim has to end everywhere. */
+  /** Takes the slots and broadcasts the claim, so that all nodes drop the old owner's. */
   private claim(slots: readonly number[], epoch: number): void {
     const { messages, view } = this.parts;
     if (!view.takeSlots(toRanges(slots), epoch)) throw unsaved();
     messages.pongAll();
   }
 
-  /** After the data are loaded: a master has keys only of slots that it owns or imports. */
+  /**
+   * Called after loading, to ensure that a master has keys only in slots that it owns or imports.
+   * Redis: `verifyClusterConfigWithData`.
+   */
   adoptKeys(): void {
     const { view } = this.parts;
     const { facts, myself, slots } = view;
@@ -189,7 +198,7 @@ export class Admin {
     view.changed();
   }
 
-  /** The slot is about to go to another node. */
+  /** CLUSTER SETSLOT MIGRATING. */
   migrate(slot: number, id: string): void {
     const { view } = this.parts;
     this.checkMaster();
@@ -200,7 +209,7 @@ export class Admin {
     this.openSlotsChanged();
   }
 
-  /** … or to come from one. */
+  /** CLUSTER SETSLOT IMPORTING. */
   import(slot: number, id: string): void {
     const { view } = this.parts;
     this.checkMaster();
@@ -211,7 +220,7 @@ export class Admin {
     this.openSlotsChanged();
   }
 
-  /** … or not, after all. */
+  /** CLUSTER SETSLOT STABLE. */
   stabilize(slot: number): void {
     const { view } = this.parts;
     this.checkMaster();
@@ -224,7 +233,7 @@ export class Admin {
     this.parts.messages.tellOpenSlots();
   }
 
-  /** The slot is a node's from now on. */
+  /** CLUSTER SETSLOT NODE. */
   assign(slot: number, id: string): void {
     const { roles, view } = this.parts;
     const { myself, settings, slots } = view;
@@ -254,7 +263,7 @@ export class Admin {
     }
   }
 
-  /** The other end of a slot's way. */
+  /** Looks up the master named by MIGRATING or IMPORTING. */
   private partner(id: string): ClusterNode {
     const node = this.parts.view.nodes.get(id);
     if (node === undefined) throw new ReplyError(`ERR I don't know about node ${id}`);
@@ -270,7 +279,10 @@ export class Admin {
 
   // ---- epochs
 
-  /** A new epoch for this node, without a vote. @returns false: it has the greatest already */
+  /**
+   * CLUSTER BUMPEPOCH: takes a new config epoch without an election. @returns false if this node
+   * already has the greatest
+   */
   bumpEpoch(): boolean {
     const { view } = this.parts;
     const epoch = view.leadingEpoch;

@@ -1,6 +1,26 @@
 /**
- * Slots that a master claims. Who claims a slot under the greatest epoch has it: this is how a failover, a
- * migration and the healing of a split cluster come to be known.
+ * Slot claims. Every packet carries the slots and config epoch of its sender's shard, and a slot
+ * belongs to the master that claims it under the greatest config epoch. This one rule propagates
+ * failovers and slot migrations, and resolves conflicts after a partition.
+ *
+ *     A: "0-99, epoch 7" ──> this node ── had B (epoch 4) as the owner: rebinds 0-99 to A    `apply`
+ *     B: "0-99, epoch 4" ──> this node ── UPDATE "A has 0-99, epoch 7" ──> B                 `correct`
+ *                                         B rebinds 0-99 to A as well                        `hearOf`
+ *
+ * A master that loses its last slot becomes a replica of the winner, as do its replicas
+ * (`isNewShardMaster` has the exceptions). If it loses only some slots, it deletes their keys.
+ * ties.ts handles equal epochs.
+ *
+ * `apply` is Redis's `clusterUpdateSlotsConfigWith`; `correct` and `hearOf` are the UPDATE handling
+ * in `clusterProcessPacket`. Differences from Redis 7.2:
+ * - A claim also rebinds a slot that this node is importing (see `reviewOpenSlots`).
+ * - `correct` sends an UPDATE for every newer owner, not only the first, and also for an equal
+ *   epoch.
+ * - An UPDATE with an already known epoch can still add slots (`hearOfArrival`).
+ * - Voters send the slots of a failed master to its replicas (`updateReplica`).
+ * - nodes.conf is saved at once only if an epoch changed or this node lost slots.
+ *
+ * Source: "Hash slots configuration propagation" in the Redis Cluster specification.
  */
 import type { Header } from '../bus/packet.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
@@ -18,7 +38,9 @@ export class Claims {
     private readonly messages: Messages,
   ) {}
 
-  /** A third node tells of a master's claim. An older one than is known does not count. */
+  /**
+   * Applies a claim that a third node has relayed, unless its epoch is older than the known one.
+   */
   hearOf(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
     if (claimant === this.view.myself || epoch < claimant.configEpoch) return;
     if (epoch === claimant.configEpoch) this.hearOfArrival(claimant, claimed);
@@ -26,8 +48,9 @@ export class Claims {
   }
 
   /**
-   * Who has the greatest epoch takes no new one for a slot. So its claim may be news to the slot's old owner,
-   * and to its own replicas.
+   * Handles a relayed claim with an unchanged epoch. A master that already has the greatest epoch
+   * imports slots without taking a new one, so the claim may still be news to the slots' old owner
+   * and to the claimant's replicas.
    */
   private hearOfArrival(claimant: ClusterNode, claimed: Uint8Array): void {
     const { myself, slots } = this.view;
@@ -42,7 +65,7 @@ export class Claims {
     this.apply(claimant, claimant.configEpoch, all);
   }
 
-  /** Another node is a master, and claims these slots and no others. @param epoch under which it does */
+  /** Records that `claimant` is a master and claims exactly these slots under `epoch`. */
   apply(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
     const { view } = this;
     const { slots } = view;
@@ -56,7 +79,8 @@ export class Claims {
       .filter(({ isClaimed, owner }) => !isClaimed || owner!.configEpoch < epoch);
     if (won.length === 0) return;
     view.give(won, claimant);
-    // A resharding tells every node of every slot: who only looks on need not wait for its disk each time.
+    // Resharding notifies every node of every slot. Uninvolved nodes need not wait for a save each
+    // time.
     view.changed(won.some(({ owner }) => owner === view.myself));
     if (this.isNewShardMaster(claimant, won)) this.roles.followSuccessor(claimant);
     else {
@@ -66,7 +90,7 @@ export class Claims {
     reviewOpenSlots(view, claimant);
   }
 
-  /** Slots that the master had, and does not claim any more. */
+  /** Records the slots that `claimant` owns but no longer claims. */
   private noteUnclaimed(claimant: ClusterNode, claimed: Uint8Array): void {
     const { view } = this;
     const { unclaimed } = view.slots;
@@ -77,7 +101,10 @@ export class Claims {
     if (unclaimed.size > size) view.changed();
   }
 
-  /** Whether the master of this node's shard has nothing left, and the claimant is to be followed. */
+  /**
+   * Whether this shard's master has no slots left, and this node should become a replica of
+   * `claimant`.
+   */
   private isNewShardMaster(claimant: ClusterNode, won: readonly Holding[]): boolean {
     const { shardMaster, myself, settings, slots } = this.view;
     if (claimant === shardMaster || slots.claimedRangesOf(shardMaster).length > 0) return false;
@@ -85,13 +112,13 @@ export class Claims {
     for (const { from, owner, to } of won) if (owner === shardMaster) taken += to - from + 1;
     if (claimant.isInShardOf(myself)) return taken > 0 || shardMaster !== myself;
     if (taken === 0) return false;
-    // Its shard may be unknown. If it has these slots and no others, it looks like a failover.
+    // A Redis node's shard may be unknown. If it owns exactly the slots taken, assume a failover.
     return settings.allowsMigration || (!claimant.isRespd && taken === claimant.slotCount);
   }
 
   /**
-   * Tells a sender that names slots, its own or its master's, which are another's by a greater epoch.
-   * A master is told of an equal one, too: it has to break the tie.
+   * Sends UPDATE to a node whose header claims slots that another master owns under a greater
+   * epoch. A master is also told about an equal epoch, because it has to resolve the collision.
    */
   correct(sender: ClusterNode, header: Header, link: BusLink): void {
     if (isSameMap((sender.master ?? sender).slots, header.slots)) return;
@@ -100,14 +127,17 @@ export class Claims {
     for (const owner of owners) if (owner !== sender) this.messages.update(link, owner);
   }
 
-  /** A replica may have missed its master's last slots. If that can't tell it any more, the voters do. */
+  /**
+   * A replica may have missed its master's latest slot changes. Once that master is unreachable,
+   * the voters send them.
+   */
   updateReplica({ master }: ClusterNode, header: Header, link: BusLink): void {
     const { myself, slots } = this.view;
     if (master === undefined || master.isWorking || !master.isVoter || !myself.isVoter) return;
     if (!isSameMap(slots.claimedBy(master), header.slots)) this.messages.update(link, master);
   }
 
-  /** Those of some slots that are claimed under a greater epoch. */
+  /** The parts of `slots` that are claimed under an epoch greater than `configEpoch`. */
   newerThan(configEpoch: number, slots: Uint8Array): Holding[] {
     return this.view.slots
       .holdings(slotRanges(slots))

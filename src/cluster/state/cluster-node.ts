@@ -1,30 +1,30 @@
-/** A node of a cluster, as this one sees it. */
+/** The local view of one cluster node (`clusterNode` in Redis), and of a link to it. */
 
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { NodeFlag } from '../bus/packet.js';
 
-/** A connection with another node. Each of two nodes opens one. */
+/** A bus connection. Each pair of nodes has two, one opened by each side. */
 export interface BusLink {
-  /** Whom it leads to; undefined while that is not known, as when somebody has just connected. */
+  /** The peer. Undefined for an inbound link until a packet identifies it. */
   node: ClusterNode | undefined;
   readonly isInbound: boolean;
-  /** By the monotonic clock. */
+  /** Monotonic time. */
   readonly createdMs: number;
-  /** Addresses of the two ends, '' while it is not connected. */
+  /** Both IPs are '' until the link is connected. */
   readonly remoteIp: string;
   readonly localIp: string;
-  /** Whether packets can be sent: an outbound link is connecting at first. */
+  /** Whether packets can be sent. False while an outbound link is connecting. */
   readonly isOpen: boolean;
 }
 
-/** All times are of the monotonic clock, in ms; 0: never. */
+/** All times are monotonic, in ms; 0 means never. */
 export class ClusterNode {
-  /** Its own id stands in until it tells one; Redis 7.0 never does. */
+  /** Defaults to the node ID until the node announces a shard ID, which Redis 7.0 never does. */
   shardId: string;
-  /** Whether its packets have respd's mark. */
+  /** Whether the node's packets carry respd's marker. */
   isRespd = false;
   ip = '';
-  /** For clients; 0: there is none. */
+  /** Client ports, 0 if absent. */
   port = 0;
   tlsPort = 0;
   busPort = 0;
@@ -33,35 +33,44 @@ export class ClusterNode {
   /** A replica's master, once it is known. */
   master: ClusterNode | undefined = undefined;
   readonly replicas = new Set<ClusterNode>();
-  /** Its own; a replica's is its master's. */
+  /** The node's own config epoch. For a replica, `epoch` gives its master's. */
   configEpoch = 0;
-  /** Of the replication stream, and when it said so. */
+  /** Replication offset, and when the node last reported it. */
   offset = 0;
   offsetMs = 0;
-  /** Its slots, as the bus has them: slot j is bit `j & 7` of byte `j >> 3`. */
+  /** Slot bitmap in wire format: slot j is bit `j & 7` of byte `j >> 3`. */
   slots = new Uint8Array(SLOT_COUNT / 8);
   slotCount = 0;
-  /** When the PING that waits for a PONG was sent; 0: none waits. */
+  /** When the unanswered PING was sent; 0 if none is pending. */
   pingSentMs = 0;
   pongReceivedMs = 0;
-  /** Any data from it. */
+  /** When any packet was last received from the node. */
   dataReceivedMs = 0;
   failedMs = 0;
-  /** Whether it had slots then. If it got them later, it was alive later. */
+  /**
+   * Whether the node had slots when it was marked FAIL. If it gained them afterwards, it was alive
+   * afterwards.
+   */
   failedWithSlots = true;
-  /** This node's last vote for one of its replicas, and its epoch at that time. */
+  /**
+   * The last vote that `myself` gave to a replica of this master, with the config epoch in that
+   * request.
+   */
   vote:
     | { readonly candidate: ClusterNode; readonly atMs: number; readonly epoch: number }
     | undefined = undefined;
-  /** Since when it is a master without working replicas that used to have one. */
+  /** Since when this master has been orphaned (replica-migration.ts). */
   orphanedMs = 0;
-  /** The link to it, and the one that it has opened. */
+  /** The outbound and inbound links. */
   link: BusLink | undefined = undefined;
   inbound: BusLink | undefined = undefined;
-  /** Whether the last link was begun to its host name, and when one was. */
+  /** Whether the last outbound link was dialed by host name, and when the name was last tried. */
   isDialedByName = false;
   nameDialedMs = 0;
-  /** Masters that take it for failed, and when they last said so. */
+  /**
+   * Failure reports: the masters that see this node as PFAIL or FAIL, with the time of their last
+   * report.
+   */
   readonly reports = new Map<ClusterNode, number>();
 
   constructor(
@@ -73,7 +82,7 @@ export class ClusterNode {
     this.shardId = id;
   }
 
-  /** @param flags some of NodeFlag @returns whether it has one of them */
+  /** Whether the node has any of the given NodeFlag bits. */
   is(flags: number): boolean {
     return (this.flags & flags) !== 0;
   }
@@ -82,17 +91,17 @@ export class ClusterNode {
     return this.is(NodeFlag.Master);
   }
 
-  /** Whether it may vote, and counts for the quorum. */
+  /** A master with slots. Only those vote and count toward the quorum. */
   get isVoter(): boolean {
     return this.isMaster && this.slotCount > 0;
   }
 
-  /** Whether it is thought to answer. */
+  /** Neither PFAIL nor FAIL. */
   get isWorking(): boolean {
     return !this.is(NodeFlag.Pfail | NodeFlag.Fail);
   }
 
-  /** The epoch under which its slots are served: a replica's is its master's. */
+  /** The config epoch of the node's shard: its own for a master, its master's for a replica. */
   get epoch(): number {
     return this.isMaster || this.master === undefined ? this.configEpoch : this.master.configEpoch;
   }
@@ -103,7 +112,10 @@ export class ClusterNode {
     return count;
   }
 
-  /** For how long it has owed an answer. Any data prove that it lives: under load its PONG may be late. */
+  /**
+   * How long a PING has been unanswered. Any packet restarts the count, because the PONG may be
+   * late under load.
+   */
   silentMs(nowMs: number): number {
     return this.pingSentMs === 0 ? 0 : nowMs - Math.max(this.pingSentMs, this.dataReceivedMs);
   }
@@ -112,7 +124,7 @@ export class ClusterNode {
     return this.shardId === other.shardId;
   }
 
-  /** `id (name)`, for logs. */
+  /** `id (name)`, for the server log. */
   toString(): string {
     return `${this.id} (${this.nodeName})`;
   }

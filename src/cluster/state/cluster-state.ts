@@ -1,11 +1,16 @@
 /**
- * What a node of a cluster knows and decides, as a plain state machine: packets, time and commands in; packets,
- * writes of the file of nodes and decisions out (outside.ts). It touches no socket, clock, disk or source of
- * randomness itself, so that the same code runs in a server and, by the dozen, in a simulation.
+ * The cluster protocol as a pure state machine. Its inputs are packets, ticks and commands. Its
+ * outputs are packets, saves of nodes.conf and decisions such as role changes (outside.ts). It uses
+ * no socket, clock, disk or random source directly, so the same code runs in a server and in the
+ * simulation of many nodes.
  *
- *     packets ──> Receiver ──> Standing, Claims, Gossip, Votes ──┐
- *     ticks ────> Pings, ManualFailover, Election, migration ────┼──> ClusterView ──> Health ──> outputs
- *     commands ─> Admin ─────────────────────────────────────────┘
+ *     packets ──> Receiver ──> SenderRole, Claims, Gossip, Votes ────┐
+ *     ticks ────> Pings, ManualFailover, Election, ReplicaMigration ─┼──> ClusterView ──> Health ──> outputs
+ *     commands ─> Admin ─────────────────────────────────────────────┘
+ *
+ * `tick` corresponds to Redis's `clusterCron`, `receive` to `clusterProcessPacket`, and
+ * `commitChanges` to `clusterBeforeSleep`. To learn the protocol, read failures.ts, election.ts and
+ * claims.ts in that order.
  */
 
 import { NodeFlag, type Packet } from '../bus/packet.js';
@@ -31,7 +36,10 @@ import { Ties } from './ties.js';
 import { ClusterView } from './view.js';
 import { Votes } from './votes.js';
 
-/** The process may stand still for so long, or for a node timeout, without another taking its place. */
+/**
+ * After a stall longer than both this and the node timeout, a master assumes that it may have been
+ * failed over.
+ */
 export const MIN_PATIENCE_MS = 1000;
 const TICKS_PER_SECOND = 10;
 
@@ -49,7 +57,7 @@ export class ClusterState {
   private readonly probe: MasterProbe;
   private readonly receiver: Receiver;
   private readonly ties: Ties;
-  /** When there was an input last. */
+  /** Time of the last input. */
   private lastMs = 0;
   private ticks = 0;
 
@@ -100,8 +108,8 @@ export class ClusterState {
   }
 
   /**
-   * To be called ten times a second, and before clients are served if the process has stood still.
-   * All times are of the monotonic clock.
+   * Must be called ten times a second, and after a stall before clients are served. All times are
+   * monotonic.
    */
   tick(nowMs: number): void {
     this.input(nowMs, () => {
@@ -126,7 +134,7 @@ export class ClusterState {
     const { view } = this;
     this.pings.pingOldest();
     this.ties.retry();
-    // A replica may be new, or have restarted.
+    // Repeat for replicas that are new or have restarted.
     if (view.slots.hasOpen) this.messages.tellOpenSlots();
     if (view.isSaveOwed) view.save();
   }
@@ -135,12 +143,12 @@ export class ClusterState {
     this.input(nowMs, () => this.receiver.receive(packet, link));
   }
 
-  /** A link that the state has asked for leads to its node. */
+  /** An outbound link has connected. */
   opened(link: BusLink, nowMs: number): void {
     this.input(nowMs, () => this.pings.ping(link.node!));
   }
 
-  /** A link has ended, or could not be made. */
+  /** A link has closed, or has failed to connect. */
   closed(link: BusLink, nowMs: number): void {
     this.view.nowMs = nowMs;
     const { node } = link;
@@ -148,11 +156,11 @@ export class ClusterState {
     if (node.inbound === link) node.inbound = undefined;
     if (node.link !== link) return;
     node.link = undefined;
-    // It was to be pinged: from now on it is waited for.
+    // Count the node as pinged from now on, so that it reaches PFAIL if it stays unreachable.
     node.pingSentMs ||= nowMs;
   }
 
-  /** An admin's command. @throws ReplyError */
+  /** Runs a CLUSTER subcommand. @throws ReplyError */
   command(nowMs: number, run: (admin: Admin) => void): void {
     this.input(nowMs, () => run(this.admin));
   }
@@ -162,7 +170,7 @@ export class ClusterState {
     this.input(nowMs, () => this.probe.begin(onConfirmed));
   }
 
-  /** Tells all nodes how this one stands, without waiting for their turn. */
+  /** Broadcasts a PONG with this node's state, without waiting for the next ping. */
   announce(): void {
     this.messages.pongAll();
   }
@@ -190,7 +198,7 @@ export class ClusterState {
     }
   }
 
-  /** The end of an input: what it has changed is kept and told. */
+  /** Ends an input: saves nodes.conf and notifies the server of changes. */
   private commitChanges(): void {
     const { view } = this;
     this.ties.review();

@@ -1,9 +1,25 @@
 /**
- * A replica's way to its master's place, once that has failed: masters vote, and who has most of their votes
- * takes the slots under a new epoch.
+ * The failover election, on the replica's side (votes.ts has the masters' side). A replica of a
+ * FAIL master increments currentEpoch and requests votes. With votes from a majority of the masters
+ * that have slots, it takes its master's slots, and the election's epoch becomes its config epoch.
  *
- * Replicas of one master take turns, the one with most data first. So do shards whose masters fail together:
- * each master has one vote in an epoch, and elections at the same time would take them from each other.
+ *     master is FAIL ─> delay by rank ─> FAILOVER_AUTH_REQUEST ─> quorum of ACKs ─> promote, broadcast PONG
+ *                       `plan`           `begin`                  `voted`           `win`
+ *
+ * Each master votes once per epoch, so simultaneous elections split the votes. The delay orders the
+ * candidates: the replica with the greatest replication offset goes first. An attempt expires after
+ * 2 node timeouts (at least 2 s), and is retried after twice that time.
+ *
+ * `check` is Redis's `clusterHandleSlaveFailover`, `rank` is `clusterGetSlaveRank`, and
+ * `Roles.replaceMaster` is `clusterFailoverReplaceYourMaster`. Differences from Redis 7.2:
+ * - The base delay scales with the node timeout, and a replica that is known to be the best has
+ *   none. Redis always waits 500 to 1000 ms.
+ * - Equal offsets are ranked by node ID, and shards whose masters fail together by the master's ID.
+ * - An attempt that can no longer succeed is restarted at once (`isLost`).
+ * - The candidate repeats the FAIL message before it requests votes.
+ * - If nodes.conf cannot be saved, the election is postponed. Redis exits.
+ *
+ * Source: "Replica election and promotion" in the Redis Cluster specification.
  */
 import { type Header, NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
@@ -12,24 +28,27 @@ import type { Messages } from './messages.js';
 import type { Roles } from './roles.js';
 import type { ClusterView } from './view.js';
 
-/** An election lasts for so many node timeouts, or at least for so long. */
+/** An attempt expires after DURATION node timeouts, but not before MIN_DURATION_MS. */
 const DURATION = 2;
 const MIN_DURATION_MS = 2000;
-/** Its delay: so much of the node timeout, at most so long, and the same again by chance. */
+/**
+ * The base delay is the node timeout / DELAY_SHARE, at most MAX_DELAY_MS. Random jitter adds up to
+ * as much again.
+ */
 const DELAY_SHARE = 30;
 const MAX_DELAY_MS = 500;
-/** … and so much for each replica, and each shard, that goes first. */
+/** Additional delay for each replica, and each shard, that ranks before this one. */
 const REPLICA_TURN_MS = 1000;
 const SHARD_TURN_MS = 500;
 const REPEAT_LOG_MS = 10_000;
 
 interface Attempt {
-  /** When votes are asked for. */
+  /** When to request votes. */
   startMs: number;
   rank: number;
-  /** 0: they were not asked for yet. */
+  /** The election's epoch; 0 until votes are requested. */
   epoch: number;
-  /** What the request has named: the master's epoch, and so many slots. */
+  /** The master's config epoch and slot count as sent in the request. */
   masterEpoch: number;
   slotCount: number;
   readonly voters: Set<ClusterNode>;
@@ -47,19 +66,19 @@ export class Election {
     private readonly manual: ManualFailover,
   ) {}
 
-  /** What was begun is void. */
+  /** Abandons the current attempt. */
   reset(): void {
     this.attempt = undefined;
   }
 
-  /** A master has voted for this node. */
+  /** Counts a FAILOVER_AUTH_ACK. */
   voted(voter: ClusterNode, { currentEpoch }: Header): void {
     const { attempt } = this;
     if (attempt === undefined || attempt.epoch === 0) return;
     if (voter.isVoter && currentEpoch >= attempt.epoch) attempt.voters.add(voter);
   }
 
-  /** Goes on, as far as that is possible. */
+  /** Advances the election as far as possible. Called after every input. */
   check(): void {
     const { view } = this;
     const isManual = this.manual.canStart;
@@ -93,7 +112,10 @@ export class Election {
     else this.explain('Waiting for votes, but majority still not reached.');
   }
 
-  /** Whether this is a replica whose master's slots nobody serves, or that an admin has chosen. */
+  /**
+   * Whether this is a replica of a master with slots, and that master is FAIL or a manual failover
+   * is ready.
+   */
   private isCalledFor(isManual: boolean): boolean {
     const { myself, settings } = this.view;
     const { master } = myself;
@@ -101,11 +123,13 @@ export class Election {
     return isManual || (master.is(NodeFlag.Fail) && !settings.neverFailsOver);
   }
 
-  /** Whether it is of no use to wait: the request was outdated, or its epoch is another's. */
+  /**
+   * Whether the attempt cannot succeed: its request was stale, or another node has taken its epoch.
+   */
   private isLost({ epoch, masterEpoch, slotCount, voters }: Attempt): boolean {
     const { all, shardMaster } = this.view;
     if (epoch === 0) return false;
-    // A master that was replaced and its successor would be two votes of one shard.
+    // A voter has been replaced. Its vote and its successor's would count one shard twice.
     for (const voter of voters) if (!voter.isVoter) return true;
     if (shardMaster.configEpoch > masterEpoch || shardMaster.slotCount > slotCount) return true;
     return all.some((node) => node.configEpoch === epoch);
@@ -150,7 +174,10 @@ export class Election {
     return Math.round(base + facts.random() * base + turns);
   }
 
-  /** How many replicas of the master should go first: they have more data, or as much and a smaller id. */
+  /**
+   * Number of replicas that go first: those with a greater offset, or an equal offset and a smaller
+   * node ID.
+   */
   private rank(): number {
     const { facts, myself } = this.view;
     let rank = 0;
@@ -162,7 +189,10 @@ export class Election {
     return rank;
   }
 
-  /** How many shards go first, of those whose masters have failed and that have somebody to elect. */
+  /**
+   * Number of shards that go first: those with a FAIL master of a smaller node ID and a working
+   * replica.
+   */
   private shardsBefore(): number {
     const { myself, nodes } = this.view;
     let count = 0;
@@ -173,7 +203,10 @@ export class Election {
     return count;
   }
 
-  /** Whether all others have said how far they are since the master fell silent. */
+  /**
+   * Whether all competing replicas have reported their offsets since the master went silent, so
+   * that the rank is final.
+   */
   private isSurelyBest(): boolean {
     const { shardMaster, myself, settings } = this.view;
     const silentSinceMs = shardMaster.failedMs - settings.nodeTimeoutMs / 2;
@@ -184,7 +217,7 @@ export class Election {
     return true;
   }
 
-  /** Others may have told of more data meanwhile. */
+  /** Extends the delay if other replicas have since reported greater offsets. */
   private adjust(attempt: Attempt): void {
     const rank = this.rank();
     if (rank <= attempt.rank) return;
@@ -210,7 +243,7 @@ export class Election {
     attempt.masterEpoch = shardMaster.configEpoch;
     attempt.slotCount = shardMaster.slotCount;
     view.log('warning', `Starting a failover election for epoch ${attempt.epoch}.`);
-    // Who has not heard yet that the master has failed would refuse its vote.
+    // A master that has missed the FAIL message would refuse to vote.
     const isNews = view.nowMs - shardMaster.failedMs < view.settings.nodeTimeoutMs;
     if (shardMaster.is(NodeFlag.Fail) && shardMaster.failedWithSlots && isNews)
       this.messages.fail(shardMaster);
@@ -226,7 +259,7 @@ export class Election {
     this.view.log('warning', `configEpoch set to ${attempt.epoch} after successful failover`);
   }
 
-  /** A save has failed: votes are asked for anew, after the next replica has had its turn. */
+  /** After a failed save: requests votes again later, once the next replica has had its chance. */
   private postpone(attempt: Attempt): void {
     attempt.startMs = this.view.nowMs + REPLICA_TURN_MS;
     attempt.epoch = 0;
@@ -234,7 +267,9 @@ export class Election {
     this.explain("The file of nodes can't be written.");
   }
 
-  /** Says why it can't take over yet: once, and again after a while. */
+  /**
+   * Logs why the failover cannot proceed, and throttles repeats (Redis: `clusterLogCantFailover`).
+   */
   private explain(reason: string): void {
     const { nowMs } = this.view;
     if (reason === this.reason && nowMs - this.reasonMs < REPEAT_LOG_MS) return;

@@ -1,13 +1,35 @@
 /**
- * Who has failed. A node that doesn't answer in time may have failed: so says one. If most masters say so, it
- * has, and everybody is told.
+ * Failure detection. A node that leaves a PING unanswered for the node timeout is marked PFAIL,
+ * which is only a local opinion. Gossip carries that flag to other nodes as a failure report. A
+ * node that sees PFAIL itself and holds reports from a majority of the masters (counting itself)
+ * marks the node FAIL, and broadcasts that. Only FAIL starts an election.
+ *
+ *           no answer: `suspect`            quorum of reports: `judge`
+ *     ok ─────────────────────────> PFAIL ─────────────────────────────> FAIL <── FAIL message: `fail`
+ *      ^──── PONG: `answered` ────────┘                                    │
+ *      └──── PONG; for a master with slots, not before 2 node timeouts ────┘
+ *
+ * In Redis, `suspect` is part of `clusterCron`, `report` is `clusterNodeAddFailureReport`, `judge`
+ * is `markNodeAsFailingIfNeeded`, and `answered` is `clearNodeFailureIfNeeded`. Differences from
+ * Redis 7.2:
+ * - Only masters with slots count toward the quorum, as in Valkey. Redis also counts empty masters.
+ * - A new PFAIL is sent to the other masters in the same tick (`spread`), not with the next ping.
+ *   Replicas of the suspected master exchange their offsets at once.
+ * - A master that gained its slots after it was marked FAIL is cleared by its first PONG.
+ * - Time is monotonic, and a stall of this process is not held against other nodes
+ *   (`Pings.forgive`).
+ *
+ * Source: "Failure detection" in the Redis Cluster specification.
  */
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
 import type { ClusterView } from './view.js';
 
-/** In node timeouts: for how long a report counts, and how long a failure lasts that nobody has mended. */
+/**
+ * In node timeouts: how long a failure report is valid, and how long a master with slots stays FAIL
+ * at least.
+ */
 const REPORT_LIFE = 2;
 const FAILURE_LIFE = 2;
 
@@ -19,10 +41,13 @@ export class Failures {
     private readonly messages: Messages,
   ) {}
 
-  /** A node has been silent for longer than its timeout. */
+  /**
+   * Marks a node PFAIL. Called on each tick while it has been silent for longer than the node
+   * timeout.
+   */
   suspect(node: ClusterNode): void {
     if (!node.isWorking) {
-      // Whose word counts may have changed since, and no further report may come.
+      // The set of voters may have changed, so the quorum may be reached without a new report.
       this.judge(node);
       return;
     }
@@ -30,18 +55,19 @@ export class Failures {
     node.flags |= NodeFlag.Pfail;
     view.log('verbose', `Node ${node} does not answer.`);
     this.judge(node);
-    // Masters need each other's word, and replicas each other's offsets: neither waits for the next ping.
+    // Do not wait for the next ping: masters need each other's reports, and replicas each other's
+    // offsets.
     if (view.myself.master === node) this.messages.pongAll((other) => other.master === node);
     else if (view.myself.isVoter && !node.is(NodeFlag.Fail)) this.hasNews = true;
   }
 
-  /** Tells the other masters of new suspicions, in one packet each. */
+  /** Sends new PFAIL flags to the other voters, in one PONG each. */
   spread(): void {
     if (this.hasNews) this.messages.pongAll((other) => other.isVoter && other.isWorking);
     this.hasNews = false;
   }
 
-  /** A master says what it thinks of a node. */
+  /** Adds or removes the failure report of a master, from its gossip about `node`. */
   report(node: ClusterNode, reporter: ClusterNode, isFailing: boolean): void {
     const { view } = this;
     if (!isFailing) {
@@ -57,7 +83,7 @@ export class Failures {
     this.judge(node);
   }
 
-  /** How many masters have lately said that the node fails. */
+  /** Drops the reports that have expired or are no longer from a voter, and counts the rest. */
   countReports(node: ClusterNode): number {
     if (node.reports.size === 0) return 0;
     const since = this.view.nowMs - REPORT_LIFE * this.view.settings.nodeTimeoutMs;
@@ -67,7 +93,7 @@ export class Failures {
     return node.reports.size;
   }
 
-  /** Whether most masters agree that the node fails. */
+  /** Promotes PFAIL to FAIL if a quorum of masters agrees. */
   private judge(node: ClusterNode): void {
     const { view } = this;
     if (!node.is(NodeFlag.Pfail) || node.is(NodeFlag.Fail)) return;
@@ -78,7 +104,7 @@ export class Failures {
     this.messages.fail(node);
   }
 
-  /** The node has failed, as this node or another has found. */
+  /** Marks a node FAIL, after a local quorum or a FAIL message. */
   fail(node: ClusterNode): void {
     node.flags = (node.flags & ~NodeFlag.Pfail) | NodeFlag.Fail;
     node.failedMs = this.view.nowMs;
@@ -86,12 +112,12 @@ export class Failures {
     this.view.changed();
   }
 
-  /** The node has answered. */
+  /** Clears PFAIL, and FAIL if allowed, after a PONG from the node. */
   answered(node: ClusterNode): void {
     const { view } = this;
     node.flags &= ~NodeFlag.Pfail;
     if (!node.is(NodeFlag.Fail)) return;
-    // Its replicas may be about to take over: only if nobody does for long is it the slots' master again.
+    // A replica may be about to take over. Clear FAIL only if none has done so for a while.
     const ageMs = view.nowMs - node.failedMs;
     const mayBeReplaced = node.isVoter && node.failedWithSlots;
     if (mayBeReplaced && ageMs <= FAILURE_LIFE * view.settings.nodeTimeoutMs) return;

@@ -1,14 +1,17 @@
-/** What others say of third nodes: failures, new addresses, and nodes that this one has not heard of. */
+/**
+ * Processes the gossip section of PING, PONG and MEET: failure reports, changed addresses and
+ * unknown nodes. Redis: `clusterProcessGossipSection`.
+ */
 import { type GossipEntry, NodeFlag, type PingPacket } from '../bus/packet.js';
 import { type Addresses, canBeDialed } from './addresses.js';
 import { ClusterNode } from './cluster-node.js';
 import type { Failures } from './failures.js';
 import type { ClusterView } from './view.js';
 
-/** Clocks may differ by so much. */
+/** Tolerated clock skew between nodes. */
 const CLOCK_TOLERANCE_MS = 500;
 const FAILING = NodeFlag.Pfail | NodeFlag.Fail;
-/** Of a stranger's flags, what may be believed. */
+/** The flags, besides the role, that are taken from gossip about an unknown node. */
 const BELIEVED = NodeFlag.NoFailover | FAILING;
 
 export class Gossip {
@@ -36,12 +39,12 @@ export class Gossip {
     this.takeAddress(node, entry);
   }
 
-  /** If others have just heard from a node, it need not be pinged from here as well. */
+  /** Adopts the sender's more recent PONG time for a node, which saves pinging it from here. */
   private takePong(node: ClusterNode, { pongReceived }: GossipEntry): void {
     const { facts, myself, nowMs } = this.view;
-    // A master serves only while it reaches most masters itself.
+    // A master may serve only while it reaches a majority of masters itself.
     if (myself.isMaster && node.isMaster) return;
-    // Only its own answer clears a failure.
+    // Only the node's own PONG clears PFAIL or FAIL.
     if (!node.isWorking) return;
     if (node.pingSentMs !== 0 || this.failures.countReports(node) > 0) return;
     const pongMs = pongReceived * 1000 - (facts.unixMs(nowMs) - nowMs);
@@ -50,7 +53,9 @@ export class Gossip {
     }
   }
 
-  /** A node that can't be reached from here may have moved. */
+  /**
+   * Adopts the sender's address for a node that is unreachable from here but answers the sender.
+   */
   private takeAddress(node: ClusterNode, entry: GossipEntry): void {
     if (node.isWorking && !node.is(NodeFlag.NoAddress)) return;
     const isReached = entry.pingSent === 0 && entry.pongReceived !== 0;
@@ -58,8 +63,8 @@ export class Gossip {
   }
 
   /**
-   * Somebody who is trusted knows a node: it is added under its id, without a handshake. Its address may be
-   * another cluster's by now.
+   * Adds a node that a cluster member knows, under its real ID. A handshake would accept any ID at
+   * that address, which may belong to another cluster by now.
    */
   private aboutUnknownNode(entry: GossipEntry): void {
     const { view } = this;

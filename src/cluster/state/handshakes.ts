@@ -1,4 +1,7 @@
-/** A stranger is known by its address and a made-up id, until it has said who it is over a link to it. */
+/**
+ * The handshake after a MEET (Redis: `clusterStartHandshake`). The new node is tracked by its
+ * address and a random temporary ID until its first PONG reveals the real ID.
+ */
 import { type Header, NodeFlag } from '../bus/packet.js';
 import { type Address, type Addresses, addressOf } from './addresses.js';
 import { type BusLink, ClusterNode } from './cluster-node.js';
@@ -10,7 +13,10 @@ export class Handshakes {
     private readonly addresses: Addresses,
   ) {}
 
-  /** Does nothing if one is under way. @param flags of NodeFlag, besides Handshake */
+  /**
+   * Does nothing if a handshake with that address is in progress. @param flags additional NodeFlag
+   * bits
+   */
   begin(address: Address, flags: number): void {
     const { view } = this;
     const isUnderWay = view.all.some(
@@ -23,7 +29,10 @@ export class Handshakes {
     view.add(node);
   }
 
-  /** The stranger has answered. @returns false: it was none, and its stand-in is gone with the link */
+  /**
+   * Handles the first PONG. @returns false if the node was already known; its temporary entry and
+   * link are then removed
+   */
   finish(link: BusLink, header: Header): boolean {
     const { view } = this;
     const node = link.node!;

@@ -1,18 +1,29 @@
-/** Whether the cluster is up, as this node sees it: whether slots are served, and most masters answer. */
+/**
+ * Computes `cluster_state` (Redis: `clusterUpdateState`). It is ok if a majority of the masters is
+ * reachable and, with `cluster-require-full-coverage`, all slots are served. Unlike in Redis, a
+ * master also stops serving after a stall or when it loses touch with the majority, until a
+ * majority has answered again.
+ */
 
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { ClusterView } from './view.js';
 
-/** A master that has just started may have been replaced: it waits to hear of that. */
+/**
+ * A master may have been failed over while it was down. It waits this long after startup to find
+ * out.
+ */
 const START_DELAY_MS = 2000;
-/** The same after it was among a minority: for a node's timeout, within these bounds. */
+/**
+ * It also waits after being in a minority partition: for the node timeout, clamped to this range.
+ */
 const MIN_REJOIN_MS = 500;
 const MAX_REJOIN_MS = 5000;
 /**
- * In node timeouts: a master is out of touch with a node that has sent nothing for so long, and has owed an
- * answer for so long. That is before it suspects the node, since its own replica is elected without delay.
+ * In node timeouts. A master has lost touch with a node after no packet for OUT_OF_TOUCH and a PING
+ * pending for UNANSWERED. This can precede PFAIL, and has to, because the master's own replica is
+ * elected without delay.
  */
 const OUT_OF_TOUCH = 1.25;
 const UNANSWERED = 0.25;
@@ -20,18 +31,21 @@ const UNANSWERED = 0.25;
 export class Health {
   private firstLookMs: number | undefined = undefined;
   private minorityMs = Number.NEGATIVE_INFINITY;
-  /** Since when this master waits for most masters to answer again. */
+  /** Since when this master has been waiting for PONGs from a majority of masters. */
   private doubtedMs: number | undefined = undefined;
 
   constructor(private readonly view: ClusterView) {}
 
-  /** Another may have taken this master's place. It serves nobody until most masters have answered again. */
+  /**
+   * Stops serving until a majority of masters has answered, because this master may have been
+   * failed over.
+   */
   distrust(): void {
     const { myself, nowMs, size } = this.view;
     if (myself.isVoter && size > 1) this.doubtedMs = nowMs;
   }
 
-  /** With each tick: a master that is cut off stops to serve. */
+  /** Called on each tick: stops serving if this master is cut off from the majority. */
   checkTouch(): void {
     const { myself, nowMs, settings } = this.view;
     if (!myself.isVoter || this.doubtedMs !== undefined) return;
@@ -44,7 +58,7 @@ export class Health {
     if (!isInTouch) this.distrust();
   }
 
-  /** Looks at all nodes anew. */
+  /** Recomputes `view.isUp`. */
   update(): void {
     const { view } = this;
     const { myself, nowMs } = view;
@@ -84,12 +98,12 @@ export class Health {
   private isReassured(doubtedMs: number): boolean {
     const { isNewborn, myself, nowMs } = this.view;
     if (!myself.isVoter) return true;
-    // Redis says over a link of its own, after its PONG, whose the slots are by now.
+    // Wait for a possible UPDATE: Redis sends it after the PONG, and over its own outbound link.
     if (!isNewborn && nowMs - doubtedMs < MIN_REJOIN_MS) return false;
     return this.holdsForMost((node) => node === myself || node.pongReceivedMs >= doubtedMs);
   }
 
-  /** Whether something is true of most masters with slots. */
+  /** Whether `holds` is true for a majority of the masters with slots. */
   private holdsForMost(holds: (node: ClusterNode) => boolean): boolean {
     let lead = 0;
     for (const node of this.view.all) if (node.isVoter) lead += holds(node) ? 1 : -1;

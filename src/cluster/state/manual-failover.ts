@@ -1,8 +1,9 @@
 /**
- * CLUSTER FAILOVER: a replica takes over from a master that is well, and no write is lost.
+ * CLUSTER FAILOVER: a replica takes over from a healthy master without losing writes. Redis:
+ * `clusterHandleManualFailover`.
  *
- *     replica: MFSTART ──> master: clients wait, packets say so ──> replica: has all up to that place
- *     ──> an election without delay ──> the master hears of it, and follows
+ *     replica sends MFSTART ──> master pauses writes and sends its offset with the PAUSED flag
+ *     ──> replica reaches that offset ──> election without delay ──> the old master becomes a replica
  */
 import { type Header, MessageFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
@@ -10,17 +11,19 @@ import type { Messages } from './messages.js';
 import type { ClusterView } from './view.js';
 
 const LIMIT_MS = 5000;
-/** The master's clients may wait for longer: their new master has to be known to them. */
+/**
+ * The pause outlasts the timeout, so that the paused clients can be redirected to the new master.
+ */
 const PAUSE_MS = 2 * LIMIT_MS;
 
 export class ManualFailover {
-  /** When it is given up; 0: there is none. */
+  /** When the failover times out; 0 if none is in progress. */
   private endMs = 0;
-  /** As a master: the replica that takes over. */
+  /** On the master: the replica that is taking over. */
   private successor: ClusterNode | undefined = undefined;
-  /** As a replica: how far the master had come when its clients were paused. */
+  /** On the replica: the master's replication offset at the pause. */
   private masterOffset: number | undefined = undefined;
-  /** … and whether this replica has come as far. */
+  /** On the replica: whether it has reached `masterOffset`, or FORCE was given. */
   private isReady = false;
   private areWritesPaused = false;
 
@@ -33,12 +36,15 @@ export class ManualFailover {
     return this.endMs !== 0;
   }
 
-  /** Whether votes may be asked for. */
+  /** Whether the election may start. */
   get canStart(): boolean {
     return this.isPending && this.isReady;
   }
 
-  /** As a replica. @param isForced without the master, which may be down */
+  /**
+   * Starts a failover on the replica. @param isForced skips the handshake with the master, which
+   * may be down
+   */
   begin(isForced: boolean): void {
     this.end();
     const { myself, nowMs } = this.view;
@@ -47,7 +53,7 @@ export class ManualFailover {
     if (!isForced) this.messages.plain(myself.master!.link!, 'mfstart');
   }
 
-  /** As a master: one of its replicas wants to take over. */
+  /** Handles MFSTART on the master. */
   requested(replica: ClusterNode): void {
     this.end();
     const { nowMs, outputs } = this.view;
@@ -60,18 +66,18 @@ export class ManualFailover {
     this.tellOffset();
   }
 
-  /** Tells the replica, again with each tick, how far this master has come. */
+  /** Sends the master's offset to the replica. Repeated on each tick. */
   tellOffset(): void {
     const link = this.successor?.link;
     if (link?.isOpen) this.messages.ping(link, 'ping');
   }
 
-  /** A packet has come from a node: it may be the master that has paused its clients. */
+  /** On the replica: takes the offset from a packet of its master that has the PAUSED flag. */
   heard(sender: ClusterNode, header: Header): void {
     const { myself } = this.view;
     if (!this.isPending || myself.isMaster || myself.master !== sender) return;
     if ((header.messageFlags & MessageFlag.Paused) === 0) return;
-    // The first may be a late one, of an earlier pause.
+    // Keep the greatest offset: the first packet may be a late one from an earlier pause.
     if (this.masterOffset !== undefined && header.offset <= this.masterOffset) return;
     this.masterOffset = header.offset;
     this.view.log(
@@ -80,7 +86,7 @@ export class ManualFailover {
     );
   }
 
-  /** Goes on, as far as that is possible. */
+  /** Handles the timeout, and detects that the replica has caught up. */
   check(): void {
     const { facts, nowMs } = this.view;
     if (!this.isPending) return;
@@ -98,14 +104,16 @@ export class ManualFailover {
     }
   }
 
-  /** Lets writes go on after the end. They must find the slots' new owner, so this comes last. */
+  /**
+   * Resumes writes after `end`. Called last in an input, so that the writes see the new slot owner.
+   */
   release(): void {
     if (!this.areWritesPaused || this.successor !== undefined) return;
     this.areWritesPaused = false;
     this.view.outputs.resumeWrites();
   }
 
-  /** It is done, or given up. */
+  /** Clears the state after success, timeout or cancellation. */
   end(): void {
     this.successor = undefined;
     this.messages.isPaused = false;

@@ -1,4 +1,7 @@
-/** What this node says to others: its packets, made of what it knows. */
+/**
+ * Builds and sends this node's bus packets. Redis: `clusterBuildMessageHdr`, `clusterSendPing` and
+ * the other `clusterSend…` functions.
+ */
 import {
   type Extensions,
   type GossipEntry,
@@ -12,19 +15,19 @@ import type { BusLink, ClusterNode } from './cluster-node.js';
 import { listOpenSlots } from './open-slots.js';
 import type { ClusterView } from './view.js';
 
-/** A packet tells of so many other nodes, or of a tenth of them. */
+/** A packet gossips about a tenth of the nodes, and at least MIN_GOSSIP. */
 const MIN_GOSSIP = 3;
 const GOSSIP_SHARE = 10;
-/** So often a node is drawn for each that is wanted. */
+/** Maximum random draws per wanted gossip entry. */
 const DRAWS = 3;
 
 export class Messages {
-  /** Whether clients are paused for a replica that takes over by hand: all packets say so. */
+  /** Whether writes are paused for a manual failover. All packets then carry the PAUSED flag. */
   isPaused = false;
 
   constructor(private readonly view: ClusterView) {}
 
-  /** Says hello over a link: who this node is, and what it has heard of some others. */
+  /** Sends a PING, PONG or MEET with gossip and extensions. */
   ping(link: BusLink, type: 'ping' | 'pong' | 'meet'): void {
     const { view } = this;
     const { node } = link;
@@ -37,12 +40,12 @@ export class Messages {
     });
   }
 
-  /** Tells others what has changed here, without waiting for the next ping. */
+  /** Broadcasts a PONG, to announce a change without waiting for the next ping. */
   pongAll(isMeant: (node: ClusterNode) => boolean = () => true): void {
     for (const node of this.others()) if (isMeant(node)) this.ping(node.link!, 'pong');
   }
 
-  /** Tells this master's replicas which slots are open. */
+  /** Sends this master's MIGRATING and IMPORTING slots to its respd replicas. */
   tellOpenSlots(): void {
     this.pongAll((node) => this.readsOpenSlots(node));
   }
@@ -64,7 +67,7 @@ export class Messages {
     this.view.outputs.send(link, { type, header: this.header() });
   }
 
-  /** Tells a node whose the slots are that it takes for its own. */
+  /** Sends an UPDATE with the slots and config epoch of `owner`. */
   update(link: BusLink, owner: ClusterNode): void {
     this.view.outputs.send(link, {
       type: 'update',
@@ -92,7 +95,7 @@ export class Messages {
     for (const { link } of this.others()) this.view.outputs.send(link!, packet);
   }
 
-  /** Nodes that can be told something. */
+  /** Nodes with an open outbound link and a completed handshake. */
   private others(): ClusterNode[] {
     return this.view.all.filter((node) => node.link?.isOpen && !node.is(NodeFlag.Handshake));
   }
@@ -121,7 +124,10 @@ export class Messages {
     };
   }
 
-  /** Some nodes by chance, and all that seem to have failed: the sooner others hear of them the better. */
+  /**
+   * Picks random nodes, plus all that `isUrgentNews` selects, so that failure reports spread
+   * quickly.
+   */
   private gossipFor(receiver: ClusterNode | undefined): GossipEntry[] {
     const { all, facts, myself } = this.view;
     const told: ClusterNode[] = [];
@@ -151,12 +157,15 @@ export class Messages {
       port: settings.usesTls ? node.tlsPort : node.port,
       otherPort: settings.usesTls ? node.port : node.tlsPort,
       busPort: node.busPort,
-      // Redis takes a stranger's flags as they come, and would send it MEET.
+      // Redis copies the flags of an unknown node as they are, and would send it MEET.
       flags: node.flags & ~NodeFlag.Meet,
     };
   }
 
-  /** Older nodes drop packets with extensions, but none of those that know host names does. */
+  /**
+   * Redis before 7.0 drops packets with extensions, so a node that has not shown support gets only
+   * the host name, if one is set. Redis 7.0 accepts that extension without advertising support.
+   */
   private extensionsFor({ isInbound, node: receiver }: BusLink): Extensions {
     const { bans, myself, nowMs, settings, slots } = this.view;
     const { hostname, nodeName } = settings.announced;
@@ -171,13 +180,13 @@ export class Messages {
       nodeName: nodeName || undefined,
       shardId: myself.shardId,
       forgotten,
-      // Over one link only, so that they arrive in order.
+      // Only over the outbound link, so that updates arrive in order.
       openSlots: !isInbound && this.readsOpenSlots(receiver) ? listOpenSlots(slots) : undefined,
     };
   }
 }
 
-/** Whether a node is suspected, or has failed and is not replaced yet. */
+/** Whether a node is PFAIL, or is FAIL and still has slots. */
 function isUrgentNews(node: ClusterNode): boolean {
   return node.is(NodeFlag.Pfail) || (node.is(NodeFlag.Fail) && node.slotCount > 0);
 }

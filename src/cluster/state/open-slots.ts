@@ -1,13 +1,14 @@
 /**
- * Slots on their way between two shards stay open over a failover at either end. A master tells its replicas of
- * them, in an extension that only respd reads. The other end turns to whoever has taken its partner's place.
+ * Keeps open (MIGRATING or IMPORTING) slots open across a failover at either end, which Redis 7.2
+ * does not. A master sends its open slots to its replicas in a respd-only ping extension, and the
+ * other end of the migration switches to the promoted replica.
  */
 import type { OpenSlots } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { SlotTable } from './slot-table.js';
 import type { ClusterView } from './view.js';
 
-/** As a master tells them. */
+/** Groups a master's open slots for the ping extension. */
 export function listOpenSlots({ importing, migrating }: SlotTable): OpenSlots[] {
   const list: OpenSlots[] = [];
   for (const open of [migrating, importing]) {
@@ -23,7 +24,9 @@ export function listOpenSlots({ importing, migrating }: SlotTable): OpenSlots[] 
   return list;
 }
 
-/** As a replica hears them. They are not saved: its master tells them again. */
+/**
+ * Copies the master's open slots on a replica. They are not saved, because the master repeats them.
+ */
 export function mirrorOpenSlots(view: ClusterView, list: readonly OpenSlots[]): void {
   for (const open of [view.slots.migrating, view.slots.importing]) {
     const closed = new Set(open.keys());
@@ -41,7 +44,10 @@ export function mirrorOpenSlots(view: ClusterView, list: readonly OpenSlots[]): 
   }
 }
 
-/** A master has got slots: open ones end where they have arrived, and the others get their present partner. */
+/**
+ * Called when `master` has gained slots. Closes open slots that have reached their target, and
+ * updates the partner of the others.
+ */
 export function reviewOpenSlots({ shardMaster, slots }: ClusterView, master: ClusterNode): void {
   const { importing, migrating } = slots;
   for (const [slot, target] of migrating) {
@@ -52,7 +58,7 @@ export function reviewOpenSlots({ shardMaster, slots }: ClusterView, master: Clu
   }
   for (const slot of importing.keys()) {
     if (slots.ownerOf(slot) === shardMaster) importing.delete(slot);
-    // Keys may have come already, so it stays open even if a third shard has it now.
+    // Some keys may have arrived already, so the slot stays open even if a third shard owns it now.
     else if (slots.ownerOf(slot) === master) importing.set(slot, master);
   }
 }

@@ -1,49 +1,60 @@
 /**
- * What surrounds the state of a cluster: links that it sends over, decisions that others carry out, and facts
- * that it asks for. The state itself has no sockets, clock, disk or randomness: a simulation hands in its own.
+ * The interfaces between the cluster state machine and its environment: outputs, facts about the
+ * server, and settings. The server implements them with real sockets, clocks and files, and the
+ * simulation with its own.
  */
 import type { Packet } from '../bus/packet.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 
-/** What the state asks of the world, to be done in this order and at once. */
+/** Side effects of the state machine. They must be carried out immediately and in call order. */
 export interface ClusterOutputs {
   /**
-   * Begins to connect; `ClusterState.opened` or `closed` tells what comes of it.
-   * @param host the node's address, or the name that it has announced
+   * Starts connecting. The result is reported through `ClusterState.opened` or `closed`.
+   * @param host the node's IP, or its announced host name
    */
   connect(node: ClusterNode, host: string): BusLink;
-  /** Ends a link. `ClusterState.closed` is not called for it. */
+  /** Closes a link, without a call to `ClusterState.closed`. */
   disconnect(link: BusLink): void;
   send(link: BusLink, packet: Packet): void;
   /**
-   * Writes the file of nodes: at once and onto the disk if what follows depends on it (a vote), else with the next
-   * tick, or before an admin is answered.
-   * @returns false: it can't be written, and what depends on it must not happen
+   * Saves nodes.conf.
+   * @param isUrgent write and fsync now, because the next action (such as a vote) depends on it.
+   *   Otherwise the file is written on the next tick, or before the reply to a CLUSTER command.
+   * @returns false if the file cannot be written. The dependent action must then be skipped.
    */
   save(isUrgent: boolean): boolean;
-  /** The server becomes a replica of a node, or follows it to a new address; undefined: a master. */
+  /**
+   * Replicates from `master`, also after a change of its address. Undefined makes the server a
+   * master.
+   */
   follow(master: ClusterNode | undefined): void;
-  /** Slots of this node, or of its master, are another's now: their keys have to go. */
+  /** This shard has lost these slots, and their keys must be deleted. */
   dropSlots(slots: readonly number[]): void;
-  /** All data go. */
+  /** Flushes the data set. */
   dropAll(): void;
-  /** Has all that writes wait, for a replica that takes over by hand. */
+  /** Pauses writes for a manual failover. */
   pauseWrites(untilMs: number): void;
   resumeWrites(): void;
-  /** Whose slots are whose has changed, or whether the cluster is up. */
+  /** Slot ownership or the cluster state may have changed. */
   changed(): void;
   log(level: 'debug' | 'verbose' | 'notice' | 'warning', text: string): void;
 }
 
-/** What the state asks of the server around it. */
+/** What the state machine reads from the server. */
 export interface ServerFacts {
-  /** Of the replication stream: sent as a master, applied as a replica; 0 while it loads a master's data. */
+  /**
+   * Replication offset: produced on a master, applied on a replica, and 0 while a full sync is
+   * loading.
+   */
   readonly offset: number;
-  /** Whether its data are of its master's history, as after a synchronization or a restart. */
+  /** Whether the data set came from this shard's master, by a sync or from disk after a restart. */
   readonly hasMastersData: boolean;
-  /** Whether it has failed to apply a command of its master, and has not resynchronized yet. */
+  /**
+   * Whether this replica has failed to apply a command from its master, and has not resynchronized
+   * yet.
+   */
   readonly isDiverged?: boolean;
-  /** When something came last from its master, by the monotonic clock; undefined: never. */
+  /** Monotonic time of the last data on the replication link; undefined if there was none. */
   readonly masterSeenMs: number | undefined;
   hasKeys(): boolean;
   keysIn(slot: number): number;
@@ -51,11 +62,11 @@ export interface ServerFacts {
   random(): number;
   /** 40 hexadecimal digits. */
   newId(): string;
-  /** Unix ms at a time of the monotonic clock, for packets and texts: everything else goes by the latter. */
+  /** Converts monotonic time to Unix ms. Only packets and reports use Unix time. */
   unixMs(monotonicMs: number): number;
 }
 
-/** Directives that the state follows; asked anew each time. */
+/** The cluster directives. Values are read on each use, so they may change at run time. */
 export interface ClusterSettings {
   readonly nodeTimeoutMs: number;
   readonly pingIntervalMs: number;
@@ -66,9 +77,9 @@ export interface ClusterSettings {
   readonly needsFullCoverage: boolean;
   readonly neverFailsOver: boolean;
   readonly usesTls: boolean;
-  /** What this node tells of itself; ports are those in use where none are announced. */
+  /** The `cluster-announce-…` values. Ports default to the ones in use. */
   readonly announced: {
-    /** Empty: the address of its connections. */
+    /** If empty, peers use the address of this node's connections. */
     readonly ip: string;
     readonly port: number;
     readonly tlsPort: number;

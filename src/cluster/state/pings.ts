@@ -1,4 +1,7 @@
-/** What is done ten times a second: links are opened, nodes pinged, and silent ones suspected. */
+/**
+ * The per-node part of Redis's `clusterCron`: reconnects links, sends PINGs, expires handshakes,
+ * and marks silent nodes PFAIL.
+ */
 import { NodeFlag } from '../bus/packet.js';
 import type { Addresses } from './addresses.js';
 import type { ClusterNode } from './cluster-node.js';
@@ -7,9 +10,11 @@ import type { Messages } from './messages.js';
 import type { ClusterView } from './view.js';
 
 const MIN_HANDSHAKE_MS = 1000;
-/** A connection may take half a node timeout to come about, and at least so long. */
+/** The connect timeout is half the node timeout, but at least this. */
 const MIN_CONNECT_MS = 1000;
-/** Every second the one of some nodes is pinged that was silent for the longest. */
+/**
+ * Once a second, this many random nodes are sampled, and the one with the oldest PONG is pinged.
+ */
 const ROUND_CANDIDATES = 5;
 
 export class Pings {
@@ -40,7 +45,10 @@ export class Pings {
     this.failures.spread();
   }
 
-  /** The process has stood still: answers may wait to be read, and nobody is to blame for that time. */
+  /**
+   * Restarts the timers of pending PINGs after this process has stalled, since their PONGs may be
+   * waiting unread.
+   */
   forgive(): void {
     for (const node of this.view.all) node.pingSentMs &&= this.view.nowMs;
   }
@@ -63,18 +71,19 @@ export class Pings {
     const { link } = node;
     if (node.silentMs(view.nowMs) > nodeTimeoutMs) this.failures.suspect(node);
     if (link === undefined) return;
-    // Perhaps it is the connection and not the node.
+    // The link may be broken while the node is fine, so reconnect.
     const ageMs = view.nowMs - link.createdMs;
     const patienceMs = Math.max(nodeTimeoutMs / 2, MIN_CONNECT_MS);
     const isStuck = link.isOpen
       ? ageMs > 2 * patienceMs && node.silentMs(view.nowMs) > patienceMs
       : ageMs > patienceMs;
-    // Data over its own link say nothing of this one, which may have lost the PING.
+    // Traffic on the inbound link proves nothing about the outbound link, which may have lost the
+    // PING.
     const isDeaf = Math.min(ageMs, view.nowMs - node.pingSentMs) > 4 * patienceMs;
     if (isStuck || isDeaf) view.dropLink(node);
   }
 
-  /** Who has not connected yet may have missed its MEET, and is told again. */
+  /** Repeats MEET until the node has connected back, in case the first one was lost. */
   ping(node: ClusterNode): void {
     this.messages.ping(node.link!, node.is(NodeFlag.Meet) ? 'meet' : 'ping');
   }

@@ -1,4 +1,7 @@
-/** What becomes of a packet: who has sent it, whether to believe it, and what changes by it. */
+/**
+ * Processes a bus packet: identifies and validates the sender, applies the header, and dispatches
+ * by type. Redis: `clusterProcessPacket`.
+ */
 import {
   type Extensions,
   type Header,
@@ -24,7 +27,7 @@ import type { Ties } from './ties.js';
 import type { ClusterView } from './view.js';
 import type { Votes } from './votes.js';
 
-/** A ban that others tell of lasts no longer. */
+/** Upper limit for a ban received in a forgotten-node extension. */
 const MAX_BAN_SECONDS = 86_400;
 
 export interface ReceiverParts {
@@ -70,17 +73,20 @@ export class Receiver {
     const address = addressOf(header, link);
     if (sender !== undefined) addresses.update(sender, address);
     else if (type === 'meet' && canBeDialed(address)) handshakes.begin(address, 0);
-    // It comes last: who has the PONG has been told if its slots are another's.
+    // Send the PONG last, so that a sender with stale slots receives the UPDATE first.
     messages.ping(link, 'pong');
   }
 
-  /** Another node that has said who it is. */
+  /** Looks up another node whose handshake is complete. */
   private member(id: string): ClusterNode | undefined {
     const node = this.parts.view.nodes.get(id);
     return node?.is(NodeFlag.Myself | NodeFlag.Handshake) ? undefined : node;
   }
 
-  /** Who speaks over a link that it has opened. The first member to do so keeps it. */
+  /**
+   * The sender of a packet on an inbound link. The link is bound to the first known node that uses
+   * it.
+   */
   private callerOf(header: Header, link: BusLink): ClusterNode | undefined {
     if (link.node !== undefined) return link.node.id === header.sender ? link.node : undefined;
     const sender = this.member(header.sender);
@@ -88,12 +94,12 @@ export class Receiver {
     if (sender.inbound !== undefined) this.parts.view.outputs.disconnect(sender.inbound);
     link.node = sender;
     sender.inbound = link;
-    // It knows this node, since it has connected: no more introductions.
+    // The node has connected to us, so it needs no further MEET.
     sender.flags &= ~NodeFlag.Meet;
     return sender;
   }
 
-  /** Who speaks over a link of this node's own; undefined: not the one that it was to lead to. */
+  /** The sender of a packet on an outbound link. Undefined if it is not the expected node. */
   private answererOf({ header, type }: Packet, link: BusLink): ClusterNode | undefined {
     const { addresses, handshakes } = this.parts;
     const node = link.node!;
@@ -108,7 +114,7 @@ export class Receiver {
     return node;
   }
 
-  /** What each packet tells. */
+  /** Applies the header, which all packet types share. */
   private heard(sender: ClusterNode, { header, type }: Packet, link: BusLink): void {
     const { claims, manual, senderRole, view } = this.parts;
     sender.dataReceivedMs = view.nowMs;
@@ -155,7 +161,7 @@ export class Receiver {
         ties.heardOf(owner, packet.configEpoch, packet.slots);
         return;
       }
-      // Messages for clients are delivered by who has the clients; those of modules have no reader here.
+      // `Cluster.receive` delivers pub/sub messages. Module messages are ignored.
       case 'publish':
       case 'publishshard':
       case 'module':
@@ -200,7 +206,10 @@ export class Receiver {
     }
   }
 
-  /** A shard has one master. If this one is still a master beside a newer one, it is a shard of its own. */
+  /**
+   * Records a master's shard ID. A shard has one master, so if this node is an older master with
+   * the same ID, it takes a new one.
+   */
   private takeShard(master: ClusterNode, shardId: string): void {
     const { roles, view } = this.parts;
     const { facts, myself } = view;

@@ -1,10 +1,16 @@
-/** A replica moves to a master that has lost all of its own, if its present one has enough. */
+/**
+ * Replica migration: a replica moves to an orphaned master if its own master has replicas to spare
+ * (`cluster-migration-barrier`). Redis: `clusterHandleSlaveMigration`.
+ */
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import type { Roles } from './roles.js';
 import type { ClusterView } from './view.js';
 
-/** After a failover the old master's replicas need a while to say whom they follow. */
+/**
+ * How long a master must be orphaned. After a failover, the other replicas need time to announce
+ * their new master.
+ */
 const PATIENCE_MS = 5000;
 
 export class ReplicaMigration {
@@ -28,7 +34,7 @@ export class ReplicaMigration {
     this.roles.follow(target);
   }
 
-  /** Working masters without working replicas that had some; since when is noted. */
+  /** Finds the MIGRATE_TO masters that have no working replica, and updates their `orphanedMs`. */
   private orphans(): ClusterNode[] {
     const orphans: ClusterNode[] = [];
     for (const node of this.view.all) {
@@ -46,7 +52,10 @@ export class ReplicaMigration {
     return orphans;
   }
 
-  /** Whether no replica of a master with as many has a smaller id: only one moves. */
+  /**
+   * Whether this node has the smallest ID among the replicas of masters with `most` replicas. Only
+   * that one migrates.
+   */
   private isFirst(most: number): boolean {
     for (const node of this.view.all) {
       if (node.workingReplicas !== most) continue;

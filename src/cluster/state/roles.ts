@@ -1,11 +1,14 @@
-/** Who is a master, and who is whose replica. */
+/**
+ * Maintains the master/replica relations and shard IDs in the view, and changes this node's own
+ * role.
+ */
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
 import { reviewOpenSlots } from './open-slots.js';
 import type { ClusterView } from './view.js';
 
 export class Roles {
-  /** This node has another master than before, or has taken its master's place. */
+  /** Called when this node has changed its master or has been promoted. */
   onChange: () => void = () => {};
 
   constructor(private readonly view: ClusterView) {}
@@ -18,7 +21,7 @@ export class Roles {
     this.view.changed();
   }
 
-  /** @param master undefined: it is not known yet */
+  /** @param master undefined if not known yet */
   setReplica(node: ClusterNode, master: ClusterNode | undefined): void {
     if (!node.is(NodeFlag.Replica)) {
       node.flags = (node.flags & ~(NodeFlag.Master | NodeFlag.MigrateTo)) | NodeFlag.Replica;
@@ -34,7 +37,7 @@ export class Roles {
     this.setShard(node, master.shardId);
   }
 
-  /** Replicas are of their master's shard. */
+  /** Sets the shard ID of a node and its replicas. */
   setShard(node: ClusterNode, shardId: string): void {
     if (node.shardId === shardId) return;
     node.shardId = shardId;
@@ -46,7 +49,7 @@ export class Roles {
     const { master } = node;
     if (master === undefined) return;
     master.replicas.delete(node);
-    // A master whose replicas have left it on purpose is no orphan.
+    // A master whose replicas have all been reconfigured does not count as orphaned.
     if (master.replicas.size === 0) master.flags &= ~NodeFlag.MigrateTo;
     node.master = undefined;
   }
@@ -54,8 +57,8 @@ export class Roles {
   // ---- this node
 
   /**
-   * Takes the slots that its master claims, under an epoch that it has won or taken.
-   * @returns false: that can't be saved, and it stays a replica
+   * Promotes this replica: takes the slots that its master claims, under `epoch`.
+   * @returns false if nodes.conf cannot be saved. The node then stays a replica.
    */
   replaceMaster(epoch: number): boolean {
     const { view } = this;
@@ -72,7 +75,7 @@ export class Roles {
     return true;
   }
 
-  /** Follows the master that has got the last slots of this node's shard. */
+  /** Becomes a replica of the master that has taken the last slots of this shard. */
   followSuccessor(master: ClusterNode): void {
     this.view.log(
       'notice',

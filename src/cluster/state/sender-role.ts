@@ -1,8 +1,9 @@
 /**
- * What each packet says of its sender: master or replica, under which epoch, with which slots.
+ * Applies the role, config epoch and slots that a packet header states for its sender.
  *
- * Epoch and slots are always taken together. Old slots under a new epoch would beat their true owner. Two nodes
- * have two links, so a packet may be older than what is known: it must not undo a failover.
+ * Epoch and slots are always applied together, because old slots under a new epoch would beat their
+ * real owner. Each pair of nodes has two links, so packets can arrive out of order. A stale packet
+ * must not undo a failover.
  */
 import { type Header, NodeFlag } from '../bus/packet.js';
 import type { Claims } from './claims.js';
@@ -27,7 +28,8 @@ export class SenderRole {
 
   private ofMaster(sender: ClusterNode, { configEpoch, slots }: Header): void {
     if (configEpoch < sender.configEpoch && sender.slotCount > 0) return;
-    // A replica that was reset has left its shard. Redis 7.0 has no way to say so.
+    // A replica that is now an empty master was reset and has left its shard. Redis 7.0 sends no
+    // shard ID to show that.
     if (sender.is(NodeFlag.Replica) && slotRanges(slots).length === 0) {
       this.roles.setShard(sender, this.view.facts.newId());
     }
@@ -46,7 +48,7 @@ export class SenderRole {
       if (!roles.replaceMaster(view.currentEpoch + 1)) return;
     }
     if (sender.slotCount > 0) {
-      // An old master may tell of a failover before the new one does.
+      // The demoted master's packet may arrive before the new master's.
       if (master !== undefined) claims.hearOf(master, header.configEpoch, header.slots);
       view.slots.freeAllOf(sender);
     }
@@ -54,7 +56,10 @@ export class SenderRole {
     if (myself.master === sender) this.leaveReplica(sender);
   }
 
-  /** Only masters are followed: this node goes up the chain. In a circle it goes as far as it can. */
+  /**
+   * This node's master has become a replica: follows the top of the replication chain instead,
+   * stopping at a cycle.
+   */
   private leaveReplica(replica: ClusterNode): void {
     const { roles, view } = this;
     const passed = new Set([view.myself, replica]);
@@ -66,7 +71,9 @@ export class SenderRole {
   }
 }
 
-/** Whether a master has sent this when it was still a replica. */
+/**
+ * Whether the packet is stale: sent by a node now known as a master while it was still a replica.
+ */
 function isBeforePromotion(
   sender: ClusterNode,
   master: ClusterNode | undefined,

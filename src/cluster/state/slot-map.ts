@@ -1,4 +1,7 @@
-/** Sets of slots as the bus has them: slot j is bit `j & 7` of byte `j >> 3`. Most are a few long ranges. */
+/**
+ * Slot bitmaps in wire format: slot j is bit `j & 7` of byte `j >> 3`. Most bitmaps consist of a
+ * few long ranges, so these functions work on runs of bits.
+ */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
 
@@ -10,7 +13,7 @@ export function isSameMap(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0;
 }
 
-/** The slots that a map names, as ranges. */
+/** The set bits of a bitmap, as ranges. */
 export function slotRanges(map: Uint8Array): SlotRange[] {
   const ranges: SlotRange[] = [];
   for (let from = 0; from < SLOT_COUNT; ) {
@@ -21,12 +24,12 @@ export function slotRanges(map: Uint8Array): SlotRange[] {
   return ranges;
 }
 
-/** The slots that both maps name. */
+/** The intersection of two bitmaps. */
 export function commonRanges(a: Uint8Array, b: Uint8Array): SlotRange[] {
   return slotRanges(a.map((bits, i) => bits & b[i]!));
 }
 
-/** @returns the first slot after `from` whose bit is another, or `limit` if none comes before that */
+/** @returns the first slot after `from` whose bit differs, at most `limit` */
 export function runEnd(map: Uint8Array, from: number, limit: number): number {
   const bits = hasSlot(map, from) ? 0xff : 0;
   const last = (limit - 1) >> 3;
@@ -36,14 +39,14 @@ export function runEnd(map: Uint8Array, from: number, limit: number): number {
   return others === 0 ? limit : Math.min(limit, i * 8 + 31 - Math.clz32(others & -others));
 }
 
-/** Turns the bits of a range over. */
+/** Inverts the bits of a range. */
 export function flipRange(map: Uint8Array, { from, to }: SlotRange): void {
   for (let i = from >> 3; i <= to >> 3; i++) map[i]! ^= 0xff;
   map[from >> 3]! ^= (1 << (from & 7)) - 1;
   map[to >> 3]! ^= 0xfe << (to & 7);
 }
 
-/** Slots that follow each other become one range. */
+/** Merges consecutive slots into ranges. */
 export function toRanges(slots: Iterable<number>): SlotRange[] {
   const ranges: { from: number; to: number }[] = [];
   for (const slot of slots) {

@@ -1,37 +1,40 @@
 /**
- * Whose the slots are, as this node knows it, and which of them are on their way. The nodes' maps of bits say
- * it, and are worked on by ranges.
+ * This node's view of slot ownership, and of MIGRATING and IMPORTING slots. The nodes' slot bitmaps
+ * are the source of truth, and are processed by ranges rather than slot by slot.
  */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
 import type { ClusterNode } from './cluster-node.js';
 import { flipRange, hasSlot, runEnd, slotRanges, toSlots } from './slot-map.js';
 
-/** Slots of which the same is known. */
+/** A range of slots with the same owner and claim status. */
 export interface Holding extends SlotRange {
   readonly owner: ClusterNode | undefined;
-  /** Whether there is an owner that stands by them. */
+  /** Whether the slots have an owner that still claims them. */
   readonly isClaimed: boolean;
 }
 
 export class SlotTable {
-  /** Slots of this node that go to another, and slots of others that come to it. */
+  /** Open slots, with the target or source node. */
   readonly migrating = new Map<number, ClusterNode>();
   readonly importing = new Map<number, ClusterNode>();
   /**
-   * Slots that their owner claims no more. They stay with it until somebody else claims them, so that clients
-   * are sent on; but nobody is told that they are its.
+   * Slots that their owner no longer claims (Redis: `owner_not_claiming_slot`). They stay bound to
+   * it for redirects until another node claims them, but are left out of the packets that this node
+   * sends.
    */
   readonly unclaimed = new Set<number>();
   /** How many slots have an owner. */
   assigned = 0;
   /** Nodes that have slots. */
   private holders: readonly ClusterNode[] = [];
-  /** Their slots as ranges, until they change: each save names them. */
+  /** Cache for `rangesOf`, which each save of nodes.conf needs. */
   private readonly ranges = new Map<ClusterNode, readonly SlotRange[]>();
   private index: (ClusterNode | undefined)[] | undefined = undefined;
 
-  /** The owner of each slot, for who asks at each request. It is made at the first use, and kept up. */
+  /**
+   * The owner of each slot, for per-request lookups. Built on first use and then kept up to date.
+   */
   get owners(): readonly (ClusterNode | undefined)[] {
     return (this.index ??= Array.from({ length: SLOT_COUNT }, (_, slot) => this.ownerOf(slot)));
   }
@@ -41,7 +44,7 @@ export class SlotTable {
     return undefined;
   }
 
-  /** Cuts ranges where the owner changes, or its claim. */
+  /** Splits ranges wherever the owner or the claim status changes. */
   holdings(ranges: readonly SlotRange[]): Holding[] {
     const found: Holding[] = [];
     for (const { from, to } of ranges) {
@@ -61,7 +64,7 @@ export class SlotTable {
     return { from, to, owner, isClaimed: owner !== undefined && !isLeft };
   }
 
-  /** @param node undefined: they are nobody's */
+  /** @param node undefined to unassign the slots */
   set(ranges: readonly SlotRange[], node: ClusterNode | undefined): void {
     for (const range of ranges) {
       for (const holding of this.holdings([range])) {
@@ -100,7 +103,10 @@ export class SlotTable {
     return claimed === node.slots ? this.rangesOf(node) : slotRanges(claimed);
   }
 
-  /** A node's slots without those that it claims no more: its own map, if there are none such. */
+  /**
+   * A node's bitmap without its unclaimed slots. If there are none, this is `node.slots` itself,
+   * not a copy.
+   */
   claimedBy(node: ClusterNode): Uint8Array {
     if (this.unclaimed.size === 0) return node.slots;
     let claimed: Uint8Array | undefined;
@@ -116,13 +122,13 @@ export class SlotTable {
     return this.migrating.size + this.importing.size > 0;
   }
 
-  /** Nothing is on its way any more. */
+  /** Clears all MIGRATING and IMPORTING states. */
   close(): void {
     this.migrating.clear();
     this.importing.clear();
   }
 
-  /** A node is gone: nothing is its, and nothing comes from it or goes to it. */
+  /** Unassigns the slots of a removed node, and closes the open slots that involve it. */
   forget(node: ClusterNode): void {
     this.freeAllOf(node);
     for (const open of [this.migrating, this.importing]) {
@@ -131,7 +137,7 @@ export class SlotTable {
   }
 }
 
-/** The slots that a map of bits names. It may change meanwhile. */
+/** The slots of a bitmap, as an array that is unaffected by later changes. */
 export function slotsIn(slots: Uint8Array): number[] {
   return toSlots(slotRanges(slots));
 }

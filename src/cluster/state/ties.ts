@@ -1,10 +1,12 @@
 /**
- * Two masters with the same configEpoch. The one with the smaller id takes a new epoch, which needs a write of
- * nodes.conf. If that fails and both claim some slots, they would both accept writes for them. So:
- *
- * - A master that has failed to break such a tie stops serving the slots that both claim (`view.disputed`).
- * - The master with the greater id breaks the tie itself after a node timeout. It has been the only writer, and must
- *   not lose the slots whenever the other's disk is repaired.
+ * Config epoch collisions between two masters (Redis: `clusterHandleConfigEpochCollision`). The
+ * master with the smaller node ID takes a new epoch, which requires a write of nodes.conf. If that
+ * write fails and the masters' claims overlap, both would accept writes for the same slots. respd
+ * therefore adds two rules:
+ * - A master that has failed to break such a tie stops serving the slots that both claim
+ *   (`view.disputed`).
+ * - The master with the greater ID breaks the tie itself after a node timeout. It has been the only
+ *   writer, and must not lose the slots when the other's disk is repaired.
  */
 import { NodeFlag } from '../bus/packet.js';
 import type { ClusterNode } from './cluster-node.js';
@@ -25,7 +27,7 @@ export class Ties {
 
   constructor(private readonly view: ClusterView) {}
 
-  /** A master has said which slots it claims under its configEpoch. */
+  /** Checks a master's own claim for a collision. */
   heard(other: ClusterNode, claimed: Uint8Array): void {
     const { myself } = this.view;
     if (!this.isTied(other)) return;
@@ -36,13 +38,16 @@ export class Ties {
     }
   }
 
-  /** A third node has said so, in an UPDATE: the two masters may not reach each other. */
+  /** Checks a claim relayed in an UPDATE, since the two masters may not reach each other. */
   heardOf(other: ClusterNode, epoch: number, claimed: Uint8Array): void {
     const isCurrent = epoch === other.configEpoch;
     if (isCurrent && this.isTied(other) && this.overlaps(claimed)) this.contest(other, claimed);
   }
 
-  /** Once a second. A failed master breaks no tie, so some nodes would go on giving it slots that both claim. */
+  /**
+   * Called once a second. Retries failed saves, and breaks ties with FAIL masters, which cannot do
+   * so themselves and would keep the contested slots in some nodes' views.
+   */
   retry(): void {
     const { all, myself } = this.view;
     if (!myself.isVoter) return;

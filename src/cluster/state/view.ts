@@ -1,5 +1,6 @@
 /**
- * What a node knows of its cluster, and what it still has to do about it: shared by all that decide something.
+ * The data that all parts of the cluster state machine share (`clusterState` in Redis): nodes,
+ * slots and epochs, and the saves and notifications that are pending.
  */
 
 import type { SlotRange } from '../../server/api/cluster/slot-moves.js';
@@ -8,38 +9,43 @@ import { ClusterNode } from './cluster-node.js';
 import type { ClusterOutputs, ClusterSettings, ServerFacts } from './outside.js';
 import { SlotTable } from './slot-table.js';
 
-/** More nodes are not taken in, whoever tells of them. */
+/** Further nodes are ignored, whether they come from MEET or from gossip. */
 const MAX_NODES = 4096;
-/** No cluster counts so far by itself. Beyond it epochs are believed in steps, so a lie can't use them up. */
+/**
+ * No real cluster reaches this epoch. Above it, an epoch is accepted only within MAX_EPOCH_STEP of
+ * the current one, so that a bogus packet cannot exhaust the range.
+ */
 export const MAX_PLAIN_EPOCH = 2 ** 48;
 const MAX_EPOCH_STEP = 2 ** 20;
 const REPEAT_COMPLAINT_MS = 10_000;
 
 export class ClusterView {
-  /** By the monotonic clock, as of the last input. */
+  /** Monotonic time of the current input. */
   nowMs = 0;
   /** All nodes, this one included, by id. */
   readonly nodes = new Map<string, ClusterNode>();
-  /** The same as a list. It is replaced and never changed: nodes may go while it is walked. */
+  /** The same nodes as an array. It is copy-on-write, so nodes can be removed during iteration. */
   all: readonly ClusterNode[] = [];
   readonly slots = new SlotTable();
   /** Slots of this node that it does not serve: another master claims them under the same epoch (ties.ts). */
   disputed: readonly SlotRange[] = [];
-  /** Nodes that gossip must not bring back, and until when. */
+  /** Forgotten nodes that gossip must not re-add (Redis's blacklist), with the end of each ban. */
   readonly bans = new Map<string, number>();
   myself: ClusterNode;
-  /** The greatest epoch that was heard of. */
+  /** The greatest epoch seen. */
   currentEpoch = 0;
-  /** The last one that this node has voted in. */
+  /** The last epoch in which this node voted. */
   lastVoteEpoch = 0;
-  /** Whether commands are served. */
+  /** Whether `cluster_state` is ok. */
   isUp = false;
-  /** Whether it was started together with all others, and has never served. */
+  /**
+   * Whether the node was bootstrapped with the whole cluster and has never served (bootstrap.ts).
+   */
   isNewborn = false;
 
-  /** Whether the file of nodes is old, and has to be on the disk soon. */
+  /** Whether nodes.conf is stale, and how urgently it must be saved. */
   unsaved: 'no' | 'soon' | 'now' = 'no';
-  /** Whether the cluster may be up or down now, and slots another's. */
+  /** Whether the cluster state or slot ownership may have changed during this input. */
   isChanged = false;
   /** Whether the last save has failed. */
   isSaveOwed = false;
@@ -58,12 +64,12 @@ export class ClusterView {
 
   // ---- nodes
 
-  /** The master of this node's shard: itself, or the one that it follows. */
+  /** The master of this node's shard: this node itself, or its master. */
   get shardMaster(): ClusterNode {
     return this.myself.master ?? this.myself;
   }
 
-  /** Whether one more node may be added; the log says if not. */
+  /** Whether another node may be added. Logs a warning if not. */
   hasRoom(): boolean {
     if (this.nodes.size < MAX_NODES) return true;
     this.complain(`Ignoring a new node: ${MAX_NODES} are known already.`);
@@ -75,7 +81,7 @@ export class ClusterView {
     this.all = [...this.nodes.values()];
   }
 
-  /** A node is forgotten, with its links. */
+  /** Removes a node and closes its links. */
   remove(node: ClusterNode): void {
     this.slots.forget(node);
     this.nodes.delete(node.id);
@@ -93,7 +99,7 @@ export class ClusterView {
     node.inbound = undefined;
   }
 
-  /** Ends the link to a node. The next tick begins another. */
+  /** Closes the outbound link to a node. The next tick reconnects. */
   dropLink(node: ClusterNode): void {
     if (node.link !== undefined) this.outputs.disconnect(node.link);
     node.link = undefined;
@@ -113,7 +119,7 @@ export class ClusterView {
     return false;
   }
 
-  /** How many masters may vote, and how many of them it takes. */
+  /** `cluster_size`: the number of masters with slots. */
   get size(): number {
     let size = 0;
     for (const node of this.all) if (node.isVoter) size++;
@@ -131,7 +137,8 @@ export class ClusterView {
   }
 
   give(ranges: readonly SlotRange[], node: ClusterNode): void {
-    // Where masters have replicas, a new one with slots is to have some, too.
+    // If other masters have replicas, a master that gets its first slots becomes a target for
+    // replica migration.
     if (node.slotCount === 0 && this.haveReplicas()) node.flags |= NodeFlag.MigrateTo;
     this.slots.set(ranges, node);
     this.changed();
@@ -141,7 +148,10 @@ export class ClusterView {
     return this.all.some((node) => node.isMaster && node.replicas.size > 0);
   }
 
-  /** Slots become this node's, under an epoch. @returns false: that can't be saved, and all is as before */
+  /**
+   * Takes slots under a config epoch. @returns false, with everything rolled back, if nodes.conf
+   * cannot be saved
+   */
   takeSlots(ranges: readonly SlotRange[], epoch: number): boolean {
     const { myself, slots } = this;
     const holdings = slots.holdings(ranges);
@@ -162,7 +172,10 @@ export class ClusterView {
     return epoch <= Math.max(MAX_PLAIN_EPOCH, this.currentEpoch) + MAX_EPOCH_STEP;
   }
 
-  /** An epoch for this node that none is above: its own, if that is the greatest already. */
+  /**
+   * An epoch greater than all others: this node's own if it already is, otherwise currentEpoch + 1.
+   * Redis: `clusterBumpConfigEpochWithoutConsensus`.
+   */
   get leadingEpoch(): number {
     const { currentEpoch, myself } = this;
     const isShared = this.all.some((node) => node !== myself && node.configEpoch === currentEpoch);
@@ -171,8 +184,8 @@ export class ClusterView {
   }
 
   /**
-   * What this node says from now on it says under this epoch: it is on the disk before that leaves.
-   * @returns false: it can't be saved, and the epochs are as before
+   * Sets this node's config epoch, and saves it before any packet can carry it.
+   * @returns false, with the epochs rolled back, if nodes.conf cannot be saved
    */
   takeEpoch(epoch: number): boolean {
     const { currentEpoch, myself } = this;
@@ -185,22 +198,22 @@ export class ClusterView {
     return false;
   }
 
-  // ---- what is to be done
+  // ---- saving and logging
 
-  /** Something that the file of nodes has is another now. @param isUrgent it has to be on the disk soon */
+  /** Marks nodes.conf as stale. @param isUrgent save and fsync at the end of this input */
   changed(isUrgent = false): void {
     this.isChanged = true;
     if (this.unsaved !== 'now') this.unsaved = isUrgent ? 'now' : 'soon';
   }
 
-  /** Has what is known on the disk at once. @returns false: that can't be done */
+  /** Saves and fsyncs nodes.conf now. @returns whether that succeeded */
   save(): boolean {
     this.unsaved = 'no';
     this.isSaveOwed = !this.outputs.save(true);
     return !this.isSaveOwed;
   }
 
-  /** Warns of something that others can repeat at will, but not each time. */
+  /** Logs a throttled warning, for conditions that a peer can trigger at will. */
   complain(text: string): void {
     if (this.nowMs - this.complainedMs < REPEAT_COMPLAINT_MS) return;
     this.complainedMs = this.nowMs;

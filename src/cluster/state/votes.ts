@@ -1,11 +1,22 @@
-/** A master's vote: one in each epoch, for a replica whose master has failed. */
+/**
+ * The failover election, on the masters' side (election.ts has the overview). A master with slots
+ * votes at most once per epoch, for a replica whose master is FAIL and whose slot configuration is
+ * current.
+ *
+ * Redis: `clusterSendFailoverAuthIfNeeded`. Redis 7.2 refuses every second vote about the same
+ * master for 2 node timeouts. respd refuses it only to a different replica, and not in a manual
+ * failover. It also answers a stale request with an UPDATE.
+ */
 import { type Header, MessageFlag, NodeFlag } from '../bus/packet.js';
 import type { Claims } from './claims.js';
 import type { BusLink, ClusterNode } from './cluster-node.js';
 import type { Messages } from './messages.js';
 import type { ClusterView } from './view.js';
 
-/** In node timeouts: for so long a replica that got a vote may have won, and its siblings get none. */
+/**
+ * In node timeouts: how long a replica that got a vote may still win. Its siblings get no vote
+ * during that time.
+ */
 const VOTE_LIFE = 2;
 
 export class Votes {
@@ -15,7 +26,7 @@ export class Votes {
     private readonly claims: Claims,
   ) {}
 
-  /** A replica asks for this node's vote. */
+  /** Handles a FAILOVER_AUTH_REQUEST. */
   requested(candidate: ClusterNode, request: Header, link: BusLink): void {
     const { view } = this;
     if (!view.myself.isVoter) return;
@@ -25,7 +36,7 @@ export class Votes {
       return;
     }
     view.lastVoteEpoch = view.currentEpoch;
-    // A vote that a crash would take back could be given twice.
+    // Save first: a vote that is forgotten in a crash could be given twice.
     if (!view.save()) {
       view.log('warning', `No vote for ${candidate}: the file of nodes can't be written`);
       return;
@@ -50,7 +61,8 @@ export class Votes {
     const [taken] = this.claims.newerThan(request.configEpoch, request.slots);
     if (taken === undefined) return undefined;
     const owner = taken.owner!;
-    // It may have missed its master's last epoch, and would ask in vain for ever.
+    // The candidate may have missed its master's latest epoch, and would otherwise be refused
+    // forever.
     this.messages.update(link, owner);
     return `slot ${taken.from} epoch (${owner.configEpoch}) > reqEpoch (${request.configEpoch})`;
   }
