@@ -1,6 +1,7 @@
 /**
- * Writes a Sentinel's configuration file. The event loop doesn't wait for the disk: a slow one would put the
- * Sentinel into TILT just when it is needed. One write is under way at a time, and serves all who asked before it.
+ * Saves the Sentinel's config file (Redis: `sentinelFlushConfig`). Writes are asynchronous, because
+ * blocking on a slow disk would trigger TILT in the middle of a failover. One write runs at a time,
+ * and covers all save requests made before it started.
  */
 import type { Disk } from '../persistence/disk.js';
 import { readSmallFile, replaceSmallFileLater } from '../persistence/small-file.js';
@@ -21,7 +22,7 @@ export interface ConfigStoreParts {
   readonly acl: Acl;
   readonly clock: Clock;
   readonly config: Config;
-  /** Undefined: the state lasts as long as the process. */
+  /** If undefined, the state is kept only in memory. */
   readonly configFile: string | undefined;
   readonly disk: Disk;
   readonly log: Log;
@@ -31,9 +32,9 @@ const RETRY_MS = 1000;
 
 export class ConfigStore {
   private readonly waiting: ((isSaved: boolean) => void)[] = [];
-  /** The write that is under way, and those behind it. */
+  /** The chain of running and queued writes. */
   private writing: Promise<void> = Promise.resolve();
-  /** When to try again what has failed, by the monotonic clock. */
+  /** Monotonic time at which to retry a failed write. */
   private retryMs = Number.POSITIVE_INFINITY;
   private readonly throttle = new LogThrottle();
 
@@ -56,7 +57,7 @@ export class ConfigStore {
     if (this.parts.clock.monotonicNow() >= this.retryMs) this.save(() => {});
   }
 
-  /** Resolves when nothing is left to be written. */
+  /** Resolves when all queued writes have finished. */
   finish(): Promise<void> {
     return this.writing;
   }

@@ -1,6 +1,7 @@
 /**
- * The `sentinel` lines of the configuration file, which is also where a Sentinel keeps its state. A real Sentinel
- * can take the file over, and the other way round. A line is its words, without `sentinel`.
+ * Reads and writes the `sentinel …` lines of the config file, which also hold the Sentinel's
+ * persistent state. The file is interchangeable with Redis Sentinel's. A line is represented by its
+ * arguments after `sentinel`. Redis: `sentinelHandleConfiguration`, `rewriteConfigSentinelOption`.
  */
 import { upperAscii } from '../text/ascii-case.js';
 import { type Address, parseAddress } from './state/addresses.js';
@@ -24,7 +25,7 @@ import type { SentinelView } from './state/view.js';
 
 type Words = readonly string[];
 
-/** How many words follow each directive. */
+/** Number of arguments of each directive. */
 const ARITY: ReadonlyMap<string, number> = new Map([
   ...[...Object.keys(DEFAULT_SETTINGS), 'myid', 'current-epoch'].map((name) => [name, 1] as const),
   ...[...Object.keys(DEFAULT_OPTIONS), 'config-epoch', 'leader-epoch'].map(
@@ -38,7 +39,7 @@ const ARITY: ReadonlyMap<string, number> = new Map([
 export const DIRECTIVE_NAMES: readonly string[] = [...ARITY.keys(), ...ALIASES.keys()];
 
 export class DirectiveError extends Error {
-  /** Which of the lines, from 0 on. */
+  /** Zero-based index of the offending line. */
   index = 0;
 }
 
@@ -55,7 +56,7 @@ export function readDirectives(state: SentinelState, lines: readonly Words[]): v
   }));
   for (const { args, index, name } of all.sort((a, b) => round(a) - round(b))) {
     try {
-      // Very old files name Sentinels without their id. Hellos bring them back.
+      // Very old files list Sentinels without an ID. Hello messages rediscover them.
       if (name === 'known-sentinel' && args.length === 3) continue;
       if (ARITY.get(name) !== args.length) refuse('Unrecognized sentinel configuration statement.');
       if (args.length === 1) readGlobal(state.view, name, args[0]!);
@@ -103,7 +104,8 @@ function readOfGroup(
       return;
     }
     case 'known-sentinel':
-      // In a file that was copied from another Sentinel, this one must not count twice.
+      // Skip our own ID, which a file copied from another Sentinel may list, so that it does not
+      // count twice.
       if (id === view.myId || group.peers.some(({ runId }) => runId === id) || second === '0')
         return;
       members.addPeer(group, readAddress(view, first, second), id);
@@ -136,7 +138,7 @@ function readEpoch(view: SentinelView, text: string): number {
   return epoch;
 }
 
-/** A name need not resolve now: its host may come later. */
+/** A host name need not resolve yet: the host may appear later. */
 function readAddress({ addresses }: SentinelView, host: string, port: string | undefined): Address {
   if (!isHost(host)) refuse("Can't resolve instance hostname.");
   if (!addresses.isAllowed(host))
@@ -152,7 +154,7 @@ function refuse(reason: string): never {
 
 export interface DirectiveLine {
   readonly words: Words;
-  /** False: it says the default, and stands in the file only if it stood there before. */
+  /** False for a default value, which is written only if the file already has that line. */
   readonly isNeeded: boolean;
 }
 
@@ -174,7 +176,7 @@ export function writeDirectives(view: SentinelView): DirectiveLine[] {
 
 function* groupLines({ addresses }: SentinelView, group: Group): Generator<Words> {
   const { currentMaster, name, options } = group;
-  // A name stays one, so that it is looked up again after a restart.
+  // Keep host names, so that they are resolved again after a restart.
   const at = ({ host, port }: Address) => [
     addresses.isAllowed(host) ? host : addresses.ipOf(host) || host,
     String(port),

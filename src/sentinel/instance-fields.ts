@@ -1,10 +1,13 @@
-/** An instance as SENTINEL MASTER, REPLICAS and SENTINELS tell it. Clients rely on names, order and flags. */
+/**
+ * The fields of an instance in SENTINEL MASTER, REPLICAS and SENTINELS (Redis:
+ * `addReplySentinelRedisInstance`). Clients depend on the names, their order and the flags.
+ */
 import { DataServer, type Instance, type Peer } from './state/group.js';
 import type { SentinelView } from './state/view.js';
 
-/** What is undefined is left out. */
+/** Undefined fields are omitted from the reply. */
 type Fields = Record<string, string | number | undefined>;
-/** How long ago a time was, in ms; 0 for never. */
+/** Milliseconds since a timestamp, or 0 if it is unset. */
 type Age = (ms: number) => number;
 
 export function instanceFields(

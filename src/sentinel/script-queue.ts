@@ -1,6 +1,6 @@
 /**
- * Runs the operator's scripts, without a shell. One that ends with 1 or by a signal is run again, after a pause
- * that doubles; one that takes too long is killed.
+ * Runs notification and client-reconfig scripts, without a shell. A script that exits with 1 or
+ * dies from a signal is retried with exponential backoff. A script that runs too long is killed.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
@@ -14,19 +14,19 @@ const QUEUE_MAX = 256;
 const RUNNING_MAX = 16;
 const RUNS_MAX = 10;
 const TRY_AGAIN = 1;
-/** Counts as the exit code of a script that could not be started. */
+/** The exit code reported for a script that could not be started. */
 const NOT_STARTED = 2;
 
 export interface ScriptJob {
   readonly argv: readonly string[];
   runs: number;
-  /** When it was started, or is to be; by the monotonic clock. */
+  /** Monotonic start time, actual or scheduled. */
   startMs: number;
   child: ChildProcess | undefined;
 }
 
 export class ScriptQueue {
-  /** Those that run and those that wait, the oldest first. */
+  /** Running and queued jobs, oldest first. */
   readonly jobs = new Set<ScriptJob>();
 
   constructor(

@@ -1,4 +1,7 @@
-/** A server as a Sentinel, put together: the state machine, with real sockets, names, clocks, file and scripts. */
+/**
+ * Sentinel mode: connects the Sentinel state machine to real sockets, DNS, clocks, the config file
+ * and scripts.
+ */
 import { uptime } from 'node:os';
 import type { TimerHandle } from '../server/api/clock.js';
 import { ConfigError } from '../server/config/config-error.js';
@@ -22,7 +25,7 @@ export interface SentinelParts extends ConfigStoreParts {
   readonly dial: Dial;
   readonly network: Network;
   readonly pubsub: Pubsub;
-  /** Its id, unless its file has one. */
+  /** The Sentinel ID to use if the config file has no `myid`. */
   readonly runId: string;
   random(): number;
   exit(code: number): void;
@@ -58,7 +61,7 @@ export class Sentinel implements ServerPart {
 
   begin(): void {
     const { admin, view } = this.state;
-    // However long the start has taken, it was no pause.
+    // A slow startup must not trigger TILT.
     view.nowMs = this.parts.clock.monotonicNow();
     view.save();
     this.parts.log.notice(`Sentinel ID is ${view.myId}`);
@@ -134,7 +137,7 @@ export class Sentinel implements ServerPart {
   }
 }
 
-/** Nothing that a Sentinel reads has arrays within arrays. */
+/** Converts a reply. Nested arrays become null, since no reply that a Sentinel reads has any. */
 function answerOf(reply: Reply): Answer {
   if (Array.isArray(reply))
     return reply.map((item) => (Array.isArray(item) ? null : answerOf(item)));

@@ -1,4 +1,7 @@
-/** SENTINEL subcommands about the Sentinel's own settings. */
+/**
+ * SENTINEL CONFIG, FLUSHCONFIG, DEBUG and SIMULATE-FAILURE: subcommands for the Sentinel's own
+ * settings.
+ */
 import { replyFields } from '../../commands/reply-fields.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -38,7 +41,10 @@ const config: CommandSpec = {
   },
 };
 
-/** Whether clients may name scripts is for the file alone to say. */
+/**
+ * The settings that SENTINEL CONFIG exposes. `deny-scripts-reconfig` can be set only in the config
+ * file.
+ */
 function openSettings(call: Call): Record<string, Value> {
   const { 'deny-scripts-reconfig': _, ...settings } = sentinelOf(call).state.view.settings;
   return { ...settings, loglevel: call.server.config.values.loglevel };
@@ -55,7 +61,7 @@ function getSettings(call: Call): void {
   );
 }
 
-/** All or none. */
+/** Validates all settings before applying any. */
 function setSettings(call: Call): void {
   const { args, server } = call;
   const present = openSettings(call);

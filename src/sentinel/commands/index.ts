@@ -1,4 +1,7 @@
-/** The commands of a Sentinel: SENTINEL, and those of a server that are flagged for it. It has no keys. */
+/**
+ * The command table in Sentinel mode: SENTINEL, plus the core commands that have the `sentinel`
+ * flag.
+ */
 import { coreCommands } from '../../commands/index.js';
 import { helpCommand } from '../../commands/server/help.js';
 import { describeSubcommands } from '../../commands/usage.js';
@@ -13,7 +16,7 @@ import { COMMON, sentinelOf } from './subcommand.js';
 
 const ONLY_HELLOS = new ReplyError('ERR Only HELLO messages are accepted by Sentinel instances.');
 
-/** Commands that mean something else here. */
+/** Handlers that replace the normal ones in Sentinel mode. */
 const OWN_HANDLERS: Readonly<Record<string, (call: Call) => void>> = {
   publish(call) {
     if (call.args.text(1) !== HELLO_CHANNEL) throw ONLY_HELLOS;

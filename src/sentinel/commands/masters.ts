@@ -1,4 +1,7 @@
-/** SENTINEL subcommands by which an operator says what is watched, and how. */
+/**
+ * SENTINEL subcommands that manage monitored masters: MONITOR, REMOVE, SET, RESET, PRUNE and
+ * FAILOVER.
+ */
 import { SYNTAX_ERROR } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -72,7 +75,8 @@ const set: CommandSpec = {
   run(call: Call) {
     const { admin, view } = sentinelOf(call).state;
     const group = groupOf(call);
-    // It begins when this command is over, and so has what was set before a wrong option, too.
+    // The save starts after this command, so it includes the options set before an invalid one
+    // throws.
     view.save();
     admin.set(group, wordsFrom(call, 3));
     answerWhenSaved(call);

@@ -1,4 +1,7 @@
-/** SENTINEL subcommands by which clients and other Sentinels ask. */
+/**
+ * SENTINEL subcommands that clients and other Sentinels use for queries, including the vote
+ * request.
+ */
 import { answerWith } from '../../commands/answer.js';
 import { replyFields } from '../../commands/reply-fields.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -187,7 +190,7 @@ const pendingScripts: CommandSpec = {
   },
 };
 
-/** Valkey's clients ask for primaries. */
+/** Aliases for Valkey's clients, with "primary" instead of "master". */
 const VALKEY_NAMES = [masters, master, masterAddress, isMasterDown].map((spec) => ({
   ...spec,
   name: spec.name.replace('masters', 'primaries').replace('master', 'primary'),

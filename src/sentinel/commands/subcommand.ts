@@ -1,4 +1,4 @@
-/** What the subcommands of SENTINEL share. */
+/** Helpers shared by the SENTINEL subcommands. */
 import { answerWith } from '../../commands/answer.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -23,7 +23,7 @@ export const COMMON = {
   flags: ['admin', 'sentinel', 'only_sentinel'],
 } as const satisfies Partial<CommandSpec>;
 
-/** Options with their values, one pair or more. */
+/** The argument spec for one or more name-value pairs. */
 export function pairs(name: string): ArgSpec {
   return {
     name: 'data',
@@ -36,14 +36,17 @@ export function pairs(name: string): ArgSpec {
   };
 }
 
-/** Only a server that is a Sentinel has these commands. */
+/**
+ * Returns the Sentinel with its clock updated. The cast is safe: these commands exist only in
+ * Sentinel mode.
+ */
 export function sentinelOf({ server }: Call): Sentinel {
   const { sentinel } = server as ServerApi & { readonly sentinel: Sentinel };
   sentinel.state.view.wake();
   return sentinel;
 }
 
-/** The master that the first argument names. @throws ReplyError */
+/** The group of the master named by the subcommand's first argument. @throws ReplyError */
 export function groupOf(call: Call): Group {
   const group = sentinelOf(call).state.view.groups.get(call.args.text(2));
   if (group === undefined) throw NO_SUCH_MASTER;
@@ -55,8 +58,9 @@ export function wordsFrom({ args }: Call, first: number): string[] {
 }
 
 /**
- * Answers once the file has the change. If it can't be saved, the change stays all the same.
- * @param change a change that takes time; it may fail with a ReplyError
+ * Replies once the config file has been saved. If the save fails, the reply is an error but the
+ * change stays in effect.
+ * @param change an asynchronous change to wait for first. It may reject with a ReplyError.
  */
 export function answerWhenSaved(
   call: Call,

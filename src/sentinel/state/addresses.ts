@@ -1,6 +1,7 @@
 /**
- * Addresses, by IP or by name. A name is kept as it was given, and looked up beside all else: one that resolves no
- * more keeps its last IP, and still equals itself. So nothing ever waits for a dead host's name.
+ * Instance addresses and their DNS cache. A host name is stored as given and resolved in the
+ * background. If it stops resolving, it keeps its last IP and still compares equal to itself, so
+ * the name of a dead host never delays a failover.
  */
 import { isIP } from 'node:net';
 import { isHost, MAX_PORT, parseCount, type Settings } from './settings.js';
@@ -11,17 +12,17 @@ export interface Address {
 }
 
 interface Name {
-  /** '': it has never had one. */
+  /** The last resolved IP, or '' if there never was one. */
   ip: string;
-  /** Of the last lookup; undefined: the first is under way. */
+  /** Whether the last lookup succeeded. Undefined until the first has finished. */
   isFound: boolean | undefined;
-  /** Who waits for the lookup that is under way; undefined: none is. */
+  /** Callbacks for the running lookup. Undefined if none is running. */
   waiting: (() => void)[] | undefined;
 }
 
 const NAMES_MAX = 10_000;
 
-/** @returns undefined: these are no host and port */
+/** @returns undefined if the host or the port is invalid */
 export function parseAddress(host = '', portText = ''): Address | undefined {
   const port = parseCount(portText) ?? 0;
   return isHost(host) && port > 0 && port <= MAX_PORT ? { host, port } : undefined;
@@ -35,17 +36,17 @@ export class Addresses {
     private readonly resolve: (name: string, done: (ip: string | undefined) => void) => void,
   ) {}
 
-  /** Names are taken only with `resolve-hostnames yes`. */
+  /** Host names are accepted only with `resolve-hostnames yes`. */
   isAllowed(host: string): boolean {
     return this.settings['resolve-hostnames'] || isIP(host) !== 0;
   }
 
-  /** '' while it is not known. */
+  /** Returns '' for a name that has not resolved yet. */
   ipOf(host: string): string {
     return this.names.get(host)?.ip ?? (isIP(host) === 0 ? '' : host);
   }
 
-  /** The host as others are told it. */
+  /** The host to announce: the name with `announce-hostnames yes`, otherwise the IP if known. */
   shown({ host }: Address): string {
     return this.settings['announce-hostnames'] ? host : this.names.get(host)?.ip || host;
   }
@@ -54,18 +55,21 @@ export class Addresses {
     if (a.port !== b.port) return false;
     if (a.host === b.host || a.host.toLowerCase() === b.host.toLowerCase()) return true;
     const [ofA, ofB] = [this.names.get(a.host), this.names.get(b.host)];
-    // The IP that a name once had may be another host's by now.
+    // A stale IP may belong to another host by now.
     if (ofA !== undefined && ofB !== undefined && !(ofA.isFound && ofB.isFound)) return false;
     return (ofA?.ip ?? a.host) === (ofB?.ip ?? b.host);
   }
 
-  /** Calls once the host has been looked up for the first time, with or without success: mostly at once. */
+  /**
+   * Calls `then` once the first lookup of the host has finished, successfully or not. Usually that
+   * is synchronous.
+   */
   whenKnown(host: string, then: () => void): void {
     if (this.names.get(host)?.isFound === undefined) this.lookUp(host, then);
     else then();
   }
 
-  /** Looks a name up anew; an IP needs no time. */
+  /** Resolves a name again. For an IP, `then` is called synchronously. */
   lookUp(host: string, then: () => void = () => {}): void {
     if (!this.settings['resolve-hostnames'] || isIP(host) !== 0) {
       then();

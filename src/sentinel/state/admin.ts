@@ -1,4 +1,7 @@
-/** What operators change by SENTINEL's subcommands. What can't be done throws a ReplyError. The caller saves. */
+/**
+ * The SENTINEL subcommands that change state. Methods throw ReplyError on failure. The caller saves
+ * the config file.
+ */
 import { ReplyError } from '../../resp/reply-error.js';
 import { upperAscii } from '../../text/ascii-case.js';
 import type { Address } from './addresses.js';
@@ -38,10 +41,10 @@ export class Admin {
     private readonly failovers: Failovers,
   ) {}
 
-  /** Why there can't be a new master of this name; undefined: there can. */
+  /** Validates the name of a new master. @returns the error message, if any */
   nameRefusal(name: string): string | undefined {
     if (this.view.groups.has(name)) return 'Duplicate master name.';
-    // Hellos are split at commas, and events at blanks.
+    // Hello messages are split at commas, and events at spaces.
     const isPlain = /^[^, ]+$/.test(name) && isPrintable(name);
     return isPlain
       ? undefined
@@ -75,7 +78,10 @@ export class Admin {
     view.event('warning', '+reset-master', group.master);
   }
 
-  /** Forgets replicas and Sentinels that have been down for so long. @returns who they were */
+  /**
+   * Removes replicas and Sentinels that have been SDOWN for `downForMs`. @returns their
+   * descriptions
+   */
   prune(group: Group, downForMs: number): string[] {
     const { view } = this;
     if (!group.master.isWorking || group.failover !== undefined) throw NOT_NOW;
@@ -97,7 +103,9 @@ export class Admin {
     this.failovers.begin(group, cause);
   }
 
-  /** @param words options, each with its values; those before a wrong one are set */
+  /**
+   * SENTINEL SET. @param words options with their values. Those before an invalid one stay applied.
+   */
   set(group: Group, words: readonly string[]): void {
     for (let i = 0; i < words.length; ) {
       const word = words[i]!;
@@ -124,7 +132,7 @@ export class Admin {
     }
   }
 
-  /** @returns the text, if it is wrong */
+  /** @returns `text` if it is invalid */
   private setOption(group: Group, name: keyof Group['options'], text: string): string | undefined {
     const { outside, settings } = this.view;
     const value = parseValue(name, group.options[name], text);
@@ -152,7 +160,7 @@ export class Admin {
   }
 }
 
-/** @returns the name that is wrong, if one is */
+/** Applies `rename-command`. @returns the invalid name, if any */
 function rename({ renames }: Group, names: readonly string[]): string | undefined {
   const [from = '', to = ''] = names;
   const wrong = names.find((name) => name === '' || !isPrintable(name));

@@ -1,14 +1,23 @@
-/** Which replica is to be the next master. */
+/** Selects the replica to promote (Redis: `sentinelSelectSlave`). */
 import type { DataServer, Group } from './group.js';
 import type { SentinelView } from './view.js';
 
-/** What is known of a replica must be younger than so many periods of PINGs; while all is well, of INFOs. */
+/**
+ * Maximum age of a candidate's last PING reply and INFO, in ping periods. While the master is not
+ * SDOWN, INFO_PERIODS info periods apply to the INFO instead.
+ */
 const PING_PERIODS = 5;
 const INFO_PERIODS = 3;
-/** It may have lost its master so many times `down-after-milliseconds` before this Sentinel has. */
+/**
+ * A candidate's link may have been down for this many times `down-after-milliseconds` before the
+ * master became SDOWN.
+ */
 const LINK_DOWN_FACTOR = 10;
 
-/** The lowest priority, then the most data, then the smallest id, so that all Sentinels would choose alike. */
+/**
+ * Orders by lowest priority, then greatest replication offset, then smallest run ID, so that all
+ * Sentinels agree.
+ */
 export function chooseReplica(view: SentinelView, group: Group): DataServer | undefined {
   const fit = group.replicas.filter((replica) => isFit(view, replica));
   return fit.sort(

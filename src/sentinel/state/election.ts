@@ -1,11 +1,25 @@
 /**
- * Sentinels agree that a master is down (odown), and on who replaces it.
+ * ODOWN and the leader election. While a master is SDOWN, this Sentinel polls the others with
+ * SENTINEL IS-MASTER-DOWN-BY-ADDR. When `quorum` Sentinels, itself included, see SDOWN, the master
+ * is ODOWN and a failover starts. The Sentinel takes an epoch, votes for itself, and sends the same
+ * command with its ID to request votes. The leader needs both `quorum` votes and a majority of all
+ * known Sentinels.
  *
- * An epoch elects one leader for a master: a round asks for votes in one epoch, counts those of that epoch alone,
- * and its winner publishes that epoch. The counter of epochs is shared by all masters, and may move on meanwhile.
- * (Redis counts by the counter, so where several masters fail at once it can lose votes or elect two.)
+ *     SDOWN ─ quorum agrees ─> ODOWN ─> request votes in epoch E ─> enough votes ─> leader (failovers.ts)
+ *             `check`                   `beginRound` ^      │       `outcome`
+ *                                                    └──────┘ split vote: new epoch after 0.5 to 2 s
  *
- * A round that everybody has answered and nobody has won is followed by another, after a short and random while.
+ * In Redis, `check` is `sentinelCheckObjectivelyDown`, `ask` is
+ * `sentinelAskMasterStateToOtherSentinels`, and `outcome` is `sentinelGetLeader` with
+ * `sentinelFailoverWaitStart`. Differences from Redis 7.2:
+ * - A round requests and counts votes in its own epoch only. Redis uses the current epoch, which
+ *   all masters share, so when several fail at once it can lose votes or elect two leaders.
+ * - Masters that fail together share an epoch (`takeEpoch`).
+ * - A split vote is retried as shown. Redis waits for twice `failover-timeout`.
+ * - Peers that do not see SDOWN yet are polled five times as often at first.
+ *
+ * Source: "SDOWN and ODOWN failure state" and "Configuration epochs" in the Redis Sentinel
+ * documentation.
  */
 import { type Failover, type Group, NOBODY, type Peer, type Vote } from './group.js';
 import type { Links } from './links.js';
@@ -14,15 +28,18 @@ import { isSentinelId, parseCount } from './settings.js';
 import type { SentinelView } from './view.js';
 import type { Votes } from './votes.js';
 
-/** An answer holds for so many periods. */
+/** A peer's SDOWN answer expires after this many ask periods. */
 const ANSWER_PERIODS = 5;
-/** Others notice a death within a period of PINGs: until then they are asked so many times as often. */
+/**
+ * Peers detect a failure up to a ping period later. Shortly after SDOWN, they are polled this many
+ * times as often.
+ */
 const HURRY = 5;
 const RETRY_MIN_MS = 500;
 const RETRY_SPREAD_MS = 1500;
 
 export class Election {
-  /** A vote has come, or this Sentinel's own is saved. */
+  /** Called when a vote arrives, or this Sentinel's own vote has been saved. */
   onVote: (group: Group) => void = () => {};
 
   constructor(
@@ -31,7 +48,7 @@ export class Election {
     private readonly votes: Votes,
   ) {}
 
-  /** Each tick, outside of TILT: asks the others, and counts who says that the master is down. */
+  /** Called on each tick outside TILT. Polls the peers, and sets or clears ODOWN. */
   check(group: Group): void {
     const { view } = this;
     const { nowMs, periods } = view;
@@ -52,7 +69,10 @@ export class Election {
     else view.event('warning', '-odown', master);
   }
 
-  /** Masters that fail together share an epoch; but one that is known by hellos alone may be a forced failover's. */
+  /**
+   * Picks the failover's epoch. Masters that fail together share the current epoch, unless it is
+   * known only from hello messages: it may then belong to a forced failover.
+   */
   takeEpoch(group: Group, failover: Failover): void {
     const { view } = this;
     const { currentEpoch, electionEpoch } = view;
@@ -71,11 +91,11 @@ export class Election {
     for (const peer of group.peers) this.ask(peer);
   }
 
-  /** How it stands; begins the next round when that is due. */
+  /** Evaluates the election, and starts the next round after a split vote. */
   outcome(group: Group, failover: Failover): 'won' | 'lost' | 'open' {
     const { nowMs, outside, periods } = this.view;
     const { options, peers, savedVote, vote } = group;
-    // It has voted for another since, whom it must not get in the way of.
+    // This Sentinel has since voted for another leader, and must not compete with it.
     if (vote.epoch > failover.epoch) return 'lost';
     if (savedVote === vote && (failover.cause === 'forced' || this.isElected(group, vote)))
       return 'won';

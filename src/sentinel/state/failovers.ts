@@ -1,12 +1,13 @@
 /**
- * A failover, as its leader runs it. Each step follows as soon as its answer has come.
+ * The failover, as run by its leader (Redis: `sentinelFailoverStateMachine`). Each step follows as
+ * soon as the reply it needs has arrived, rather than on the next tick.
  *
  *     wait_start ──> select_slave ──> send_slaveof_noone ──> wait_promotion ──> reconf_slaves ──> +switch-master
- *     elected        by fresh INFOs   the order is sent      INFO says master   `parallel-syncs` at a time
+ *     election       by fresh INFOs   SLAVEOF NO ONE         INFO says master   `parallel-syncs` at a time
  *
- * Up to the promotion it can be given up. From then on the new address is told, under the election's epoch.
- *
- * A coordinated one has the master hand over by its own FAILOVER, which holds writes until the replica has all.
+ * A failover can be aborted until the promotion. From then on, the new address is announced with
+ * the election's epoch as its config epoch. A coordinated failover sends FAILOVER to the master
+ * instead of SLAVEOF NO ONE to the replica, so writes are paused until the replica has caught up.
  */
 import { chooseReplica } from './choice.js';
 import type { Election } from './election.js';
@@ -32,7 +33,10 @@ export class Failovers {
     parts.infos.onReport = ({ group }) => this.advance(group);
   }
 
-  /** Each tick, outside of TILT. Only a tick begins one: ticks come at random, so Sentinels seldom begin together. */
+  /**
+   * Called on each tick outside TILT. Automatic failovers start only here: the tick interval is
+   * random, so Sentinels rarely start at the same time.
+   */
   check(group: Group): void {
     const { infos, view } = this.parts;
     const { attemptMs, failover } = group;
@@ -75,7 +79,7 @@ export class Failovers {
     group.attemptMs = 0;
   }
 
-  /** Goes on, as far as that is possible. */
+  /** Advances the failover as far as possible. */
   private advance(group: Group): void {
     const { failover } = group;
     if (failover === undefined || this.parts.view.tilt.isOn) return;
@@ -149,14 +153,18 @@ export class Failovers {
     }
   }
 
-  /** Whether the link that an order went over has broken since. */
+  /**
+   * Whether the link that carried the last SLAVEOF has been replaced since, so that the command may
+   * be lost.
+   */
   private isOrderLost({ contact, reconfMs }: DataServer): boolean {
     return contact.commands !== undefined && contact.commands.createdMs > reconfMs;
   }
 
   private handOver(group: Group, failover: Failover): void {
     const { address, listedAs } = failover.promoted!;
-    // While the master holds writes it holds hellos, and PINGs behind them: it must not come to look dead.
+    // The write pause also blocks our hello PUBLISH and the PINGs behind it. It must end before the
+    // master looks SDOWN.
     const timeoutMs = Math.ceil(group.options['down-after-milliseconds'] / 2);
     const words = ['FAILOVER', 'TO', listedAs, String(address.port), 'TIMEOUT', String(timeoutMs)];
     this.parts.links.send(group.master, words, (answer) => {
@@ -169,13 +177,14 @@ export class Failovers {
     });
   }
 
-  /** The replica is a master: there is no way back. */
+  /** Announces the promoted replica as the new master. The failover can no longer be aborted. */
   private publish(group: Group, failover: Failover): void {
     const { hellos, links, members, view } = this.parts;
     const promoted = failover.promoted!;
     view.event('warning', '+promoted-slave', promoted);
     if (failover.cause === 'coordinated') {
-      // They have these roles already, but not in their files, and their clients don't know.
+      // FAILOVER has swapped the roles, but has neither rewritten the config files nor disconnected
+      // the clients.
       links.order(promoted, undefined);
       links.order(group.master, promoted.address);
     }
@@ -192,7 +201,7 @@ export class Failovers {
     const others = group.replicas.filter((replica) => replica !== promoted);
     for (const replica of others) this.noteProgress(replica, promoted);
     const isLate = view.nowMs - failover.stateMs > group.options['failover-timeout'];
-    // If the new master is down already, this failover has to make way for the next.
+    // If the new master is already SDOWN, end this failover so that the next can start.
     if (
       !isLate &&
       !promoted.isSdown &&
@@ -222,7 +231,7 @@ export class Failovers {
     if (replica.reconf === 'sent' && this.isOrderLost(replica)) replica.reconf = undefined;
   }
 
-  /** Sends replicas to the new master, as long as fewer than `parallel-syncs` are on their way. */
+  /** Reconfigures replicas to follow the new master, at most `parallel-syncs` at a time. */
   private sendOn(replicas: readonly DataServer[], promoted: DataServer): void {
     const { view } = this.parts;
     const underWay = () =>
@@ -262,7 +271,7 @@ export class Failovers {
   }
 
   private abort(group: Group, reason: string): void {
-    // What an operator has tried in vain must not delay a failover that is needed.
+    // A failed manual failover must not delay an automatic one.
     if (group.failover!.cause !== 'odown' && group.vote.leader === this.parts.view.myId)
       group.attemptMs = 0;
     group.failover = undefined;

@@ -1,10 +1,11 @@
 /**
- * A master with all that belongs to it, as this Sentinel sees it.
+ * This Sentinel's view of a monitored master, its replicas and its other Sentinels. An Instance
+ * corresponds to Redis's `sentinelRedisInstance`, and an InstanceLink to its `instanceLink`.
  *
- *     Group ── master, replicas: DataServer ── Contact ── a link for commands, one for hellos
- *           └─ peers: other Sentinels ──────── Contact ── one link, shared by all groups that know the peer
+ *     Group ── master, replicas: DataServer ── InstanceLink ── a command link and a pub/sub link for hellos
+ *           └─ peers: other Sentinels ──────── InstanceLink ── a command link, shared by all groups with that peer
  *
- * All times are of the monotonic clock, in ms; 0: never.
+ * All times are monotonic, in ms; 0 means never.
  */
 import type { Address } from './addresses.js';
 import type { Connection } from './outside.js';
@@ -14,28 +15,28 @@ import type { GroupOptions } from './settings.js';
 export interface Link {
   readonly connection: Connection;
   readonly createdMs: number;
-  /** Connected; for hellos: subscribed. */
+  /** Whether it is connected and, for a hello link, subscribed. */
   isOpen: boolean;
-  /** When something last came over it. */
+  /** When the last pub/sub message arrived. */
   heardMs: number;
-  /** Commands that are not answered yet. */
+  /** Number of commands awaiting a reply. */
   pending: number;
 }
 
-/** The way to another process, and how it answers PINGs. */
+/** The connections to another process, and the state of its PING replies. */
 export class InstanceLink {
   commands: Link | undefined = undefined;
   hellos: Link | undefined = undefined;
-  /** How many instances share it. */
+  /** Reference count: the number of instances that share this link. */
   users = 0;
   dialledMs = 0;
   pingedMs = 0;
-  /** Since when a good answer to a PING is waited for; 0: none is. */
+  /** Since when a valid PING reply has been outstanding; 0 if none is. Redis: `act_ping_time`. */
   waitingSinceMs: number;
-  /** Of the last answer to a PING, and the last good one. */
+  /** Times of the last PING reply, and of the last valid one. */
   answeredMs: number;
   wellMs: number;
-  /** Errors that the log has told of, by command. */
+  /** Error codes that have already been logged, by command. */
   readonly refusals = new Map<string, string>();
 
   constructor(nowMs: number) {
@@ -53,12 +54,12 @@ export class InstanceLink {
 export abstract class Instance {
   abstract readonly kind: Role | 'sentinel';
   runId = '';
-  /** Whether it is down as far as this Sentinel can tell (sdown), and when that last began. */
+  /** Whether the instance is SDOWN, and when it last became so. */
   isSdown = false;
   downMs = 0;
-  /** Down for so long that it is unlikely to come back. */
+  /** SDOWN for so long (GONE_MS) that it is unlikely to come back. */
   isGone = false;
-  /** No longer in its group: late answers mean nothing. */
+  /** Removed from its group. Late replies are ignored. */
   isDropped = false;
   greetedMs = 0;
 
@@ -70,7 +71,7 @@ export abstract class Instance {
     contact.users++;
   }
 
-  /** Whether it can be sent commands. */
+  /** Whether the command link is connected. */
   get isReachable(): boolean {
     return this.contact.commands?.isOpen === true;
   }
@@ -81,20 +82,22 @@ export abstract class Instance {
 }
 
 export class DataServer extends Instance {
-  /** Its last INFO, as text and as facts; when that came, and when it was asked for. */
+  /** The last INFO reply, raw and parsed, and when it arrived and was requested. */
   info: string | undefined = undefined;
   report: Report;
   reportMs = 0;
   askedMs = 0;
-  /** Since when it has reported this role, and this master. */
+  /** Since when it has reported its current role, and its current master. */
   roleMs: number;
   followsMs: number;
-  /** The host by which its master knows it. */
+  /** The host under which the master's INFO lists this replica. */
   listedAs: string;
-  /** When it was found to have restarted, if it has not said PONG since. */
+  /** When a restart was detected. Reset to 0 by the next PONG. */
   rebootMs = 0;
   isScriptKillSent = false;
-  /** In a failover: how far it is on its way to the new master, and when it was told. */
+  /**
+   * During a failover: the progress of this replica's reconfiguration, and when SLAVEOF was sent.
+   */
   reconf: 'sent' | 'inprog' | 'done' | undefined = undefined;
   reconfMs = 0;
 
@@ -114,7 +117,7 @@ export class DataServer extends Instance {
 }
 
 export interface Vote {
-  /** A Sentinel's id; `*`: not known, as after a restart. */
+  /** A Sentinel ID, or `*` if unknown, as after a restart. */
   readonly leader: string;
   readonly epoch: number;
 }
@@ -124,23 +127,26 @@ export const NOBODY = '*';
 export class Peer extends Instance {
   readonly kind = 'sentinel';
   helloMs = this.contact.answeredMs;
-  /** When it was last asked about the master, when it answered, and what. */
+  /** IS-MASTER-DOWN-BY-ADDR: when it was last sent, when it was answered, and the answer. */
   askedMs = 0;
   answeredMs = 0;
   saysDown = false;
   vote: Vote | undefined = undefined;
-  /** The last epoch in which it has answered a request for its vote. */
+  /** The last epoch for which the peer has answered a vote request. */
   answeredEpoch = 0;
 }
 
 export interface Failover {
-  /** Why: the master is down, or an operator wants it without an election, or without loss. */
+  /**
+   * The trigger: ODOWN, SENTINEL FAILOVER (no election), or SENTINEL FAILOVER COORDINATED (no lost
+   * writes).
+   */
   readonly cause: 'odown' | 'forced' | 'coordinated';
   readonly startMs: number;
   epoch: number;
   state: 'wait_start' | 'select_slave' | 'send_slaveof_noone' | 'wait_promotion' | 'reconf_slaves';
   stateMs: number;
-  /** After a round of votes without a winner: when the next begins. */
+  /** After a split vote: when the next round starts. */
   retryMs: number;
   promoted: DataServer | undefined;
 }
@@ -149,19 +155,19 @@ export class Group {
   master: DataServer;
   replicas: DataServer[] = [];
   peers: Peer[] = [];
-  /** Commands by their own name in capitals, and as these servers know them. */
+  /** `rename-command`: maps an upper-case command name to its name on these servers. */
   readonly renames = new Map<string, string>();
-  /** Of the failover that has made `currentMaster` the master. */
+  /** The epoch of the failover that promoted `currentMaster`. */
   configEpoch = 0;
-  /** This Sentinel's last vote. It counts, here and for others, only once it is `savedVote`. */
+  /** This Sentinel's last vote. It is neither counted nor sent until it is also `savedVote`. */
   vote: Vote = { leader: NOBODY, epoch: 0 };
   savedVote: Vote = this.vote;
-  /** Since when a quorum agrees that the master is down (odown); 0: it does not. */
+  /** Since when the master has been ODOWN; 0 if it is not. */
   odownSinceMs = 0;
   failover: Failover | undefined = undefined;
   /** When this Sentinel, or one that it has voted for, last began a failover. */
   attemptMs = 0;
-  /** The attempt behind which the log has told of the pause. */
+  /** The `attemptMs` for which "Next failover delay" has been logged. */
   toldAttemptMs = 0;
 
   constructor(
@@ -173,7 +179,10 @@ export class Group {
     this.master = new DataServer('master', this, address, nowMs);
   }
 
-  /** Who is named to others: a replica, from the moment in which it has said that it is a master. */
+  /**
+   * The master to announce: during a failover, the promoted replica as soon as it reports the
+   * master role.
+   */
   get currentMaster(): DataServer {
     const { failover } = this;
     return failover?.state === 'reconf_slaves' ? failover.promoted! : this.master;
@@ -183,12 +192,12 @@ export class Group {
     return [this.master, ...this.replicas];
   }
 
-  /** More than half of all Sentinels that are known, dead ones too. */
+  /** More than half of all known Sentinels, including dead ones. */
   get majority(): number {
     return Math.floor((this.peers.length + 1) / 2) + 1;
   }
 
-  /** Sentinels that are not down, this one included. */
+  /** Number of Sentinels that are not SDOWN, including this one. */
   get usableVoters(): number {
     return 1 + this.peers.filter(({ isSdown }) => !isSdown).length;
   }

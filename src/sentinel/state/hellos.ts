@@ -1,8 +1,10 @@
 /**
- * Hellos: each Sentinel says who it is and whom it takes for the master, on a channel of all servers and straight to
- * the Sentinels that it knows. So they find each other, and the address with the greatest epoch wins everywhere.
+ * Hello messages. Each Sentinel periodically publishes its own address and its view of the master,
+ * on `__sentinel__:hello` of every monitored server and directly to the Sentinels that it knows.
+ * This is how Sentinels discover each other, and how the master address with the greatest config
+ * epoch spreads. Redis: `sentinelSendHello`, `sentinelProcessHelloMessage`.
  *
- *     ip,port,id,current epoch,name,master's ip,master's port,config epoch
+ *     ip,port,id,current epoch,master name,master ip,master port,config epoch
  */
 import { type Address, parseAddress } from './addresses.js';
 import type { Group, Instance, Peer } from './group.js';
@@ -31,7 +33,7 @@ export class Hellos {
     links.onHello = (text) => this.hear(text);
   }
 
-  /** Each tick. */
+  /** Called on each tick. */
   check(instance: Instance): void {
     const { nowMs, periods } = this.view;
     if (nowMs - instance.greetedMs > periods['publish-period']) this.greet(instance);
@@ -66,13 +68,16 @@ export class Hellos {
       const peer = this.peerOf(group, hello);
       peer.helloMs = view.nowMs;
       view.raiseEpoch(Math.max(hello.currentEpoch, hello.configEpoch));
-      // Epoch and address are taken together or not at all.
+      // The config epoch and the address are adopted together or not at all.
       if (hello.configEpoch > group.configEpoch)
         view.withAddress(hello.master, () => this.takeConfig(peer, hello));
     });
   }
 
-  /** A Sentinel must count once: neither its old address nor its old id may stay behind. */
+  /**
+   * Finds or adds the sender. Entries with its old address or old ID are removed, so that it counts
+   * only once.
+   */
   private peerOf(group: Group, { address, id }: Hello): Peer {
     const { members, view } = this;
     const isThere = (peer: Peer) => view.addresses.areSame(peer.address, address);
@@ -83,7 +88,8 @@ export class Hellos {
       if (peer.runId !== id) view.event('notice', '+sentinel-invalid-addr', peer);
       members.drop(peer);
     }
-    // It takes their place in every group at once: with one voter less, a minority could elect.
+    // Replace the old entries in every group at once: with one voter fewer, a minority could elect
+    // a leader.
     const others = new Set(outdated.map((peer) => peer.group));
     others.delete(group);
     for (const other of others) {
@@ -114,7 +120,8 @@ export class Hellos {
     const { group } = peer;
     if (peer.isDropped || configEpoch <= group.configEpoch) return;
     group.configEpoch = configEpoch;
-    // A failover of this Sentinel's own began from an older view, and ends in any case.
+    // A local failover was started from an older configuration, so it is ended even if the address
+    // is unchanged.
     if (view.addresses.areSame(master, group.master.address) && group.failover === undefined) {
       view.save();
       return;

@@ -1,17 +1,23 @@
-/** Servers are asked for INFO: it names a master's replicas, and shows who has another role than it should. */
+/**
+ * Polls servers with INFO, to discover replicas and to fix those with the wrong role or master.
+ * Redis: `sentinelRefreshInstanceInfo`.
+ */
 import type { DataServer } from './group.js';
 import type { Links } from './links.js';
 import type { Members } from './members.js';
 import { parseReport, type Report } from './report.js';
 import type { SentinelView } from './view.js';
 
-/** While something is about to change, a server is asked so often. */
+/** The INFO period while a failover or a role change is expected. */
 const HURRIED_MS = 1000;
-/** A replica that says it is a master may be right: the hello that would tell so gets this many periods. */
+/**
+ * A replica that reports the master role may really have been promoted. Wait this many publish
+ * periods for the hello that would announce it.
+ */
 const HELLO_PERIODS = 4;
 
 export class Infos {
-  /** Told of each report, outside of TILT. */
+  /** Called for each INFO reply, except during TILT. */
   onReport: (server: DataServer) => void = () => {};
 
   constructor(
@@ -20,7 +26,7 @@ export class Infos {
     private readonly members: Members,
   ) {}
 
-  /** Each tick. */
+  /** Called on each tick. */
   check(server: DataServer): void {
     const { nowMs, periods } = this.view;
     const { askedMs, contact, group, kind, report } = server;
@@ -28,7 +34,7 @@ export class Infos {
       group.master.isSdown || group.failover !== undefined || report.linkDownMs !== 0;
     const periodMs =
       report.role !== kind || (kind === 'slave' && isHurried) ? HURRIED_MS : Infinity;
-    // Behind a new link there may be a new process.
+    // After a reconnect, the server may be a new process.
     const isNew = askedMs < (contact.commands?.createdMs ?? 0);
     if (isNew || nowMs - askedMs > Math.min(periodMs, periods['info-period'])) this.ask(server);
   }
@@ -94,7 +100,10 @@ export class Infos {
     }
   }
 
-  /** A replica is sent back to the master, when it is sure that this Sentinel's view is not the old one. */
+  /**
+   * Points a misconfigured replica back to the master, after waiting long enough to rule out that
+   * our own view is stale.
+   */
   private repair(replica: DataServer): void {
     const { view } = this;
     const { nowMs, periods } = view;
@@ -115,7 +124,7 @@ export class Infos {
     view.event('notice', isMaster ? '+convert-to-slave' : '+fix-slave-config', replica);
   }
 
-  /** Whether a server has last said that it is a replica of this one. */
+  /** Whether the server's last INFO shows it as a replica of `master`. */
   follows({ report }: DataServer, master: DataServer): boolean {
     if (report.role !== 'slave' || report.master === undefined) return false;
     return this.view.addresses.areSame(report.master, master.address);

@@ -1,15 +1,24 @@
-/** Connections to servers and other Sentinels: they are opened, authenticated, used, and given up when silent. */
+/**
+ * Connections to servers and other Sentinels: connects, authenticates, sends commands, and drops
+ * silent links. Redis: `sentinelReconnectInstance`.
+ */
 import type { Address } from './addresses.js';
 import type { DataServer, Instance, InstanceLink, Link } from './group.js';
 import type { Answer } from './outside.js';
 import type { SentinelView } from './view.js';
 
 export const HELLO_CHANNEL = '__sentinel__:hello';
-/** Nothing is sent by routine while so many commands wait for their answer, for each user of the link. */
+/**
+ * Periodic commands are skipped while this many replies are pending per instance that shares the
+ * link.
+ */
 const PENDING_MAX = 100;
-/** A link for hellos hears this Sentinel's own: it is dead after so many periods of silence. */
+/**
+ * A hello link receives this Sentinel's own hellos, so it is dead after this many silent publish
+ * periods.
+ */
 const SILENT_PERIODS = 3;
-/** Errors that pass by themselves, or follow from another. */
+/** Errors that are not logged: they are transient, or a consequence of another error. */
 const PASSING = /^(LOADING|MASTERDOWN|BUSY|NOTBUSY|EXECABORT)/;
 const SHOWN_ERROR_MAX = 200;
 
@@ -20,7 +29,7 @@ export class Links {
 
   constructor(private readonly view: SentinelView) {}
 
-  /** Each tick. */
+  /** Called on each tick: closes silent links and opens missing ones. */
   keep(instance: Instance): void {
     const { addresses, nowMs, periods } = this.view;
     const { address, contact, kind } = instance;
@@ -40,22 +49,23 @@ export class Links {
     if (lacksHellos) this.openHellos(instance, ip);
   }
 
-  /** Whether it may be sent what is sent again and again. */
+  /** Whether the command link is connected and can take another periodic command. */
   hasRoom({ contact }: Instance): boolean {
     return (
       contact.commands?.isOpen === true && contact.commands.pending < PENDING_MAX * contact.users
     );
   }
 
-  /** Does nothing without a link. */
+  /** Does nothing if there is no command link. */
   send(instance: Instance, words: readonly string[], onAnswer?: (answer: Answer) => void): void {
     const { commands } = instance.contact;
     if (commands !== undefined) this.sendOn(commands, instance, words, onAnswer);
   }
 
   /**
-   * Gives a server its master, for good. Its clients are closed, so that they ask for the master again.
-   * @param master undefined: it is to be one
+   * Sends SLAVEOF and CONFIG REWRITE, and disconnects the server's clients so that they look up the
+   * master again (Redis: `sentinelSendSlaveOf`).
+   * @param master undefined to promote the server
    */
   order(server: DataServer, master: Address | undefined): void {
     this.send(server, ['MULTI']);
@@ -98,7 +108,7 @@ export class Links {
 
   private openCommands(instance: Instance, ip: string): void {
     const { contact } = instance;
-    // The PING that follows it is waited for from now on.
+    // Start the down timer now, although the first PING is sent only after connecting.
     contact.waitingSinceMs ||= this.view.nowMs;
     contact.pingedMs = 0;
     this.open(instance, ip, 'commands');
@@ -172,11 +182,11 @@ export class Links {
     });
   }
 
-  /** A wrong password would look like a dead server: the log tells them apart, once. */
+  /** Logs an error reply once. Otherwise a wrong password would look like a dead server. */
   private refused(instance: Instance, command: string, error: string): void {
     const { contact, kind } = instance;
     const [code = ''] = error.split(' ', 1);
-    // The password may be right at the next try.
+    // Reconnect and authenticate again: the server may accept the password by then.
     if (code === 'NOAUTH') this.disconnect(contact);
     if (PASSING.test(code) || contact.refusals.get(command) === code) return;
     contact.refusals.set(command, code);
@@ -185,7 +195,7 @@ export class Links {
     const hint = /^(NOAUTH|WRONGPASS|NOPERM)/.test(code)
       ? ` Check ${names}, and that user's rights.`
       : '';
-    // An unknown command is quoted back with its arguments, which may be a password.
+    // An "unknown command" error echoes the arguments, which may include a password.
     const said = error.replace(/, with args.*/s, '').slice(0, SHOWN_ERROR_MAX);
     this.view.outside.log(
       'warning',

@@ -1,4 +1,7 @@
-/** Who is watched: masters, replicas and other Sentinels come, go and change places. */
+/**
+ * Adds and removes monitored masters, replicas and peer Sentinels, and switches a group to a new
+ * master.
+ */
 import type { Address } from './addresses.js';
 import { DataServer, Group, type Instance, InstanceLink, NOBODY, Peer } from './group.js';
 import type { Links } from './links.js';
@@ -20,7 +23,8 @@ export class Members {
       'failover-timeout': periods['default-failover-timeout'],
     };
     const group = new Group(name, address, options, nowMs);
-    // It may have watched this master before, and voted.
+    // This Sentinel may have monitored the master before, and voted in any epoch up to the current
+    // one.
     group.vote = { leader: NOBODY, epoch: currentEpoch };
     groups.set(name, group);
     return group;
@@ -32,7 +36,9 @@ export class Members {
     for (const instance of [...group.servers, ...group.peers]) this.drop(instance);
   }
 
-  /** Forgets all that was found out; epochs and the vote stay. */
+  /**
+   * SENTINEL RESET: forgets replicas, peers and failover state, but keeps the epochs and the vote.
+   */
   reset(group: Group): void {
     for (const instance of [...group.servers, ...group.peers]) this.drop(instance);
     this.beginWith(new DataServer('master', group, group.master.address, this.view.nowMs));
@@ -71,7 +77,10 @@ export class Members {
     if (--contact.users === 0) this.links.disconnect(contact);
   }
 
-  /** The master is at this address now, and all other servers are its replicas. Their links stay. */
+  /**
+   * Makes `address` the master and all other servers its replicas (`+switch-master`). Their links
+   * are reused.
+   */
   switchMaster(group: Group, address: Address): void {
     const { view } = this;
     const { master, name, servers } = group;
@@ -95,7 +104,7 @@ export class Members {
     view.save();
   }
 
-  /** Has the operator's script tell clients of a new master. To be called before `switchMaster`. */
+  /** Queues the `client-reconfig-script`. Must be called before `switchMaster`. */
   reconfigureClients(group: Group, role: 'leader' | 'observer', to: Address): void {
     const { view } = this;
     const script = group.options['client-reconfig-script'];

@@ -1,42 +1,41 @@
 /**
- * What surrounds the state of a Sentinel. The state itself has no sockets, clock, disk or randomness: a simulation
- * hands in its own. No callback is called before the function that takes it has returned.
- *
- * All texts in the state have one character per byte.
+ * The interface between the Sentinel state machine and its environment: sockets, clocks, disk and
+ * randomness. The simulation supplies its own implementation. Callbacks are never called
+ * synchronously. All strings in the state machine are Latin-1, one character per byte.
  */
 export type Answer = string | number | null | Error | Answer[];
 export type LogLevel = 'verbose' | 'notice' | 'warning';
 
 export interface Connection {
-  /** The address of this end; '' while it is not connected. */
+  /** The local IP, or '' until connected. */
   readonly localIp: string;
   send(words: readonly string[], onAnswer: (answer: Answer) => void): void;
-  /** Nothing is told after this. */
+  /** No callbacks are called after this. */
   close(): void;
 }
 
 export interface ConnectionEvents {
   onOpen(): void;
-  /** What comes unasked. */
+  /** A pub/sub message, or anything else that is not the reply to a command. */
   onMessage(message: Answer): void;
   onClose(): void;
 }
 
 export interface Outside {
-  /** The port that other Sentinels are to use, and what they are sent if there is no `sentinel-pass`. */
+  /** The port to announce, and the password for other Sentinels if `sentinel-pass` is not set. */
   readonly port: number;
   readonly password: string;
   monotonicMs(): number;
   unixMs(): number;
-  /** As the monotonic clock, but it goes on while the machine sleeps. */
+  /** Like the monotonic clock, but it keeps running while the machine is suspended. */
   uptimeMs(): number;
   /** In [0, 1). */
   random(): number;
-  /** Begins to connect. @returns undefined: not even that is possible */
+  /** Starts connecting. @returns undefined if the attempt fails immediately */
   connect(ip: string, port: number, events: ConnectionEvents): Connection | undefined;
-  /** @param done undefined: the name has no address */
+  /** @param done receives undefined if the name does not resolve */
   resolve(name: string, done: (ip: string | undefined) => void): void;
-  /** Has the state on the disk, as it is now or later. */
+  /** Saves the current state, or a later one, to the config file. */
   save(done: (isSaved: boolean) => void): void;
   publish(channel: string, message: string): void;
   log(level: LogLevel, text: string): void;

@@ -1,12 +1,32 @@
-/** Who is down, as far as this Sentinel alone can tell (sdown). */
+/**
+ * SDOWN (subjectively down): this Sentinel's own opinion that an instance has failed. Every master,
+ * replica and peer is sent a PING once a second. PONG, -LOADING and -MASTERDOWN are valid replies.
+ *
+ *           no valid reply for `down-after-milliseconds`            masters only: quorum
+ *     ok ────────────────────────────────────────────────> SDOWN ───────────────────────> ODOWN (election.ts)
+ *      ^─────────────────── a valid reply ───────────────────┘
+ *
+ * A master is also SDOWN if it has reported the replica role for too long, or has not answered PONG
+ * within `master-reboot-down-after-period` of a restart (`isUnfit`). SDOWN does not change during
+ * TILT.
+ *
+ * `judge` is Redis's `sentinelCheckSubjectivelyDown`, and `answered` is
+ * `sentinelPingReplyCallback`. Differences from Redis 7.2:
+ * - Timeouts use the monotonic clock (see tilt.ts).
+ * - New credentials restart the timer of an instance that rejected the old ones
+ *   (`Links.reauthenticate`).
+ * - A replica or Sentinel that has been SDOWN for an hour is flagged `gone`, for SENTINEL PRUNE.
+ *
+ * Source: "SDOWN and ODOWN failure state" in the Redis Sentinel documentation.
+ */
 import { DataServer, type Instance } from './group.js';
 import type { Links } from './links.js';
 import type { Answer } from './outside.js';
 import type { SentinelView } from './view.js';
 
-/** A replica or Sentinel that is down for so long is called gone. */
+/** A replica or Sentinel that has been SDOWN for this long is flagged `gone`. */
 export const GONE_MS = 3_600_000;
-/** Errors of a server that is well and has to wait for something. */
+/** Error replies that count as valid PING replies. */
 const WAITING = /^(LOADING|MASTERDOWN)/;
 
 export class Pings {
@@ -15,7 +35,7 @@ export class Pings {
     private readonly links: Links,
   ) {}
 
-  /** Each tick. */
+  /** Called on each tick. */
   check(instance: Instance): void {
     const { links, view } = this;
     const { contact, group } = instance;
@@ -76,7 +96,10 @@ export class Pings {
     return sinceMs !== 0 && this.view.nowMs - sinceMs > group.options['down-after-milliseconds'];
   }
 
-  /** It answers, but as a replica; or it has restarted and loads for too long. */
+  /**
+   * Whether a master that answers is still SDOWN: it reports the replica role, or is loading for
+   * too long after a restart.
+   */
   private isUnfit({ group, rebootMs, report, roleMs }: DataServer): boolean {
     const { nowMs, periods } = this.view;
     const { options } = group;

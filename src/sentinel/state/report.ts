@@ -1,4 +1,4 @@
-/** What a Sentinel takes from a server's INFO. */
+/** Parses the INFO fields that a Sentinel uses. */
 import { type Address, parseAddress } from './addresses.js';
 import { parseCount } from './settings.js';
 
@@ -8,10 +8,10 @@ export interface Report {
   readonly runId: string;
   readonly role: Role;
   readonly replicas: readonly Address[];
-  // What it has said when it last was a replica.
+  // The master that the server reported when it was last a replica.
   readonly master: Address | undefined;
   readonly isLinkUp: boolean;
-  /** For how long its link has been down; negative: it has never been up. */
+  /** How long the replication link has been down. Negative if it has never been up. */
   readonly linkDownMs: number;
   readonly priority: number;
   readonly offset: number;
@@ -32,7 +32,7 @@ export const NO_REPORT: Report = {
 
 const REPLICA_LINE = /^slave\d+:ip=([^,\r\n]*),port=(\d+)/gm;
 
-/** @param before the last report of this server @returns undefined: the text names no role */
+/** @param before the server's previous report @returns undefined if INFO has no valid role */
 export function parseReport(info: string, before: Report): Report | undefined {
   const role = field(info, 'role');
   if (role !== 'master' && role !== 'slave') return undefined;

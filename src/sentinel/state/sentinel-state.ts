@@ -1,10 +1,11 @@
 /**
- * What a Sentinel knows and decides, as a plain state machine: ticks, answers, hellos and commands in; commands,
- * votes, writes of its file and events out (outside.ts). The same code runs in a server and in the simulation.
+ * Sentinel as a pure state machine. Its inputs are ticks, replies, hello messages and commands. Its
+ * outputs are commands, votes, config saves and events (outside.ts). The same code runs in a server
+ * and in the simulation. `tick` corresponds to Redis's `sentinelTimer`.
  *
- *     Links ──> Pings ──> sdown ──> Election ──> odown, a leader ──> Failovers
+ *     Links ──> Pings ──> SDOWN ──> Election ──> ODOWN, a leader ──> Failovers
  *           ──> Infos ──> replicas, and their roles ─────────────────────┘ │
- *           <─> Hellos <── the master's address and its epoch <────────────┘
+ *           <─> Hellos <── the master's address and config epoch <─────────┘
  *
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
  */
@@ -24,7 +25,7 @@ import { Votes } from './votes.js';
 const TICK_MIN_MS = 50;
 const TICK_SPREAD_MS = 50;
 
-/** Who uses one of its parts from outside calls `view.wake()` first. */
+/** Outside callers must call `view.wake()` before they use one of its parts. */
 export class SentinelState {
   readonly view: SentinelView;
   readonly admin: Admin;
@@ -37,7 +38,7 @@ export class SentinelState {
   private readonly election: Election;
   private readonly failovers: Failovers;
 
-  /** @param newId its id, unless its file has one */
+  /** @param newId the Sentinel ID to use if the config file has no `myid` */
   constructor(outside: Outside, newId: string) {
     const view = new SentinelView(outside, newId);
     const links = new Links(view);
@@ -55,7 +56,7 @@ export class SentinelState {
     this.admin = new Admin(view, links, members, this.failovers);
   }
 
-  /** After how long the next tick is due. */
+  /** The delay until the next tick. It is random, to desynchronize the Sentinels. */
   nextTickMs(): number {
     return TICK_MIN_MS + this.view.outside.random() * TICK_SPREAD_MS;
   }
@@ -73,7 +74,7 @@ export class SentinelState {
     }
   }
 
-  /** Ends all links. */
+  /** Closes all links. */
   stop(): void {
     for (const { peers, servers } of this.view.groups.values()) {
       for (const { contact } of [...servers, ...peers]) this.links.disconnect(contact);

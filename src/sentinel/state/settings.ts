@@ -1,6 +1,9 @@
-/** What an operator can set: for the Sentinel, for each master, and for tests. All by the names that users know. */
+/**
+ * Defaults and validation of the global settings, the per-master options and the SENTINEL DEBUG
+ * periods. The keys are the user-facing names.
+ */
 
-/** In ms; in the order of SENTINEL DEBUG. */
+/** In ms, in the order in which SENTINEL DEBUG lists them. */
 export const DEFAULT_PERIODS = {
   'info-period': 10_000,
   'ping-period': 1000,
@@ -18,7 +21,7 @@ export const DEFAULT_PERIODS = {
 };
 export type Periods = typeof DEFAULT_PERIODS;
 
-/** In the order of the file. */
+/** Global settings, in config file order. */
 export const DEFAULT_SETTINGS = {
   'deny-scripts-reconfig': true,
   'resolve-hostnames': false,
@@ -30,7 +33,7 @@ export const DEFAULT_SETTINGS = {
 };
 export type Settings = typeof DEFAULT_SETTINGS;
 
-/** Likewise. */
+/** Per-master options, in config file order. */
 export const DEFAULT_OPTIONS = {
   'down-after-milliseconds': DEFAULT_PERIODS['default-down-after'],
   'failover-timeout': DEFAULT_PERIODS['default-failover-timeout'],
@@ -46,12 +49,12 @@ export type GroupOptions = typeof DEFAULT_OPTIONS & { quorum: number };
 export type Value = string | number | boolean;
 
 export const MAX_PORT = 65535;
-/** Of Redis's other names, and Valkey's. */
+/** Old Redis names and Valkey names of directives. */
 export const ALIASES: ReadonlyMap<string, string> = new Map([
   ['known-slave', 'known-replica'],
   ['primary-reboot-down-after-period', 'master-reboot-down-after-period'],
 ]);
-/** What is said of a script that can't be run. */
+/** Error messages for a script that is missing or not executable. */
 export const NO_SCRIPT: Readonly<Record<string, string>> = {
   'notification-script': 'Notification script seems non existing or non executable',
   'client-reconfig-script': 'Client reconfiguration script seems non existing or non executable',
@@ -70,7 +73,7 @@ export function isIn<Values extends object>(
   return Object.hasOwn(values, name);
 }
 
-/** @param like a value of the same setting @returns undefined: it can't have this one */
+/** @param like any value of the setting, for its type @returns undefined if `text` is invalid */
 export function parseValue(name: string, like: Value, text: string): Value | undefined {
   if (typeof like === 'boolean') return /^(yes|no)$/i.test(text) ? text.length === 3 : undefined;
   if (name === 'announce-ip') return text === '' || isHost(text) ? text : undefined;
@@ -85,17 +88,17 @@ export function showValue(value: Value): string {
   return String(value);
 }
 
-/** @returns undefined: no number, or one so great that counting on from it would soon be inexact */
+/** Parses an unsigned integer of up to 15 digits, which leaves headroom for exact increments. */
 export function parseCount(text: string | undefined): number | undefined {
   return /^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined;
 }
 
-/** Without control characters, by which a text could make lines of its own in INFO or the log. */
+/** Rejects control characters, which could inject lines into INFO or the server log. */
 export function isPrintable(text: string): boolean {
   return /^[ -~\x80-\xff]*$/.test(text);
 }
 
-/** Whether it may be an IP address or a host's name. */
+/** Whether `text` could be an IP address or a host name. */
 export function isHost(text: string): boolean {
   return /^[\w.:%-]{1,255}$/.test(text);
 }

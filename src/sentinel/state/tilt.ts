@@ -1,25 +1,25 @@
 /**
- * TILT: after the process has stood still, all that it knows is old. It goes on watching, and judges nobody until
- * it has had the time to hear from everybody again.
+ * TILT mode. After the process has stalled, all of its timestamps are stale. It keeps monitoring,
+ * but takes no decisions until it has had time to hear from every instance again. Comparing three
+ * clocks shows what happened:
  *
- * Three clocks tell what has happened:
+ *     monotonic   uptime   wall clock
+ *     jumps       jumps    jumps        the process was stopped, or got no CPU     TILT
+ *     -           jumps    jumps        the machine was suspended                  TILT
+ *     -           -        jumps        the time was set; no timeout uses it       only logged
  *
- *     monotonic   uptime   date
- *     leaps       leaps    leaps    the process was stopped, or got no CPU       TILT
- *     -           leaps    leaps    the machine slept                            TILT
- *     -           -        leaps    the date was set: no timeout goes by that    a line in the log
- *
- * Redis has the date alone. It has to distrust its clock in each case, and stays blind for `tilt-period`.
+ * Redis (`sentinelCheckTiltCondition`) has only the wall clock, so it enters TILT in all three
+ * cases, and stays there for the full `tilt-period`.
  */
 import type { Outside } from './outside.js';
 import type { Periods } from './settings.js';
 
 export class Tilt {
-  /** When it last began, by the monotonic clock; 0: it is over. */
+  /** Monotonic time at which TILT was last entered; 0 outside TILT. */
   sinceMs = 0;
-  /** How often it has begun. */
+  /** How many times TILT has been entered. */
   count = 0;
-  /** By how much the other two clocks are ahead of the monotonic one. */
+  /** Offsets of the wall clock and the uptime from the monotonic clock. */
   private dateOffsetMs: number;
   private uptimeOffsetMs: number;
 
@@ -36,7 +36,7 @@ export class Tilt {
     return this.sinceMs !== 0;
   }
 
-  /** @param lastMs when this was called before */
+  /** @param lastMs the time of the previous call */
   check(lastMs: number, nowMs: number): void {
     const { outside, periods } = this;
     const triggerMs = periods['tilt-trigger'];
@@ -59,7 +59,7 @@ export class Tilt {
     }
   }
 
-  /** Time to connect again, and for two hellos of each other Sentinel. */
+  /** TILT lasts long enough to reconnect and to receive two hellos from each other Sentinel. */
   private get lengthMs(): number {
     const { periods } = this;
     return Math.min(periods['tilt-period'], periods['ping-period'] + 2 * periods['publish-period']);

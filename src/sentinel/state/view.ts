@@ -1,4 +1,7 @@
-/** What a Sentinel knows, and how it tells of it: shared by all that decide something. */
+/**
+ * The data that all parts of the Sentinel state machine share (`sentinelState` in Redis), and the
+ * emission of events.
+ */
 import { type Address, Addresses } from './addresses.js';
 import type { Group, Instance } from './group.js';
 import type { LogLevel, Outside } from './outside.js';
@@ -9,11 +12,11 @@ export const CRASH_POINTS = ['crash-after-election', 'crash-after-promotion'] as
 export type CrashPoint = (typeof CRASH_POINTS)[number];
 
 export class SentinelView {
-  /** By the monotonic clock, as of the last input. */
+  /** Monotonic time of the current input. */
   nowMs: number;
-  /** By the master's name. */
+  /** Keyed by master name. */
   readonly groups = new Map<string, Group>();
-  /** The greatest epoch that was heard of, and the greatest that is known to be of an election. */
+  /** The greatest epoch seen, and the greatest that is known to belong to an election. */
   currentEpoch = 0;
   electionEpoch = 0;
   readonly settings: Settings = { ...DEFAULT_SETTINGS };
@@ -36,14 +39,17 @@ export class SentinelView {
     );
   }
 
-  /** Each input begins with this: whichever comes first after a pause of the process has to know of it. */
+  /**
+   * Updates `nowMs` and checks for TILT. Every input starts with this, since any input may be the
+   * first after a stall.
+   */
   wake(): void {
     const nowMs = this.outside.monotonicMs();
     this.tilt.check(this.nowMs, nowMs);
     this.nowMs = nowMs;
   }
 
-  /** A callback for the outside. */
+  /** Wraps a callback for `Outside` so that it calls `wake` first. */
   input<T>(run: (value: T) => void): (value: T) => void {
     return (value) => {
       this.wake();
@@ -62,7 +68,10 @@ export class SentinelView {
     this.announce('warning', '+new-epoch', String(epoch));
   }
 
-  /** Calls when an address that another has told can be compared; never, if it is a name and must not be one. */
+  /**
+   * Calls `then` once a received address has been looked up and can be compared. A host name is
+   * ignored unless `resolve-hostnames` is on.
+   */
   withAddress({ host }: Address, then: () => void): void {
     if (this.addresses.isAllowed(host)) this.addresses.whenKnown(host, then);
     else if (!this.hasToldOfNames) {
@@ -76,7 +85,7 @@ export class SentinelView {
 
   // ---- events
 
-  /** Tells the log and subscribers, and of a warning about a group also its script. */
+  /** Logs and publishes an event. A warning about a group also runs its `notification-script`. */
   announce(level: LogLevel, name: string, payload: string, group?: Group): void {
     const { outside } = this;
     outside.log(level, `${name} ${payload}`);
@@ -104,7 +113,7 @@ export class SentinelView {
     return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
   }
 
-  /** Host and port as others are told them. */
+  /** Host and port in the form that is announced. */
   words(address: Address): [host: string, port: string] {
     return [this.addresses.shown(address), String(address.port)];
   }

@@ -1,21 +1,32 @@
-/** This Sentinel's vote: one for each master and epoch, and on the disk before anybody counts it. */
+/**
+ * The voter's side of the leader election (election.ts has the overview). A Sentinel votes at most
+ * once per master and epoch, for the first candidate that asks. The vote is saved before it is
+ * counted or sent.
+ *
+ * Redis: `sentinelVoteLeader`. Unlike Redis 7.2, respd also votes in an epoch below its current
+ * one, which another master's election may have raised. It does not vote while it leads a failover
+ * of that master, or if it cannot save the vote.
+ */
 import type { Address } from './addresses.js';
 import { type Group, NOBODY, type Vote } from './group.js';
 import type { SentinelView } from './view.js';
 
-/** The answer to SENTINEL IS-MASTER-DOWN-BY-ADDR. */
+/** The reply to SENTINEL IS-MASTER-DOWN-BY-ADDR. */
 export interface Opinion extends Vote {
   readonly isSdown: boolean;
 }
 
-/** So that those who have voted for the same leader don't all try at once when it has failed. */
+/** Jitter, so that the voters do not all start a failover at once if their leader fails. */
 const SPREAD_MS = 1000;
 const NO_VOTE: Vote = { leader: NOBODY, epoch: 0 };
 
 export class Votes {
   constructor(private readonly view: SentinelView) {}
 
-  /** Another Sentinel asks. @param wanted its leader is NOBODY if it wants no vote */
+  /**
+   * Handles IS-MASTER-DOWN-BY-ADDR. @param wanted the requested vote; its leader is NOBODY for a
+   * plain SDOWN query
+   */
   answer(master: Address, wanted: Vote, reply: (opinion: Opinion) => void): void {
     const { view } = this;
     const group = [...view.groups.values()].find((each) =>
@@ -32,7 +43,10 @@ export class Votes {
     this.whenSaved(group, (vote) => reply({ isSdown, ...vote }));
   }
 
-  /** Whether it may still vote in this epoch. A leader at work helps no second one to begin. */
+  /**
+   * Whether this Sentinel may still vote in `epoch`. An active leader does not help to elect a
+   * second one.
+   */
   isFree({ configEpoch, failover, vote }: Group, epoch: number): boolean {
     const isLeading = failover !== undefined && failover.state !== 'wait_start';
     return epoch > vote.epoch && epoch > configEpoch && !isLeading;
@@ -45,7 +59,7 @@ export class Votes {
     view.announce('warning', '+vote-for-leader', `${vote.leader} ${vote.epoch}`, group);
   }
 
-  /** @param then told the present vote once a crash can't take it back; or none, if it can't be saved */
+  /** @param then receives the current vote once it is on disk, or NO_VOTE if the save fails */
   whenSaved(group: Group, then: (vote: Vote) => void): void {
     const { vote } = group;
     if (vote === group.savedVote) {
