@@ -1,4 +1,7 @@
-/** The value of a JSON key. A small document is one item (value/item.ts) in a block of the arena; a big one has parts. */
+/**
+ * The value of a JSON key. A document of up to 16 KB is one packed item (value/item.ts) in an arena
+ * block. A larger one is a tree of immutable parts (value/json.ts).
+ */
 import {
   type Arena,
   blockBytes,
@@ -16,9 +19,9 @@ import { Budget } from './value/limits.js';
 import { Printer } from './value/print.js';
 import { detach, itemBytes, writeItem } from './value/rewriter.js';
 
-/** The encoding that is only the text. Every Redis with JSON loads it. */
+/** The RDB encoding that is just the JSON text. Every Redis with JSON support loads it. */
 export const TEXT_VERSION = 3;
-/** What the object itself takes. */
+/** The heap size of this object. */
 const OBJECT_BYTES = 72;
 
 export class JsonDocument extends ModuleValue {
@@ -50,12 +53,15 @@ export class JsonDocument extends ModuleValue {
     return this.address === 0 ? 0 : blockBytes(this.length);
   }
 
-  /** Valid until the document changes or the command ends; longer after `detach`. */
+  /**
+   * A view that is valid until the document changes or the command ends. Use `detach` to keep it
+   * longer.
+   */
   get root(): Json {
     return this.big === undefined ? Json.at(this.bytes, this.offset) : Json.of(this.big);
   }
 
-  /** Takes a copy of this value as its content. */
+  /** Replaces the content with a copy of `root`. */
   store(root: Json): void {
     const { address, length } = this;
     this.big = root.size > PART_BYTES ? detach(root).big : root.big;
@@ -65,8 +71,8 @@ export class JsonDocument extends ModuleValue {
   }
 
   /**
-   * Replaces a value that was found in `root`, if that can be done in the block where it is.
-   * @returns whether it could
+   * Replaces a value that was found in `root`, in place, if the result fits the current block.
+   * @returns whether it did
    */
   overwrite(old: Json, value: Json): boolean {
     if (this.big !== undefined || value.big !== undefined) return false;
@@ -105,7 +111,7 @@ export class JsonDocument extends ModuleValue {
     if (this.arena.isLeaving(this.address)) this.moveTo(this.arena);
   }
 
-  /** Parts are left to the collector: a copy or a long read may share them. */
+  /** Parts are left to the garbage collector, because a copy or a long read may share them. */
   override dispose(): readonly BigArray[] {
     if (this.address !== 0) this.arena.free(this.address, this.length);
     this.address = 0;

@@ -1,4 +1,7 @@
-/** Changes at the matches of a path. They make a new root, in which each container on the way is rewritten once. */
+/**
+ * Applies a change at each match of a path. The matches are merged into a tree of locations first,
+ * so each container on the way to them is rewritten only once. The result is a new root.
+ */
 import { follow } from './path/evaluate.js';
 import type { Key } from './path/tree.js';
 import { ARRAY, NULL, OBJECT } from './value/item.js';
@@ -6,10 +9,13 @@ import { Cursor, Json } from './value/json.js';
 import type { Budget } from './value/limits.js';
 import { Rewriter } from './value/rewriter.js';
 
-/** @param match its number @returns what takes the value's place: itself for no change, undefined to delete it */
+/**
+ * @param match the index of the match
+ * @returns the replacement: the value itself for no change, undefined to delete it
+ */
 export type Edit = (value: Json, match: number) => Json | undefined;
 
-/** A value that is matched, or has matches in it. */
+/** A value that is a match, or contains matches. */
 class Place {
   readonly matches: number[] = [];
   children: Map<number, Place> | undefined = undefined;
@@ -31,7 +37,10 @@ function placesOf(root: Json, matches: readonly Json[], budget: Budget): Place {
   return top;
 }
 
-/** Inner matches come before those around them. @returns the new root; the same if nothing has changed */
+/**
+ * Edits nested matches before those that contain them. @returns the new root; the old one if
+ * nothing changed
+ */
 export function editMatches(
   root: Json,
   matches: readonly Json[],
@@ -55,7 +64,7 @@ export function editMatches(
   return edited(placesOf(root, matches, budget));
 }
 
-/** Each match once, and none that is inside another. */
+/** Removes duplicates, and matches that are nested in other matches. */
 export function outermost(root: Json, matches: Json[], budget: Budget): Json[] {
   if (matches.length < 2) return matches;
   const within = (place: Place): Json[] =>
@@ -63,7 +72,10 @@ export function outermost(root: Json, matches: Json[], budget: Budget): Json[] {
   return within(placesOf(root, matches, budget));
 }
 
-/** Merges into each match, outer ones first. One that is gone by its turn is left out. */
+/**
+ * Merges the patch into each match, outer ones first. A match that an earlier merge has removed is
+ * skipped.
+ */
 export function mergeMatches(
   root: Json,
   matches: readonly Json[],
@@ -90,7 +102,7 @@ function keysTo({ parent, index }: Json): Key[] {
   return [...keysTo(parent), cursor.name];
 }
 
-/** RFC 7396. */
+/** JSON Merge Patch, RFC 7396. */
 function merged(old: Json | undefined, patch: Json, budget: Budget): Json {
   if (patch.type !== OBJECT) return patch;
   const target = old?.type === OBJECT ? old : Json.empty(OBJECT);

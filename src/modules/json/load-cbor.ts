@@ -1,4 +1,7 @@
-/** Encoding version 4: CBOR (RFC 8949) as far as JSON needs it, with the typed arrays of RFC 8746. */
+/**
+ * Reads RDB encoding version 4: the subset of CBOR (RFC 8949) that JSON needs, with the typed
+ * arrays of RFC 8746.
+ */
 import { INT64_MIN } from '../../text/int64.js';
 import { ARRAY, OBJECT } from './value/item.js';
 import { JsonError } from './value/limits.js';
@@ -38,7 +41,7 @@ const signed = (size: number): NumberFormat => [
   size,
   (bytes, at) => BigInt(bytes.readIntLE(at, size)),
 ];
-/** By their tags. The last is Redis's own, for bfloat16. */
+/** The element format for each tag. The last tag is Redis's own, for bfloat16. */
 const TYPED_ARRAYS = new Map<number, NumberFormat>([
   [64, unsigned(1)],
   [69, unsigned(2)],
@@ -140,7 +143,7 @@ export class CborReader {
     return size === 8 ? this.bytes.readBigUInt64BE(at) : BigInt(this.bytes.readUIntBE(at, size));
   }
 
-  /** @returns where these bytes begin */
+  /** Consumes `size` bytes. @returns their offset */
   private take(size: number): number {
     if (size > this.bytes.length - this.at) throw new JsonError('the CBOR ends too early');
     this.at += size;

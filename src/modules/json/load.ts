@@ -1,4 +1,4 @@
-/** Reads documents from dumps, in every encoding that RedisJSON has had. */
+/** Loads documents from RDB files and DUMP payloads, in every encoding that RedisJSON has used. */
 import type { ModuleLoad, ModuleReader } from '../../keyspace/module/module-value.js';
 import { JsonDocument, TEXT_VERSION } from './document.js';
 import { CborReader } from './load-cbor.js';
@@ -9,7 +9,7 @@ import { Packer } from './value/packer.js';
 import { JsonParser } from './value/parse.js';
 import { JSON_NULL, jsonBoolean } from './value/scalars.js';
 
-/** Each node of version 0 begins with one of these. */
+/** The tag that begins each node in encoding version 0. */
 const Node = {
   Null: 1,
   String: 2,
@@ -41,7 +41,7 @@ function readText(input: ModuleReader): Json {
   return new JsonParser(input.string()).parse();
 }
 
-/** Two names for an early kind of index may follow. No Redis uses them any more. */
+/** Version 2 may add two names for an early kind of index, which no Redis uses any more. */
 function readTextAndIndex(input: ModuleReader): Json {
   const root = readText(input);
   if (input.unsigned() !== 0) {

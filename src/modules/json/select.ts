@@ -1,4 +1,7 @@
-/** Paths for those who want only the texts of their matches: the indexes of search. */
+/**
+ * The interface that search uses to read JSON documents: a path in, the JSON text of its matches
+ * out.
+ */
 import { atOnce } from '../../datastructs/work.js';
 import type { JsonDocument } from './document.js';
 import { findMatches } from './path/evaluate.js';
@@ -9,7 +12,10 @@ import { Printer } from './value/print.js';
 export { compileJsonPath } from './path/compile.js';
 export type { JsonPath };
 
-/** Besides one for every few bytes of the document: a path may go through all of it. */
+/**
+ * The base of the step limit. One step is added for every four bytes, since a path may visit the
+ * whole document.
+ */
 const MAX_STEPS = 50_000;
 
 /** The compact text of each match. @throws JsonError if the path takes too many steps */

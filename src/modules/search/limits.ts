@@ -1,4 +1,4 @@
-/** All limits of search. docs/search.md names them for users. */
+/** All limits of search. docs/search.md lists them for users. */
 import { ReplyError } from '../../resp/reply-error.js';
 
 export const LIMITS = {

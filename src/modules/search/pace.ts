@@ -1,4 +1,7 @@
-/** Long work is a generator. It counts its steps, and yields when its Pace says so. */
+/**
+ * The budget of one query: when to yield, when TIMEOUT has passed, and how much memory its result
+ * may hold. Also the top-k sort that runs under this budget.
+ */
 
 import { siftDown } from '../../datastructs/heap.js';
 import type { Work } from '../../datastructs/work.js';
@@ -9,14 +12,14 @@ import { checkLimit } from './limits.js';
 export const TIMED_OUT = 'Timeout limit was reached';
 
 export class Pace extends StepCounter {
-  /** Whether the time is over: no more documents are looked for. */
+  /** Whether TIMEOUT has passed. The query then stops looking for more documents. */
   isLate = false;
   readonly warnings = new Set<string>();
   private heldBytes = 0;
 
   private beginMicros: number;
 
-  /** @param timeoutMs 0: none */
+  /** @param timeoutMs 0 for no timeout */
   constructor(
     private readonly clock: { micros(): number },
     public timeoutMs = 0,
@@ -26,7 +29,7 @@ export class Pace extends StepCounter {
     this.beginMicros = clock.micros();
   }
 
-  /** For the next read of a cursor. */
+  /** Restarts the timeout, for the next FT.CURSOR READ. */
   restart(): void {
     this.beginMicros = this.clock.micros();
     this.isLate = false;
@@ -43,25 +46,28 @@ export class Pace extends StepCounter {
     return true;
   }
 
-  /** Counts what stays in memory for the reply. */
+  /** Counts bytes that stay in memory for the reply. */
   keep(bytes: number): void {
     this.heldBytes += bytes;
     checkLimit('bytes in a result', this.heldBytes);
   }
 
-  /** `keep`, and `spend` for making it. */
+  /** `keep`, plus `spend` for the work of producing the bytes. */
   hold(bytes: number): boolean {
     this.keep(bytes);
     return this.spend(bytes / 16);
   }
 
-  /** What was kept is passed on, or thrown away. */
+  /** Resets the count of kept bytes, when the rows have been passed on or dropped. */
   release(): void {
     this.heldBytes = 0;
   }
 }
 
-/** The first `count` items, in order. A heap holds the best so far, the worst of them on top. */
+/**
+ * The first `count` items in sorted order. A heap holds the best items so far, with the worst of
+ * them on top.
+ */
 export function* best<T>(
   items: readonly T[],
   count: number,

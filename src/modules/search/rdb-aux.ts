@@ -1,12 +1,14 @@
 /**
- * Definitions and dictionaries in dumps, as RediSearch has them: data of the modules `ft_index0` and `scdtype00`.
- * Documents are not saved: they are indexed again.
+ * Index definitions and dictionaries in RDB files, in RediSearch's format: module aux records of
+ * the types `ft_index0` and `scdtype00`. Documents are not saved; they are indexed again after
+ * loading.
  *
- *     index   name, bits, fields, rule, [stop words], [synonyms], idle ms, aliases
- *     field   name, path?, type, options, place among the sortable ones, what its type has
- *     rule    key type, prefixes, filter?, language field?, score field?, payload field?, score, language, all
+ *     index   name, flags, fields, rule, [stop words], [synonyms], idle ms, aliases
+ *     field   name, path?, type, options, index among the sortable fields, type-specific data
+ *     rule    key type, prefixes, filter?, language field?, score field?, payload field?, score, language, INDEXALL
  *
- * A list begins with its length, and `x?` is a list of at most one. Most strings end with a zero byte.
+ * A list begins with its length, and `x?` is a list of at most one item. Most strings end with a
+ * zero byte.
  */
 
 import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
@@ -28,7 +30,10 @@ import {
 import { LANGUAGES } from './text/languages.js';
 import { WordSet } from './words.js';
 
-/** Versions of the layout, by what came with them. respd writes that of Vamana: Redis 8.2's. */
+/**
+ * Encoding versions, named by the feature that each introduced. respd writes `Vamana`, the version
+ * of Redis 8.2.
+ */
 const Since = {
   Rules: 17,
   Paths: 18,
@@ -55,11 +60,11 @@ const TagBit = { CaseSensitive: 1, Usual: 6 };
 const INVERTED =
   INDEX_OPTIONS.NOFREQS | INDEX_OPTIONS.NOFIELDS | INDEX_OPTIONS.NOOFFSETS | INDEX_OPTIONS.NOHL;
 const RULE_TEXTS = ['filter', 'languageField', 'scoreField', 'payloadField'] as const;
-/** With more TEXT fields Redis needs MAXTEXTFIELDS. */
+/** Redis needs MAXTEXTFIELDS for an index with more TEXT fields than this. */
 const NARROW_FIELDS = 32;
-/** Redis's default for how many vectors wait in front of a graph. */
+/** Redis's default for the number of vectors that are buffered in front of a graph. */
 const TIER_THRESHOLD = 1024;
-/** The opcode, the module's id, and when it is read. */
+/** The opcode, the module id, and the "when" field. */
 const HEAD_BYTES = 12;
 
 type Dictionaries = Map<string, WordSet>;
@@ -109,7 +114,7 @@ class Reader extends PartReader {
     return all[place];
   }
 
-  /** A list that goes to the end. */
+  /** Reads a list that must end the record. */
   rest<T>(read: () => T): T[] {
     const all = this.remaining === 0 ? [] : this.list(read);
     if (this.remaining > 0) throw this.fault('there is more behind its end');
@@ -304,7 +309,7 @@ function saveVector(out: Writer, spec: VectorSpec, isMulti: boolean): void {
 function loadVector(input: Reader): VectorSpec {
   const { version } = input;
   const spec = new VectorSpec();
-  /** Sizes of blocks, compression and the like. */
+  /** Skips a field that respd does not use, such as a block size or the compression. */
   const skipIf = (isThere: boolean) => isThere && input.unsigned();
   skipIf(version >= Since.BlobSize);
   const outer = input.unsigned();

@@ -1,6 +1,8 @@
 /**
- * What FT.CREATE says of an index. Bits, and places in lists, are those of dumps.
- * Here and in all of search, a string has one character per byte.
+ * The definition of an index, as given to FT.CREATE. The flag bits and the order of the lists are
+ * those of the RDB format.
+ *
+ * Here and everywhere in search, strings are latin1: one character per byte.
  */
 import { Synonyms, WordSet } from './words.js';
 
@@ -20,7 +22,7 @@ export const FIELD_OPTIONS = {
   INDEXEMPTY: 0x100,
   INDEXMISSING: 0x200,
 } as const;
-/** A dump has the bit of a NO… option when the option is not given. */
+/** In an RDB file, the bit of a NO… option is set when the option is absent. */
 export const INDEX_OPTIONS = {
   NOFREQS: 0x10,
   NOFIELDS: 0x2,
@@ -49,13 +51,13 @@ export class VectorSpec {
 export class FieldSpec {
   options = new Set<FieldOption>();
   weight = 1;
-  /** Of tags. Empty: a value is one tag. */
+  /** The separator of a TAG field. If it is empty, a value is one tag. */
   separator = '';
   isCaseSensitive = false;
   isSpherical = true;
   vector: VectorSpec | undefined = undefined;
 
-  /** @param path the field of a hash, or a JSONPath */
+  /** @param path a hash field, or a JSONPath */
   constructor(
     readonly name: string,
     readonly path: string,
@@ -74,11 +76,13 @@ export class Definition {
   score = 1;
   scoreField: string | undefined = undefined;
   payloadField: string | undefined = undefined;
-  /** After so long without use it goes, with its documents. 0: never. */
+  /**
+   * TEMPORARY: the index and its documents are deleted after this long without use. 0 for never.
+   */
   temporaryMs = 0;
   indexesAll = false;
   stopWords: Set<string> | undefined = undefined;
-  /** The groups of each word. */
+  /** The synonym groups of each word. */
   readonly synonyms = new Synonyms();
   aliases = new WordSet();
 

@@ -1,9 +1,21 @@
 /**
- * All that a server has for search: indexes, dictionaries and cursors.
+ * The search engine of one server: its indexes, dictionaries and cursors.
  *
- * A write only notes its key. Noted keys are indexed in slices between turns, and a query first waits for those
- * that were noted before it: so it sees every write that was answered. Indexes are of database 0, whichever keys
- * SWAPDB puts there.
+ * A write only queues its key. Indexing runs later, in time slices between turns:
+ *
+ *     HSET doc:1 … ──keyChanged──▶ queue of keys ──slice──▶ SearchIndex.update ──▶ the fields' indexes
+ *
+ * A query first indexes the keys that were queued before it, so it sees every acknowledged write:
+ *
+ *     FT.SEARCH ──▶ catchUp ──▶ query/parser ──▶ query/plan ──▶ query/find ──▶ sort, page ──▶ load content
+ *                               (tree)           (matchers)     (scored hits)                 (from the keyspace)
+ *
+ * RediSearch indexes inside the write command instead. Deferring makes writes cheap, and indexes a
+ * key once when it is written several times in a row. A query runs as a long read, so other clients
+ * are served while it runs.
+ *
+ * Indexes belong to database 0, whichever keys SWAPDB puts there. Only their definitions are saved
+ * (rdb-aux.ts), and a background scan rebuilds them after loading.
  */
 
 import Denque from 'denque';
@@ -26,13 +38,16 @@ import type { WordSet } from './words.js';
 export interface SearchParts {
   readonly keyspace: Keyspace;
   readonly clock: { micros(): number; monotonicNow(): number; defer(callback: () => void): void };
-  /** Whether the keys must not be looked at between turns. */
+  /** Whether background work must not touch the keys now. */
   mustWait(): boolean;
-  /** Tells the log and replicas that a temporary index is gone. */
+  /** Propagates the drop of an expired TEMPORARY index to the AOF and the replicas. */
   expired(name: string): void;
 }
 
-/** With more noted keys than this a slice goes on: writers are slowed to the pace of indexing. */
+/**
+ * Backpressure: a slice does not end while more keys than this are queued, which slows writers to
+ * the speed of indexing.
+ */
 const NOTED_MAX = 250_000;
 const EXPIRED_AT_ONCE = 1000;
 
@@ -41,10 +56,10 @@ export class Search implements KeyspaceObserver {
   readonly dictionaries = new Map<string, WordSet>();
   readonly cursors = new Cursors();
   private readonly noted = new Denque<string>();
-  /** Of the last write to each noted key. */
+  /** The sequence number of the last write to each queued key. */
   private orders = new SpreadMap<number>();
   private lastOrder = 0;
-  /** Keys that have left `noted`. */
+  /** The number of keys that have left the queue. */
   private taken = 0;
   private accountedBytes = 0;
   private accountedMicros = 0;
@@ -60,7 +75,7 @@ export class Search implements KeyspaceObserver {
     return this.indexes.size + this.dictionaries.size === 0;
   }
 
-  /** By its name or an alias. */
+  /** Finds an index by its name or an alias. */
   find(name: string): SearchIndex | undefined {
     return (
       this.indexes.get(name) ??
@@ -85,7 +100,10 @@ export class Search implements KeyspaceObserver {
     this.schedule();
   }
 
-  /** To be called after a change of indexes or dictionaries. */
+  /**
+   * Updates `used_memory`, and observes the keyspace only while there is something to maintain.
+   * Call it after any change.
+   */
   account(): void {
     const { keyspace } = this.parts;
     let bytes = this.cursors.bytes;
@@ -98,7 +116,7 @@ export class Search implements KeyspaceObserver {
     else keyspace.addObserver(this);
   }
 
-  /** Brings an index up to this instant. @param scanSteps how far at most its scan is taken */
+  /** Indexes all writes so far. @param scanSteps how far to advance an initial scan at most */
   *catchUp(index: SearchIndex, scanSteps = Infinity): Work {
     if (this.noted.isEmpty() && index.scan === undefined) return;
     for (let i = 0; i < scanSteps && this.scanSome(index); i++) yield;
@@ -125,7 +143,7 @@ export class Search implements KeyspaceObserver {
     for (const index of this.indexes.values()) index.usedMs = now;
   }
 
-  // ---- dumps
+  // ---- RDB files
 
   save(): ModuleData[] {
     return saveAll(
@@ -134,14 +152,14 @@ export class Search implements KeyspaceObserver {
     );
   }
 
-  /** @throws if it is not understood; nothing has changed then */
+  /** @throws if the record cannot be parsed; nothing has changed then */
   load(data: ModuleData): void {
     if (data.module === 'ft_index0') this.build(loadDefinitions(data));
     else for (const [name, words] of loadDictionaries(data)) this.dictionaries.set(name, words);
     this.account();
   }
 
-  /** Keys have come or gone without notice. */
+  /** Rebuilds all indexes, after keys have changed without notifications: a load, or SWAPDB. */
   rebuild(): void {
     this.build([...this.indexes.values()].map(({ definition }) => definition));
   }
@@ -153,7 +171,7 @@ export class Search implements KeyspaceObserver {
     const key = textAt(bytes, 0, bytes.length);
     if (!this.covers(key)) return;
     if (by === 'server' && entryOf(db, key) === 0) {
-      // Who evicts must see at once what that has freed.
+      // Expired or evicted. Unindex it now, so that eviction sees the memory that was freed.
       this.update(key, ++this.lastOrder);
       this.account();
       return;
@@ -208,11 +226,12 @@ export class Search implements KeyspaceObserver {
       try {
         index.update(this.db, key, order);
       } catch (error) {
-        // No memory for a vector, say. No command runs that could fail, and the process must go on.
+        // For example, no memory for a vector. There is no command to fail, so count it as an
+        // indexing failure.
         index.failures++;
         index.lastFailure = { reason: String(error), key };
       }
-      // A transaction indexes without slices.
+      // A transaction indexes without time slices, so update the memory figure on the way.
       if (begin - this.accountedMicros > SLICE_US.indexing) this.account();
       index.indexingMicros += clock.micros() - begin;
       if (index.definition.temporaryMs > 0 && index.docs.has(key))
@@ -220,7 +239,7 @@ export class Search implements KeyspaceObserver {
     }
   }
 
-  /** @returns whether there was a key */
+  /** Indexes the next queued key. @returns whether there was one */
   private indexNoted(): boolean {
     const key = this.noted.shift();
     if (key === undefined) return false;
@@ -230,7 +249,7 @@ export class Search implements KeyspaceObserver {
     return true;
   }
 
-  /** @returns whether there was something to do */
+  /** Advances the initial scan by one step. @returns whether a scan was running */
   private scanSome(index: SearchIndex): boolean {
     const { scan } = index;
     if (scan === undefined) return false;
@@ -255,7 +274,7 @@ export class Search implements KeyspaceObserver {
     });
   }
 
-  /** @returns whether all is done */
+  /** @returns whether all work is done */
   private slice(): boolean {
     const { clock } = this.parts;
     const end = clock.micros() + SLICE_US.indexing;
@@ -267,11 +286,11 @@ export class Search implements KeyspaceObserver {
     return true;
   }
 
-  /** Removes some of its documents, and it after the last. */
+  /** Deletes a batch of a TEMPORARY index's documents, and drops the index after the last batch. */
   private expire(index: SearchIndex): void {
     let left = EXPIRED_AT_ONCE;
     for (const key of index.docs.keys()) {
-      // A noted key may be no document any more.
+      // A queued key may no longer be a document of this index: wait until it has been indexed.
       if (left-- === 0 || this.orders.has(key)) return;
       const e = entryOf(this.db, key);
       if (e !== 0) this.parts.keyspace.expire(this.db, e);
@@ -281,7 +300,10 @@ export class Search implements KeyspaceObserver {
   }
 }
 
-/** Writes are refused long before; this stops a scan or a backlog of keys, which no command carries. */
+/**
+ * Write commands are refused long before this limit. It stops initial scans and queued keys, which
+ * have no command to refuse.
+ */
 function heapHasRoom(): boolean {
   processHeap.look();
   return !processHeap.isAbove(HeapMark.Exhausted);

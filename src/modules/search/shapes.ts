@@ -1,11 +1,14 @@
-/** Points and polygons in "well-known text", and how two of them lie to each other. Edges are straight. */
+/**
+ * GEOSHAPE geometry: parses points and polygons in WKT, and computes WITHIN, CONTAINS, INTERSECTS
+ * and DISJOINT. Edges are straight lines in the plane.
+ */
 import { ReplyError } from '../../resp/reply-error.js';
 import { checkLimit, LIMITS } from './limits.js';
 import { numberOf } from './value.js';
 
 export type Point = readonly [x: number, y: number];
 type Edge = readonly [Point, Point];
-/** The edges of all rings. A point is one edge without length. */
+/** The edges of all rings. A point is one edge of length zero. */
 export type Shape = readonly Edge[];
 
 const BAD_SHAPE = new ReplyError('Invalid WKT: expected POINT(x y) or POLYGON((x y, ...))');
@@ -15,7 +18,7 @@ export function isOnEarth([lon, lat]: Point): boolean {
   return Math.abs(lon) <= 180 && Math.abs(lat) <= LATITUDE_MAX;
 }
 
-/** From `x,y` or `x y`. */
+/** Parses `x,y` or `x y`. */
 export function parsePoint(text: string): Point | undefined {
   const numbers = text
     .trim()
@@ -59,7 +62,7 @@ function isOn(edge: Edge, p: Point): boolean {
   );
 }
 
-/** 1 inside, 0 on the border, -1 outside. */
+/** Point in polygon, by ray casting. @returns 1 inside, 0 on the border, -1 outside */
 function placeOf(p: Point, shape: Shape): number {
   let place = -1;
   for (const edge of shape) {

@@ -1,6 +1,6 @@
 /**
- * The value of FT.SUGADD: texts with a score, one character per byte. They are kept by their first two letters,
- * which is all that a search by prefix needs to pass most of them over.
+ * The value type of FT.SUGADD: scored strings (latin1). They are bucketed by their first two
+ * characters, so a prefix lookup skips most of them.
  */
 
 import type { Work } from '../../datastructs/work.js';
@@ -12,7 +12,7 @@ import {
 
 export interface Suggestion {
   readonly text: string;
-  /** A usual string, in small letters. */
+  /** The text decoded from UTF-8, in lower case. */
   readonly letters: string;
   readonly score: number;
   readonly payload: string;
@@ -63,7 +63,7 @@ export class Suggestions extends ModuleValue {
     return true;
   }
 
-  /** All that begin with these letters, and some others. */
+  /** All entries that begin with `letters`, and some that do not. */
   *candidates(letters = ''): Generator<Suggestion> {
     if (letters.length >= HEAD) yield* this.byHead.get(letters.slice(0, HEAD))?.values() ?? [];
     else

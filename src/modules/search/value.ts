@@ -1,4 +1,4 @@
-/** What a property of a result can be. */
+/** The values of result properties, with their conversions and their order. */
 import { parseDouble } from '../../text/double.js';
 import { formatG } from '../../text/format-g.js';
 
@@ -6,7 +6,7 @@ export type Value = string | number | null | Value[] | Map<string, Value>;
 
 const PLAIN_NUMBER = /^-?\d{1,20}(\.\d{1,20})?$/;
 
-/** NaN if it is none. */
+/** @returns NaN if the value is not numeric */
 export function numberOf(value: Value | undefined): number {
   if (typeof value === 'number') return value;
   if (typeof value !== 'string') return Number.NaN;
@@ -24,7 +24,7 @@ export function textOf(value: Value): string {
   return String(value).toLowerCase().replace('inity', '');
 }
 
-/** About what it takes in a row. */
+/** The approximate heap size of a value in a row. */
 export function bytesOf(value: Value | undefined): number {
   let bytes = 48;
   if (typeof value === 'string') bytes += value.length;
@@ -33,7 +33,10 @@ export function bytesOf(value: Value | undefined): number {
   return bytes;
 }
 
-/** As numbers, if one is a number and the other can be read as one. Null is the least. */
+/**
+ * Compares numerically if one value is a number and the other parses as one, otherwise as strings.
+ * Null is smallest.
+ */
 export function compareValues(a: Value, b: Value): number {
   if (a === b) return 0;
   if (a === null || b === null) return a === null ? -1 : 1;
@@ -46,7 +49,7 @@ export function compareValues(a: Value, b: Value): number {
   return x < y ? -1 : Number(x > y);
 }
 
-/** What is missing comes last in both directions. @param direction 1 or -1 */
+/** Missing values sort last in both directions. @param direction 1 or -1 */
 export function sortOrder(a: Value, b: Value, direction: number): number {
   return compareValues(a, b) * (a === null || b === null ? -1 : direction);
 }

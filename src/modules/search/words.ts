@@ -1,6 +1,9 @@
-/** Words that clients add without bound (dictionaries, aliases, synonyms), with the heap that they take. */
+/**
+ * Sets of words that count their own heap size, for what clients can grow without bound:
+ * dictionaries, aliases and synonyms.
+ */
 
-/** An empty Set with its entry in a Map, and a word apart from its letters, in bytes (measured). */
+/** Measured bytes: an empty Set with its entry in a Map, and the overhead of one word. */
 const SET_BYTES = 190;
 const WORD_BYTES = 52;
 
@@ -24,7 +27,7 @@ export class WordSet extends Set<string> {
   }
 }
 
-/** The groups of each word. */
+/** The synonym groups of each word. */
 export class Synonyms extends Map<string, WordSet> {
   bytes = 0;
 

@@ -1,9 +1,11 @@
 /**
- * A scalable Bloom filter (Almeida and others, 2007). An item sets some bits in the newest layer. When that has
- * taken its capacity, a bigger one with half the error rate follows, so all rates add up to the one asked for.
+ * A scalable Bloom filter (Almeida and others, 2007). Adding an item sets bits in the newest layer
+ * (sub-filter). When that layer reaches its capacity, a larger one with half the error rate is
+ * added, so the rates of all layers sum to the requested one.
  *
- * Two hashes a and b give all bits of an item: the i-th is (a + i·b mod 2^64) mod the layer's bits.
- * Sizes and hashes are RedisBloom's, so the false positives are the same.
+ * Double hashing gives all bits of an item from two hashes a and b: the i-th is (a + i·b mod 2^64)
+ * mod the layer's bits. Sizes and hashes are those of RedisBloom, so the false positives are the
+ * same.
  */
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
@@ -12,13 +14,13 @@ import type { ModuleLoad, ModuleWriter } from '../../keyspace/module/module-valu
 import { LayeredFilter, Outcome } from './layered-filter.js';
 import { allocate, isCount, MAX_ARRAY_BYTES, sumOf } from './sizes.js';
 
-/** Bits of `options`. Filters of RedisBloom's first releases have none of them. */
+/** The bits of `options`. Filters from RedisBloom's first releases have none of them set. */
 export const BloomOption = { ExactSize: 1, WideHash: 4, NonScaling: 8 } as const;
 
-/** Cut after 15 digits: stored filters depend on it. */
+/** Truncated to 15 digits, because stored filters depend on this exact value. */
 const LN2 = Number(Math.LN2.toFixed(15));
 const LN2_SQUARED = 0.480453013918201;
-/** What the smallest error rate leads to. */
+/** The number of hashes that the smallest possible error rate needs. */
 const MAX_HASHES = 1075;
 const SEED_HIGH = 0xc6a4a793 | 0;
 const SEED_LOW = 0x5bd1e995;
@@ -26,23 +28,26 @@ const NARROW_SEED = 0x9747b28c | 0;
 
 const SHAPE_BYTES = 450;
 
-/** What there is to know of a layer. */
+/** The parameters of one layer. */
 export interface BloomShape {
   readonly capacity: number;
   readonly errorRate: number;
   readonly hashes: number;
   readonly bitsPerItem: number;
   readonly bits: number;
-  /** Of `bits`, where they were rounded to a power of two; else 0. */
+  /** log2 of `bits` if the size was rounded to a power of two, otherwise 0. */
   readonly log2: number;
   items: number;
 }
 
 export class BloomFilter extends LayeredFilter {
   readonly shapes: BloomShape[] = [];
-  /** Four numbers for each layer: the bytes in use, 1 by them, and 2^29 and 2^45 modulo them. */
+  /**
+   * Four precomputed numbers for each layer: its bytes in use, their reciprocal, and 2^29 and 2^45
+   * modulo them.
+   */
   private readonly divisors: number[] = [];
-  /** The hashes of the item asked for last. */
+  /** The two hashes of the current item, as 32-bit halves. */
   private aHigh = 0;
   private aLow = 0;
   private bHigh = 0;
@@ -59,7 +64,7 @@ export class BloomFilter extends LayeredFilter {
     return 'MBbloom--';
   }
 
-  /** With each layer's shape and divisors. */
+  /** Includes each layer's shape and divisors. */
   override get memoryBytes(): number {
     return super.memoryBytes + SHAPE_BYTES * this.shapes.length;
   }
@@ -68,7 +73,7 @@ export class BloomFilter extends LayeredFilter {
     return (this.options & BloomOption.NonScaling) === 0;
   }
 
-  /** Whether numbers that came from outside fit together. */
+  /** Whether the parameters from an RDB file or LOADCHUNK are consistent. */
   get isSound(): boolean {
     const { layers, shapes } = this;
     return (
@@ -97,7 +102,7 @@ export class BloomFilter extends LayeredFilter {
     return true;
   }
 
-  /** Its shape must be there. */
+  /** The layer's shape must already be in `shapes`. */
   override addLayer(layer: Uint8Array): void {
     const { log2 } = this.shapes[this.layers.length]!;
     const bytes = log2 === 0 ? layer.length : 2 ** (log2 - 3);
@@ -111,7 +116,7 @@ export class BloomFilter extends LayeredFilter {
     return false;
   }
 
-  /** Allocates nothing but layers; bench/bloom.mjs guards it. */
+  /** Allocates only when it adds a layer; bench/bloom.mjs guards it. */
   add(src: Uint8Array, off: number, len: number, limitBytes: number): Outcome {
     if (this.has(src, off, len)) return Outcome.Seen;
     const { shapes } = this;
@@ -163,7 +168,7 @@ export class BloomFilter extends LayeredFilter {
     this.bLow = HASH_64[1]!;
   }
 
-  /** ORs `mark` into the item's bits in a layer. @returns whether all are set then */
+  /** ORs `mark` into the item's bits in one layer. @returns whether all of them are then set */
   private visit(index: number, mark: 0 | 1): boolean {
     const layer = this.layers[index]!;
     const { hashes } = this.shapes[index]!;
@@ -176,12 +181,14 @@ export class BloomFilter extends LayeredFilter {
     let low = this.aLow;
     let all = 1;
     for (let i = 1; i <= hashes; i++) {
-      // The lowest 3 bits name the bit. The other 61 are folded to 49 with the same remainder: exact in a double.
+      // The lowest 3 bits select the bit in the byte. The other 61 are folded to 49 bits with the
+      // same remainder, which a double holds exactly.
       const folded = (high >>> 16) * at45 + (high & 0xffff) * at29 + (low >>> 3);
       const at = (folded - Math.floor((folded + 0.5) * inverse) * bytes) | 0;
       if (mark === 1) layer[at]! |= 1 << (low & 7);
       else all &= layer[at]! >> (low & 7);
-      // One bit is a toss of a coin, which the processor cannot predict. Three are seldom all set.
+      // A branch on one bit is unpredictable. Three bits are seldom all set, so this branch
+      // predicts well.
       if (i >= 3 && all === 0) return false;
       const sum = (low + bLow) | 0;
       const carry = ((low & bLow) | ((low | bLow) & ~sum)) >>> 31;

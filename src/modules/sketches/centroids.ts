@@ -1,12 +1,13 @@
 /**
- * The nodes of a t-digest (Dunning and Ertl, 2019): each stands for some observations, by their mean and number.
- * New ones gather at the end. Compressing sorts all, and joins neighbours: many in the middle, few near the ends,
- * where quantiles must be exact.
+ * The centroids (nodes) of a t-digest (Dunning and Ertl, 2019). Each stands for several
+ * observations, by their mean and their count. New observations are appended unmerged. Compression
+ * sorts all nodes and merges neighbours: many in the middle, and few near the tails, where
+ * quantiles must be precise.
  *
- * The order of the arithmetic matters: results are RedisBloom's to the last digit.
+ * The order of the floating-point operations matters: results equal RedisBloom's to the last digit.
  */
 
-/** Comparisons per node after which the quicksort has met its worst case. */
+/** After this many comparisons per node, the quicksort has hit its worst case and gives up. */
 const SORT_PATIENCE = 100;
 
 export class Centroids {
@@ -15,7 +16,7 @@ export class Centroids {
   min = Number.MAX_VALUE;
   max = -Number.MAX_VALUE;
   weight = 0;
-  /** The nodes that the last compressing has left, and their weight. */
+  /** The number of nodes after the last compression, and their total weight. */
   merged = 0;
   mergedWeight = 0;
   compressions = 0;
@@ -44,7 +45,7 @@ export class Centroids {
     return Object.assign(new Centroids(this.compression), this, arrays);
   }
 
-  /** Itself if it is compressed, else a copy that is. */
+  /** This object if it is compressed, otherwise a compressed copy. */
   compressed(): Centroids {
     if (this.unmerged === 0) return this;
     const copy = this.copy();
@@ -81,7 +82,7 @@ export class Centroids {
     if (total > 1) this.compressions++;
   }
 
-  /** Leaves equal means in the order that Redis gives them. @returns false if it gave up */
+  /** Leaves equal means in the same order as Redis does. @returns false if it gave up */
   private quicksort(): boolean {
     const { means } = this;
     const ranges = [0, means.length - 1];
@@ -94,7 +95,8 @@ export class Centroids {
       this.swap((first + last) >> 1, last);
       const pivot = means[last]!;
       let split = first;
-      // Nothing in a range is below the node before it: equal values need no pass each.
+      // No value in a range is below the node before it, so a run of equal values needs no
+      // partitioning.
       if (first === 0 || means[first - 1] !== pivot) {
         for (let i = first; i < last; i++) if (means[i]! < pivot) this.swap(i, split++);
         patience -= last - first;

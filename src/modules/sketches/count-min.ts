@@ -1,6 +1,7 @@
 /**
- * A count-min sketch (Cormode and Muthukrishnan, 2005). An item has one counter in each row, and shares it with
- * others. The smallest of them is its estimate, which is never too low.
+ * A count-min sketch (Cormode and Muthukrishnan, 2005). An item hashes to one counter in each row,
+ * which it shares with other items. The smallest of its counters is the estimate, which is never
+ * too low.
  */
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import type { Work } from '../../datastructs/work.js';
@@ -11,7 +12,7 @@ import {
 } from '../../keyspace/module/module-value.js';
 import { OBJECT_BYTES } from './sizes.js';
 
-/** A counter stops here. */
+/** Counters saturate at this value. */
 export const MAX_COUNTER = 0xffffffff;
 
 export interface Weighted {
@@ -22,7 +23,10 @@ export interface Weighted {
 export class CountMin extends ModuleValue {
   private readonly counters: Uint32Array;
 
-  /** @param bytes four for each counter @param total of all increments, mod 2^64 */
+  /**
+   * @param bytes four for each counter
+   * @param total the sum of all increments, mod 2^64
+   */
   constructor(
     readonly width: number,
     readonly depth: number,
@@ -45,7 +49,10 @@ export class CountMin extends ModuleValue {
     return OBJECT_BYTES + this.bytes.length;
   }
 
-  /** Adds to an item's counters, not to `total`. @returns its estimate; with 0 that is all it does */
+  /**
+   * Adds to an item's counters, but not to `total`. An amount of 0 only reads. @returns the item's
+   * estimate
+   */
   raise(src: Uint8Array, off: number, len: number, amount: number): number {
     const { counters, depth, width } = this;
     let estimate = MAX_COUNTER;
@@ -57,7 +64,10 @@ export class CountMin extends ModuleValue {
     return estimate;
   }
 
-  /** Becomes the sum of sketches of its size. @returns false, unchanged, if a number would not fit */
+  /**
+   * Replaces the counters with the weighted sum of sketches of the same size. @returns false, with
+   * nothing changed, on overflow
+   */
   merge(sources: readonly Weighted[]): boolean {
     const total = sources.reduce((sum, { sketch, weight }) => sum + sketch.total * weight, 0n);
     if (total < 0n || total >= 2n ** 63n) return false;
@@ -67,7 +77,7 @@ export class CountMin extends ModuleValue {
       let sum = 0;
       for (let i = 0; i < sources.length; i++) {
         sum += sources[i]!.sketch.counters[at]! * weights[i]!;
-        // Beyond that the next term might not be exact.
+        // Beyond this, adding the next term might not be exact.
         if (Math.abs(sum) > 2 ** 52) return false;
       }
       if (sum < 0 || sum > MAX_COUNTER) return false;

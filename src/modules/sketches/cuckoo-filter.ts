@@ -1,10 +1,11 @@
 /**
- * A cuckoo filter (Fan and others, 2014). Of an item it keeps one byte, the fingerprint, in one of two buckets.
- * Each of the two follows from the other and the fingerprint, so fingerprints can move to make room. When that
- * fails, a layer is added. A slot with 0 is free.
+ * A cuckoo filter (Fan and others, 2014). It stores a one-byte fingerprint of each item in one of
+ * two buckets. Each bucket can be computed from the other and the fingerprint, so fingerprints can
+ * be relocated to free a slot. When that fails, a layer (sub-filter) is added. A slot that holds 0
+ * is free.
  *
- * A layer's buckets are a power of two, so the low half of a hash is enough to find one.
- * Slots are tried in RedisBloom's order: the same commands leave the same bytes.
+ * A layer has a power of two of buckets, so the low half of a hash is enough to find one. Slots are
+ * tried in RedisBloom's order, so the same commands produce the same bytes.
  */
 import { MURMUR_FACTOR } from '../../datastructs/hashing/murmur32.js';
 import { HASH_64, murmur64 } from '../../datastructs/hashing/murmur64.js';
@@ -17,16 +18,16 @@ export const MAX_CUCKOO_LAYERS = 65536;
 const FREE = 0;
 
 export interface CuckooShape {
-  /** Of the first layer. */
+  /** The number of buckets in the first layer. */
   readonly buckets: number;
   readonly bucketSize: number;
   readonly maxIterations: number;
-  /** 0: it does not grow. */
+  /** 0 if the filter does not grow. */
   readonly expansion: number;
 }
 
 export class CuckooFilter extends LayeredFilter {
-  /** Since it was compacted. */
+  /** Deletions since the last compaction. */
   deletions = 0;
 
   constructor(readonly shape: CuckooShape) {
@@ -37,7 +38,7 @@ export class CuckooFilter extends LayeredFilter {
     return 'MBbloomCF';
   }
 
-  /** Whether numbers that came from outside fit together. */
+  /** Whether the parameters from an RDB file or LOADCHUNK are consistent. */
   get isSound(): boolean {
     const { buckets, bucketSize, expansion, maxIterations } = this.shape;
     return (
@@ -98,14 +99,17 @@ export class CuckooFilter extends LayeredFilter {
   delete(src: Uint8Array, off: number, len: number): boolean {
     const print = fingerprint(src, off, len);
     if (!this.replace(HASH_64[1]!, print, print, FREE)) return false;
-    // A loaded filter may hold more than it says.
+    // A loaded filter may hold more items than its count says.
     this.items = Math.max(0, this.items - 1);
     this.deletions++;
     if (this.layers.length > 1 && this.deletions > this.items * 0.1) this.compact('while-emptied');
     return true;
   }
 
-  /** Moves fingerprints to older layers, beginning with the newest, and drops empty layers at the end. */
+  /**
+   * Moves fingerprints into older layers, starting with the newest layer, and drops empty layers at
+   * the end.
+   */
   compact(reach: 'all' | 'while-emptied'): void {
     const { layers } = this;
     for (let i = layers.length - 1; i > 0; i--) {
@@ -144,7 +148,10 @@ export class CuckooFilter extends LayeredFilter {
     return (hash & (layer.length / bucketSize - 1)) * bucketSize;
   }
 
-  /** Turns the first `from` in an item's buckets into `to`, newest layer first. @returns whether there is one */
+  /**
+   * Replaces the first slot that holds `from` in the item's buckets with `to`, newest layer first.
+   * @returns whether there was one
+   */
   private replace(hash: number, print: number, from: number, to: number): boolean {
     const other = otherHash(hash, print);
     for (let i = this.layers.length - 1; i >= 0; i--) {
@@ -165,7 +172,10 @@ export class CuckooFilter extends LayeredFilter {
     return false;
   }
 
-  /** Takes another's slot in the newest layer, who does the same. If none finds room, all go back. */
+  /**
+   * Evicts a fingerprint in the newest layer to its other bucket, and so on. If no free slot turns
+   * up, all moves are undone.
+   */
   private displace(firstHash: number, print: number): boolean {
     const { bucketSize, maxIterations } = this.shape;
     const layer = this.layers.at(-1)!;
@@ -183,7 +193,7 @@ export class CuckooFilter extends LayeredFilter {
     return false;
   }
 
-  /** @returns whether all of a layer has found room in older ones */
+  /** Moves a layer's fingerprints into older layers. @returns whether it is empty now */
   private drain(index: number): boolean {
     const layer = this.layers[index]!;
     let isEmpty = true;

@@ -1,13 +1,14 @@
 /**
- * What compressed centroids say about their observations; NaN if there are none. Half of a node's weight lies on
- * either side of its mean, and values between two means are on a line. A node of weight 1 is an exact point.
+ * Quantiles, CDF and trimmed mean from compressed centroids; NaN if there are none. Half of a
+ * node's weight lies on each side of its mean, and values between two means are interpolated
+ * linearly. A node of weight 1 is an exact observation.
  */
 import type { Centroids } from './centroids.js';
 
-/** The weight on each side of a node that is not spread out. */
+/** The weight on each side of a node that is not interpolated. */
 const pointShare = (weight: number) => (weight === 1 ? 0.5 : 0);
 
-/** The value below which the share `q` of the observations lies. */
+/** The value below which the fraction `q` of the observations lies. */
 export function quantile(
   { max, means, min, weight: total, weights }: Centroids,
   q: number,
@@ -38,7 +39,7 @@ export function quantile(
   return max;
 }
 
-/** The share of the observations below a value, with half of those that equal it. */
+/** The CDF: the fraction of observations below a value, plus half of those equal to it. */
 export function shareBelow(
   { max, means, min, weight: total, weights }: Centroids,
   value: number,
@@ -71,7 +72,7 @@ export function shareBelow(
   return 1 - 0.5 / total;
 }
 
-/** The mean of the observations between two shares. */
+/** The mean of the observations between two quantiles. */
 export function trimmedMean(
   { means, weight: total, weights }: Centroids,
   low: number,

@@ -1,11 +1,13 @@
 /**
- * The first chunk of SCANDUMP: all about a filter but the bytes of its layers. Fields and their bytes, little-endian:
+ * The first chunk of SCANDUMP: a filter's parameters, without the bytes of its layers. The fields
+ * and their sizes, little-endian:
  *
  *     Bloom    items 8, layers 4, options 4, expansion 4; then for each layer:
  *              bytes 8, bits 8, items 8, error rate 8, bits per item 8, hashes 4, capacity 8, log2 1
  *     cuckoo   items 8, buckets 8, deletions 8, layers 8, bucket size 2, iterations 2, expansion 2
  *
- * A reader gives a filter with empty layers, or undefined if it makes no sense or is above `limitBytes`.
+ * The readers return a filter with empty layers, or undefined if the header is invalid or the
+ * filter would exceed `limitBytes`.
  */
 import { BloomFilter } from './bloom-filter.js';
 import { CuckooFilter } from './cuckoo-filter.js';
@@ -65,7 +67,7 @@ export function cuckooHeader({ deletions, items, layers, shape }: CuckooFilter):
   return header;
 }
 
-/** @param header of CUCKOO_HEADER_BYTES */
+/** @param header exactly CUCKOO_HEADER_BYTES long */
 export function readCuckooHeader(header: Buffer, limitBytes: number): CuckooFilter | undefined {
   const filter = new CuckooFilter({
     buckets: read64(header, 8),

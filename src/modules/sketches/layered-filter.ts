@@ -1,4 +1,7 @@
-/** A filter that grows by layers, each an array of bytes: what Bloom and cuckoo filters share. */
+/**
+ * The base of Bloom and cuckoo filters: a filter that grows by adding layers (sub-filters), each a
+ * byte array.
+ */
 import { ModuleValue } from '../../keyspace/module/module-value.js';
 import { OBJECT_BYTES } from './sizes.js';
 
@@ -27,7 +30,7 @@ export abstract class LayeredFilter extends ModuleValue {
     this.layerBytes += layer.length;
   }
 
-  /** The rest of a layer. @param offset counts through all layers */
+  /** The bytes from `offset` to the end of its layer. @param offset counted across all layers */
   bytesFrom(offset: number): Uint8Array | undefined {
     if (offset < 0) return undefined;
     let left = offset;

@@ -1,11 +1,13 @@
-/** What the sketches have in common about sizes. */
+/** Size limits, allocation and validation helpers that all sketches share. */
 
-/** What an object with a typed array costs in the heap, roughly. */
+/** The approximate heap overhead of an object with a typed array. */
 export const OBJECT_BYTES = 300;
-/** Of one array, whatever the configuration allows: its places are 32-bit integers. */
+/**
+ * The limit of one array, whatever the configuration allows, because indexes are 32-bit integers.
+ */
 export const MAX_ARRAY_BYTES = 2 ** 31 - 1;
 
-/** @returns undefined above the limit, or if the machine has not so much */
+/** @returns undefined if the size exceeds the limit, or the allocation fails */
 export function allocate(bytes: number, limitBytes: number): Uint8Array | undefined {
   if (!(bytes <= limitBytes)) return undefined;
   try {

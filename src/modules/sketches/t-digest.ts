@@ -1,11 +1,13 @@
 /**
- * A t-digest as a value.
+ * The value of a t-digest key.
  *
- * In Redis, reading or saving compresses the nodes, and that changes later results a little. Here it makes a
- * compressed `view` and leaves `nodes` alone. The next write goes on from the view, and can tell replicas so.
+ * In Redis, reading or saving a digest compresses its nodes, which slightly changes later results.
+ * Here a read creates a compressed `view` and leaves `nodes` unchanged. The next write continues
+ * from the view, and propagates that fact to the replicas.
  *
- * RedisBloom's format holds only compressed nodes. The uncompressed ones are saved as extra state, so that a copy
- * that was loaded from a snapshot reacts to the replication stream or the AOF exactly as the original does.
+ * RedisBloom's format holds only compressed nodes. The uncompressed ones are saved as extra state,
+ * so that a copy that was loaded from a snapshot reacts to the replication stream or the AOF
+ * exactly as the original does.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Work } from '../../datastructs/work.js';
@@ -32,7 +34,7 @@ export class TDigest extends ModuleValue {
     return 0;
   }
 
-  /** With room for the arrays to grow, and for a view. */
+  /** Includes spare capacity of the arrays, and a view. */
   get memoryBytes(): number {
     return 2 * OBJECT_BYTES + 24 * this.nodes.means.length;
   }
@@ -43,7 +45,7 @@ export class TDigest extends ModuleValue {
     return this.view ?? this.nodes;
   }
 
-  /** Goes on with these nodes. */
+  /** Replaces the nodes, and drops the view. */
   become(nodes: Centroids): void {
     this.nodes = nodes;
     this.view = undefined;

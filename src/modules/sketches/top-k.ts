@@ -1,11 +1,12 @@
 /**
- * The most frequent items of a stream: HeavyKeeper (Gong and others, 2018).
+ * The most frequent items of a stream, by HeavyKeeper (Gong and others, 2018).
  *
- * An item has one cell in each row: a fingerprint and a count. Another's count it wears down, each time with the
- * chance decay^count, and it takes the cell at 0. So frequent items keep their cells. The k best are in a min-heap.
+ * An item hashes to one cell in each row, which holds a fingerprint and a count. If the cell
+ * belongs to another item, its count is decremented with probability decay^count, and at 0 the new
+ * item takes the cell. So frequent items keep their cells. The top k are kept in a min-heap.
  *
- * Chance comes from a counter that is saved with the value, in bytes that Redis's layout leaves unused. So a replica
- * and a replayed log draw the same numbers.
+ * Random numbers come from a counter that is saved with the value, in bytes that Redis's layout
+ * leaves unused. So a replica and an AOF replay draw the same numbers.
  */
 import { murmur32 } from '../../datastructs/hashing/murmur32.js';
 import { readUint32, writeUint32 } from '../../datastructs/memory/uint32.js';
@@ -21,7 +22,10 @@ import { isCount, OBJECT_BYTES } from './sizes.js';
 
 export const CELL_BYTES = 8;
 const PRINT_SEED = 1919;
-/** A place of the heap in a dump: its size, and where its fields are. The fingerprint is first. */
+/**
+ * The layout of a heap slot in an RDB file: its size and the offsets of its fields. The fingerprint
+ * is at 0.
+ */
 const Place = { Bytes: 24, Length: 4, Count: 16, Unused: 20 } as const;
 
 export interface TopKShape {
@@ -38,7 +42,7 @@ export class TopK extends ModuleValue {
   private readonly counts: Uint32Array;
   private items: (string | undefined)[];
   private itemBytes = 0;
-  /** How many numbers were drawn, as bytes to be hashed. */
+  /** The number of random draws so far. Its bytes are hashed to make the next one. */
   private readonly draws = new Uint8Array(4);
 
   constructor(
@@ -64,7 +68,7 @@ export class TopK extends ModuleValue {
     return 4 * OBJECT_BYTES + this.bytes.length + Place.Bytes * this.shape.k + this.itemBytes;
   }
 
-  /** About the most numbers that `add` draws in a row. */
+  /** An estimate of the most random draws that `add` makes for one row. */
   drawsFor(amount: number): number {
     const { decay } = this.shape;
     return decay === 1 || amount <= 1
@@ -72,7 +76,7 @@ export class TopK extends ModuleValue {
       : Math.min(amount, 1 - Math.log(amount) / Math.log(decay));
   }
 
-  /** @returns the item that has lost its place to this one */
+  /** @returns the item that this one has expelled from the list */
   add(src: Buffer, off: number, len: number, amount: number): string | undefined {
     const { cells } = this;
     const print = murmur32(src, off, len, PRINT_SEED);
@@ -111,7 +115,7 @@ export class TopK extends ModuleValue {
     return best < this.counts[0]! && this.has(src, off, len) ? 0 : best;
   }
 
-  /** The highest count first. */
+  /** Sorted by descending count. */
   list(): { item: string; count: number }[] {
     return this.items
       .map((item = '', place) => ({ item, count: this.counts[place]! }))
@@ -148,7 +152,7 @@ export class TopK extends ModuleValue {
     }
   }
 
-  /** @param input stands before the items */
+  /** @param input positioned at the first item */
   loadHeap(heap: Buffer, input: ModuleReader): void {
     heap.copy(this.draws, 0, Place.Unused);
     for (let place = 0, at = 0; at < heap.length; place++, at += Place.Bytes) {
@@ -169,7 +173,10 @@ export class TopK extends ModuleValue {
     return 2 * (row * width + ((murmur32(src, off, len, row) >>> 0) % width));
   }
 
-  /** Tries so many times to lower a count. @returns the tries left, with the one that made it 0; else 0 */
+  /**
+   * Makes up to `tries` attempts to decay a count. @returns the tries left, including the one that
+   * took it to 0; 0 if it survived
+   */
   private wearDown(at: number, tries: number): number {
     const { cells } = this;
     const { decay } = this.shape;
@@ -179,14 +186,15 @@ export class TopK extends ModuleValue {
       return Math.max(0, tries - count + 1);
     }
     for (let left = tries; left > 0; left--) {
-      // One draw says how many tries fail before the next success.
+      // One draw from a geometric distribution gives the number of failures before the next
+      // success.
       left -= Math.floor(Math.log(this.draw()) / Math.log1p(-(decay ** cells[at]!)));
       if (left > 0 && --cells[at]! === 0) return left;
     }
     return 0;
   }
 
-  /** Above 0 and below 1. */
+  /** A uniform random number in (0, 1). */
   private draw(): number {
     const { draws } = this;
     writeUint32(draws, 0, readUint32(draws, 0) + 1);
@@ -199,7 +207,10 @@ export class TopK extends ModuleValue {
     return place;
   }
 
-  /** Puts an item at `from` or below. As in Redis, it passes an equal count at its first step only. */
+  /**
+   * Sifts an item down from `from`. As in Redis, it moves past an equal count only in its first
+   * step.
+   */
   private sink(from: number, print: number, count: number, item: string): void {
     const { counts } = this;
     let place = from;

@@ -1,8 +1,11 @@
-/** What is known of the samples in a bucket of time, and what each aggregator makes of it. */
+/**
+ * The running statistics of the samples in one time bucket, and the result of each aggregator from
+ * them.
+ */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { Aggregator } from '../../server/config/types/timeseries.js';
 
-/** What is worked out besides the counts and both ends, as bits. */
+/** Flags for the statistics to compute, besides the counts and the first and last sample. */
 export const Need = { Sum: 1, Squares: 2, Extremes: 4, Area: 8, Wholeness: 16 } as const;
 
 export function needsOf(aggregator: Aggregator): number {
@@ -12,9 +15,9 @@ export function needsOf(aggregator: Aggregator): number {
   return aggregator.includes('.') ? Need.Sum | Need.Squares : 0;
 }
 
-/** A sum of values that are scaled so does not overflow. */
+/** A sum of values that are multiplied by this cannot overflow. */
 export const SCALE = 2 ** -64;
-/** Means nothing between calls. */
+/** Scratch space. */
 const ONE_SAMPLE = new Float64Array(2);
 
 export interface Sample {
@@ -27,7 +30,7 @@ export interface Grid {
   readonly alignMs: number;
 }
 
-/** Where the bucket of a time begins; that may be below 0. */
+/** The start of the bucket that contains `time`. It can be negative. */
 export function bucketStart({ bucketMs, alignMs }: Grid, time: number): number {
   const into = (time - alignMs) % bucketMs;
   return time - (into < 0 ? into + bucketMs : into);
@@ -39,7 +42,9 @@ export function interpolate(a: Sample, b: Sample, time: number): number {
 }
 
 export class Aggregate {
-  /** Values that are numbers. All else but `nans` is about these. */
+  /**
+   * The number of values that are not NaN. All other statistics, except `nans`, cover only these.
+   */
   count = 0;
   nans = 0;
   sum = DOUBLE_FIELD;
@@ -47,7 +52,7 @@ export class Aggregate {
   squares = DOUBLE_FIELD;
   min = DOUBLE_FIELD;
   max = DOUBLE_FIELD;
-  /** Under the line from the first sample to the last. */
+  /** The area under the line from the first sample to the last, for `twa`. */
   area = DOUBLE_FIELD;
   firstTime = DOUBLE_FIELD;
   firstValue = DOUBLE_FIELD;
@@ -81,7 +86,10 @@ export class Aggregate {
     this.addRun(ONE_SAMPLE, 0, 2);
   }
 
-  /** All samples of a bucket come forward in time, or all backward. */
+  /**
+   * Adds a run of samples. All samples of a bucket must arrive in ascending order, or all in
+   * descending order.
+   */
   addRun(samples: Float64Array, from: number, to: number): void {
     let { sum } = this;
     for (let i = from + 1; i < to; i += 2) sum += samples[i]!;
@@ -92,7 +100,7 @@ export class Aggregate {
     } else this.addOddRun(samples, from, to);
   }
 
-  /** One with a NaN, or whose sum overflows. */
+  /** The slow path, for a run that has a NaN or whose sum overflows. */
   private addOddRun(samples: Float64Array, from: number, to: number): void {
     let { sum, scaledSum } = this;
     for (let begin = from; begin < to; ) {
@@ -129,7 +137,10 @@ export class Aggregate {
     this.count += (to - from) >>> 1;
   }
 
-  /** Adds a whole chunk by its summary, if that gives the same result to the last digit. @returns whether it does */
+  /**
+   * Adds a whole chunk from its summary, if that gives exactly the same result as adding each
+   * sample. @returns whether it did
+   */
   addSummary(other: Aggregate): boolean {
     if (this.needs & (Need.Squares | Need.Area) || other.count === 0) return false;
     if (this.needs & Need.Sum) {
@@ -166,7 +177,7 @@ export class Aggregate {
     }
   }
 
-  /** Draws the line toward a sample outside the bucket, as far as the bucket's edge. */
+  /** Extends the line toward a sample outside the bucket, up to the bucket's edge. */
   extend(outside: Sample | undefined, edge: number): void {
     if (outside === undefined || this.count === 0) return;
     const isBefore = outside.time < this.firstTime;
@@ -176,7 +187,7 @@ export class Aggregate {
     );
   }
 
-  /** Whether there is a sample that this aggregator looks at. */
+  /** Whether the bucket has a sample that this aggregator counts. */
   has(aggregator: Aggregator): boolean {
     if (aggregator === 'countnan') return this.nans > 0;
     return this.count > 0 || (aggregator === 'countall' && this.nans > 0);

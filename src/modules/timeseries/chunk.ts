@@ -1,19 +1,22 @@
 /**
- * A stretch of a time series, in the order of time. Only its end changes: for any other change a new chunk takes its
- * place, so a long read can go on with the old one.
+ * A chunk: a run of samples in time order. This file has the base class and the uncompressed
+ * encoding.
+ *
+ * Only the end of a chunk is changed in place. For any other change a new chunk replaces it, so a
+ * long read can keep using the old one.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
 import { Aggregate, Need } from './aggregate.js';
 
-/** Timestamps and values in turn. */
+/** Timestamps and values, alternating. */
 export type Samples = Float64Array;
 
 export const MAX_TIMESTAMP = Number.MAX_SAFE_INTEGER;
-/** Whatever its size: a chunk is read and rewritten in one step. */
+/** A limit for any CHUNK_SIZE, because a chunk is read or rewritten in one step. */
 export const MAX_CHUNK_SAMPLES = 32_768;
 export const SAMPLE_BYTES = 16;
-/** The objects around the data. */
+/** The heap overhead of a chunk's objects. */
 export const CHUNK_OVERHEAD_BYTES = 400;
 
 export abstract class Chunk {
@@ -23,25 +26,25 @@ export abstract class Chunk {
   lastValue = DOUBLE_FIELD;
   protected known: Aggregate | undefined = undefined;
 
-  /** @param sizeBytes what its data may grow to */
+  /** @param sizeBytes the capacity of its data */
   constructor(public sizeBytes: number) {}
 
   abstract get memoryBytes(): number;
-  /** @returns false if there is no room */
+  /** @returns false if the chunk is full */
   abstract append(time: number, value: number): boolean;
   abstract replaceLast(value: number): void;
-  /** Not to be changed, and valid until any chunk is read again. */
+  /** The result must not be changed, and is valid only until any chunk is read again. */
   abstract read(): Samples;
   abstract copy(): Chunk;
   abstract save(out: ModuleWriter): void;
   protected abstract enlarge(): void;
 
-  /** Appends, beyond its size if need be. */
+  /** Appends, and enlarges the chunk if it is full. */
   force(time: number, value: number): void {
     while (!this.append(time, value)) this.enlarge();
   }
 
-  /** Of all its samples. It is kept from the first read that asks for it. */
+  /** The statistics of all samples, cached until the chunk changes. */
   get summary(): Aggregate {
     if (this.known === undefined) {
       this.known = new Aggregate(Need.Sum | Need.Extremes | Need.Wholeness);
@@ -110,7 +113,10 @@ export class PlainChunk extends Chunk {
   }
 }
 
-/** The first of 0 … `length` - 1 that is reached, or else `length`. All behind it must be reached too. */
+/**
+ * Binary search: the first index below `length` for which the monotonic `isReached` holds, or
+ * `length`.
+ */
 export function firstReached(length: number, isReached: (i: number) => boolean): number {
   let low = 0;
   for (let high = length; low < high; ) {
@@ -121,7 +127,7 @@ export function firstReached(length: number, isReached: (i: number) => boolean):
   return low;
 }
 
-/** Where the first sample stands that is not before `time`. */
+/** The offset of the first sample at or after `time`. */
 export function placeOf(samples: Samples, time: number): number {
   return 2 * firstReached(samples.length >>> 1, (i) => samples[2 * i]! >= time);
 }

@@ -1,13 +1,17 @@
 /**
- * Samples as in "Gorilla" (Pelkonen et al., VLDB 2015), bit for bit as Redis's dumps have them. The first sample
- * stands apart. Each further one is, from the lowest bit on:
+ * The compressed chunk encoding of "Gorilla" (Pelkonen et al., VLDB 2015), bit for bit as in
+ * Redis's RDB files. The first sample is stored separately. Each further sample is, from the lowest
+ * bit on:
  *
- *     time    by how much the step differs from the one before: n ones, a zero (none after six), STEP_BITS[n] bits
- *     value   xor the one before:   0                                        the same
- *                                   1 0  bits                                within the last window
- *                                   1 1  lead (5)  length - 1 (6)  bits      a new window
+ *     time    delta of delta: n ones, a zero (omitted after six), then STEP_BITS[n] bits
+ *     value   XOR with the previous value:   0                                        unchanged
+ *                                            1 0  bits                                fits the last window
+ *                                            1 1  lead (5)  length - 1 (6)  bits      a new window
  *
- * Hot: `append` and `decode` allocate nothing for a sample; guarded by `npm run bench -- series`.
+ * The window is the range of bits in which the XOR is not zero. A series with a fixed interval and
+ * a constant value costs two bits per sample.
+ *
+ * Hot: `append` and `decode` allocate nothing per sample; guarded by `npm run bench -- series`.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { ModuleWriter } from '../../keyspace/module/module-value.js';
@@ -17,11 +21,11 @@ const STEP_BITS = Uint8Array.of(0, 5, 8, 11, 15, 32, 64);
 const WIDEST = 6;
 const WINDOW_HEAD_BITS = 11;
 const WORD = 2 ** 32;
-/** Behind the last bit: reading and writing touch the next word too. */
+/** Padding after the last bit, because reads and writes also touch the next word. */
 export const SPARE_WORDS = 2;
 const ENLARGE_BYTES = 32;
 
-// These mean nothing between calls.
+// Scratch space.
 const DOUBLES = new Float64Array(2);
 const HALVES = new Int32Array(DOUBLES.buffer);
 const DECODED = new Float64Array(2 * MAX_CHUNK_SAMPLES);
@@ -31,10 +35,11 @@ export class CompressedChunk extends Chunk {
   private bits = 0;
   private firstValue = DOUBLE_FIELD;
   private step = DOUBLE_FIELD;
-  /** Zeros above and below the window. */
+  /** The leading and trailing zeros of the current window. */
   private lead = 32;
   private trail = 32;
-  // As it was before the last value was written: a counter changes that again and again.
+  // The state before the last value was written, for `replaceLast`: a counter overwrites that value
+  // again and again.
   private formerBits = 0;
   private formerLead = 32;
   private formerTrail = 32;
@@ -81,7 +86,7 @@ export class CompressedChunk extends Chunk {
     this.known = undefined;
   }
 
-  /** @returns false, with nothing changed, if there is no room */
+  /** @returns false, with nothing changed, if the chunk is full */
   private putValue(at: number, value: number): boolean {
     DOUBLES[0] = value;
     DOUBLES[1] = this.lastValue;
@@ -108,7 +113,7 @@ export class CompressedChunk extends Chunk {
     return true;
   }
 
-  /** Takes the room for a value, if there is any. */
+  /** Reserves the bits for a value. @returns false if the chunk is full */
   private take(at: number, length: number): boolean {
     const end = at + length;
     if (end > 8 * this.sizeBytes) return false;
@@ -140,7 +145,7 @@ export class CompressedChunk extends Chunk {
 
   save(out: ModuleWriter): void {
     const { bits, count } = this;
-    // The room that it can never use is not saved.
+    // A chunk at its sample limit is saved without the capacity that it can never use.
     const sizeBytes = count === MAX_CHUNK_SAMPLES ? 8 * Math.ceil(bits / 64) : this.sizeBytes;
     const [first, last] = new BigInt64Array(
       Float64Array.of(this.firstValue, this.lastValue).buffer,
@@ -158,7 +163,10 @@ export class CompressedChunk extends Chunk {
   }
 }
 
-/** Fills `samples`, which begin their buffer, behind the first one. @returns the bits that were read */
+/**
+ * Decodes into `samples`, which must start at offset 0 of their buffer and hold the first sample.
+ * @returns the number of bits read
+ */
 export function decode(words: Int32Array, samples: Samples): number {
   const halves = new Int32Array(samples.buffer);
   const end = samples.length;
@@ -167,7 +175,7 @@ export function decode(words: Int32Array, samples: Samples): number {
   let high = halves[3]!;
   let step = 0;
   let at = 0;
-  // The window: its bits in the low half, then in the high half.
+  // The window: how its bits divide between the low and the high half of the double.
   let lowBits = 0;
   let length = 0;
   let highShift = 0;
@@ -224,7 +232,7 @@ function widthClass(change: number): number {
 const peek = (words: Int32Array, at: number): number =>
   (words[at >>> 5]! >>> at) | ((words[(at >>> 5) + 1]! << 1) << ~at);
 
-/** Writes the lowest 1 to 32 bits of `n` where all are zero. */
+/** Writes the lowest 1 to 32 bits of `n`. The target bits must be zero. */
 function put(words: Int32Array, at: number, n: number, length: number): void {
   const bits = n & (-1 >>> (32 - length));
   words[at >>> 5]! |= bits << at;

@@ -1,4 +1,6 @@
-/** The series of one database by their labels. Texts have one character for each byte. */
+/**
+ * An inverted index of the series of one database: label name → value → series. Strings are latin1.
+ */
 
 export type Label = readonly [name: string, value: string];
 
@@ -8,14 +10,14 @@ export interface Labelled {
 
 export interface LabelFilter {
   readonly name: string;
-  /** Undefined: any. */
+  /** Undefined matches any value. */
   readonly values: ReadonlySet<string> | undefined;
-  /** Whether a series must have such a label, or must not. */
+  /** Whether a series must have such a label, or must not have it. */
   readonly isWanted: boolean;
 }
 
 export class LabelIndex<Item extends Labelled> {
-  /** All that have a label. */
+  /** All series that have at least one label. */
   private readonly all = new Set<Item>();
   private readonly byName = new Map<string, Map<string, Set<Item>>>();
 
@@ -38,7 +40,7 @@ export class LabelIndex<Item extends Labelled> {
     }
   }
 
-  /** Those that the narrowest of the filters lets pass. */
+  /** The series that pass the most selective filter. The caller tests the other filters. */
   candidates(filters: readonly LabelFilter[]): ReadonlySet<Item>[] {
     let best = [this.all];
     let fewest = this.all.size;

@@ -1,4 +1,7 @@
-/** Reads a time series from a dump. Its samples are unpacked, checked and packed anew: no header is trusted. */
+/**
+ * Loads a time series from an RDB file or a DUMP payload. Samples are decoded, validated and
+ * encoded again, so no chunk header is trusted.
+ */
 import type { ModuleLoad, ModuleReader } from '../../keyspace/module/module-value.js';
 import {
   CHUNK_BYTES,
@@ -14,13 +17,13 @@ import { Timeline } from './timeline.js';
 
 const OLDEST_VERSION = 6;
 const VERSION_WITH_IGNORE = 8;
-/** Insertions make a chunk bigger than it was asked for. */
+/** Insertions can make a chunk larger than its CHUNK_SIZE. */
 const MAX_DATA_BYTES = 4 * CHUNK_BYTES.max;
 
 export const loadSeries: ModuleLoad = (input, version) => {
   if (version < OLDEST_VERSION || version > SERIES_VERSION) return undefined;
   const text = () => input.string().toString('latin1');
-  text(); // the key that it had
+  text(); // the key's name when it was saved
   const retentionMs = loadSpan(input);
   const chunkBytes = 8 * Math.ceil(input.unsigned() / 8);
   const encoding = ENCODINGS[input.unsigned() & 1 ? 0 : 1];
@@ -87,7 +90,7 @@ function loadCompressed(input: ModuleReader): [Samples, number] {
   const bits = input.unsigned();
   const firstValue = input.signedExact();
   const firstTime = input.unsigned();
-  for (let i = 0; i < 5; i++) input.unsigned(); // where the writer stood
+  for (let i = 0; i < 5; i++) input.unsigned(); // the encoder's state
   const data = loadData(input, Math.max(bits, 2 * (count - 1)) / 8);
   const samples = new Float64Array(2 * count);
   if (count === 0) return [samples, data.length];

@@ -1,4 +1,7 @@
-/** A compaction rule, as its source keeps it: where the buckets go, and the bucket that is still open. */
+/**
+ * A compaction rule, stored in its source series: the destination key, and the aggregate of the
+ * open bucket. commands/compaction.ts applies it.
+ */
 import type { ModuleReader, ModuleWriter } from '../../keyspace/module/module-value.js';
 import { AGGREGATORS, type Aggregator } from '../../server/config/types/timeseries.js';
 import { Aggregate, bucketStart, type Grid, Need, needsOf, SCALE } from './aggregate.js';
@@ -7,7 +10,7 @@ const VERSION_WITH_NAN = 9;
 const VERSION_WITHOUT_RESET_FLAGS = 7;
 
 export class Rule implements Grid {
-  /** Of the open bucket; undefined until the first sample. */
+  /** The start of the open bucket; undefined until the first sample. */
   start: number | undefined = undefined;
   open: Aggregate;
 
@@ -102,7 +105,7 @@ export class Rule implements Grid {
   }
 }
 
-/** A number of milliseconds or samples. Beyond 2^53 it means "no end". */
+/** Reads a duration or a count. Values above 2^53 mean "unlimited", and are clamped. */
 export function loadSpan(input: ModuleReader): number {
   return Math.min(input.unsigned(), Number.MAX_SAFE_INTEGER);
 }

@@ -1,8 +1,9 @@
 /**
- * A time series as the value of a key: samples, labels and compaction rules.
+ * The value of a time series key: its samples (timeline.ts), labels and compaction rules.
  *
- * Source and destination of a rule know each other by name, and the rule holds only while each names the other. So
- * nothing has to be done when one of them is deleted, expires or is not loaded yet.
+ * The source and the destination of a rule refer to each other by key name, and the rule is in
+ * force only while each names the other. So nothing has to be updated when one of them is deleted,
+ * expires or is not loaded yet.
  */
 
 import type { Work } from '../../datastructs/work.js';
@@ -15,13 +16,13 @@ import type { Rule } from './rule.js';
 import type { Timeline } from './timeline.js';
 
 export const SERIES_VERSION = 9;
-// What the objects take on the heap, about; a label with its place in the index.
+// Approximate heap sizes. That of a label includes its entry in the label index.
 const SERIES_BYTES = 760;
 const LABEL_BYTES = 200;
 const RULE_BYTES = 400;
 
 export class Series extends ModuleValue {
-  /** Of its key, one character for each byte. */
+  /** The name of its key, in latin1. */
   name = '';
   source: string | undefined = undefined;
   rules: Rule[] = [];
@@ -60,7 +61,7 @@ export class Series extends ModuleValue {
     labelIndexOf(db).add(this);
   }
 
-  /** The rule by which it feeds that series, if it does. */
+  /** The rule by which this series feeds `other`, if there is one. */
   ruleFor(other: Series | undefined): Rule | undefined {
     if (other?.source !== this.name || other === this) return undefined;
     return this.rules.find(({ destination }) => destination === other.name);
@@ -85,7 +86,7 @@ export class Series extends ModuleValue {
     labelIndexOf(db).remove(this);
   }
 
-  /** Rules follow a new name, and end at the border of the database. */
+  /** Rules follow a RENAME, and end when the key moves to another database. */
   override beforeMove(db: Database, target: Database, key: Uint8Array): void {
     const name = Buffer.from(key).toString('latin1');
     const partner = (other: string | undefined) =>
@@ -94,7 +95,7 @@ export class Series extends ModuleValue {
     if (feeding === undefined) this.source = undefined;
     else {
       const source = partner(this.source)!;
-      // A rule for a former key of that name must not come back to life.
+      // A stale rule for an earlier key of that name must not come back into force.
       source.rules = source.rules.filter(({ destination }) => destination !== name);
       feeding.destination = name;
       db.updateMemory(source);
@@ -148,18 +149,21 @@ export function labelIndexOf(db: Database): LabelIndex<Series> {
   return db.objects.common(LabelIndex<Series>);
 }
 
-/** Expired or not; 0 for none. */
+/** The entry of a key, even if it has expired; 0 if there is none. */
 export function entryNamed(db: Database, name: string): number {
   return db.find(Buffer.from(name, 'latin1'), 0, name.length, 0);
 }
 
-/** Undefined also for a value of another type. */
+/** @returns undefined for a missing key or a value of another type */
 export function seriesAt(db: Database, e: number): Series | undefined {
   const value = e !== 0 && db.kind(e) === Kind.Module ? db.objectOf(e) : undefined;
   return value instanceof Series ? value : undefined;
 }
 
-/** As `seriesAt`, of a key that the command does not name: a snapshot under way takes it first. */
+/**
+ * Like `seriesAt`, for changing a key that the command does not name. A running snapshot saves the
+ * key first.
+ */
 export function seriesToChange(db: Database, e: number): Series | undefined {
   const series = seriesAt(db, e);
   if (series !== undefined) db.beforeChange(e);

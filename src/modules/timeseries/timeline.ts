@@ -1,4 +1,20 @@
-/** The samples of a time series: chunks in the order of time, none of them empty. */
+/**
+ * The samples of a time series: a list of non-empty chunks in time order.
+ *
+ *     [ 1000 … 1990 ] [ 2000 … 2990 ] [ 3000 … 3420 →     appends go to the last chunk
+ *            ▲ retainedFrom                 ▲ lastTime
+ *
+ * - An append encodes one sample at the end of the last chunk, or starts a new chunk when that is
+ *   full.
+ * - An out-of-order sample or a deletion decodes the chunk, and replaces it with a new one. A chunk
+ *   that has outgrown CHUNK_SIZE by 20 % is split in two.
+ * - A read finds its chunks by binary search, and decodes only those.
+ * - Retention is lazy. Samples before `retainedFrom` are hidden from reads, and whole chunks of
+ *   them are dropped when a new chunk is started.
+ *
+ * chunk.ts and compressed-chunk.ts have the two encodings. Chunk sizes follow RedisTimeSeries,
+ * since TS.INFO and RDB files show them.
+ */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import type { DuplicatePolicy, Encoding } from '../../server/config/types/timeseries.js';
 import type { Sample } from './aggregate.js';
@@ -14,22 +30,22 @@ import { CompressedChunk } from './compressed-chunk.js';
 
 export interface Settings {
   readonly encoding: Encoding;
-  /** 0: for ever. */
+  /** 0 keeps samples forever. */
   retentionMs: number;
   chunkBytes: number;
-  /** Old dumps have none: the server's holds. */
+  /** Undefined for a series from an old RDB file; `ts-duplicate-policy` then applies. */
   duplicatePolicy: DuplicatePolicy | undefined;
   ignoreMs: number;
   ignoreDifference: number;
 }
 
-/** A chunk that insertions have made so much bigger is cut in two. */
+/** A chunk that insertions have grown by this factor is split in two. */
 const SPLIT_FACTOR = 1.2;
 
 export class Timeline {
   readonly chunks: Chunk[] = [];
   memoryBytes = 0;
-  /** -1 without samples. */
+  /** -1 if there are no samples. */
   lastTime = DOUBLE_FIELD;
 
   constructor(readonly settings: Settings) {
@@ -40,13 +56,13 @@ export class Timeline {
     return this.chunks.at(-1)?.lastValue ?? 0;
   }
 
-  /** What is older is hidden, and goes with its chunk. */
+  /** The oldest timestamp within the retention period. */
   get retainedFrom(): number {
     const { retentionMs } = this.settings;
     return retentionMs === 0 ? 0 : Math.max(0, this.lastTime - retentionMs);
   }
 
-  /** Stores a sample, in place of one that has its time. */
+  /** Stores a sample, and replaces one that has the same timestamp. */
   set(time: number, value: number): void {
     const { chunks } = this;
     if (time < this.lastTime) this.insert(time, value);
@@ -82,12 +98,12 @@ export class Timeline {
     } else this.splice(i, 1, this.pack(samples, chunk.sizeBytes));
   }
 
-  /** Adds later samples, in a chunk of their own. */
+  /** Appends later samples as a new chunk. */
   push(samples: Samples, sizeBytes?: number): void {
     this.splice(this.chunks.length, 0, this.pack(samples, sizeBytes));
   }
 
-  /** @returns how many samples there were */
+  /** @returns the number of deleted samples */
   delete(from: number, to: number): number {
     const count = this.count(from, to);
     if (count === 0) return 0;
@@ -108,7 +124,7 @@ export class Timeline {
     return count;
   }
 
-  /** The first sample that is not before `time`. */
+  /** The first sample at or after `time`. */
   sampleFrom(time: number): Sample | undefined {
     const chunk = this.chunks[this.chunkAt(time)];
     if (chunk === undefined) return undefined;
@@ -117,7 +133,9 @@ export class Timeline {
     return { time: samples[0]!, value: samples[1]! };
   }
 
-  /** The chunks that reach into a range. Both ends belong to a range, here and everywhere. */
+  /**
+   * The chunks that overlap a range. Ranges include both ends, here and in all time series code.
+   */
   between(from: number, to: number): Chunk[] {
     const { chunks } = this;
     if (from > to) return [];
@@ -127,7 +145,7 @@ export class Timeline {
     );
   }
 
-  /** As Redis shows and saves them: a series without samples has one chunk. */
+  /** The chunks as Redis reports and saves them: an empty series has one empty chunk. */
   get shownChunks(): readonly Chunk[] {
     return this.chunks.length > 0 ? this.chunks : [this.makeChunk(this.settings.chunkBytes)];
   }
@@ -163,14 +181,14 @@ export class Timeline {
   }
 }
 
-/** As `chunk.read`. */
+/** The samples of a chunk within a range. They are valid as long as those of `chunk.read`. */
 export function readBetween(chunk: Chunk, from: number, to: number): Samples {
   const samples = chunk.read();
   if (chunk.firstTime >= from && chunk.lastTime <= to) return samples;
   return samples.subarray(placeOf(samples, from), placeOf(samples, to + 1));
 }
 
-/** A copy with `others` in place of a range. */
+/** A copy of the samples in which a range is replaced by `others`. */
 function replaced(samples: Samples, from: number, to: number, others: readonly number[]): Samples {
   const begin = placeOf(samples, from);
   const tail = samples.subarray(placeOf(samples, to + 1));

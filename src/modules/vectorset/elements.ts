@@ -1,6 +1,7 @@
 /**
- * The elements of a vector set: names with a vector and an attribute, and the graph between them. Vectors and links
- * lie in typed arrays, in rows that new elements use again. Texts are latin1.
+ * The elements of a vector set (a name, a vector and an attribute each) and the HNSW graph over
+ * them. Vectors and links are rows of typed arrays, and new elements reuse freed rows. Strings are
+ * latin1.
  */
 import { Hnsw } from '../../datastructs/vectors/hnsw.js';
 import type { Space } from '../../datastructs/vectors/layer.js';
@@ -13,11 +14,11 @@ import { type Quantization, quantize, type StoredVector } from './quantization.j
 export const MAX_DIMENSIONS = 65_536;
 export const M = { least: 4, usual: 16, most: 4096 } as const;
 export const DEFAULT_LINK_EF = 200;
-/** What the objects take on the heap, about. */
+/** Approximate heap sizes. */
 const SET_BYTES = 3850;
 const ELEMENT_BYTES = 150;
 
-/** What the first VADD decides. */
+/** The parameters that the first VADD fixes. */
 export interface Shape {
   /** After the projection. */
   readonly dimensions: number;
@@ -30,12 +31,12 @@ export interface Element {
   readonly name: string;
   /** Its row, and its node in the graph. */
   readonly id: number;
-  /** Its number in dumps. */
+  /** Its node id in RDB files. */
   readonly uid: number;
   readonly norm: number;
-  /** Empty for none. */
+  /** Empty if it has none. */
   attribute: string;
-  /** In `all`. */
+  /** Its index in `all`. */
   place: number;
 }
 
@@ -47,7 +48,7 @@ export class Elements implements Space {
   readonly byName = new SortedNames<Element>();
   attributeCount = 0;
   lastUid = 0;
-  /** Grows when an element changes or goes. */
+  /** Incremented when an element is changed or removed. */
   changes = 0;
   private readonly vectors: Rows<Cells>;
   private readonly ranges = new Rows(Float32Array, 1);
@@ -70,7 +71,7 @@ export class Elements implements Space {
     return SET_BYTES + rows + matrix + this.size * ELEMENT_BYTES + this.textBytes;
   }
 
-  /** Adds an element, or gives it another vector. */
+  /** Adds an element, or replaces its vector. */
   put(name: string, vector: Float32Array, ef: number): Element {
     const old = this.byName.get(name);
     const attribute = old?.attribute ?? '';
@@ -81,7 +82,7 @@ export class Elements implements Space {
     return element;
   }
 
-  /** Adds a new element. The caller puts it into the graph. */
+  /** Stores a new element. The caller inserts it into the graph. */
   store(
     { name, attribute, uid }: Pick<Element, 'name' | 'attribute' | 'uid'>,
     vector: StoredVector,
@@ -119,12 +120,12 @@ export class Elements implements Space {
     element.attribute = attribute;
   }
 
-  /** Void after a change. */
+  /** A view that is invalid after the set changes. */
   vectorOf({ id, norm }: Element): StoredVector {
     return { cells: this.vectors.view(id), norm, range: this.ranges.get(id) };
   }
 
-  /** As near to those that were given as the quantization allows. */
+  /** The original coordinates, as closely as the quantization allows. */
   coordinatesOf(element: Element): Float32Array {
     const { dimensions, quantization } = this.shape;
     const vector = this.vectorOf(element);
@@ -144,7 +145,7 @@ export class Elements implements Space {
     const copy = new Elements(this.shape);
     copy.lastUid = this.lastUid;
     for (const element of this.all) {
-      // In the copy, ids are places.
+      // In the copy, an element's id is its index in `all`.
       const { id } = copy.store(element, this.vectorOf(element));
       const top = this.graph.levelOf(element.id);
       copy.graph.place(id, top);

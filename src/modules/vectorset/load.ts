@@ -1,4 +1,7 @@
-/** Reads a vector set with its graph (see vector-set.ts), and checks that every link is answered by one back. */
+/**
+ * Loads a vector set with its graph (vector-set.ts has the format), and checks that every link is
+ * reciprocal.
+ */
 import { MAX_LEVEL } from '../../datastructs/vectors/hnsw.js';
 import type { ModuleLoad, ModuleReader } from '../../keyspace/module/module-value.js';
 import { DEFAULT_LINK_EF, Elements, M, MAX_DIMENSIONS } from './elements.js';
@@ -7,7 +10,7 @@ import { Q8, QUANTIZATIONS } from './quantization.js';
 import { HAS_ATTRIBUTES, HAS_LONGEST, HAS_PROJECTION, VectorSet } from './vector-set.js';
 
 const MAX_LINKS = 4 * M.most;
-/** New elements can go on counting from there. */
+/** Leaves enough range for the ids of new elements. */
 const MAX_UID = 2 ** 52;
 
 export const loadVectorSet: ModuleLoad = (input, version) => {
@@ -27,10 +30,13 @@ export const loadVectorSet: ModuleLoad = (input, version) => {
 
 class ElementReader {
   private readonly idsByUid = new Map<number, number>();
-  /** By the uid of a node that is still to come: who links to it, as id and level in one number. */
+  /**
+   * For the uid of each node that is not loaded yet: the links to it so far, each an id and a level
+   * packed into one number.
+   */
   private readonly awaited = new Map<number, number[]>();
   private readonly pair = new DataView(new ArrayBuffer(8));
-  /** A graph with a greater M than ours can be is made anew. */
+  /** False if the file's M is greater than our graph supports; the graph is then rebuilt. */
   private readonly keepsGraph: boolean;
 
   constructor(
@@ -104,7 +110,7 @@ class ElementReader {
       return;
     }
     if (!unanswered.delete(end)) throw wrong(this.input, 'link');
-    // Redis gives a few nodes more room than M says. Those links are left out.
+    // Redis lets a few nodes have more links than M allows. Those links are dropped.
     const layer = this.elements.graph.layers[level];
     if (this.keepsGraph && layer.hasRoom(id) && layer.hasRoom(other)) layer.link(id, other);
   }

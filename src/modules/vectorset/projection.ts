@@ -1,15 +1,20 @@
-/** REDUCE: a matrix that takes vectors to fewer dimensions. A dump may bring any matrix. */
+/**
+ * REDUCE: a matrix that projects vectors to fewer dimensions. An RDB file may contain any matrix.
+ */
 
 const { fround } = Math;
 
 export class Projection {
-  /** @param matrix row by row */
+  /** @param matrix in row-major order */
   constructor(
     readonly inputs: number,
     readonly matrix: Float32Array,
   ) {}
 
-  /** The upper left corner of Sylvester's Hadamard matrix: the same on every server. */
+  /**
+   * The upper left corner of Sylvester's Hadamard matrix. It is deterministic, so replicas build
+   * the same one.
+   */
   static hadamard(inputs: number, outputs: number): Projection {
     const matrix = new Float32Array(inputs * outputs);
     matrix.fill(1 / fround(Math.sqrt(inputs)), 0, inputs);
@@ -22,7 +27,10 @@ export class Projection {
     return new Projection(inputs, matrix);
   }
 
-  /** Each sum is rounded step by step, as in Redis. That is slow, so four rows go side by side. */
+  /**
+   * Each sum is rounded to float32 at every step, as in Redis. That is slow, so four rows are
+   * computed together.
+   */
   apply(vector: Float32Array): Float32Array {
     const { inputs, matrix } = this;
     const outputs = matrix.length / inputs;

@@ -1,6 +1,7 @@
 /**
- * The three forms in which a vector set keeps its vectors, each brought to length 1 first. Steps are rounded to
- * 32 bits where Redis computes with floats, so that both store the same bytes and print the same digits.
+ * The three formats in which a vector set stores vectors: NOQUANT, Q8 and BIN. Each vector is
+ * normalized to length 1 first. Intermediate results are rounded to 32 bits wherever Redis computes
+ * with floats, so that both store the same bytes and print the same digits.
  */
 import {
   differingBits,
@@ -14,16 +15,16 @@ const { fround } = Math;
 
 export interface StoredVector<Page extends Cells = Cells> {
   readonly cells: Page;
-  /** The length that it had. */
+  /** The length of the original vector. */
   readonly norm: number;
-  /** In Q8 what 127 stands for, else 0. */
+  /** For Q8, the value that 127 stands for; otherwise 0. */
   readonly range: number;
 }
 
 export interface Quantization<Page extends Cells = Cells> {
-  /** In replies. */
+  /** Its name in replies. */
   readonly name: string;
-  /** Of VADD. */
+  /** Its option of VADD. */
   readonly option: string;
   readonly Page: {
     new (length: number): Page;
@@ -34,11 +35,14 @@ export interface Quantization<Page extends Cells = Cells> {
   encode(unit: Float32Array): Omit<StoredVector<Page>, 'norm'>;
   coordinate(vector: StoredVector<Page>, i: number): number;
   compare(...cells: Parameters<Kernel<Page>>): number;
-  /** From 0 to 2. @param compared what `compare` gave */
+  /** The cosine distance, from 0 to 2. @param compared the result of `compare` */
   distance(compared: number, rangeA: number, rangeB: number, dimensions: number): number;
 }
 
-/** From here on the order of Redis's additions depends on its processor: there are no last digits to agree with. */
+/**
+ * From this length on, the order of Redis's additions depends on its CPU, so there are no exact
+ * digits to match.
+ */
 const LONG_VECTOR = 8;
 const BYTE_MAX = 127;
 
@@ -88,7 +92,7 @@ const BITS: Quantization<Int32Array> = {
   distance: (bits, _rangeA, _rangeB, dimensions) => fround((2 * bits) / dimensions),
 };
 
-/** By their numbers in dumps. */
+/** Indexed by their numbers in RDB files. */
 export const QUANTIZATIONS: readonly Quantization[] = [FLOATS, Q8, BITS];
 
 export function quantize(quantization: Quantization, vector: Float32Array): StoredVector {

@@ -1,12 +1,12 @@
 /**
- * A vector set as the value of a key, and how it stands in a dump (u: a number, s: a string):
+ * The value of a vector set key, and its RDB format (u: an unsigned number, s: a string):
  *
  *     u dimensions   u elements   u quantization + 256 * M   u flags   [u inputs   s matrix]
  *     for each element:   s name   [s attribute]   s vector   u numbers that follow   u uid   u level + 2^24
- *         for each level:   u links   u room   u uid ...   u (longest link's distance, its index)
+ *         for each level:   u links   u max links   u uid ...   u (longest link's distance, its index)
  *         u (range, norm)
  *
- * A pair is the upper and the lower 32 bits of a number.
+ * A pair in parentheses is the upper and the lower 32 bits of one number.
  */
 
 import type { Work } from '../../datastructs/work.js';
@@ -16,13 +16,13 @@ import { bytesOf, QUANTIZATIONS } from './quantization.js';
 
 export const HAS_PROJECTION = 1;
 export const HAS_ATTRIBUTES = 2;
-/** Added to the level: the longest links are noted. */
+/** A flag in the level field: each level records its longest link. */
 export const HAS_LONGEST = 1 << 24;
 
 export class VectorSet extends ModuleValue {
   readonly typeName = 'vectorset';
   readonly version = 0;
-  /** Tells it from other sets, in VINFO. Drawn when it is first asked for. */
+  /** The `vset-uid` of VINFO. It is drawn at random when it is first asked for. */
   uid: number | undefined = undefined;
 
   constructor(readonly elements: Elements) {
@@ -49,7 +49,7 @@ export class VectorSet extends ModuleValue {
     }
   }
 
-  /** Without the graph, which depends on the order of the changes. */
+  /** Leaves out the graph, which depends on the order of the changes. */
   override *digest(out: ModuleWriter): Work {
     yield* this.saveHead(out);
     for (const element of this.elements.byName.from('')) {

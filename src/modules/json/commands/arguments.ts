@@ -1,4 +1,4 @@
-/** Documents, paths and values among the arguments. */
+/** Reads the documents, paths and JSON values that a command's arguments name. */
 import { isUtf8 } from 'node:buffer';
 import { valueAt } from '../../../commands/declare/lookup.js';
 import { sameBytes } from '../../../datastructs/memory/move-bytes.js';
@@ -15,14 +15,16 @@ import { BAD_FORMAT, COMPUTED, FORMAT_IN_RESP2, NOT_JSON, NOT_UTF8 } from './err
 const ROOT = compileJsonPath('.');
 const MAX_KEPT_PATHS = 1024;
 const MAX_KEPT_BYTES = 256;
-/** Paths that were compiled, by the hash of their text. They are the same for any server. */
+/**
+ * A cache of compiled paths, keyed by the hash of their text. All servers in the process share it.
+ */
 const KEPT = new Map<number, { text: Uint8Array; path: JsonPath }>();
 
 export function documentAt(call: Call, e: number): JsonDocument | undefined {
   return valueAt(call, e, JsonDocument, NOT_JSON);
 }
 
-/** The root, if the arguments end before `i`. */
+/** Compiles the path in argument `i`. It defaults to the root. */
 export function anyPathAt(args: Args, i: number): JsonPath {
   if (i >= args.count) return ROOT;
   const off = args.off(i);
@@ -39,11 +41,11 @@ export function anyPathAt(args: Args, i: number): JsonPath {
 
 function compile(text: Buffer): JsonPath {
   if (!isUtf8(text)) throw NOT_UTF8;
-  // Of a huge one, so much is enough to have it refused.
+  // This prefix of a huge path is long enough for the compiler to reject it.
   return compileJsonPath(text.toString('utf8', 0, 4 * MAX_PATH_LENGTH));
 }
 
-/** One that names places in the document. */
+/** Like `anyPathAt`, but rejects computed paths, which do not name locations in the document. */
 export function pathAt(args: Args, i: number): JsonPath {
   const path = anyPathAt(args, i);
   if (path.isComputed) throw COMPUTED;
@@ -57,7 +59,7 @@ export function parserAt(args: Args, i: number): JsonParser {
 const FORMATS = ['STRING', 'STRINGS', 'EXPAND1', 'EXPAND'] as const;
 export type Format = (typeof FORMATS)[number];
 
-/** The word behind FORMAT. @param unfit the one that this command lacks */
+/** Parses the argument of FORMAT. @param unfit the format that this command does not support */
 export function formatAt(call: Call, i: number, unfit: Format): Format {
   checkCount(call, i + 1);
   const format = FORMATS.find((word) => word === call.args.text(i));

@@ -1,4 +1,4 @@
-/** The writes to arrays. */
+/** JSON.ARRAPPEND, ARRINSERT, ARRTRIM and ARRPOP. */
 import { atOnce } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
 import { isInt64 } from '../../../text/int64.js';
@@ -12,7 +12,7 @@ import { FORMAT_OF_LEGACY, NO_ARRAY, NOT_INTEGER, OUT_OF_BOUNDS, TOO_DEEP } from
 import { JsonReply } from './json-reply.js';
 import { replyEach, resize, update } from './write.js';
 
-/** Inserts the arguments from `first` on. @param index undefined: at the end */
+/** Inserts the arguments from `first` on. @param index undefined to append */
 function insert(call: Call, first: number, index?: number): void {
   const { args } = call;
   const values: Json[] = [];
@@ -61,7 +61,7 @@ export function arrpop(call: Call): void {
   const path = pathAt(args, first);
   if (path.isLegacy && format !== 'STRINGS') throw FORMAT_OF_LEGACY;
   const last = args.count - 1;
-  // Redis takes an index that is no integer for the default.
+  // As in Redis, an index that is not an integer is ignored, and the last element is popped.
   const wanted =
     last > first && isInt64(args.buf, args.off(last), args.len(last)) ? args.int(last) : -1;
   const popped = update<Json | null>(call, path, {

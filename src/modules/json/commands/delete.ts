@@ -1,4 +1,4 @@
-/** JSON.DEL and JSON.CLEAR. What lies inside another match is not counted. */
+/** JSON.DEL and JSON.CLEAR. A match that is nested in another match is not counted. */
 import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/events.js';
 import type { Call } from '../../../server/api/call.js';

@@ -1,4 +1,6 @@
-/** The errors of JSON commands, in Redis's words. */
+/**
+ * The error texts of the JSON commands. They are those of RedisJSON, because clients match them.
+ */
 
 import { ReplyError } from '../../../resp/reply-error.js';
 import { TYPE_NAMES } from '../value/item.js';

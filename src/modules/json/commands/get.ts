@@ -1,4 +1,7 @@
-/** JSON.GET and JSON.MGET. */
+/**
+ * JSON.GET and JSON.MGET. One small value at a simple path is printed directly; anything else runs
+ * as a long read.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { Kind } from '../../../keyspace/kinds.js';
@@ -18,11 +21,11 @@ import { NO_PATH } from './errors.js';
 import { type JsonReply, readInSlices } from './json-reply.js';
 
 const OPTIONS = ['INDENT', 'NEWLINE', 'SPACE', 'FORMAT', 'NOESCAPE'] as const;
-/** For the text of one small value. It means nothing between calls. */
+/** Scratch space for the text of one small value. */
 const TEXT = Buffer.allocUnsafeSlow(maxTextBytes(PART_BYTES) + 2);
 
 interface GetOptions {
-  /** Numbers of arguments. */
+  /** The indexes of the path arguments. */
   readonly paths: number[];
   layout: Layout | undefined;
   format: Format;
@@ -38,7 +41,7 @@ export function get(call: Call): void {
     getSlowly(call, detach(root), options ?? parseOptions(call));
 }
 
-/** The common case, without generators (bench: json). @returns whether it is that */
+/** The fast path, without generators (bench: json). @returns whether it applied */
 function replySmall({ reply }: Call, root: Json, { isLegacy, keys }: JsonPath): boolean {
   const value = keys && follow(root, keys, new Budget());
   if (value === undefined || value.big !== undefined) return false;
@@ -51,7 +54,7 @@ function replySmall({ reply }: Call, root: Json, { isLegacy, keys }: JsonPath): 
 }
 
 function optionAt(args: Args, i: number): (typeof OPTIONS)[number] | undefined {
-  // Most paths begin with `$` or a dot, which come before the letters.
+  // Most paths begin with `$` or a dot, which sort before the letters in ASCII.
   if (args.buf[args.off(i)]! < 0x41) return undefined;
   for (const option of OPTIONS) if (args.is(i, option)) return option;
   return undefined;

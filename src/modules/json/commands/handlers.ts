@@ -1,4 +1,4 @@
-/** All handlers of JSON commands: what is read when the first of them comes. */
+/** The handlers of all JSON commands. This file is loaded when the first of them runs. */
 import type { Handler } from '../../../commands/declare/declare.js';
 import * as arrays from './arrays.js';
 import { clear, del } from './delete.js';

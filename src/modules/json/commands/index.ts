@@ -1,4 +1,4 @@
-/** The JSON commands. */
+/** The declarations of the JSON.* commands. */
 
 import { declareCommands, type Family } from '../../../commands/declare/declare.js';
 import { allKeys, oneKey } from '../../../commands/key-specs.js';

@@ -1,4 +1,7 @@
-/** The reads that tell something of each match; for a legacy path, of the first. */
+/**
+ * The reads that report on each match: JSON.TYPE, STRLEN, ARRLEN, ARRINDEX, OBJLEN, OBJKEYS, RESP
+ * and DEBUG. A legacy path reports on its first match only.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { ReplyError } from '../../../resp/reply-error.js';
@@ -21,17 +24,17 @@ import {
 } from './errors.js';
 import { type JsonReply, readInSlices } from './json-reply.js';
 
-/** Where an error is not given, the answer is nil. */
+/** How one such command replies. A case without an error replies with nil. */
 interface Question {
-  /** The type of values that it is for, and the error of a legacy path for another. */
+  /** The only type that the command accepts, and the error of a legacy path for other types. */
   readonly only?: readonly [type: number, error: ReplyError];
-  /** For a missing key and a JSONPath. */
+  /** The error for a missing key, with a JSONPath. */
   readonly noKey?: ReplyError;
-  /** For a legacy path without a match. */
+  /** The error for a legacy path without a match. */
   readonly noMatch?: ReplyError;
-  /** Whether RESP3 has one more array around the reply. */
+  /** Whether RESP3 wraps the reply in one more array. */
   readonly isWrapped?: boolean;
-  /** A number or a word; or work that writes the answer itself. */
+  /** @returns an integer, a string, or work that writes the reply itself */
   answer(value: Json, out: JsonReply): number | string | Work;
 }
 

@@ -1,4 +1,4 @@
-/** The writes to numbers, strings and booleans. */
+/** JSON.NUMINCRBY, NUMMULTBY, NUMPOWBY, STRAPPEND and TOGGLE. */
 
 import type { Call } from '../../../server/api/call.js';
 import { UINT64_MAX } from '../../../text/uint64.js';
@@ -47,7 +47,7 @@ function compute(
   return result;
 }
 
-/** In an array of nothing but integers from 0 up, Redis computes with all 64 bits. */
+/** In an array of only non-negative integers, Redis computes with unsigned 64-bit integers. */
 function isAmongUnsigned({ parent }: Json, budget: Budget): boolean {
   if (parent?.type !== ARRAY) return false;
   const cursor = new Cursor(parent);
@@ -99,7 +99,8 @@ export const numpowby = computing({
   ofDoubles: (a, b) => a ** b,
   ofIntegers(a, b) {
     if (b < 0n) throw OVERFLOW;
-    // Beyond 64 only the powers of -1, 0 and 1 fit, and they repeat.
+    // With an exponent above 64, only the powers of -1, 0 and 1 fit, and those depend only on its
+    // parity.
     return a ** (b > 64n ? 64n + (b % 2n) : b);
   },
 });

@@ -1,4 +1,21 @@
-/** JSON.SET, JSON.MSET and JSON.MERGE: the writes that can make a key or a member. */
+/**
+ * JSON.SET, JSON.MSET and JSON.MERGE: the writes that can create a key or an object member.
+ *
+ * The steps of `JSON.SET key $.a.b value`:
+ *
+ *     path  ──compile (cached)──▶ JsonPath ──findMatches──▶ the values to replace
+ *     value ──JsonParser────────▶ packed bytes                     │
+ *                                      └──────────▶ editMatches ◀──┘   rewrites each container on the way,
+ *                                                        │             and shares all the rest
+ *                                                    new root ──store──▶ document; keyspace event; propagation
+ *
+ * Nothing changes until `store`, so a command that fails or exceeds a limit leaves the document as
+ * it was. If the path matches nothing and ends in a member name, that member is added to its
+ * parent.
+ *
+ * The common case has a fast path. When a simple path replaces one value in a small document, and
+ * the result still fits the document's arena block, the bytes are overwritten in place.
+ */
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { atOnce } from '../../../datastructs/work.js';
@@ -23,9 +40,12 @@ interface SetOptions {
 }
 const NO_OPTIONS: SetOptions = { condition: undefined, floats: undefined };
 
-/** A value, and where it shall go. Methods that return a root return undefined if it cannot go there. */
+/**
+ * A value and the path to which it is assigned. The methods that return a new root return undefined
+ * if the assignment is impossible.
+ */
 class Assignment {
-  /** False once a match was left out, because the value would lie too deep there. */
+  /** False once a match was skipped because the value would exceed the nesting limit there. */
   isComplete = true;
 
   constructor(
@@ -35,7 +55,7 @@ class Assignment {
     private readonly budget: Budget,
   ) {}
 
-  /** From a path at argument `i` and the value behind it. */
+  /** Parses the path in argument `i` and the value after it. */
   static at({ args }: Call, i: number, budgetFor: (path: JsonPath) => Budget): Assignment {
     const path = pathAt(args, i);
     const parser = parserAt(args, i + 1);
@@ -46,13 +66,13 @@ class Assignment {
     return atOnce(findMatches(root, this.path, this.budget));
   }
 
-  /** As the content of a new key. */
+  /** The root of a new key. */
   create(): Json {
     if (this.path.keys?.length !== 0) throw NOT_AT_ROOT;
     return this.value;
   }
 
-  /** Throws unless the path is one that can name a new member. */
+  /** Throws unless the path can name a new object member. */
   checkNew(): this {
     if (this.path.keys === undefined) throw NOT_STATIC;
     if (typeof this.path.keys.at(-1) === 'number') throw OUT_OF_RANGE;
@@ -110,7 +130,7 @@ export function set(call: Call): void {
   }
 }
 
-/** The common case, in place (bench: json). @returns whether it is that */
+/** The fast path, in place (bench: json). @returns whether it applied */
 function overwrites(
   document: JsonDocument,
   { keys }: JsonPath,
@@ -180,7 +200,10 @@ function patched(root: Json, patch: Assignment): Json | undefined {
   return matches.length > 0 ? patch.merge(root, matches) : patch.checkNew().add(root);
 }
 
-/** Each triplet is checked against its document as it was before the command, and applied to it as it is by then. */
+/**
+ * Each triplet is validated against its document as it was before the command, and applied on top
+ * of the earlier triplets.
+ */
 export function mset(call: Call): void {
   const { args, reply } = call;
   checkCount(call, 1 + 3 * Math.ceil((args.count - 1) / 3));

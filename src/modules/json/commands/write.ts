@@ -1,4 +1,7 @@
-/** What all writes share. A write makes a new root first, and stores it only if no limit was passed. */
+/**
+ * What all JSON writes share. A write builds a new root first, and stores it only if no limit was
+ * exceeded.
+ */
 
 import { valueChanged } from '../../../commands/declare/lookup.js';
 import { atOnce } from '../../../datastructs/work.js';
@@ -16,8 +19,9 @@ import { documentAt } from './arguments.js';
 import { NO_ARRAY, NO_KEY, NO_STRING, TOO_BIG } from './errors.js';
 
 /**
- * The work for a path to one value is bounded by the request. What a master or the log sends has happened
- * already, and must not be refused.
+ * The step limit of a write. A path to a single value needs none, since the request's size bounds
+ * its work. Commands from the master or the AOF have already been accepted, and must not be
+ * refused.
  */
 export function writeBudget(
   { isReplayed, server }: Call,
@@ -32,7 +36,7 @@ export function checkSize(call: Call, root: Json, document: JsonDocument | undef
   if (document === undefined || root.size > document.root.size) throw TOO_BIG;
 }
 
-/** Gives the key at argument `i` this content, and tells. */
+/** Stores a new root in the key at argument `i`, and signals the change. */
 export function store(
   call: Call,
   i: number,
@@ -49,15 +53,18 @@ export function store(
 
 export interface Update<Result> {
   fits(value: Json): boolean;
-  /** For a legacy path that matches no such value. */
+  /** The error for a legacy path that matches no value of a fitting type. */
   readonly noMatch: ReplyError | undefined;
-  /** @param match where the value is @returns the new value, and what to tell of it, which is no view of the old one */
+  /**
+   * @param match the value's location in the document
+   * @returns the new value, and the result for the reply, which must not be a view of the old value
+   */
   change(value: Json, budget: Budget, match: Json): [Json, Result];
 }
 
 /**
- * Changes each fitting match in the document of argument 1.
- * @returns the result of each match; undefined for one that does not fit
+ * Changes each fitting match in the document at argument 1.
+ * @returns the result for each match; undefined for one that does not fit
  */
 export function update<Result>(
   call: Call,
@@ -90,7 +97,7 @@ export function update<Result>(
   return results;
 }
 
-/** Replies for each result; for a legacy path, for the last that there is. */
+/** Replies with all results or, for a legacy path, with the last defined one. */
 export function replyEach<Result>(
   { reply }: Call,
   { isLegacy }: Pick<JsonPath, 'isLegacy'>,

@@ -1,9 +1,11 @@
 /**
- * Reads paths of both dialects, by recursive descent. From the weakest binding to the strongest:
+ * Parses JSONPath (`$.a`) and legacy paths (`.a`) by recursive descent. Operators, from the lowest
+ * precedence to the highest:
  *
  *     ||     &&     !     == < =~ in …     + -     * / %     sign     .function() ~
  *
- * The first four stand only in filters.
+ * The first four are allowed only in filters. A legacy path is rewritten to begin with `$`, and
+ * then parsed alike.
  */
 
 import { Scanner } from '../../../text/scanner.js';
@@ -19,7 +21,7 @@ import type { Expression, JsonPath, Key, Operation, Query, Selector } from './tr
 
 export const MAX_PATH_LENGTH = 16 * 1024;
 const MAX_NESTING = 128;
-/** Selectors, strings, values, operators and functions. */
+/** The limit on selectors, strings, values, operators and functions together. */
 const MAX_TERMS = 1024;
 
 const IS_JSONPATH = /^(?:[-+] *)?(?:\$(?:$|[.[~])|\(|[A-Za-z]\w* *\()/;
@@ -33,7 +35,10 @@ const METHOD = /\. *[A-Za-z]\w* *\(/y;
 const RELATION = /[<>=!]=|=~|[<>]|(?:n?in|subsetof|anyof|noneof|sizeof|size|empty)\b/y;
 const ADDITION = /[-+]/y;
 const MULTIPLICATION = /[*/%]/y;
-/** Behind `@` or `$`, the first name or `*` needs no dot. An operator is none of them. */
+/**
+ * After `@` or `$`, the first name or `*` needs no dot. This pattern keeps an operator from being
+ * read as one.
+ */
 const OPERATOR = /(?<= )[-+*/%] /y;
 const ALL: Selector = { kind: 'children', filter: undefined };
 

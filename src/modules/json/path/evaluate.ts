@@ -1,4 +1,6 @@
-/** Finds what a path matches: selector by selector, each over all that the one before has found. */
+/**
+ * Evaluates a path. Each selector is applied to all values that the previous selector has found.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { ARRAY } from '../value/item.js';
@@ -8,7 +10,7 @@ import { JSON_FALSE } from '../value/scalars.js';
 import type { Expression, JsonPath, Key, Query, Selector, Values } from './tree.js';
 import { addMatch, NO, YES } from './values.js';
 
-/** Each match knows where in `root` it is, unless the path is computed. */
+/** Each match has its `parent` and `index` set, up to `root`, unless the path is computed. */
 export function findMatches(root: Json, path: JsonPath, budget: Budget): Work<Values> {
   return new Evaluation(root, budget).evaluate(path.expression, root);
 }
@@ -20,7 +22,10 @@ export function follow(from: Json, keys: readonly Key[], budget: Budget): Json |
   return value;
 }
 
-/** A `false` in the document exists, so it passes. One that was computed does not. */
+/**
+ * The truth value in a filter. A `false` in the document passes, because the filter tests
+ * existence. A computed `false` does not.
+ */
 function passes(values: Values): boolean {
   return values.length > 0 && values[0] !== JSON_FALSE;
 }
@@ -49,7 +54,10 @@ class Evaluation {
     return Array.isArray(result) ? result : yield* result;
   }
 
-  /** The values of what needs no generator. */
+  /**
+   * The fast path for literals and simple paths, without a generator. @returns undefined for other
+   * expressions
+   */
   private quickly(expression: Expression, current: Json): Values | undefined {
     this.budget.spend(expression.kind === 'query' && expression.selectors.length > 0 ? 0 : 1);
     if (expression.kind === 'literal') return expression.values;
@@ -66,7 +74,8 @@ class Evaluation {
     let values = [from === '$' ? this.root : current];
     for (let i = 0; i < selectors.length && values.length > 0; i++) {
       const found: Json[] = [];
-      // What follows `..` is applied on the way down: the containers are not gathered.
+      // The selector after `..` is applied during the descent, so the containers are never
+      // collected.
       const isDeep = selectors[i]!.kind === 'descend';
       const selector = selectors[isDeep ? ++i : i]!;
       for (const value of values) {
@@ -127,12 +136,12 @@ class Evaluation {
   }
 }
 
-/** An index, from the end if it is negative, as one from 0 to `count`. */
+/** Clamps an index to [0, count]. A negative index counts from the end. */
 export function clampIndex(index: number, count: number): number {
   return index < 0 ? Math.max(index + count, 0) : Math.min(index, count);
 }
 
-/** What it costs to pass so many elements over: those of one part at most are looked at. */
+/** The cost of skipping this many elements. Whole parts are skipped without being read. */
 function skipSteps(count: number): number {
   return 1 + (Math.min(count, PART_BYTES) >> 5);
 }

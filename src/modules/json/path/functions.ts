@@ -1,4 +1,4 @@
-/** The functions of paths. `a.f(b)` is `f(a, b)`. */
+/** The functions of JSONPath, such as length() and sum(). `a.f(b)` means `f(a, b)`. */
 import { ARRAY, OBJECT, STRING } from '../value/item.js';
 import { Cursor, Json } from '../value/json.js';
 import type { Budget } from '../value/limits.js';
@@ -86,7 +86,7 @@ function rounding(round: (n: number) => number): Operation {
   return ofNumber((n) => (typeof n === 'bigint' ? n : BigInt(round(n))));
 }
 
-/** @returns undefined unless there are numbers, and nothing else */
+/** @returns undefined if there are no values, or one is not a number */
 function* fold(
   values: Values,
   first: number,
@@ -116,7 +116,7 @@ function aggregate(
 
 const add = (a: number, b: number) => a + b;
 
-/** Of the population. */
+/** The population standard deviation. */
 const stddev: Operation = function* ([values = []], budget) {
   const all = yield* fold(values, 0, add, budget);
   const squares = all && (yield* fold(values, 0, (sum, n) => sum + (n - all.mean) ** 2, budget));
@@ -130,7 +130,7 @@ function matching(reach: Reach): Operation {
   };
 }
 
-/** By name and number of operands. */
+/** Keyed by name and number of operands. */
 const FUNCTIONS: Readonly<Record<string, Operation>> = {
   'length/1': length,
   'count/1': ([values = []]) => numberResult(BigInt(values.length)),
@@ -152,7 +152,7 @@ const FUNCTIONS: Readonly<Record<string, Operation>> = {
   'append/2': append,
 };
 
-/** One that is unknown, or has the wrong number of operands, gives nothing. */
+/** An unknown function, or one with the wrong number of operands, yields no values. */
 export function functionNamed(name: string, operands: number): Operation {
   if (name === 'concat' && operands > 0) return concat;
   return FUNCTIONS[`${name}/${operands}`] ?? (() => []);

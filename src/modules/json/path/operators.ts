@@ -1,4 +1,7 @@
-/** The operators of paths. A relation of several values holds if it holds for one of them. */
+/**
+ * The operators of JSONPath. An operand can be several values; a relation then holds if it holds
+ * for any of them.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { isEqual, orderOf } from '../value/compare.js';
@@ -12,7 +15,7 @@ import { elementsOf, lengthOf, NO, numberResult, singleNumber, YES } from './val
 
 type Relation = (operands: Values[], budget: Budget) => Work<Values>;
 
-/** Steps that it takes to read two numbers and write one. */
+/** The steps for reading two numbers and writing one. */
 const ARITHMETIC_STEPS = 5;
 
 function anyPair(holds: (a: Json, b: Json, budget: Budget) => Work<boolean>): Relation {
@@ -50,7 +53,10 @@ const isIn: Relation = function* ([left, right], budget) {
   return NO;
 };
 
-/** Relates an array on the left to the right by how many of its elements are there, and how many are not. */
+/**
+ * A set relation, decided by how many elements of the left array are in the right one, and how many
+ * are not.
+ */
 function ofSets(holds: (inside: number, outside: number) => boolean): Relation {
   return function* ([left, right], budget) {
     for (const set of setsOf(left!)) {
@@ -105,7 +111,7 @@ export const RELATIONS: Readonly<Record<string, Operation>> = {
   empty: ofLength((length, wanted) => wanted.type === BOOLEAN && isTrue(wanted) === (length === 0)),
 };
 
-/** Integers stay integers as long as the result has 64 bits. */
+/** The result of two integers stays an integer while it fits in 64 bits. */
 function arithmetic(
   ofDoubles: (a: number, b: number) => number,
   ofIntegers?: (a: bigint, b: bigint) => bigint | undefined,

@@ -1,6 +1,6 @@
 /**
- * Regular expressions in filters. Their time is linear, but one match cannot be interrupted: so the size of a
- * pattern has a limit, and so has that size times the length of the text.
+ * Regular expressions in filters. RE2 runs in linear time, but a match cannot be interrupted. So
+ * there are limits on the size of a pattern, and on that size times the length of the string.
  */
 import type { RE2JS } from 're2js';
 import type { Work } from '../../../datastructs/work.js';
@@ -21,10 +21,10 @@ const COST_OF_A_STEP = 16;
 const COMPILE_STEPS = 20;
 const MAX_KEPT = 16;
 
-/** The patterns of each running command. Null: it is none. */
+/** The compiled patterns of each running command. Null marks an invalid pattern. */
 const COMPILED = new WeakMap<Budget, Map<string, RE2JS | null>>();
 
-/** What is no string, or no pattern, does not match. */
+/** A value that is not a string, or an invalid pattern, does not match. */
 export function* matchesPattern(
   text: Json,
   pattern: Json,

@@ -1,4 +1,4 @@
-/** A path, as the parser makes it. */
+/** The syntax tree of a path. */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Json } from '../value/json.js';
@@ -10,7 +10,7 @@ export type Key = Json | number;
 export type Selector =
   | { readonly kind: 'keys'; readonly keys: readonly Key[] }
   | { readonly kind: 'slice'; readonly start: number; readonly end: number; readonly step: number }
-  /** Without a filter: all of them. */
+  /** Without a filter, all children. */
   | { readonly kind: 'children'; readonly filter: Expression | undefined }
   /** `..`: the next selector applies at every depth. */
   | { readonly kind: 'descend' };
@@ -19,11 +19,14 @@ export interface Query {
   readonly kind: 'query';
   readonly from: '$' | '@';
   readonly selectors: readonly Selector[];
-  /** The way to the one value that it can match, if it is that simple. */
+  /** The names and indexes, if the query is simple enough to match at most one value. */
   readonly keys: readonly Key[] | undefined;
 }
 
-/** What an expression gives: nothing, a value or several. A list that was computed stays a list with one value too. */
+/**
+ * The result of an expression: zero, one or several values. `isList` marks a computed list, which
+ * stays a list even with one element.
+ */
 export type Values = Json[] & { readonly isList?: true };
 export type Operation = (operands: Values[], budget: Budget) => Values | Work<Values>;
 
@@ -39,11 +42,11 @@ export type Expression =
 
 export interface JsonPath {
   readonly expression: Expression;
-  /** Of the dialect without `$`. */
+  /** Whether it has the legacy syntax, without `$`. */
   readonly isLegacy: boolean;
-  /** Whether it gives values that are not in the document. */
+  /** Whether it yields computed values, which are not in the document. */
   readonly isComputed: boolean;
-  /** Whether it can match one value at most. Then it has `keys`. */
+  /** Whether it can match at most one value. It then has `keys`. */
   readonly isSingle: boolean;
   readonly keys: readonly Key[] | undefined;
 }

@@ -1,4 +1,7 @@
-/** What operators and functions ask of their operands. What cannot be computed is nothing, never an error. */
+/**
+ * Helpers for the operands of operators and functions. An operation that cannot be computed yields
+ * no values, not an error.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { ARRAY, STRING } from '../value/item.js';
@@ -50,7 +53,7 @@ export function numberResult(n: number | bigint | undefined): Values {
   return (typeof n === 'bigint' ? fitsInt64(n) : Number.isFinite(n)) ? [jsonNumber(n)] : [];
 }
 
-/** Several values themselves, or the elements of one array. */
+/** The values themselves if there are several, or else the elements of the one array. */
 export function* elementsOf(values: Values): Generator<Json> {
   if (isSeveral(values)) yield* values;
   else if (values[0]?.type === ARRAY) {
@@ -59,7 +62,7 @@ export function* elementsOf(values: Values): Generator<Json> {
   }
 }
 
-/** Children of a container, or characters of a string. */
+/** The number of children of a container, or of code points in a string. */
 export function* lengthOf(value: Json, budget: Budget): Work<number | undefined> {
   if (value.type < STRING) return undefined;
   budget.spend(1, value.end - value.start);

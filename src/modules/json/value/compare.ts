@@ -1,4 +1,4 @@
-/** Equality and order of values. */
+/** Equality and ordering of JSON values. */
 import { compareBytes, sameBytes } from '../../../datastructs/memory/move-bytes.js';
 import type { Work } from '../../../datastructs/work.js';
 import { ARRAY, INTEGER, STRING } from './item.js';
@@ -6,7 +6,7 @@ import { Cursor, type Json, NO_BYTES } from './json.js';
 import type { Budget } from './limits.js';
 import { doubleOf, isNumber, isTrue, numberOf, unescaped } from './scalars.js';
 
-/** Members may be in any order. An integer is never a double. */
+/** Deep equality. The order of members does not matter, and an integer never equals a double. */
 export function* isSame(a: Json, b: Json, budget: Budget): Work<boolean> {
   if (budget.shouldYield(1, a.end - a.start + b.end - b.start)) yield;
   if (a.type !== b.type) return false;
@@ -23,14 +23,14 @@ export function* isSame(a: Json, b: Json, budget: Budget): Work<boolean> {
   return true;
 }
 
-/** As `isSame`, but 1 is 1.0. */
+/** Like `isSame`, but 1 equals 1.0. */
 export function* isEqual(a: Json, b: Json, budget: Budget): Work<boolean> {
   if (!isNumber(a) || !isNumber(b)) return yield* isSame(a, b, budget);
   if (budget.shouldYield(1)) yield;
   return orderOfNumbers(a, b) === 0;
 }
 
-/** Negative, 0 or positive; NaN for values that have no order. */
+/** @returns a negative number, 0 or a positive number; NaN for values that have no order */
 export function* orderOf(a: Json, b: Json, budget: Budget): Work<number> {
   if (isNumber(a) && isNumber(b)) return orderOfNumbers(a, b);
   if (a.type !== b.type || a.isContainer) return Number.NaN;

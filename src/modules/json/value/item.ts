@@ -1,14 +1,15 @@
 /**
- * The packed form of JSON: its compact text, with lengths in place of the punctuation. It is about as long as the
- * text, and a value is passed over without being read.
+ * The packed form of JSON: its compact text, with length prefixes in place of the punctuation. It
+ * is about as large as the text, and a value can be skipped without reading it.
  *
  *     item = head body
  *     head = ttt lllll                type and length of the body, up to 29
- *          | ttt 11110 + 2 bytes      arrays and objects take this one at least, so they can grow in place
+ *          | ttt 11110 + 2 bytes      arrays and objects use at least this, so they can grow in place
  *          | ttt 11111 + 4 bytes
  *
- * The body of a scalar is its text as JSON.GET prints it (a string without the quotes). So numbers stay exact, and
- * equal scalars have equal bytes. The body of an array is items. That of an object is items too: name, value, name …
+ * The body of a scalar is its text as JSON.GET prints it (a string without the quotes). So numbers
+ * stay exact, and equal scalars have equal bytes. The body of an array is a sequence of items, and
+ * so is that of an object: name, value, name, value.
  */
 import { sameBytes } from '../../../datastructs/memory/move-bytes.js';
 import { readUint32, writeUint32 } from '../../../datastructs/memory/uint32.js';
@@ -48,7 +49,7 @@ export function endAt(bytes: Uint8Array, at: number): number {
   return at + 5 + readUint32(bytes, at + 1);
 }
 
-/** @returns the place behind so many items */
+/** @returns the offset after `count` items */
 export function skipItems(bytes: Uint8Array, from: number, count: number): number {
   let at = from;
   for (let i = 0; i < count; i++) at = endAt(bytes, at);
@@ -85,13 +86,19 @@ export function hasBody(bytes: Uint8Array, at: number, end: number, body: Span):
   );
 }
 
-/** The length of what stands for one byte in the body of a string: itself, `\n` or `\u0001`. */
+/**
+ * The length of the escape sequence or byte at `at` in a string's body: 1, 2 for `\n`, or 6 for
+ * `\u0001`.
+ */
 export function escapedBytes(bytes: Uint8Array, at: number): number {
   if (bytes[at] !== 0x5c) return 1;
   return bytes[at + 1] === 0x75 ? 6 : 2;
 }
 
-/** FNV-1a, mixed. It has no key: use it only where equal hashes cost no more than having none. */
+/**
+ * FNV-1a with a final mix. It is not keyed, so use it only where a collision costs no more than not
+ * hashing.
+ */
 export function quickHash(bytes: Uint8Array, start: number, end: number): number {
   let hash = 0x811c9dc5 | 0;
   for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);

@@ -1,10 +1,12 @@
 /**
- * A JSON value. A small one is a view of packed bytes (item.ts). A big string, array or object is a list of parts:
+ * A JSON value. A small one is a view of packed bytes (item.ts). A big string, array or object is a
+ * list of parts:
  *
  *     [ items 0..799 ] [ items 800..1499 ] [ item 1500, big itself ] [ items 1501..1720 ]
  *
- * Parts never change. A change makes a new value that shares all parts but one at each level (rewriter.ts). So a
- * small change is cheap, a write that fails has done nothing, and a long read keeps the value that it began with.
+ * This is a persistent data structure: parts are immutable, and a change builds a new value that
+ * shares all parts but one at each level (rewriter.ts). So a small change is cheap, a failed write
+ * has changed nothing, and a long read keeps the version that it began with.
  */
 import {
   ARRAY,
@@ -22,20 +24,20 @@ import {
 import type { Budget } from './limits.js';
 import { mayHaveName } from './name-filter.js';
 
-/** The most bytes of a small value, and of a part with more than one child. */
+/** The maximum size of a small value, and of a part that has more than one child. */
 export const PART_BYTES = 16 * 1024;
 export const NO_BYTES = Buffer.alloc(0);
-/** What a part costs besides its bytes. */
+/** The heap overhead of a part. */
 const PART_OVERHEAD = 280;
 
-/** Children that follow each other, or a piece of a string. */
+/** A run of consecutive children, or a piece of a string. */
 export class Part implements Span {
-  /** What it costs. 0: it is only a view of others' bytes, which no big value may keep. */
+  /** Its memory usage. 0 marks a view of other bytes, which a big value must not keep. */
   memoryBytes = 0;
 
   /**
-   * @param count children, or bytes of the string
-   * @param big the one child; `bytes` hold only its name then
+   * @param count the number of children, or of bytes of the string
+   * @param big the part's only child, if that is big; `bytes` then hold only its name
    */
   constructor(
     readonly bytes: Uint8Array,
@@ -45,7 +47,7 @@ export class Part implements Span {
     readonly big: Big | undefined = undefined,
   ) {}
 
-  /** Its bytes are its own. */
+  /** Marks the part as the owner of its bytes. */
   own(): this {
     this.memoryBytes = PART_OVERHEAD + this.bytes.length + (this.big?.memoryBytes ?? 0);
     return this;
@@ -68,7 +70,7 @@ export class Big {
 }
 
 export class Json implements Span {
-  /** Where it was found: it is child number `index` of `parent`. */
+  /** Its location, set during a lookup: it is child number `index` of `parent`. */
   parent: Json | undefined = undefined;
   index = 0;
 
@@ -101,12 +103,12 @@ export class Json implements Span {
     return this.big?.memoryBytes ?? this.end - this.start;
   }
 
-  /** Containers around it. */
+  /** The number of containers around it. */
   get depth(): number {
     return this.parent === undefined ? 0 : this.parent.depth + 1;
   }
 
-  /** Children of a container, or bytes of a string. */
+  /** The number of children of a container, or of unescaped bytes in a string. */
   count(): number {
     const { big, bytes, end, type } = this;
     if (big !== undefined) return big.count;
@@ -120,7 +122,7 @@ export class Json implements Span {
     return this.big?.parts ?? [new Part(this.bytes, this.start, this.end, this.count())];
   }
 
-  /** @param key a name, or an index, from the end if it is negative */
+  /** @param key a name, or an index; a negative index counts from the end */
   child(key: Json | number, budget: Budget): Json | undefined {
     budget.spend(1 + ((this.big?.parts.length ?? 0) >> 3), this.end - this.start);
     if (typeof key !== 'number') return this.type === OBJECT ? this.member(key, budget) : undefined;
@@ -130,7 +132,7 @@ export class Json implements Span {
     return index < 0 ? undefined : new Cursor(this).skip(index).next();
   }
 
-  /** Tells the value that it is child number `index` of this one. */
+  /** Records that `child` is child number `index` of this value. */
   adopt(child: Json, index: number): Json {
     child.parent = this;
     child.index = index;
@@ -167,7 +169,7 @@ export class Json implements Span {
   }
 }
 
-/** Goes through the children of an array or object. */
+/** Iterates over the children of an array or object. */
 export class Cursor {
   private bytes: Uint8Array;
   private at: number;
@@ -183,7 +185,7 @@ export class Cursor {
     this.end = container.end;
   }
 
-  /** Of the member that `next` has given. A name is always a view, however long. */
+  /** The name of the member that `next` returned. A name is always a view, however long it is. */
   get name(): Json {
     return Json.at(this.bytes, this.nameAt);
   }

@@ -1,18 +1,20 @@
-/** What bounds the work on a document, and the error for all that a user can get wrong. */
+/**
+ * The limits on documents and on the work of one command, and the error class for invalid input.
+ */
 import { StepCounter } from '../../../datastructs/work.js';
 
-/** Its message is the whole reply, with the error code if Redis has one there. */
+/** Its message is the whole error reply, including the error code where Redis has one. */
 export class JsonError extends Error {}
 
-/** Arrays and objects inside one another. */
+/** The maximum nesting of arrays and objects. */
 export const MAX_DEPTH = 127;
 export const MAX_DOCUMENT_BYTES = 512 * 1024 * 1024;
-/** So many bytes that are passed over or copied count as one step. */
+/** Skipping or copying this many bytes counts as one step. */
 const STEP_BYTES = 64;
 
-/** Counts steps. One is a look at one value: about 0.1 microseconds. */
+/** Counts the steps of one command against a limit. A step is a visit of one value. */
 export class Budget extends StepCounter {
-  /** @param name of the limit, for the error */
+  /** @param name the name of the limit, for the error message */
   constructor(
     private readonly limit = Number.POSITIVE_INFINITY,
     private readonly name = '',
@@ -26,7 +28,7 @@ export class Budget extends StepCounter {
       throw new JsonError(`ERR the path takes too many steps (${this.name})`);
   }
 
-  /** Spends. @returns whether it is time to yield */
+  /** Like `spend`. @returns whether it is time to yield */
   shouldYield(steps: number, bytes = 0): boolean {
     this.spend(steps, bytes);
     return this.takeYield();

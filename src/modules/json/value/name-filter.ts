@@ -1,7 +1,10 @@
-/** A Bloom filter of the names in one part of a big object: a lookup reads only the parts that may have the name. */
+/**
+ * A Bloom filter of the member names in one part of a big object. A lookup scans only the parts
+ * that may have the name.
+ */
 import { bodyAt, endAt, quickHash } from './item.js';
 
-/** With two bytes for a name, one part in a thousand is read in vain. */
+/** Two bytes per name give about one false positive in a thousand. */
 const NAME_BYTES = 2;
 const PROBES = 6;
 
@@ -9,7 +12,7 @@ export function filterBytes(names: number): number {
   return (names + 1) * NAME_BYTES;
 }
 
-/** @param bytes members up to `end`; all behind is for the filter */
+/** @param bytes the members up to `end`, followed by the space for the filter */
 export function writeFilter(bytes: Uint8Array, end: number): void {
   bytes.fill(0, end);
   for (let at = 0; at < end; ) {

@@ -1,4 +1,6 @@
-/** Writes items (item.ts) for those who read JSON in some other form. */
+/**
+ * Builds packed items (item.ts). The JSON parser and the RDB loaders write their output through it.
+ */
 
 import { isUtf8 } from 'node:buffer';
 import { copyBytes, moveBytes } from '../../../datastructs/memory/move-bytes.js';
@@ -7,17 +9,17 @@ import type { Json } from './json.js';
 import { JsonError, MAX_DEPTH } from './limits.js';
 import { jsonNumber, jsonString } from './scalars.js';
 
-/** Up to so many names, each is compared with each. */
+/** Up to this many names, duplicates are found by comparing all pairs. */
 const FEW_NAMES = 48;
 
 export class Packer {
   private length = 0;
   private depth = 0;
 
-  /** @param bytes to begin with */
+  /** @param bytes the initial buffer; it is replaced when it is full */
   constructor(public bytes: Buffer) {}
 
-  /** @returns the place of the item, for `close` */
+  /** Begins an item whose length is not known yet. @returns its offset, for `close` */
   open(type: number): number {
     const at = this.length;
     this.reserve(3);
@@ -37,7 +39,7 @@ export class Packer {
     writeHead(this.bytes, at, type, length);
   }
 
-  /** More of the open item's body. */
+  /** Appends to the body of the open item. */
   append(source: Uint8Array, start: number, end: number): void {
     copyBytes(source, start, end - start, this.reserve(end - start), this.length);
     this.length += end - start;
@@ -67,7 +69,7 @@ export class Packer {
     this.depth--;
   }
 
-  /** @param text without escapes */
+  /** @param text UTF-8, without escapes */
   string(text: Buffer): void {
     if (!isUtf8(text)) throw new JsonError('a string is not UTF-8');
     this.value(jsonString(text.toString()));
@@ -87,7 +89,7 @@ export class Packer {
     return this.bytes;
   }
 
-  /** Of members with one name the last wins, at the place of the first. */
+  /** With duplicate names the last value wins, at the position of the first. */
   private dropRepeatedNames(body: number): void {
     const hashes: number[] = [];
     for (let at = body; at < this.length; at = skipItems(this.bytes, at, 2))

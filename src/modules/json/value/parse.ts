@@ -1,4 +1,7 @@
-/** JSON text (RFC 8259) to packed values. JSON.parse would lose 64-bit integers, `1.0` and the order of members. */
+/**
+ * Parses JSON text (RFC 8259) into packed values. JSON.parse would lose 64-bit integers, the
+ * difference between `1` and `1.0`, and the order of members.
+ */
 import { isUtf8 } from 'node:buffer';
 import { INT64_MIN } from '../../../text/int64.js';
 import { latin1Text } from '../../../text/latin1.js';
@@ -28,15 +31,15 @@ const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const WORDS = new Map([JSON_TRUE, JSON_FALSE, JSON_NULL].map((word) => [word.bytes[0]!, word]));
-/** Escapes that are printed as they are written. */
+/** The escapes that are stored and printed unchanged. */
 const KEPT_ESCAPES = new Set(Buffer.from('"\\bfnrt'));
-/** A number of up to so many characters loses no digit as a double, and is in range as an integer. */
+/** A number of up to this many characters is exact as a double, and in range as an integer. */
 const SHORT_NUMBER = 16;
-/** Holds the last short value. */
+/** The output buffer for short texts. The next parse overwrites it. */
 const SCRATCH = Buffer.allocUnsafeSlow(32 * 1024);
 
 export class JsonParser {
-  /** The most containers inside one another that it has seen. */
+  /** The deepest nesting seen so far. */
   height = 0;
   private at: number;
   private readonly out: Packer;
@@ -52,7 +55,10 @@ export class JsonParser {
     );
   }
 
-  /** @returns a view that is void once another text is parsed: see `detach` @throws JsonError */
+  /**
+   * @returns a view that is invalid once another text is parsed: see `detach`
+   * @throws JsonError
+   */
   parse(): Json {
     this.value(0);
     if (this.token() !== END) throw this.error('trailing characters');
@@ -118,7 +124,7 @@ export class JsonParser {
     out.close(place, STRING);
   }
 
-  /** Goes to the next quote or backslash. @returns which it is */
+  /** Advances to the next quote or backslash. @returns that character */
   private passPlain(): number {
     const { end, text } = this;
     let at = this.at;
@@ -210,7 +216,7 @@ export class JsonParser {
     return true;
   }
 
-  /** Passes blanks over. @returns what follows */
+  /** Skips whitespace. @returns the next character */
   private token(): number {
     for (; ; this.at++) {
       const c = this.peek();

@@ -1,4 +1,4 @@
-/** Values as JSON text. */
+/** Serializes values as JSON text: compact, or with JSON.GET's INDENT, NEWLINE and SPACE. */
 import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
 import type { Work } from '../../../datastructs/work.js';
 import { ARRAY, bodyAt, endAt, OBJECT, type Span, STRING, typeAt } from './item.js';
@@ -10,7 +10,10 @@ const COMMA = 0x2c;
 const COLON = 0x3a;
 const CHUNK_BYTES = 256 * 1024;
 
-/** No packed body of this length has a longer compact text: an empty string takes one byte, and prints as `"",`. */
+/**
+ * An upper bound on the compact text of a packed body. The worst case is the empty string, which
+ * takes one byte and prints as `"",`.
+ */
 export function maxTextBytes(length: number): number {
   return 3 * length + 2;
 }
@@ -70,14 +73,14 @@ export interface Layout {
 /** A value, or an array or object of values that exists only for printing. */
 export type Printable = Json | Json[] | Map<Json, Printable>;
 
-/** Gathers bytes in chunks, so that nothing long is copied at one go. */
+/** Collects bytes in chunks, so that no single copy is long. */
 class Output {
   protected bytes: Buffer = NO_BYTES;
   protected at = 0;
   private chunks: Buffer[] = [];
   private total = 0;
 
-  /** @param maxBytes of all that is ever written to it */
+  /** @param maxBytes the limit on all that is ever written to it */
   constructor(
     readonly budget: Budget,
     private readonly maxBytes = Number.POSITIVE_INFINITY,
@@ -90,7 +93,7 @@ class Output {
     this.budget.spend(0, bytes.length);
   }
 
-  /** What was written since the last call. */
+  /** The bytes written since the last call. */
   *take(): Work<Buffer> {
     const last = this.closeChunk();
     const { chunks } = this;
@@ -124,7 +127,7 @@ class Output {
 }
 
 export class Printer extends Output {
-  /** Undefined: compact. */
+  /** Undefined for compact output. */
   layout: Layout | undefined = undefined;
 
   *text(value: Printable): Work<Buffer> {

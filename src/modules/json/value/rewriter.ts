@@ -1,6 +1,7 @@
 /**
- * Makes a value out of another, from front to back: keep so many children, drop so many, add one. Parts that are kept
- * whole are shared. Neighbours that fit into one part are joined, so parts are half full on average at least.
+ * Builds a new container or string from an old one, front to back: keep some children, drop some,
+ * add one. Parts that are kept whole are shared with the old value. Neighbours that fit into one
+ * part are merged, so parts are at least half full on average.
  */
 import { copyBytes } from '../../../datastructs/memory/move-bytes.js';
 import {
@@ -17,20 +18,21 @@ import { Big, Json, PART_BYTES, Part } from './json.js';
 import { Budget } from './limits.js';
 import { filterBytes, writeFilter } from './name-filter.js';
 
-/** Steps that it takes to get new bytes. */
+/** The steps that an allocation counts for. */
 const ALLOCATION_STEPS = 3;
 
 export class Rewriter {
   private readonly type: number;
   private readonly source: readonly Part[];
-  // The place in the source: the part, its children and bytes that are passed, all children that are passed.
+  // The position in the source: the current part, the children and bytes consumed of it, and all
+  // children consumed.
   private part = 0;
   private passed = 0;
   private offset = 0;
   private index = 0;
 
   private readonly done: Part[] = [];
-  /** What the next part will be made of. */
+  /** The pieces of the part that is being built. */
   private pieces: Part[] = [];
   private length = 0;
 
@@ -43,7 +45,7 @@ export class Rewriter {
     budget.spend(ALLOCATION_STEPS + (this.source.length >> 2));
   }
 
-  /** Keeps the children before this index of the source; by default all. */
+  /** Keeps the source's children before `index`; by default all of them. */
   keepUntil(index = Number.POSITIVE_INFINITY): this {
     for (let piece = this.take(index); piece; piece = this.take(index)) this.addPiece(piece);
     return this;
@@ -54,7 +56,10 @@ export class Rewriter {
     return this;
   }
 
-  /** Keeps what is before that child, and puts the value in its place; undefined: nothing. */
+  /**
+   * Keeps the children before `index`, and replaces that child with `value`, or drops it if `value`
+   * is undefined.
+   */
   replace(index: number, value: Json | undefined): this {
     const { bytes, start } = this.keepUntil(index).take(index + 1)!;
     if (value === undefined) return this;
@@ -80,7 +85,7 @@ export class Rewriter {
     if (piece.big !== undefined) this.closePart();
   }
 
-  /** Keeps the rest. */
+  /** Keeps the remaining children, and returns the new value. */
   finish(): Json {
     const { done, length, type } = this.keepUntil();
     if (done.length === 0 && length <= PART_BYTES)
@@ -89,7 +94,7 @@ export class Rewriter {
     return Json.of(new Big(type, done));
   }
 
-  /** The next children of the source, as far as they are in one part and before `index`. */
+  /** Consumes the next children of the source, up to `index` or the end of their part. */
   private take(index: number): Part | undefined {
     const part = this.source[this.part];
     if (part === undefined || this.index >= index) return undefined;
@@ -137,7 +142,7 @@ export class Rewriter {
   }
 }
 
-/** What a small value takes with its head. */
+/** The size of a small value, including its head. */
 export function itemBytes({ type, start, end }: Json): number {
   return headBytes(type, end - start) + end - start;
 }
@@ -146,7 +151,10 @@ export function writeItem(target: Uint8Array, at: number, { type, bytes, start, 
   copyBytes(bytes, start, end - start, target, writeHead(target, at, type, end - start));
 }
 
-/** The same value, which no longer depends on the bytes that it is a view of. A long one is cut into parts. */
+/**
+ * Copies a value, so that it no longer depends on the bytes that it is a view of. A long one is
+ * split into parts.
+ */
 export function detach(value: Json): Json {
   const { bytes, end, start, type } = value;
   if (value.big !== undefined) return value;

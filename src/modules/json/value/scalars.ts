@@ -1,4 +1,7 @@
-/** Between scalars and the values of JavaScript. An integer is a bigint here, and a double is a number. */
+/**
+ * Converts between JSON scalars and JavaScript values. An integer is a bigint here, and a double is
+ * a number.
+ */
 import { parseDouble } from '../../../text/double.js';
 import { INT64_MAX, INT64_MIN } from '../../../text/int64.js';
 import { BOOLEAN, DOUBLE, INTEGER, NULL, type Span, STRING, viewOf } from './item.js';
@@ -8,7 +11,7 @@ export function fitsInt64(n: bigint): boolean {
   return n >= INT64_MIN && n <= INT64_MAX;
 }
 
-/** The shortest text that reads back the same, and never as an integer. */
+/** The shortest text that parses as the same double, and not as an integer. */
 export function doubleText(n: number): string {
   const size = Math.abs(n);
   if (size === 0) return Object.is(n, 0) ? '0.0' : '-0.0';
@@ -56,7 +59,7 @@ export function numberOf(value: Json): number | bigint {
   return BigInt(Number.isSafeInteger(n) ? n : viewOf(value).toString('latin1'));
 }
 
-/** The UTF-8 of a string, or of a part of one, without escapes. It may be a view. */
+/** The unescaped UTF-8 bytes of a string or of one of its parts. The result may be a view. */
 export function unescaped(span: Span): Buffer {
   const body = viewOf(span);
   if (!body.includes(0x5c)) return body;

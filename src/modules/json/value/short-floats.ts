@@ -1,4 +1,7 @@
-/** FPHA of JSON.SET: arrays of numbers get the precision of a shorter kind of float. That shortens their text. */
+/**
+ * JSON.SET's FPHA option: arrays of numbers are rounded to a smaller float format, which shortens
+ * their text.
+ */
 import { ARRAY, DOUBLE, OBJECT } from './item.js';
 import { Cursor, Json } from './json.js';
 import { JsonError } from './limits.js';
@@ -17,7 +20,7 @@ export const FLOAT_KINDS: ReadonlyMap<string, FloatKind> = new Map([
   ['FP64', { fractionBits: 52, maxExponent: 1023 }],
 ]);
 
-/** @param value as the parser gives it, without parts */
+/** @param value as the parser returns it, not yet split into parts */
 export function withShortFloats(value: Json, kind: FloatKind): Json {
   const out = new Packer(Buffer.allocUnsafe(value.size));
   const pack = (from: Json): void => {
@@ -43,7 +46,7 @@ function hasOnlyNumbers(array: Json): boolean {
   return true;
 }
 
-/** The number with the fewest digits that is the same float of this kind. */
+/** The decimal with the fewest digits that rounds to the same float of this kind. */
 function shortest(n: number, kind: FloatKind): number {
   if (kind.fractionBits === 52) return n;
   const float = rounded(n, kind);
@@ -55,7 +58,7 @@ function shortest(n: number, kind: FloatKind): number {
   }
 }
 
-/** To the nearest; a tie goes to the even one. */
+/** Rounds to the nearest float of this kind, ties to even. */
 function rounded(n: number, { fractionBits, maxExponent }: FloatKind): number {
   const exponent = Math.max(Math.floor(Math.log2(Math.abs(n))), 1 - maxExponent);
   const unit = 2 ** (exponent - fractionBits);

@@ -1,4 +1,4 @@
-/** Aggregations that wait for FT.CURSOR READ. */
+/** The cursors of FT.AGGREGATE … WITHCURSOR: suspended pipelines that wait for FT.CURSOR READ. */
 import { checkLimit } from '../limits.js';
 import type { Pace } from '../pace.js';
 import type { Definition } from '../schema.js';
@@ -10,7 +10,7 @@ export interface Cursor {
   readonly pace: Pace;
   readonly idleMs: number;
   readonly bytes: number;
-  /** The number in front of so many rows. */
+  /** The total that the reply reports for a batch of this many rows. */
   total(rows: number): number;
   count: number;
   usedMs: number;
@@ -29,7 +29,7 @@ export class Cursors {
     return [...this.idle.values()].filter((cursor) => cursor.definition === definition).length;
   }
 
-  /** @returns its id */
+  /** Stores an idle cursor. @returns its id */
   put(cursor: Cursor, id = ++this.lastId): number {
     checkLimit('cursors of an index', this.countOf(cursor.definition) + 1);
     this.idle.set(id, cursor);
@@ -37,7 +37,7 @@ export class Cursors {
     return id;
   }
 
-  /** Takes it out, so that no two clients read it at once. */
+  /** Removes the cursor while it is being read, so that two clients cannot read it at once. */
   take(id: number, definition: Definition): Cursor | undefined {
     const cursor = this.idle.get(id);
     if (cursor?.definition !== definition) return undefined;

@@ -1,4 +1,7 @@
-/** Expressions of APPLY and FILTER, parsed into functions of a row. */
+/**
+ * Compiles the expressions of APPLY and FILTER into closures that take a row. The parser uses
+ * precedence climbing; `OPERATORS` has the precedences.
+ */
 import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit } from '../limits.js';
 import { QUOTED, QueryScanner, WORD } from '../scanner.js';
@@ -22,7 +25,7 @@ const arithmetic =
     const b = right(row);
     return a === null || b === null ? null : run(needNumber(a), needNumber(b));
   };
-/** What is missing is neither less nor more than a value. */
+/** A missing value compares as neither less than nor greater than a present one. */
 const comparison =
   (holds: (order: number) => boolean): Combine =>
   (left, right) =>
@@ -55,7 +58,7 @@ const MATCHED_WORDS_MAX = 100;
 
 export class Expression extends QueryScanner {
   readonly evaluate: Evaluate;
-  /** Those that it reads. */
+  /** The properties that the expression reads. */
   readonly properties = new Set<string>();
   parts = 0;
 

@@ -1,4 +1,4 @@
-/** The functions of expressions that work on values alone. */
+/** The pure functions of APPLY and FILTER: math, strings, dates and geodistance. */
 import { distance } from '../../../datastructs/geo/distance.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit, LIMITS } from '../limits.js';
@@ -88,7 +88,7 @@ function split(value: Value, separators: Value = ',', blanks: Value = ' '): Valu
   return parts;
 }
 
-/** Each of the two points is one text or two numbers. */
+/** Each of the two points is either one string "lon,lat" or two numbers. */
 function geodistance(...values: Value[]): number {
   const numbers = values.flatMap((value) => parsePoint(textOf(value)) ?? numberOf(value));
   if (numbers.length !== 4 || !numbers.every((n) => Math.abs(n) <= 180)) return Number.NaN;

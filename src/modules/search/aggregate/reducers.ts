@@ -1,4 +1,7 @@
-/** GROUPBY, and what REDUCE makes of the rows of a group. */
+/**
+ * GROUPBY and its REDUCE functions. Each group has one accumulator per reducer, which sees the
+ * group's rows one by one.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { best, type Pace } from '../pace.js';
@@ -7,7 +10,7 @@ import { Row, type Rows, rowOrder, type SortKeys } from './rows.js';
 
 interface Accumulator {
   add(row: Row): unknown;
-  /** Long work between the last row and `result`. */
+  /** Optional long work, such as sorting, between the last row and `result`. */
   finish?(): Work;
   result(): Value;
 }
@@ -21,7 +24,7 @@ function itemsOf(value: Value): Value[] {
   return Array.isArray(value) ? value : [value];
 }
 
-/** The same for equal values. */
+/** A Map key that is the same for equal values. */
 function identity(value: Value): string {
   return typeof value === 'string' ? `"${value}` : JSON.stringify(value, forJson);
 }
@@ -32,7 +35,10 @@ function forJson(_name: string, part: Value): unknown {
   return typeof part === 'number' && !Number.isFinite(part) ? { number: String(part) } : part;
 }
 
-/** Welford's way to a variance without the loss of digits. */
+/**
+ * Count, sum, extremes and variance in one pass. Welford's algorithm keeps the variance numerically
+ * stable.
+ */
 class Statistics implements Accumulator {
   count = 0;
   sum = 0;
@@ -82,7 +88,7 @@ const distinct =
     };
   };
 
-/** Those that take one property and nothing else. */
+/** The reducers whose only argument is one property. */
 export const PLAIN_REDUCERS: Readonly<Record<string, (name: string) => Reducer>> = {
   SUM: statistic(({ count, sum }) => (count === 0 ? Number.NaN : sum)),
   AVG: statistic(({ count, sum }) => sum / count),
@@ -153,7 +159,7 @@ export function randomSample(name: string, size: number, random: () => number): 
   };
 }
 
-/** @param names undefined: all */
+/** The COLLECT reducer. @param names the properties to keep; undefined for all */
 export function collect(
   names: string[] | undefined,
   by: SortKeys,
@@ -183,7 +189,7 @@ export function collect(
   };
 }
 
-/** A row with a list belongs to the group of each item. */
+/** The group keys of a row. A row with a list value belongs to the group of each item. */
 function* groupsOf(values: Value[]): Generator<Value[]> {
   const at = values.findIndex(Array.isArray);
   if (at < 0) yield values;

@@ -1,4 +1,7 @@
-/** Rows flow through a pipeline one by one. Only sorting and grouping keep any. */
+/**
+ * The rows of an aggregation, and the basic pipeline stages. Each stage is a generator that pulls
+ * rows from the one before it. Only sorting and grouping buffer rows.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Doc } from '../indexing/doc.js';
@@ -6,16 +9,16 @@ import { best, type Pace } from '../pace.js';
 import type { Plan } from '../query/plan.js';
 import { bytesOf, sortOrder, type Value } from '../value.js';
 
-/** Yields rows, and `undefined` where a Work would yield. */
+/** Yields rows, and `undefined` wherever the work may pause. */
 export type Rows = Generator<unknown, void, void>;
 export type SortKeys = { name: string; direction: number }[];
 
 const ROW_BYTES = 200;
-/** A sort for the first few rows throws the others away after so many. */
+/** A top-k sort discards the rows that cannot win after each batch of this many. */
 const SORTED_AT_ONCE = 4096;
 
 export class Row extends Map<string, Value> {
-  /** The row of a group has no document. @param order decides where a sort does not */
+  /** The row of a group has no document. @param order breaks ties in a sort */
   constructor(
     readonly order: number,
     readonly doc?: Doc,
@@ -47,7 +50,7 @@ export function rowOrder(keys: SortKeys): (a: Row, b: Row) => number {
   };
 }
 
-/** The next rows; fewer than `count` at the end. */
+/** The next `count` rows, or fewer at the end. */
 export function* takeRows(rows: Rows, count: number, pace: Pace): Work<Row[]> {
   const taken: Row[] = [];
   while (taken.length < count) {
@@ -74,7 +77,9 @@ export function* sorted(rows: Rows, keys: SortKeys, count: number, pace: Pace): 
   }
 }
 
-/** The rows with the numbers from `start` to before `end`. @param last how many are read */
+/**
+ * Passes on the rows with indexes in [start, end). @param last stop after reading this many rows
+ */
 export function* paged(rows: Rows, start: number, end: number, last: number): Rows {
   let seen = 0;
   for (const row of rows) {
@@ -83,7 +88,11 @@ export function* paged(rows: Rows, start: number, end: number, last: number): Ro
   }
 }
 
-/** @param visit may change the row; returns whether it stays @param cost steps for a small row */
+/**
+ * A map-and-filter stage.
+ * @param visit may change the row; returns whether to keep it
+ * @param cost the steps that `visit` takes for a small row
+ */
 export function* visited(rows: Rows, visit: (row: Row) => boolean, cost: number, pace: Pace): Rows {
   for (const row of rows) {
     if (!(row instanceof Row) || visit(row)) yield row;

@@ -1,4 +1,7 @@
-/** Dates as text, in UTC, with the usual letters of C's strftime. */
+/**
+ * Formats and parses dates for timefmt() and parsetime(), in UTC, with the common conversions of
+ * C's strftime.
+ */
 
 const MONTHS =
   'January February March April May June July August September October November December'.split(
@@ -38,7 +41,7 @@ const LETTERS: Record<string, (date: Date) => string | number> = {
   '%': () => '%',
 };
 
-/** From 0. */
+/** January 1 is day 0. */
 export function dayOfYear(date: Date): number {
   return Math.floor((date.getTime() - Date.UTC(date.getUTCFullYear())) / 86_400_000);
 }
@@ -56,7 +59,7 @@ export function formatTime(date: Date, format: string): string | null {
     .join('');
 }
 
-/** Unix seconds; null if the text does not fit. */
+/** @returns Unix time in seconds; null if the text does not match the format */
 export function parseTime(text: string, format: string): number | null {
   if (format.length > FORMAT_MAX) return null;
   const found: Record<string, number> = { Y: 1900, m: 1, d: 1, H: 0, M: 0, S: 0 };

@@ -1,6 +1,7 @@
 /**
- * From a name to an index. An index shows keys, so a query needs read access to all of its prefixes. A write
- * command changes what others find there, or deletes the keys, and needs write access as well.
+ * Looks up an index by name and checks the caller's ACL. An index reveals keys, so a query needs
+ * read access to all of the index's prefixes. A write command changes what other users find, or
+ * deletes the keys, so it needs write access as well.
  */
 
 import type { Work } from '../../../datastructs/work.js';
@@ -23,7 +24,10 @@ export function checkAccess(
   if (!server.acl.mayUsePrefixes(client, command, args, prefixes, access)) throw NO_PERMISSION;
 }
 
-/** @param missing the error: clients know each command's by its text */
+/**
+ * The index named by argument `i`. @param missing the error text, which differs by command and
+ * which clients match
+ */
 export function indexAt(
   call: Call,
   i = 1,
@@ -38,7 +42,7 @@ export function indexAt(
   return index;
 }
 
-/** The index of argument 1, with all writes so far in it. */
+/** The index named by argument 1, after all earlier writes have been indexed. */
 export function* currentIndex(call: Call, missing?: (name: string) => string): Work<SearchIndex> {
   const search = searchOf(call);
   for (;;) {

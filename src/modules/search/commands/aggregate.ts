@@ -1,4 +1,6 @@
-/** FT.AGGREGATE, and its cursors. */
+/**
+ * FT.AGGREGATE and FT.CURSOR. The query's hits become the first rows of a pipeline (pipeline.ts).
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -14,7 +16,7 @@ import { Tokens } from './tokens.js';
 
 const CURSOR = { count: 1000, idleMs: 300_000 };
 const HIT_BYTES = 72;
-/** A suspended pipeline with its plan (measured). */
+/** The measured heap size of a suspended pipeline with its plan. */
 const CURSOR_BYTES = 5000;
 
 export function* aggregate(request: Request): Work<Answer> {

@@ -1,4 +1,7 @@
-/** Replies as trees of plain values. Objects and Maps are maps; what is undefined in an object is left out. */
+/**
+ * Search commands build their reply as a tree of plain values, and this file serializes it. Objects
+ * and Maps become RESP maps. Undefined properties are omitted.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
@@ -15,7 +18,7 @@ export class Unordered {
   constructor(readonly items: Answer[]) {}
 }
 
-/** Properties of a result, whose numbers are sent as text. */
+/** Document properties: numbers inside are sent as strings, not as integers. */
 export class Shown {
   constructor(readonly value: Value) {}
 }
@@ -31,13 +34,13 @@ export type Answer =
   | Map<string, Answer>
   | { [name: string]: Answer | undefined };
 
-/** Parts of a reply that are written without a pause. */
+/** Reply elements that are written between two yields. */
 const PARTS_AT_ONCE = 1000;
 const BYTES_PER_PART = 512;
 
-/** Writes a tree, some parts at a time. */
+/** Serializes a tree iteratively, so that it can stop after any element. */
 class Writing {
-  /** The lists that are open, the innermost last. */
+  /** The stack of unfinished aggregates, innermost last. */
   private readonly open: { items: Answer[]; at: number; isShown: boolean }[];
 
   constructor(
@@ -47,7 +50,7 @@ class Writing {
     this.open = [{ items: [answer], at: 0, isShown: false }];
   }
 
-  /** @returns whether all is written */
+  /** Writes up to `parts` elements. @returns whether the tree is complete */
   some(parts: number): boolean {
     const { open, reply } = this;
     for (let left = parts; left > 0 && open.length > 0; left--) {
@@ -87,7 +90,7 @@ class Writing {
   }
 }
 
-/** Names and values in turn. */
+/** Names and values, alternating. */
 export function flattened(map: object): Answer[] {
   const items: Answer[] = [];
   for (const [name, value] of map instanceof Map ? map : Object.entries(map))
@@ -106,12 +109,12 @@ function* reply(call: Call, work: Work<Answer>): Work {
   });
 }
 
-/** The handler of a command that may take long. */
+/** Makes a handler that runs `work` as a long read and sends its result. */
 export function inSlices(work: (call: Call) => Work<Answer>): (call: Call) => void {
   return (call) => call.server.longReads.run(reply(call, work(call)));
 }
 
-/** What FT.SEARCH and FT.AGGREGATE answer in RESP3. */
+/** The RESP3 reply of FT.SEARCH and FT.AGGREGATE. */
 export function resultMap(total: number, results: Answer[], { warnings }: Pace): Answer {
   return {
     attributes: [],

@@ -1,4 +1,4 @@
-/** FT.CONFIG: older names for the directives `search-*`. */
+/** FT.CONFIG GET and SET, which reach the `search-*` directives by their legacy names. */
 
 import { answerWith } from '../../../commands/answer.js';
 import { answerSet } from '../../../commands/config.js';

@@ -1,4 +1,4 @@
-/** The handlers of all FT.* commands. */
+/** The handlers of all FT.* commands. This file is loaded when the first of them runs. */
 import type { Handler } from '../../../commands/declare/declare.js';
 import { searchOf } from '../part.js';
 import { indexAt } from './access.js';
@@ -61,7 +61,7 @@ const handlers: Record<string, Handler> = {
   'ft.config|set': setConfig,
 };
 
-/** Also under the names that a Redis sends its replicas. */
+/** Each handler is also registered with a `_` prefix, the name under which Redis replicates it. */
 export const searchHandlers = Object.fromEntries(
   Object.entries(handlers).flatMap(([name, run]) => [
     [name, run],

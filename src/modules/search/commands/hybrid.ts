@@ -1,4 +1,7 @@
-/** FT.HYBRID: a search by text and one by vector, whose best results are ranked together. */
+/**
+ * FT.HYBRID runs a text query and a vector query, and fuses the top WINDOW results of each into one
+ * ranking: by reciprocal rank fusion (RRF), or by a weighted sum of the scores (LINEAR).
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -13,7 +16,7 @@ import { Pipeline } from './pipeline.js';
 import type { Request } from './request.js';
 import type { Options, Tokens } from './tokens.js';
 
-/** From a distance to a score, of which more is better. */
+/** Converts a distance to a score, where higher is better. */
 const SIMILARITY = {
   L2: (distance: number) => 1 / (1 + distance),
   IP: (distance: number) => 1 - distance / 2,
@@ -34,7 +37,7 @@ export class HybridCommand {
     options: new Map<string, string>(),
   };
   private readonly fusion = { method: 'RRF', constant: 60, window: 20, text: 0.3, vector: 0.7 };
-  /** What YIELD_SCORE_AS says. */
+  /** The property names given by YIELD_SCORE_AS. */
   private readonly names: { text?: string; vector?: string; both?: string } = {};
   private sorts = true;
 

@@ -1,4 +1,7 @@
-/** The commands of search: FT.*. The name of an index is no key. */
+/**
+ * The declarations of the FT.* commands. An index name is not a key, so only FT.SUG* have key
+ * specs.
+ */
 
 import { declareCommands, type ShortDeclaration } from '../../../commands/declare/declare.js';
 import { onDemand } from '../../../platform/on-demand.js';
@@ -27,12 +30,14 @@ function command(kind: Kind, arity: number, syntax: string, summary: string): Sh
   return { ...kind, arity, syntax, summary };
 }
 
-/** It, and the same with `_` in front: so a Redis sends it to its replicas and its log. */
+/**
+ * The command, and its variant with a `_` prefix, which Redis writes to its replicas and its AOF.
+ */
 function replicated(plain: ShortDeclaration): ShortDeclaration[] {
   return [plain, { ...plain, syntax: `_${plain.syntax}` }];
 }
 
-/** It, and the form that does not mind if its work is done already. */
+/** The command, and its idempotent variant (IFNX or IFX). */
 function repeatable(suffix: string, plain: ShortDeclaration): ShortDeclaration[] {
   const syntax = `FT._${plain.syntax.slice('FT.'.length).replace(' ', `${suffix} `)}`;
   return [

@@ -1,4 +1,7 @@
-/** FT.INFO. Some clients read it by position, so the order is Redis's. What respd has no part for is 0. */
+/**
+ * FT.INFO. Some clients read the fields by position, so the order is that of Redis. Figures for
+ * structures that respd does not have are 0.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Call } from '../../../server/api/call.js';
@@ -18,7 +21,9 @@ import {
 import { indexAt } from './access.js';
 import { type Answer, Double, flattened } from './answers.js';
 
-/** The scan of a small database is finished for the answer. */
+/**
+ * FT.INFO advances the initial scan by this many steps, which completes it for a small database.
+ */
 const SCAN_STEPS = 2048;
 const NONE = new Double(0);
 

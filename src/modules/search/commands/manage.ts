@@ -1,4 +1,4 @@
-/** Commands that make, change and drop indexes, their aliases and their synonyms. */
+/** The commands that create, alter and drop indexes, aliases and synonyms. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import { atOnce } from '../../../datastructs/work.js';
@@ -19,7 +19,10 @@ function changed(call: Call): void {
   call.reply.ok();
 }
 
-/** A command that answers OK, and does nothing, unless the name of argument 1 is in this state. */
+/**
+ * Wraps a handler as an IFX or IFNX variant: it replies OK without running unless the name in
+ * argument 1 is in this state.
+ */
 export function onlyIf(state: 'known' | 'new', run: Handler): Handler {
   return (call) => {
     const isKnown = searchOf(call).find(call.args.text(1)) !== undefined;
@@ -60,7 +63,7 @@ export function dropIndex(call: Call): void {
     .end();
   const keys = deletes ? documentsOf(call, index) : [];
   searchOf(call).drop(index);
-  // A replica's index may have other documents: it is told which keys go.
+  // A replica's index may lag or differ, so the deletions are propagated as explicit DELs.
   call.propagateAs('FT._DROPINDEXIFX', Buffer.from(definition.name, 'latin1'), '_FORCEKEEPDOCS');
   for (const name of keys) {
     const e = entryOf(call.db, name);
@@ -105,7 +108,7 @@ export function updateSynonyms(call: Call): void {
   const { synonyms } = indexAt(call).definition;
   const tokens = Tokens.of(call.args, 2);
   const group = tokens.text();
-  // Queries look synonyms up, so there never is a scan.
+  // Synonyms are expanded at query time, so no scan is ever needed.
   tokens.take('SKIPINITIALSCAN');
   for (const word of tokens.each(() => folded(tokens.text()))) synonyms.join(word, [group]);
   changed(call);

@@ -1,6 +1,10 @@
 /**
- * The steps of FT.AGGREGATE and FT.HYBRID. They are read first, and put together when the query has run: only then
- * are parameters and the names of distances known.
+ * The pipeline of FT.AGGREGATE and FT.HYBRID: LOAD, GROUPBY, APPLY, FILTER, SORTBY and LIMIT.
+ *
+ *     hits ──▶ LOAD ──▶ APPLY ──▶ GROUPBY/REDUCE ──▶ SORTBY + LIMIT ──▶ reply or cursor
+ *
+ * Parsing only records the steps. `build` chains them after the query has run, because PARAMS may
+ * come later in the command, and the names of vector distances come from the query.
  */
 import { ReplyError } from '../../../resp/reply-error.js';
 import { Expression } from '../aggregate/expression.js';
@@ -22,7 +26,7 @@ import { bytesOf, numberOf } from '../value.js';
 import { notLoaded, type Page, type Request, type Wanted } from './request.js';
 import type { Options, Tokens } from './tokens.js';
 
-/** SORTBY and LIMIT without another step between them are one step. */
+/** Adjacent SORTBY and LIMIT form one step, so that the sort keeps only the rows of the page. */
 interface Arrangement {
   keys?: Tokens;
   page?: Page;
@@ -35,13 +39,16 @@ const LOAD_COST = 8;
 export class Pipeline {
   hasLimit = false;
   hasLoad = false;
-  /** Whether `total` must be right even where a page ends early. */
+  /** Whether to read on after the page is full, to get an exact `total`. */
   countsAll = false;
-  /** Rows that have reached the last arrangement, if that is the last step that drops any. */
+  /**
+   * Counts the rows that reach the last SORTBY or LIMIT. Undefined if a later step drops or groups
+   * rows.
+   */
   total: { rows: number } | undefined = undefined;
   private readonly steps: (() => void)[] = [];
   private arrangement: Arrangement | undefined = undefined;
-  // While it is put together.
+  // The output of the last step so far, during `build`.
   private rows: Rows = undefined!;
   private known = new Set<string>();
   private isGrouped = false;
@@ -85,7 +92,7 @@ export class Pipeline {
     this.hasLimit = true;
   }
 
-  /** @param properties those that the rows have */
+  /** Chains the steps. @param properties the properties that the input rows have */
   build(rows: Rows, properties: Iterable<string>): Rows {
     this.rows = rows;
     this.known = new Set(properties);
@@ -95,7 +102,7 @@ export class Pipeline {
 
   private add(step: () => void): void {
     checkLimit('steps in a pipeline', this.steps.push(step));
-    // A later LIMIT still says how many rows a sort keeps.
+    // A pending SORTBY stays open, because a later LIMIT still sets how many rows it keeps.
     if (!this.arrangement?.keys) this.arrangement = undefined;
   }
 
@@ -112,7 +119,10 @@ export class Pipeline {
     this.rows = visited(this.rows, visit, cost, this.request.pace);
   }
 
-  /** Sees to it that the rows have a property. @param from schema: any field may be loaded for that */
+  /**
+   * Makes sure that the rows have a property, and adds an implicit LOAD if needed.
+   * @param from `schema` allows loading any schema field; `pipeline` only SORTABLE ones
+   */
   private need(name: string, from: 'schema' | 'pipeline' = 'schema'): string {
     if (this.known.has(name)) return name;
     if (this.isGrouped) throw notLoaded(name, from);
@@ -130,7 +140,7 @@ export class Pipeline {
     return name;
   }
 
-  /** @param wanted undefined: all */
+  /** @param wanted undefined for `LOAD *` */
   private load(wanted: Wanted[] | undefined): void {
     if (this.isGrouped) throw new ReplyError('LOAD cannot be applied after projectors or reducers');
     const { request } = this;

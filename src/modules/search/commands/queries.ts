@@ -1,4 +1,4 @@
-/** The ways to send a query: to have it run, explained, or timed. */
+/** The entry points for a query: run it, explain it (FT.EXPLAIN), or time it (FT.PROFILE). */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import type { Work } from '../../../datastructs/work.js';
@@ -27,7 +27,7 @@ export function querying(run: Run): Handler {
   });
 }
 
-/** The last line is empty. */
+/** The lines of FT.EXPLAIN. The last one is empty. */
 export function explained(call: Call): string[] {
   const request = new Request(call, indexAt(call), Tokens.of(call.args, 2));
   return [...explain(new SearchCommand(request).query), ''];

@@ -1,4 +1,4 @@
-/** What all commands that run a query share. */
+/** The state and options that FT.SEARCH, FT.AGGREGATE, FT.HYBRID and FT.SPELLCHECK share. */
 
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -19,7 +19,7 @@ export interface Page {
   count: number;
 }
 
-/** A field or path, and its name in the reply. */
+/** A field or JSONPath to return, and its name in the reply. */
 export interface Wanted {
   readonly path: string;
   readonly name: string;
@@ -28,7 +28,7 @@ export interface Wanted {
 export class Request {
   readonly options: QueryOptions;
   readonly pace: Pace;
-  /** For FT.PROFILE. */
+  /** The queries that have run, for FT.PROFILE. */
   readonly searches: { query: Query; found: number; micros: number }[] = [];
 
   constructor(
@@ -108,7 +108,9 @@ export class Request {
     return { plan, hits, total };
   }
 
-  /** Opens the index's source on a key. @returns whether it is still there */
+  /**
+   * Opens the index's source on a key. @returns false if the key has been deleted or has expired
+   */
   open(key: string): boolean {
     const { db } = searchOf(this.call);
     const e = this.index.open(db, key, this.call.now);

@@ -1,4 +1,4 @@
-/** The arguments of FT.CREATE and FT.ALTER. */
+/** Parses the arguments of FT.CREATE and FT.ALTER into a `Definition` and its fields. */
 import { ReplyError } from '../../../resp/reply-error.js';
 import { jsonPathOf } from '../indexing/source.js';
 import { checkLimit } from '../limits.js';
@@ -125,7 +125,7 @@ function parseVector(tokens: Tokens): VectorSpec {
   spec.algorithm = tokens.oneOf(ALGORITHMS);
   const list = tokens.list();
   const size = () => list.integer(1, INT_MAX);
-  /** About how Redis lays its memory out. */
+  /** These options tune Redis's memory layout. They are validated and ignored. */
   const hint = () => list.integer();
   const building = () => (spec.efConstruction = size());
   const searching = () => (spec.efRuntime = size());

@@ -1,4 +1,7 @@
-/** FT.SEARCH: a page of the documents that match. */
+/**
+ * FT.SEARCH: finds the matching documents, sorts them, and loads the content of one page from the
+ * keyspace.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -133,7 +136,7 @@ export class SearchCommand {
     });
   }
 
-  /** The hits up to the end of the page, in their order. */
+  /** The hits up to the end of the page, sorted. */
   private *first(plan: Plan, hits: Hit[]): Work<Hit[]> {
     const { index, pace } = this.request;
     const count = this.page.offset + this.page.count;

@@ -1,4 +1,7 @@
-/** FT.SUG*: completions for what a user has begun to type. They are a key, and need no index. */
+/**
+ * FT.SUGADD, SUGDEL, SUGLEN and SUGGET: autocomplete. A suggestion dictionary is a key, and needs
+ * no index.
+ */
 
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import type { Work } from '../../../datastructs/work.js';
@@ -76,7 +79,7 @@ export function* suggest(call: Call): Work<Answer> {
       !(wants.fuzzy && editDistances(prefix, letters.slice(0, prefix.length + 1)).includes(1))
     )
       continue;
-    // A typing error, and each letter that is still to come, make it less likely.
+    // The score is lowered for a typo, and for each character beyond the prefix.
     const factor =
       (begins ? 1 : Math.exp(-2)) / Math.sqrt(1 + Math.abs(letters.length - prefix.length));
     found.push({

@@ -1,11 +1,14 @@
-/** The arguments of a command, or of a counted list in it, read one after the other. */
+/**
+ * A cursor over the arguments of a search command, or over a counted list within them, such as
+ * `RETURN 2 a b`.
+ */
 import type { Args } from '../../../resp/args.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit } from '../limits.js';
 import { LANGUAGES } from '../text/languages.js';
 import { numberOf } from '../value.js';
 
-/** What to do behind each keyword. */
+/** For each keyword, the function that parses its arguments. */
 export type Options = Readonly<Record<string, () => unknown>>;
 
 const KEYWORD_MAX = 32;
@@ -13,7 +16,7 @@ const KEYWORD_MAX = 32;
 export class Tokens {
   private at = 0;
 
-  /** @param option the last keyword, for errors */
+  /** @param option the most recent keyword, for error messages */
   constructor(
     readonly all: readonly string[],
     private option: string,
@@ -30,7 +33,7 @@ export class Tokens {
     return this.at < this.all.length;
   }
 
-  /** The next one, in capitals. */
+  /** The next argument in upper case, without consuming it. */
   get keyword(): string {
     return this.hasMore ? this.all[this.at].slice(0, KEYWORD_MAX).toUpperCase() : '';
   }
@@ -46,7 +49,7 @@ export class Tokens {
     if (!this.take(keyword)) throw this.bad(`Expected ${keyword}`);
   }
 
-  /** Reads options, up to an argument that is none. */
+  /** Parses options until an argument is in none of the tables. */
   options(...tables: Options[]): this {
     for (;;) {
       const { keyword } = this;
@@ -66,12 +69,12 @@ export class Tokens {
     return this.all[this.at++];
   }
 
-  /** Without the `@` that it may have. */
+  /** A property name, without its optional `@`. */
   property(): string {
     return this.text().replace(/^@/, '');
   }
 
-  /** 1, or -1 for DESC. */
+  /** Parses an optional ASC or DESC. @returns 1, or -1 for DESC */
   direction(): number {
     return !this.take('ASC') && this.take('DESC') ? -1 : 1;
   }
@@ -101,7 +104,7 @@ export class Tokens {
     return language;
   }
 
-  /** So many arguments; by default their number comes first. */
+  /** The next `count` arguments. By default the count is read first. */
   texts(count = this.integer()): string[] {
     const texts: string[] = [];
     while (texts.length < count) texts.push(this.text());
@@ -112,7 +115,7 @@ export class Tokens {
     return new Tokens(this.texts(), this.option);
   }
 
-  /** Reads items to the end. */
+  /** Calls `read` until no argument is left. */
   each<T>(read: (tokens: Tokens) => T): T[] {
     const items: T[] = [];
     while (this.hasMore) items.push(read(this));

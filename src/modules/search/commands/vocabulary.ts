@@ -1,4 +1,4 @@
-/** Commands about the words of an index, and dictionaries: FT.TAGVALS, FT.SPELLCHECK, FT.DICT*. */
+/** The commands that work on terms: FT.TAGVALS, FT.SPELLCHECK and FT.DICT*. */
 
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -89,7 +89,10 @@ export function* spellcheck(call: Call): Work<Answer> {
   return resp3 ? { results } : [...results].map((entry) => ['TERM', ...entry]);
 }
 
-/** Each with the part of all documents that have it. */
+/**
+ * The terms within `edits` edits of `word`, each scored by the fraction of documents that contain
+ * it.
+ */
 function* corrections(
   { index: { terms, docs }, pace }: Request,
   word: string,

@@ -1,4 +1,15 @@
-/** The part of an index for one field of the schema. Vectors are in vector-field.ts. */
+/**
+ * The per-field indexes, one class for each field type. VECTOR is in vector-field.ts.
+ *
+ *     TEXT       term → documents, in one dictionary shared by all TEXT fields of the index
+ *     TAG        tag → documents
+ *     NUMERIC    documents sorted by value
+ *     GEO        documents sorted by latitude
+ *     GEOSHAPE   documents sorted by the left edge of the shape
+ *
+ * Indexing has two phases. `parse` validates the values and may throw; `add` then stores them. So a
+ * document is indexed either completely or not at all.
+ */
 import { ReplyError } from '../../../resp/reply-error.js';
 import { checkLimit, LIMITS } from '../limits.js';
 import type { FieldSpec } from '../schema.js';
@@ -13,7 +24,7 @@ import { Term, Terms } from './terms.js';
 const NOTHING: readonly never[] = [];
 const SHORTEST_STEMMED = 4;
 const EDGE_BYTES = 136;
-/** Stands between the texts of an array, so that no phrase goes from one into the next. */
+/** Separates the strings of a JSON array, so that a phrase cannot span two of them. */
 export const GAP = new Term('');
 
 export abstract class Field<Parsed = unknown, Kept = unknown> {
@@ -25,7 +36,7 @@ export abstract class Field<Parsed = unknown, Kept = unknown> {
     readonly number: number,
   ) {}
 
-  /** Besides what is counted for each value of a document. */
+  /** The field's own memory, apart from the bytes that are counted per document value. */
   get bytes(): number {
     return 0;
   }
@@ -34,9 +45,9 @@ export abstract class Field<Parsed = unknown, Kept = unknown> {
     return (doc.values[this.number] as Kept[] | undefined) ?? NOTHING;
   }
 
-  /** Changes nothing. @throws ReplyError: the document can't be indexed */
+  /** Has no side effects. @throws ReplyError if the document cannot be indexed */
   abstract parse(values: unknown[], isJson: boolean): Parsed[];
-  /** @param old what the document replaces; that is deleted afterwards */
+  /** @param old the previous version of the document, which is deleted afterwards */
   abstract add(doc: Doc, values: Parsed[], language: string, old: Doc | undefined): Kept[];
   abstract delete(doc: Doc): void;
 
@@ -44,7 +55,7 @@ export abstract class Field<Parsed = unknown, Kept = unknown> {
     return new ReplyError(`Invalid value for the ${this.spec.type} field ${this.spec.name}`);
   }
 
-  /** Arrays are opened, and nulls left out. @param types as `typeof` names them */
+  /** Flattens arrays and drops nulls. @param types the accepted results of `typeof` */
   protected scalars(values: unknown[], ...types: string[]): string[] {
     if (values.length === 1 && types.includes(typeof values[0])) return [String(values[0])];
     const all = values.flat().filter((value) => value !== null);
@@ -53,7 +64,10 @@ export abstract class Field<Parsed = unknown, Kept = unknown> {
   }
 }
 
-/** A document keeps its words in their order: frequencies and positions are read from there. */
+/**
+ * A document keeps its terms in text order. Frequencies and positions are computed from that list
+ * at query time.
+ */
 export class TextField extends Field<string | undefined, Term> {
   constructor(
     spec: FieldSpec,
@@ -87,7 +101,7 @@ export class TextField extends Field<string | undefined, Term> {
       if (stems && term.language !== language && word.length >= SHORTEST_STEMMED) {
         term.language = language;
         const stem = stemOf(term.text, language);
-        // A word that is its own stem is found by that.
+        // A word that is its own stem is found directly, so it joins no family.
         if (stem !== `+${word}`) terms.join(term, stem);
       }
       if (sounds && !term.hasSound) {
@@ -138,7 +152,7 @@ export class TagField extends Field<string, Term> {
 
 export abstract class OrderedField<T> extends Field<T, T> {
   readonly docs = new SortedDocs();
-  /** Whether a document ever had several values. */
+  /** Whether any document has had several values, so that a range can list it twice. */
   repeats = false;
 
   protected abstract keyOf(value: T): number;
@@ -166,7 +180,7 @@ export class NumericField extends OrderedField<number> {
   }
 }
 
-/** In the order of latitude. */
+/** Sorted by latitude. */
 export class GeoField extends OrderedField<Point> {
   parse(values: unknown[]) {
     return this.scalars(values, 'string').map((text) => {
@@ -181,9 +195,9 @@ export class GeoField extends OrderedField<Point> {
   }
 }
 
-/** In the order of where they begin on the left. */
+/** Sorted by the smallest x of each shape. */
 export class ShapeField extends OrderedField<Shape> {
-  /** Of any shape so far. */
+  /** The most edges of any shape so far, for estimating the cost of a query. */
   mostEdges = 0;
 
   parse(values: unknown[]) {

@@ -1,4 +1,15 @@
-/** One index: its documents, and a part for each field. A document is in it whole or not at all. */
+/**
+ * One index: its documents, and one `Field` for each field of the schema.
+ *
+ * `update` re-reads a key from the keyspace, builds a new immutable `Doc`, adds it to each field,
+ * and then removes the previous version:
+ *
+ *     key ──Source──▶ raw values ──Field.parse──▶ validated values ──Field.add──▶ postings, sorted lists, graph
+ *
+ * A document is in the index completely or not at all. If one field cannot be parsed, the document
+ * is left out and FT.INFO counts an indexing failure, as in RediSearch. The index holds no copy of
+ * the content: replies load it from the keyspace.
+ */
 import type { Database } from '../../../keyspace/database.js';
 import { ReplyError } from '../../../resp/reply-error.js';
 import { Expression } from '../aggregate/expression.js';
@@ -23,7 +34,7 @@ const CLASSES = {
   VECTOR: VectorField,
   GEOSHAPE: ShapeField,
 };
-/** About what these take in V8's heap. */
+/** Approximate sizes on V8's heap. */
 const BYTES = { index: 5700, doc: 280, field: 56, value: 28 };
 
 const HEAP_FULL = new ReplyError('The JavaScript heap is full: raise --max-old-space-size');
@@ -32,13 +43,13 @@ export class SearchIndex {
   readonly fields: Field[] = [];
   readonly docs = new SpreadMap<Doc>();
   readonly all = new SortedDocs();
-  /** Of all TEXT fields. */
+  /** The inverted index of all TEXT fields. */
   readonly terms = new Terms();
   readonly stopWords: ReadonlySet<string>;
   readonly source: Source;
-  /** The walk over the keys that were there before; undefined when it is done. */
+  /** The state of the initial scan of existing keys; undefined when it has finished. */
   scan: { cursor: number; seen: number } | undefined = undefined;
-  // Sums over the documents.
+  // Totals over all documents.
   length = 0;
   records = 0;
   docBytes = 0;
@@ -52,7 +63,10 @@ export class SearchIndex {
   private readonly byName = new Map<string, Field>();
   private readonly filter: Expression | undefined = undefined;
 
-  /** @param usedMs by the monotonic clock @param hasRoom whether the heap can take another document */
+  /**
+   * @param usedMs the time of last use, by the monotonic clock
+   * @param hasRoom whether the heap can take another document
+   */
   constructor(
     readonly definition: Definition,
     public usedMs: number,
@@ -72,7 +86,7 @@ export class SearchIndex {
     );
   }
 
-  /** All or none. */
+  /** Adds all of the fields or, if one is invalid, none. */
   addFields(specs: readonly FieldSpec[]): void {
     checkLimit('fields', this.fields.length + specs.length);
     const names = new Set(this.byName.keys());
@@ -97,28 +111,29 @@ export class SearchIndex {
     return this.definition.prefixes.some((prefix) => key.startsWith(prefix));
   }
 
-  /** Opens `source` on a key. @returns its entry; 0 if it is gone, or of another type */
+  /** Opens `source` on a key. @returns its entry; 0 if the key is missing or has another type */
   open(db: Database, key: string, now: number): number {
     const e = entryOf(db, key);
     return e !== 0 && this.source.open(db, e, now) ? e : 0;
   }
 
-  /** Of the open key. @param name of a field of the schema, else a path */
+  /** A value of the open key. @param name a field of the schema, or else a path */
   text(name: string, dialect?: number): string | undefined {
     return this.source.text(this.field(name)?.spec.path ?? name, dialect);
   }
 
-  /** As `text`, but a NUMERIC field gives a number. */
+  /** Like `text`, but a NUMERIC field gives a number. */
   property(name: string, dialect?: number): Value | undefined {
     const text = this.text(name, dialect);
     const number = this.field(name) instanceof NumericField ? numberOf(text) : Number.NaN;
     return Number.isNaN(number) ? text : number;
   }
 
-  /** Makes the index say of a key what is there now. */
+  /** Brings the index up to date with the current value of a key, which may be gone. */
   update(db: Database, key: string, order: number): void {
     const old = this.docs.get(key);
-    // Fields that are due count until they are removed: a replica must not go by its own clock.
+    // Time 0: expired hash fields count until they are deleted, because a replica must not use its
+    // own clock.
     const e = this.open(db, key, 0);
     if (e !== 0 && this.passesFilter(key)) this.add(new Doc(key, order, db.expiry(e)), old);
     if (old === undefined) return;
@@ -128,7 +143,7 @@ export class SearchIndex {
     if (this.docs.get(key) === old) this.docs.delete(key);
   }
 
-  /** Links one vector into its graph. @returns whether one was waiting */
+  /** Inserts one pending vector into its HNSW graph. @returns whether there was one */
   linkSome(): boolean {
     return this.fields.some((field) => field instanceof VectorField && field.vectors.linkSome());
   }
@@ -190,7 +205,7 @@ export class SearchIndex {
     return parsed;
   }
 
-  /** @returns the document's language */
+  /** Reads SCORE_FIELD, PAYLOAD_FIELD and LANGUAGE_FIELD. @returns the document's language */
   private readSpecialFields(doc: Doc): string {
     const { definition, source } = this;
     const read = (path: string | undefined) => (path === undefined ? undefined : source.text(path));

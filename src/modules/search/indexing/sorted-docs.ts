@@ -1,6 +1,10 @@
 /**
- * Documents in the order of a number, in blocks. A reader takes blocks as they are; a block that was taken is
- * copied before it changes. So a query that takes many turns sees the documents of one instant.
+ * A list of documents sorted by a numeric key, in blocks of up to 256. It serves as a posting list
+ * (the key is the write order) and as a range index (the key is a field's value).
+ *
+ * Blocks are copy-on-write. `take` hands them out and marks them as shared, and a shared block is
+ * copied before it changes. So a query that runs over many turns sees the list as it was when the
+ * query took it.
  */
 import type { Doc } from './doc.js';
 
@@ -18,7 +22,7 @@ function isBefore({ keys, docs }: Block, i: number, key: number, order: number):
   return keys[i] < key || (keys[i] === key && docs[i].order < order);
 }
 
-/** The first place that is not before them. */
+/** The first index in the block that is not before (key, order). */
 function placeIn(block: Block, key: number, order: number): number {
   let low = 0;
   for (let high = block.keys.length; low < high; ) {
@@ -31,10 +35,10 @@ function placeIn(block: Block, key: number, order: number): number {
 
 export class SortedDocs {
   size = 0;
-  /** None is empty. */
+  /** No block is empty. */
   private blocks: Block[] = [];
 
-  /** Does nothing if it is there with this key. */
+  /** Does nothing if the document is already there with this key. */
   add(doc: Doc, key = doc.order): void {
     if (this.size === 0) {
       this.blocks = [{ keys: [key], docs: [doc], isShared: false }];
@@ -77,13 +81,16 @@ export class SortedDocs {
     return true;
   }
 
-  /** About how many `take` would give. */
+  /** The approximate number of documents that `take` would return. */
   estimate(min: number, max: number): number {
     const blocks = this.blockOf(max, Infinity) - this.blockOf(min, 0) + 1;
     return (Math.max(blocks, 0) * this.size) / (this.blocks.length || 1);
   }
 
-  /** The blocks that have all keys from `min` to `max`, and some others at their ends. */
+  /**
+   * The blocks that cover the keys from `min` to `max`. The first and the last may also hold other
+   * keys.
+   */
   take(min = -Infinity, max = Infinity): Blocks {
     return this.blocks.slice(this.blockOf(min, 0), this.blockOf(max, Infinity) + 1).map((block) => {
       block.isShared = true;
@@ -91,7 +98,7 @@ export class SortedDocs {
     });
   }
 
-  /** The first block whose end is not before them, or the last. */
+  /** The first block whose last entry is not before (key, order), or else the last block. */
   private blockOf(key: number, order: number): number {
     const { blocks } = this;
     let low = 0;

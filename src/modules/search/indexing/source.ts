@@ -1,4 +1,7 @@
-/** Reads the keys of an index, hashes or JSON documents: a window that is opened on one key at a time. */
+/**
+ * Reads field values from hashes or JSON documents behind one interface. A source is a reusable
+ * view that is open on one key at a time.
+ */
 import type { Database } from '../../../keyspace/database.js';
 import { HashFields } from '../../../keyspace/hash/hash-fields.js';
 import { Kind, KindSet } from '../../../keyspace/kinds.js';
@@ -8,11 +11,13 @@ import { compileJsonPath, type JsonPath, selectJson } from '../../json/select.js
 import { decoded, encoded } from '../text/words.js';
 
 export interface Source {
-  /** It stays open until the keyspace changes. @returns whether the entry is of its type */
+  /**
+   * The view is valid until the keyspace changes. @returns whether the entry has the source's type
+   */
   open(db: Database, e: number, now: number): boolean;
-  /** For indexing: strings, and whatever else JSON has. Empty: it is missing. */
+  /** The values for indexing: strings, or any JSON values. Empty if the path is missing. */
   values(path: string): unknown[];
-  /** For a reply. */
+  /** The value as a reply shows it. */
   text(path: string, dialect?: number): string | undefined;
   whole(dialect: number): Map<string, string>;
 }
@@ -27,7 +32,7 @@ export function textAt(bytes: Uint8Array, off: number, len: number): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset + off, len).toString('latin1');
 }
 
-/** Remembers what `make` has made of a path. */
+/** Memoizes `make`, with a bounded cache. */
 function remembered<T>(make: (path: string) => T): (path: string) => T {
   const known = new Map<string, T>();
   return (path) => {
@@ -75,7 +80,7 @@ export class HashSource implements Source {
   }
 }
 
-/** Undefined: it is none. */
+/** @returns undefined if the path is not valid */
 export function jsonPathOf(path: string): JsonPath | undefined {
   try {
     return compileJsonPath(decoded(path));

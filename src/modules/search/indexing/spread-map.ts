@@ -1,7 +1,10 @@
-/** A map in many parts. A Map grows in one step, which takes tens of milliseconds at a million keys. */
+/**
+ * A map that is sharded into 256 Maps. A single Map rehashes in one step, which blocks for tens of
+ * milliseconds at a million keys.
+ */
 
 const PARTS = 256;
-/** So many characters from the end of a key choose its part. */
+/** The shard is chosen by a hash of this many characters at the end of the key. */
 const TAIL = 32;
 
 function partOf(key: string): number {

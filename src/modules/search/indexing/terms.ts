@@ -1,17 +1,37 @@
-/** An inverted index: the documents of each word or tag, and families of words with one stem or sound. */
+/**
+ * The inverted index: for each term (a word or a tag), the posting list of the documents that
+ * contain it.
+ *
+ *     all        "run"     ─▶ [doc 1, doc 7]        families   "+run" ─▶ { running, runs }   same stem
+ *                "running" ─▶ [doc 2]                          "<RN"  ─▶ { run, ran }        same sound
+ *                "runs"    ─▶ [doc 2, doc 9]
+ *
+ * A posting is only a reference to a `Doc`, and lists are sorted by write order (sorted-docs.ts).
+ * Frequencies and positions are not stored here: a query computes them from the document's own list
+ * of terms.
+ *
+ * RediSearch indexes a stem or a phonetic code as one more term with its own postings. Here it
+ * names a family of terms, and a query takes the union of their lists. A term is removed with its
+ * last document, so there is no garbage collector.
+ *
+ * Source: Manning, Raghavan and Schütze, "Introduction to Information Retrieval", chapters 1 and 2.
+ */
 import type { Doc } from './doc.js';
 import { SortedDocs } from './sorted-docs.js';
 import { SpreadMap } from './spread-map.js';
 
 const TERM_BYTES = 340;
 const FAMILY_BYTES = 220;
-/** From this length on, V8 keeps the whole text of which a string is a part. */
+/**
+ * From this length on, V8 makes a substring a slice that keeps its whole parent alive, so the term
+ * is copied.
+ */
 const SLICED_FROM = 13;
 const NONE: readonly string[] = [];
 
 export class Term extends SortedDocs {
   families = NONE;
-  /** In which it was last stemmed. */
+  /** The language in which the term was last stemmed. */
   language = '';
   hasSound = false;
 
@@ -49,7 +69,7 @@ export class Terms {
     }
   }
 
-  /** It alone, or none. */
+  /** The term as a list of one, or an empty list. */
   exactly(text: string): Term[] {
     const term = this.all.get(text);
     return term === undefined ? [] : [term];

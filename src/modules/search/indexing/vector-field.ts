@@ -1,4 +1,7 @@
-/** The vectors of a field. Whatever their type, they are kept as 32-bit floats. */
+/**
+ * A VECTOR field: maps documents to the ids of a `VectorIndex` (FLAT or HNSW). Vectors of every
+ * TYPE are stored as 32-bit floats.
+ */
 import { VectorIndex } from '../../../datastructs/vectors/vector-index.js';
 import { checkLimit } from '../limits.js';
 import type { FieldSpec, VectorSpec } from '../schema.js';
@@ -17,7 +20,7 @@ const READERS: Record<VectorSpec['type'], (bytes: ArrayBuffer) => Float32Array> 
   UINT8: (bytes) => new Float32Array(new Uint8Array(bytes)),
 };
 const OWNER_BYTES = 8;
-/** A graph is built with no more than this, so that linking one vector is a short step. */
+/** EF_CONSTRUCTION is capped at this, so that inserting one vector stays a short step. */
 const EF_CONSTRUCTION_MAX = 1024;
 
 function halfFloat(bits: number): number {
@@ -39,7 +42,7 @@ export function isFiniteVector(vector: Float32Array): boolean {
 
 export class VectorField extends Field<Float32Array, number> {
   readonly vectors: VectorIndex;
-  /** By the id of a vector. */
+  /** The document of each vector id. */
   readonly owners: (Doc | undefined)[] = [];
   mostPerDoc = 1;
   private readonly freeIds: number[] = [];
@@ -60,7 +63,7 @@ export class VectorField extends Field<Float32Array, number> {
     return this.vectors.memoryBytes + this.vectors.size * OWNER_BYTES;
   }
 
-  /** Undefined: it has the wrong size. */
+  /** @returns undefined if the blob has the wrong size */
   fromBlob(blob: string): Float32Array | undefined {
     if (blob.length !== blobBytes(this.spec.vector!)) return undefined;
     const bytes = new ArrayBuffer(blob.length);
@@ -85,7 +88,8 @@ export class VectorField extends Field<Float32Array, number> {
   add(doc: Doc, vectors: Float32Array[], _language: string, old: Doc | undefined) {
     this.mostPerDoc = Math.max(this.mostPerDoc, vectors.length);
     return vectors.map((vector, i) => {
-      // A vector that a write has left as it was keeps its id: linking it anew would cost far more.
+      // An unchanged vector keeps its id, because inserting it into the graph again would cost far
+      // more.
       let id = old && this.of(old)[i];
       if (id === undefined || !this.vectors.holds(id, vector)) {
         id = this.freeIds.pop() ?? this.owners.length;

@@ -1,4 +1,7 @@
-/** Parts of a query that arguments of a command can make too. */
+/**
+ * Builds the query nodes that can come both from the query string and from command arguments:
+ * numeric bounds, geo circles and vector clauses.
+ */
 import { ReplyError } from '../../../resp/reply-error.js';
 import type { GeoField } from '../indexing/fields.js';
 import { blobBytes, isFiniteVector, type VectorField } from '../indexing/vector-field.js';
@@ -57,7 +60,8 @@ export function setVectorOption(clause: VectorClause, option: string, value: str
       clause.policy = value.toUpperCase();
       isValid = ['BATCHES', 'ADHOC_BF'].includes(clause.policy);
       break;
-    // Nothing to tune with these: ranges are exact, a filter works within one walk, and there is one shard.
+    // These have no effect: range queries are exact, filters are applied during one graph search,
+    // and there is one shard.
     case 'EPSILON':
     case 'BATCH_SIZE':
     case 'SHARD_K_RATIO':

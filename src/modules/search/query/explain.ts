@@ -1,4 +1,4 @@
-/** A query as FT.EXPLAIN shows it. */
+/** Formats a query tree for FT.EXPLAIN. */
 import { textOf } from '../value.js';
 import { type Bound, childrenOf, type Node, type Query } from './tree.js';
 

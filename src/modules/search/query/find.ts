@@ -1,4 +1,10 @@
-/** Runs a query: all documents that match, or the nearest of them. */
+/**
+ * Executes a compiled query: returns all documents that match or, with KNN, the k nearest of them.
+ *
+ * A KNN query with a filter has two strategies. If the filter is selective or expensive, all of its
+ * matches are measured (ADHOC_BF in RediSearch). Otherwise the vector index is searched, and the
+ * filter tests each vector that the search visits.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Doc } from '../indexing/doc.js';
@@ -18,25 +24,30 @@ export interface Hit {
 
 export interface Found {
   readonly hits: Hit[];
-  /** With those that were thrown away. */
+  /** The number of matches, including pruned hits. */
   readonly total: number;
 }
 
-/** Keeps the hits that may still be wanted, so that the others die young. */
+/** Drops the hits that can no longer reach the page, so that the young-generation GC frees them. */
 export type Prune = (plan: Plan, hits: Hit[]) => Work<Hit[]>;
 
 const PRUNED_FROM = 1024;
-/** Up to so many candidates, or this part of all, measuring each is no slower than a walk through the graph. */
+/**
+ * Up to this many candidates, or this fraction of all vectors, brute force is no slower than a
+ * graph search.
+ */
 const MEASURED_MAX = 1000;
 const MEASURED_PART = 0.1;
-/** In steps. The walk through a graph does not pause for the tests of a filter. */
+/**
+ * In steps. A graph search cannot yield inside the filter, so only cheap filters are used there.
+ */
 const CHEAP_TEST = 64;
 
 export function byScore(a: Hit, b: Hit): number {
   return b.score - a.score || a.doc.order - b.doc.order;
 }
 
-/** @returns with KNN the nearest first, else in no order */
+/** @returns the hits: nearest first with KNN, otherwise unordered */
 export function* find(plan: Plan, { root, knn }: Query, now: number, prune?: Prune): Work<Found> {
   const compiled = yield* plan.compile(root);
   const matcher = {
@@ -74,7 +85,7 @@ function* matches(plan: Plan, matcher: Matcher, prune?: Prune): Work<Found> {
   let hits: Hit[] = [];
   let total = 0;
   let kept = 0;
-  // Testing all costs less than remembering most.
+  // Testing every document is cheaper than deduplicating most of them in a Set.
   const testsAll = matcher.repeats && matcher.estimate > index.all.size / 4;
   const seen = matcher.repeats && !testsAll ? new Set<Doc>() : undefined;
   for (const block of testsAll ? index.all.take() : matcher.candidates()) {
@@ -133,11 +144,11 @@ function* nearest(plan: Plan, matcher: Matcher, clause: VectorClause, k: number)
   return { hits, total: hits.length };
 }
 
-/** Asks the index of vectors. */
+/** Searches the vector index, with the matcher as its filter. */
 function* walk(plan: Plan, matcher: Matcher, clause: VectorClause, k: number): Work<Hit[]> {
   const { vectors, owners, mostPerDoc, spec } = clause.field;
   const { efRuntime } = spec.vector!;
-  // Redis's default misses many neighbours: the graph's own is taken for it.
+  // Redis's default of 10 misses many neighbours, so the graph's own default replaces it.
   const ef = clause.ef ?? (efRuntime === DEFAULT_EF_RUNTIME ? undefined : efRuntime);
   const accepts = (id: number) => owners[id] !== undefined && matcher.test(owners[id]);
   const hits = new Map<string, Hit>();

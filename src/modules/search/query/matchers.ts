@@ -1,6 +1,14 @@
 /**
- * A query that is ready to run. Each part can name candidates and test a document. An intersection takes the
- * candidates of its rarest part and tests them against the others.
+ * Matchers: the executable form of a query. A matcher can list candidates, test one document, and
+ * score it.
+ *
+ *     intersection   candidates of its rarest child, each tested against the other children
+ *     union          candidates of all children; or all documents, if that is no more
+ *     anyTerm        the posting lists of its terms
+ *     between        a range of a sorted list
+ *
+ * Posting lists are never merged or skipped through, unlike RediSearch's iterators. Each candidate
+ * is tested against the values in its own `Doc`.
  */
 import type { Doc } from '../indexing/doc.js';
 import { type Field, GAP, type OrderedField } from '../indexing/fields.js';
@@ -9,21 +17,24 @@ import type { Term } from '../indexing/terms.js';
 import type { Scorer } from './scoring.js';
 
 export interface Matcher {
-  /** About how many candidates there are. */
+  /** The approximate number of candidates. */
   readonly estimate: number;
-  /** Whether a document may be among them twice. */
+  /** Whether a document can occur more than once among the candidates. */
   readonly repeats: boolean;
   candidates(): Blocks;
   test(doc: Doc): boolean;
-  /** Of a document that has passed the test. */
+  /** The score of a document that has passed `test`. */
   score(doc: Doc): number;
-  /** Where its words stand, in rising order. Only parts about text have it. */
+  /** The positions of the matched words, ascending. Only text matchers have them. */
   positions?(doc: Doc): number[];
 }
 
 export type TermField = Field<unknown, Term>;
 
-/** Positions between two texts of a document. */
+/**
+ * The position gap between two fields, or two strings of an array, so that phrases do not span
+ * them.
+ */
 const GAP_WIDTH = 100;
 const noScore = () => 0;
 
@@ -54,7 +65,7 @@ export function between<T>(
   };
 }
 
-/** Any of these terms in any of these fields. They are scored as one word. */
+/** Matches any of these terms in any of these fields. They are scored as one term. */
 export function anyTerm(
   terms: ReadonlySet<Term>,
   fields: readonly TermField[],
@@ -85,7 +96,7 @@ export function anyTerm(
   };
 }
 
-/** @param texts all TEXT fields: positions run through them */
+/** @param texts all TEXT fields; positions are numbered through all of them */
 export function positionsOf(
   doc: Doc,
   terms: ReadonlySet<Term>,
@@ -112,7 +123,10 @@ function mergedPositions(parts: Matcher[]): Matcher['positions'] {
     placed.flatMap((part) => (part.test(doc) ? part.positions!(doc) : [])).sort((a, b) => a - b);
 }
 
-/** @param all the documents of the index @param combine makes one score of two */
+/**
+ * @param all all documents of the index
+ * @param combine merges the scores of two children
+ */
 export function union(
   parts: Matcher[],
   all: SortedDocs,
@@ -135,10 +149,10 @@ export function union(
   };
 }
 
-/** @param slop how many other words may stand between those of the parts */
+/** @param slop how many other words may come between the words of the children */
 export function intersection(parts: Matcher[], slop: number, inOrder: boolean): Matcher {
   const [rarest, ...others] = parts.toSorted((a, b) => a.estimate - b.estimate);
-  // Its own candidates nearly always pass.
+  // The rarest child is tested last, because its own candidates nearly always pass.
   const tests = [...others, rarest].map(({ test }) => test);
   if (slop < Infinity || inOrder) {
     const isClose = inOrder ? isCloseInOrder : isCloseInAnyOrder;
@@ -160,7 +174,10 @@ export function intersection(parts: Matcher[], slop: number, inOrder: boolean): 
   };
 }
 
-/** Whether one position of each list can be chosen, the last at most `span` behind the first. */
+/**
+ * Whether one position can be chosen from each list, ascending, with the last at most `span` after
+ * the first.
+ */
 function isCloseInOrder(lists: number[][], span: number): boolean {
   const at = lists.map(() => 0);
   for (const first of lists[0]) {

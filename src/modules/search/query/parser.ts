@@ -1,6 +1,24 @@
 /**
- * The query language. From dialect 2 on, a blank (and) binds tighter than `|`. In dialect 1 a row of plain words
- * binds tightest, then `|`, then the blank. A part that is only a stop word is `undefined`.
+ * The query language, parsed by recursive descent into the tree of tree.ts. From dialect 2 on:
+ *
+ *     query   = or [ "=>" "[" "KNN" k @field $param option* "]" [attributes] ]
+ *     or      = and { "|" and }
+ *     and     = unary { unary }
+ *     unary   = ("-" | "~") unary | atom [attributes]
+ *     atom    = "(" or ")" | "*" | word | prefix* | *suffix | %fuzzy% | w'glob' | "a phrase"
+ *             | @field { "|" @field } ":" unary          text in these fields
+ *             | @field ":" "{" tag { "|" tag } "}"
+ *             | @field ":" "[" range, circle, shape or VECTOR_RANGE "]"
+ *             | @field ("==" | "!=" | "<" | "<=" | ">" | ">=") number
+ *             | "ismissing(" @field ")"
+ *     attributes = "=>" "{" { $name ":" value [";"] } "}"
+ *
+ * Dialect 1 has other precedences: a run of plain words binds tightest, then `|`, then the implicit
+ * AND. It has no parameters or KNN, and an unknown field matches nothing instead of failing.
+ *
+ * A part that consists only of stop words parses as `undefined` and is dropped.
+ *
+ * Source: https://redis.io/docs/latest/develop/ai/search-and-query/advanced-concepts/query_syntax/
  */
 import { ReplyError } from '../../../resp/reply-error.js';
 import {
@@ -21,7 +39,7 @@ import { numberOf } from '../value.js';
 import { boundOf, circleOf, setVectorOption, vectorClause } from './clauses.js';
 import type { Node, Pattern, Query, QueryOptions } from './tree.js';
 
-/** Marks that mean nothing between words. */
+/** Punctuation that is ignored between words. */
 const NOISE = /(?:[\t-\r ,.!#&+/<>?^`]|=(?!>)|(?<=[\w\x80-\xff])'|'(?![^']*'))+/y;
 const OLD_NOISE = /(?:[\t-\r ,.!#&+/<>?^`'$]|=(?!>))+/y;
 const AFFIXED = /\*?\$?(?:[\w\x80-\xff]|\\.)+\*?/sy;
@@ -162,13 +180,13 @@ class Parser extends QueryScanner {
     };
   }
 
-  /** A word, perhaps with stars around it. */
+  /** A word, with an optional `*` before it, after it, or both. */
   private affixed(raw: string): Pattern {
     const before = raw[0] === '*' ? '*' : '';
     const after = raw.replace(/\\./gs, '_').endsWith('*') ? '*' : '';
     const text = this.literal(raw.slice(before.length, raw.length - after.length));
     if (before + after === '') return { kind: 'word', text };
-    // The empty pattern finds nothing.
+    // A prefix shorter than `search-min-prefix` becomes the empty pattern, which matches nothing.
     if (text.length < this.options.minPrefix) return { kind: 'glob', text: '' };
     return { kind: 'glob', text: before + text.replace(/[*?[\\]/g, '\\$&') + after };
   }
@@ -195,7 +213,7 @@ class Parser extends QueryScanner {
     return { field, at };
   }
 
-  /** A field of the wrong type finds nothing in dialect 1. */
+  /** A field of the wrong type is an error, except in dialect 1, where it matches nothing. */
   private wrongType(type: string, { at }: Named): Node {
     if (this.isOld) return { kind: 'none' };
     throw this.error(`Expected a ${type} field`, at);

@@ -1,4 +1,19 @@
-/** From the tree of a query to matchers: words become the terms of the index that they stand for. */
+/**
+ * Compiles a query tree (tree.ts) into matchers (matchers.ts).
+ *
+ *     query      @title:run* -walk
+ *     tree       and( in(title, glob "run*"),           not(word "walk") )
+ *     matchers   intersection( anyTerm(run, runs, …),   not(union(walk, anyTerm(walked, walking, …))) )
+ *
+ * The main job is expansion. A word becomes a union of its own term, the terms with the same stem,
+ * those with the same sound, and its synonyms. A glob or fuzzy pattern is tested against the whole
+ * vocabulary, up to `search-max-prefix-expansions` terms. Field restrictions, slop and negation are
+ * inherited down the tree in a `Scope`.
+ *
+ * There is no optimizer: each matcher estimates its candidates, and an intersection starts from its
+ * rarest child. The plan also collects what later stages need: the words to highlight, the vector
+ * distances, and the cost of testing one document.
+ */
 import { distance, EARTH_RADIUS_METRES, toDegrees } from '../../../datastructs/geo/distance.js';
 import type { Work } from '../../../datastructs/work.js';
 import { ReplyError } from '../../../resp/reply-error.js';
@@ -26,7 +41,7 @@ import {
 import { SCORERS, type Scorer } from './scoring.js';
 import type { Node, Pattern, QueryOptions, VectorClause } from './tree.js';
 
-/** What a part of a query takes over from those around it. */
+/** What a node inherits from its ancestors. */
 interface Scope {
   readonly fields: readonly TermField[];
   readonly slop: number;
@@ -49,15 +64,15 @@ function testOf(pattern: Pattern): (word: string) => boolean {
 
 export class Plan {
   readonly scorer: Scorer;
-  /** The words that are looked for. */
+  /** The terms that the query looks for, for HIGHLIGHT, SUMMARIZE and matched_terms(). */
   readonly words = new Set<string>();
-  /** By the name of the property, and by key. */
+  /** Vector distances, by property name and then by key. */
   readonly distances = new Map<string, Map<string, number>>();
-  /** Steps for testing a small document. */
+  /** The steps that it takes to test a small document. */
   cost = 0;
-  /** Of no use, but that the compiler keeps the reads of `prefetch`. */
+  /** Never read. Storing the sum keeps V8 from optimizing away the loads in `prefetch`. */
   prefetched = 0;
-  /** Numbers of the fields that are tested. */
+  /** The numbers of the fields that the matchers test. */
   private readonly tested = new Set<number>();
   private readonly texts: TermField[];
 
@@ -78,7 +93,10 @@ export class Plan {
     return this.part(root, { fields: this.texts, slop, inOrder });
   }
 
-  /** Brings what the tests will read into the cache: the processor overlaps the loads of a short loop. */
+  /**
+   * Loads what the tests will read into the CPU cache. The CPU overlaps the cache misses of a short
+   * loop.
+   */
   prefetch(docs: readonly Doc[]): void {
     const count = Math.min(docs.length, PREFETCH_MAX.docs);
     let sum = 0;
@@ -91,13 +109,13 @@ export class Plan {
     this.prefetched = sum;
   }
 
-  /** The words of a document that were looked for. */
+  /** The query's terms that occur in a document. */
   matchedWords(doc: Doc): string[] {
     const words = this.texts.flatMap((field) => field.of(doc).map(({ text }) => text));
     return [...new Set(words.filter((word) => this.words.has(word)))];
   }
 
-  /** Where the distances of a clause are to be noted. */
+  /** The map in which a vector clause records its distances. */
   distancesOf({ name }: VectorClause): Map<string, number> {
     const byKey = new Map<string, number>();
     if (name === undefined) return byKey;
@@ -247,7 +265,10 @@ export class Plan {
     return found;
   }
 
-  /** The word as it is; then, each with a score of its own, its stem, its sound and its synonyms. */
+  /**
+   * Matches the word itself, and its stem, sound and synonyms. Each of the four is scored
+   * separately.
+   */
   private *text(pattern: Pattern, { fields, phonetic, isNegated }: Scope): Work<Matcher> {
     const { terms, definition, all } = this.index;
     const { text } = pattern;
@@ -302,7 +323,7 @@ export class Plan {
       if (this.pace.hold(64 + clause.vector.length / 4)) yield;
       const doc = owners[id];
       if (doc === undefined || distances.has(doc.key)) continue;
-      // The id may be another vector's by now.
+      // The id may have been reused for another vector since the search.
       const apart = measure(id);
       if (apart > radius) continue;
       distances.set(doc.key, apart);

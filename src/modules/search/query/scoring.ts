@@ -1,4 +1,20 @@
-/** How well a document fits: what each word that was found gives, and what is made of the sum. */
+/**
+ * The scoring functions of SCORER. Each matched term contributes `idf × word`, and `total` turns
+ * the sum into the document's score.
+ *
+ * The default is BM25:
+ *
+ *                                      f · (k1 + 1)                              N − n + 0.5
+ *     score = docScore · Σ idf · ─────────────────────────────      idf = ln(1 + ───────────)
+ *                                f + k1 · (1 − b + b · len/avg)                    n + 0.5
+ *
+ * N is the number of documents, n the number that contain the term, f its frequency in this
+ * document, and len/avg the document's length relative to the average. Frequencies and lengths are
+ * multiplied by the field's WEIGHT. k1 = 1.2 limits what repeating a term gains, and b = 0.75 sets
+ * how much long documents are penalized.
+ *
+ * Source: Robertson and Zaragoza, "The Probabilistic Relevance Framework: BM25 and Beyond" (2009).
+ */
 import { popCount } from '../../../text/pop-count.js';
 import type { Doc } from '../indexing/doc.js';
 import { TextField } from '../indexing/fields.js';
@@ -6,7 +22,7 @@ import type { SearchIndex } from '../indexing/search-index.js';
 import type { Term } from '../indexing/terms.js';
 
 export interface Scorer {
-  /** @param count documents that have the word */
+  /** Inverse document frequency. @param count the number of documents that contain the term */
   idf(count: number): number;
   word(doc: Doc, frequency: number): number;
   total(doc: Doc, sum: number): number;
@@ -61,7 +77,7 @@ function hamming(a = '', b = ''): number {
 export const SCORERS: Readonly<Record<string, (index: SearchIndex, payload?: string) => Scorer>> = {
   BM25: bm25,
   BM25STD: bm25,
-  // Divided by the best score, when all are known.
+  // find.ts divides these scores by the best one, once all are known.
   'BM25STD.NORM': bm25,
   'BM25STD.TANH': (index) => ({
     ...bm25(index),

@@ -1,4 +1,4 @@
-/** A parsed query. Fields are looked up, and parameters put in. */
+/** The syntax tree of a query. Field names are already resolved, and parameters substituted. */
 import type { Field, GeoField, NumericField, ShapeField, TagField } from '../indexing/fields.js';
 import type { VectorField } from '../indexing/vector-field.js';
 import type { Point, Shape } from '../shapes.js';
@@ -16,7 +16,7 @@ export type Pattern =
 export interface VectorClause {
   readonly field: VectorField;
   readonly vector: Float32Array;
-  /** Of the property that gets the distance. */
+  /** The name of the property that receives the distance. */
   name?: string;
   ef?: number;
   policy?: string;

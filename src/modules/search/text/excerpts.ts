@@ -1,4 +1,7 @@
-/** HIGHLIGHT and SUMMARIZE: a text with marks around what was found, or only the pieces that have it. */
+/**
+ * HIGHLIGHT wraps the matched words of a text in tags. SUMMARIZE keeps only the fragments with the
+ * most matches.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import { best, type Pace } from '../pace.js';

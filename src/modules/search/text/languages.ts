@@ -1,15 +1,18 @@
-/** Stems and sounds of words. The package for a language is read when its first word comes. */
+/**
+ * Stemming and phonetic codes (Double Metaphone). A language's stemmer is loaded when its first
+ * word is indexed.
+ */
 import { createRequire } from 'node:module';
 import { decoded } from './words.js';
 
-/** In the order of their numbers in dumps. */
+/** In the order of their numbers in RDB files. */
 export const LANGUAGES = (
   'english arabic basque catalan chinese danish dutch finnish french german greek hindi hungarian ' +
   'italian indonesian irish lithuanian nepali norwegian portuguese romanian russian spanish ' +
   'swedish tamil turkish armenian serbian yiddish tagalog malay'
 ).split(' ');
 const WITHOUT_STEMMER = ['basque', 'catalan', 'chinese', 'yiddish', 'tagalog', 'malay'];
-/** What is longer is no word of a language. */
+/** Longer tokens are not natural words, and get no stem or phonetic code. */
 const LONGEST_WORD = 100;
 const SHORTEST_SOUND = 3;
 
@@ -21,18 +24,19 @@ let metaphone: ((word: string) => string[]) | undefined;
 
 function loadStemmer(language: string): Stemmer {
   if (WITHOUT_STEMMER.includes(language)) return (word) => word;
-  // The English of the other package is Porter's first algorithm, not Snowball's.
+  // @orama/stemmers has the original Porter algorithm for English; RediSearch uses Snowball's
+  //   Porter2.
   if (language === 'english') return load('porter2').stem;
   return load(`@orama/stemmers/${language === 'hindi' ? 'indian' : language}`).stemmer;
 }
 
-/** Names the family of words with the same stem. */
+/** The name of the family of terms that have this word's stem. */
 export function stemOf(word: string, language: string): string {
   stemmers[language] ??= loadStemmer(language);
   return `+${word.length > LONGEST_WORD ? word : stemmers[language](decoded(word))}`;
 }
 
-/** Names the family of words that sound alike. */
+/** The name of the family of terms that sound like this word. */
 export function soundOf(word: string): string {
   metaphone ??= load('double-metaphone');
   const hasSound = word.length >= SHORTEST_SOUND && word.length <= LONGEST_WORD;

@@ -1,4 +1,4 @@
-/** From a text to its words. */
+/** The tokenizer, case folding, and edit distances for fuzzy matching. */
 
 export const STOP_WORDS: ReadonlySet<string> = new Set(
   'a is the an and are as at be but by for if in into it no not of on or such that their then there these they this to was will with'.split(
@@ -13,7 +13,7 @@ const SEPARATES = Uint8Array.from({ length: 256 }, (_, c) =>
   Number(/[\t -/:-@[\]^`{-~]/.test(String.fromCharCode(c))),
 );
 
-/** From one character per byte to a usual string. */
+/** Decodes a latin1 string of UTF-8 bytes. */
 export function decoded(bytes: string): string {
   return NOT_ASCII.test(bytes) ? Buffer.from(bytes, 'latin1').toString() : bytes;
 }
@@ -22,7 +22,7 @@ export function encoded(text: string): string {
   return NOT_ASCII.test(text) ? Buffer.from(text).toString('latin1') : text;
 }
 
-/** In small letters. Bytes that are not UTF-8 stay. */
+/** Converts to lower case. Invalid UTF-8 is left unchanged. */
 export function folded(bytes: string): string {
   const text = decoded(bytes);
   return text.includes('\ufffd') ? bytes : encoded(text.toLowerCase());
@@ -32,7 +32,7 @@ export function unescaped(text: string): string {
   return text.replace(/\\(.)/gs, '$1');
 }
 
-/** Not `trim`: that takes the byte 0xa0 for a blank. */
+/** `String.trim` would also remove the byte 0xa0, which occurs inside UTF-8 characters. */
 export function trimmed(text: string): string {
   let start = 0;
   let end = text.length;
@@ -58,7 +58,9 @@ export function* wordsOf(text: string): Generator<Word> {
   }
 }
 
-/** Levenshtein's distances from `word` to each beginning of `other`, the empty one first. */
+/**
+ * The Levenshtein distances from `word` to each prefix of `other`, starting with the empty prefix.
+ */
 export function editDistances(word: string, other: string): number[] {
   const row = [0];
   for (let j = 1; j <= other.length; j++) row.push(j);
@@ -73,7 +75,7 @@ export function editDistances(word: string, other: string): number[] {
   return row;
 }
 
-/** A test for words that are at most so many edits away. */
+/** A predicate for the words within `edits` edits of `word`. */
 export function nearTo(word: string, edits: number): (other: string) => boolean {
   const letters = decoded(word);
   return (bytes) => {

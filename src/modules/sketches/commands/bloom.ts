@@ -1,4 +1,4 @@
-/** The commands of Bloom filters. */
+/** The BF.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
@@ -62,7 +62,9 @@ function configured({ server }: Call): Settings {
   };
 }
 
-/** Replicas and the log get the filter's header: their configuration may be another. */
+/**
+ * The filter's header is propagated, because a replica or an AOF replay may have other defaults.
+ */
 function create(call: Call, settings = configured(call)): BloomFilter {
   const { capacity, expansion } = settings;
   const isScaling = settings.isScaling && expansion > 0;
@@ -102,7 +104,7 @@ function reserve(call: Call): void {
   call.reply.ok();
 }
 
-/** Adds argument `i`, and answers. @returns false if there was no room */
+/** Adds argument `i`, and replies. @returns false if the filter is full or cannot grow */
 function addItem(call: Call, filter: BloomFilter, i: number): boolean {
   const { args, reply } = call;
   const outcome = filter.add(args.buf, args.off(i), args.len(i), limitBytes(call));
@@ -124,7 +126,7 @@ function add(call: Call): void {
   if (found === undefined) propagateWords(call, 3);
 }
 
-/** Adds the arguments from `first` on, until one finds no room. */
+/** Adds the arguments from `first` on, and stops at the first that does not fit. */
 function addEach(call: Call, first: number, settings?: Settings): void {
   const { args, reply } = call;
   const found = valueAt(call, call.write(1), BloomFilter);
@@ -140,7 +142,7 @@ function addEach(call: Call, first: number, settings?: Settings): void {
   if (found === undefined || end < args.count) propagateWords(call, end);
 }
 
-/** As in Redis, a few letters decide which option a word is. */
+/** As in Redis, an option is recognized by its first few characters. */
 function insert(call: Call): void {
   const { args } = call;
   const settings = configured(call);
@@ -175,7 +177,7 @@ function info(call: Call): void {
   const filter = read(call);
   const fields = {
     Capacity: sumOf(filter.shapes, (shape) => shape.capacity),
-    // What it takes in Redis.
+    // The size that Redis would report.
     Size: 32 + 64 * filter.layers.length + filter.layerBytes,
     'Number of filters': filter.layers.length,
     'Number of items inserted': filter.items,

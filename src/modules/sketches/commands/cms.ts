@@ -1,4 +1,4 @@
-/** The commands of count-min sketches. */
+/** The CMS.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
@@ -28,7 +28,7 @@ function sizeForError(args: Args): Size {
     return value;
   };
   const width = Math.ceil(2 / share(2, error('invalid overestimation value')));
-  // Redis reckons in single precision.
+  // Redis computes this in single precision.
   const log = (n: number) => Math.fround(Math.log10(Math.fround(n)));
   const depth = Math.ceil(Math.fround(log(share(3, error('invalid prob value'))) / log(0.5)));
   if (depth < 1 || width * depth >= 2 ** 63) throw error('invalid init arguments');
@@ -44,7 +44,10 @@ function create(call: Call, sizeOf: (args: Args) => Size): void {
   call.reply.ok();
 }
 
-/** The sketch in which the request's items are looked up. Each row hashes them anew, four bytes a step. */
+/**
+ * The sketch for a command that looks up items, after checking the step limit. Each row hashes each
+ * item, at four bytes per step.
+ */
 function sketchForItems(call: Call, e: number): CountMin {
   const sketch = existing(call, e, CountMin, MISSING);
   checkSteps(call, sketch.depth * (call.args.count + call.args.span / 4));

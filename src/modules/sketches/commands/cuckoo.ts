@@ -1,4 +1,4 @@
-/** The commands of cuckoo filters. */
+/** The CF.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
@@ -29,7 +29,7 @@ const NOTHING_TO_DELETE = new ReplyError('Not found');
 const NOTHING_TO_COMPACT = new ReplyError('Cuckoo filter was not found');
 const BAD_POSITION = new ReplyError('Invalid position');
 
-/** Whether an item that seems to be there is added once more. */
+/** Whether an item that seems to be present is added again. */
 type Duplicates = 'added' | 'skipped';
 
 function configured({ server }: Call) {
@@ -46,7 +46,7 @@ type Settings = ReturnType<typeof configured>;
 
 const upToPowerOfTwo = (n: number) => (n === 0 ? 0 : 1 << (32 - Math.clz32(n - 1)));
 
-/** Replicas and the log get all settings: their configuration may be another. */
+/** All settings are propagated, because a replica or an AOF replay may have other defaults. */
 function create(call: Call, settings = configured(call)): CuckooFilter {
   const { bucketSize, capacity, maxIterations } = settings;
   const buckets = upToPowerOfTwo(Math.floor(capacity / bucketSize));
@@ -81,7 +81,9 @@ function reserve(call: Call): void {
   call.reply.ok();
 }
 
-/** The filter that is to take the request's items. @param e its entry; 0 makes one */
+/**
+ * The filter that the command adds to, after checking the limits. @param e its entry; 0 creates one
+ */
 function target(call: Call, e: number, settings?: Settings): CuckooFilter {
   const filter = valueAt(call, e, CuckooFilter);
   const layers = filter?.layers.length ?? 1;
@@ -110,7 +112,7 @@ function add(call: Call, duplicates: Duplicates): void {
   if (e === 0) propagateWords(call, 3);
 }
 
-/** As in Redis, the first letter decides which option a word is. */
+/** As in Redis, an option is recognized by its first character. */
 function insertOptions(call: Call) {
   const { args } = call;
   const settings = configured(call);

@@ -19,7 +19,7 @@ export const CANNOT_GROW = new ReplyError(
   'ERR the filter cannot grow: its next layer is too big (proto-max-bulk-len)',
 );
 
-/** The filter at argument 1. A key of another type counts as none. */
+/** The filter at argument 1. A key of another type counts as missing. */
 export function readFilter<Filter>(call: Call, type: ClassOf<Filter>): Filter | undefined {
   const e = call.read(1);
   const value = e !== 0 && call.db.kind(e) === Kind.Module ? call.db.objectOf(e) : undefined;
@@ -37,7 +37,10 @@ export function replyHasEach(call: Call, filter: LayeredFilter | undefined): voi
   for (let i = 2; i < count; i++) replyHas(call, filter, i);
 }
 
-/** SCANDUMP's answer. An iterator is 1 more than the bytes of layers given so far; 0 begins and ends. */
+/**
+ * The reply of SCANDUMP. An iterator is 1 plus the layer bytes returned so far; 0 starts and ends
+ * the scan.
+ */
 export function replyChunk(
   reply: ReplyWriter,
   iterator: number,

@@ -10,13 +10,16 @@ import { MAX_ARRAY_BYTES } from '../sizes.js';
 
 export type ClassOf<Value> = abstract new (...parts: never[]) => Value;
 
-/** Counters, slots or nodes that one command may go through. */
+/** The number of counters, slots or nodes that one command may visit. */
 const MAX_STEPS = 100_000_000;
 const TOO_MANY_STEPS = new ReplyError(
   `ERR the command could take more than ${MAX_STEPS} steps: use fewer arguments or a smaller sketch`,
 );
 
-/** Answers one item with an error that follows from the data alone. The master had it too, so a replay has not failed. */
+/**
+ * Replies to one item with an error that depends only on the data. The master got the same error,
+ * so in a replay it is not a sign of divergence.
+ */
 export function replyItemError(call: Call, error: ReplyError): void {
   if (call.isReplayed) call.reply.nil();
   else call.reply.error(error);
@@ -26,13 +29,13 @@ export function checkSteps(call: Call, steps: number): void {
   if (steps > MAX_STEPS && !call.isReplayed) throw TOO_MANY_STEPS;
 }
 
-/** The most that may be allocated at once. */
+/** The limit on a single allocation. */
 export function limitBytes(call: Call): number {
   if (call.isReplayed) return MAX_ARRAY_BYTES;
   return Math.min(call.server.config.values['proto-max-bulk-len'], MAX_ARRAY_BYTES);
 }
 
-/** As `valueAt`, for a key that must be there. */
+/** Like `valueAt`, for a key that must exist. */
 export function existing<Value extends ModuleValue>(
   call: Call,
   e: number,
@@ -43,20 +46,23 @@ export function existing<Value extends ModuleValue>(
   return valueAt(call, e, type)!;
 }
 
-/** Stores a value under argument 1, which has no entry. */
+/** Stores a value under the key in argument 1, which must not exist yet. */
 export function store<Value extends ModuleValue>(call: Call, value: Value): Value {
   call.addObject(1, Kind.Module, value);
   valueChanged(call, 1, value);
   return value;
 }
 
-/** Propagates the request's first `count` words, after what has been propagated for it so far. */
+/**
+ * Propagates the first `count` arguments of the request, after whatever the command has propagated
+ * so far.
+ */
 export function propagateWords(call: Call, count: number): void {
   if (!call.propagating) return;
   call.propagateRequest(Array.from({ length: count }, (_, i) => call.args.bytes(i)));
 }
 
-/** A map whose names are statuses. @param more pairs that the caller writes behind them */
+/** A map whose names are simple strings. @param more the number of pairs that the caller appends */
 export function replyInfo(
   reply: ReplyWriter,
   fields: Readonly<Record<string, number | bigint | null>>,

@@ -1,4 +1,4 @@
-/** The commands of t-digests. */
+/** The TDIGEST.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import { arityError, findKeyword } from '../../../commands/declare/keywords.js';
@@ -33,7 +33,7 @@ function compressionAt(call: Call, i: number): number {
   return compression;
 }
 
-/** All arguments behind the key. */
+/** Parses all arguments after the key. */
 function numbers({ args }: Call, parse: (i: number) => number): number[] {
   const all = [];
   for (let i = 2; i < args.count; i++) all.push(parse(i));
@@ -66,7 +66,8 @@ function add(call: Call): void {
     return value;
   });
   if (!Number.isSafeInteger(digest.nodes.weight + values.length)) throw OVERFLOW;
-  // A reader has compressed the nodes. Replicas and the log do so at the same point, and at no other.
+  // A read has compressed the nodes. Replicas and the AOF must compress at exactly the same point,
+  // so a read is propagated.
   const view = call.isReplayed ? undefined : digest.view;
   if (view !== undefined) {
     call.propagateAs('TDIGEST.QUANTILE', args.bytes(1), '0');
@@ -113,7 +114,7 @@ function merge(call: Call): void {
   valueChanged(call, 1, result);
 }
 
-/** Compresses a digest for good. That changes nothing of the saved form. */
+/** Makes the compressed view the digest's state. Its saved form does not change. */
 function compressed(call: Call, digest: TDigest): Centroids {
   digest.become(digest.read());
   call.db.updateMemory(digest);
@@ -127,7 +128,7 @@ function nodesForQuantiles(call: Call, digest: TDigest): Centroids {
   return compressed(call, digest);
 }
 
-/** Answers each number behind the key. */
+/** Replies for each number after the key. */
 function answerEach(
   call: Call,
   parse: (i: number) => number,
@@ -213,7 +214,7 @@ function info(call: Call): void {
     'Unmerged weight': nodes.weight - nodes.mergedWeight,
     Observations: nodes.weight,
     'Total compressions': nodes.compressions,
-    // What it takes in Redis.
+    // The size that Redis would report.
     'Memory usage': 80 + 16 * nodes.capacity,
   });
 }

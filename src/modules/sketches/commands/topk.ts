@@ -1,4 +1,4 @@
-/** The commands of top-k lists. */
+/** The TOPK.* commands. */
 
 import type { Handler } from '../../../commands/declare/declare.js';
 import { arityError } from '../../../commands/declare/keywords.js';
@@ -52,7 +52,10 @@ function reserve(call: Call): void {
   call.reply.ok();
 }
 
-/** The list in which the request's items are looked up. A step hashes four bytes, or passes four places. */
+/**
+ * The list for a command that looks up items, after checking the step limit. A step hashes four
+ * bytes, or scans four heap slots.
+ */
 function listForItems(call: Call, e: number): TopK {
   const topK = existing(call, e, TopK, MISSING);
   const { depth, k } = topK.shape;
@@ -74,7 +77,7 @@ function add(call: Call): void {
   valueChanged(call, 1, topK);
 }
 
-/** From a bad increment on, each item is answered with its error. */
+/** The item with an invalid increment, and every item after it, gets the error as its reply. */
 function incrementBy(call: Call): void {
   const { args, reply } = call;
   if (args.count % 2 !== 0) throw arityError(call.args);

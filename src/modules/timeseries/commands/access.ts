@@ -1,6 +1,7 @@
 /**
- * ACL for the destinations of compaction rules, which a write changes without naming them. Redis skips a
- * forbidden destination in silence, and its replicas do not. Here the write is refused before it changes anything.
+ * ACL checks for the destinations of compaction rules, which a write changes without naming them.
+ * Redis silently skips a forbidden destination, while its replicas do not. Here the write is
+ * refused before it changes anything.
  */
 
 import { ReplyError } from '../../../resp/reply-error.js';

@@ -1,4 +1,7 @@
-/** What the commands of time series read from their arguments alike. Options are found by their word, anywhere. */
+/**
+ * Argument helpers of the time series commands. An option is found by searching for its keyword
+ * anywhere in the command.
+ */
 
 import { findKeyword } from '../../../commands/declare/keywords.js';
 import type { Args } from '../../../resp/args.js';
@@ -17,12 +20,12 @@ export function afterKeyword(args: Args, keyword: string, first: number): number
   return findKeyword(args, keyword, first) + 1;
 }
 
-/** NaN if there is none. */
+/** @returns NaN if the argument is missing or not an integer */
 export function integerAt(args: Args, i: number): number {
   return i < args.count ? parseInteger(args.buf, args.off(i), args.len(i)) : Number.NaN;
 }
 
-/** An integer from `least` on; one above 2^53 is as good as the greatest timestamp. */
+/** An integer of at least `least`. Values above 2^53 are clamped to the greatest timestamp. */
 export function wholeAt(
   args: Args,
   i: number,
@@ -52,7 +55,7 @@ export function wordAt<Word extends string>(
   return word;
 }
 
-/** Arguments `i` and `i + 1`. */
+/** Parses the timestamps in arguments `i` and `i + 1`. */
 export function rangeAt(args: Args, i: number): [from: number, to: number] {
   return [
     args.is(i, '-') ? 0 : wholeAt(args, i, 0, 'wrong fromTimestamp'),

@@ -1,4 +1,8 @@
-/** Reads series that are chosen by their labels. Each series is read as it is when its turn comes. */
+/**
+ * The commands that select series by label: TS.MRANGE, MREVRANGE, MGET, QUERYINDEX and QUERYLABELS.
+ * They run as long reads, and each series is read in the state that it has when the command reaches
+ * it.
+ */
 
 import { arityError } from '../../../commands/declare/keywords.js';
 import { replyFields } from '../../../commands/reply-fields.js';
@@ -30,10 +34,10 @@ import type { Direction } from './scan.js';
 import { STEP, sorted } from './steps.js';
 
 const MAX_SELECTED_LABELS = 50;
-/** A series with its name and labels is about as much to write as so many numbers. */
+/** Writing a series's name and labels costs about as much as writing this many numbers. */
 const ITEMS_OF_SERIES = 16;
 const REDUCERS = AGGREGATORS.filter((name) => !['first', 'last', 'twa'].includes(name));
-/** These end a list of labels or filters. */
+/** The keywords that end a list of labels or filters. */
 const OPTIONS =
   'WITHLABELS SELECTED_LABELS AGGREGATION ALIGN COUNT EXCLUDEEMPTY FILTER FILTER_BY_TS FILTER_BY_VALUE GROUPBY LATEST REDUCE'.split(
     ' ',
@@ -48,7 +52,7 @@ interface Grouping {
 interface Result extends Labelled {
   readonly name: string;
   readonly rows: Rows;
-  /** What RESP3 tells besides. */
+  /** Extra fields of the RESP3 reply. */
   readonly notes: readonly Record<string, readonly string[]>[];
 }
 

@@ -1,4 +1,7 @@
-/** Makes one row of those that several series have for a timestamp. */
+/**
+ * Combines the rows that several series have for the same timestamp: a join for TS.NRANGE, and a
+ * reduction for GROUPBY.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Aggregator } from '../../../server/config/types/timeseries.js';
@@ -10,7 +13,7 @@ import { merge } from './steps.js';
 interface Combiner {
   readonly values: number;
   take(part: number, row: number): void;
-  /** Pushes the values of a row, and forgets what it has taken. */
+  /** Pushes the values of one row, and resets the combiner. */
   finish(result: Rows): void;
 }
 
@@ -40,7 +43,7 @@ function* combine(
   return result;
 }
 
-/** Side by side, with NaN where a series has nothing. */
+/** Joins the series as columns, with NaN where a series has no sample. */
 export function joinRows(parts: readonly Rows[], query: RangeQuery): Work<Rows> {
   const taken = parts.map(() => -1);
   return combine(parts, query, {

@@ -1,4 +1,22 @@
-/** Carries changes of a series over to the destinations of its rules. Replicas do the same by themselves. */
+/**
+ * Compaction (downsampling): applies the changes of a series to the destinations of its rules.
+ *
+ *     source        ·  · ·   ·│ ·   · ·  ·│·  ·          one rule: avg over buckets of 60 s
+ *     buckets       [ closed ]│[  closed ]│[ open …
+ *     destination   ▪          ▪                         one sample for each closed bucket
+ *
+ * A rule keeps the running aggregate of its open bucket (rule.ts). An appended sample is added to
+ * that in O(1). The first sample of a later bucket closes it, and its result is written to the
+ * destination. LATEST shows the open bucket before that.
+ *
+ * An out-of-order write or a deletion cannot be applied to a running aggregate. The buckets that it
+ * touches are computed again from the source's samples.
+ *
+ * Only the write to the source is propagated. Replicas and an AOF replay run the compaction
+ * themselves.
+ *
+ * Source: https://redis.io/docs/latest/commands/ts.createrule/
+ */
 import { atOnce } from '../../../datastructs/work.js';
 import { EventClass } from '../../../keyspace/events.js';
 import type { Call } from '../../../server/api/call.js';
@@ -9,7 +27,7 @@ import type { Timeline } from '../timeline.js';
 import { liveEntry } from './lookup.js';
 import { Scan } from './scan.js';
 
-/** The series has a new last sample. */
+/** Call this when a sample was appended to the series. */
 export function compactAppended(call: Call, source: Series, time: number, value: number): void {
   for (const rule of source.rules) {
     const { aggregator, bucketMs, open } = rule;
@@ -38,7 +56,7 @@ function close(call: Call, source: Series, rule: Rule): void {
   rule.open.clear();
 }
 
-/** One sample was inserted or changed, or all of a range were deleted. */
+/** Call this when one sample was inserted or changed, or a range was deleted. */
 export function compactChanged(call: Call, source: Series, from: number, to: number): void {
   for (const rule of source.rules) recompute(call, source, rule, from, to);
 }
@@ -48,7 +66,8 @@ function recompute(call: Call, source: Series, rule: Rule, from: number, to: num
   const { lastTime } = timeline;
   const first = bucketStart(rule, from);
   const last = bucketStart(rule, to);
-  // The bucket of the last sample is open; after a deletion that may be one that was closed.
+  // The bucket of the last sample is the open one. After a deletion, that may reopen a closed
+  // bucket.
   const start = lastTime < 0 ? undefined : bucketStart(rule, lastTime);
   const wasOpen = rule.start ?? start ?? first;
   if (start === undefined) rule.open.clear();
@@ -90,12 +109,12 @@ function putBucket(
   const time = Math.max(start, 0);
   const value = bucket.result(aggregator);
   if (!bucket.has(aggregator)) timeline.delete(time, time);
-  // Arithmetic makes NaNs with other bits than the one that is stored.
+  // Arithmetic can produce NaNs with other bit patterns, so store the canonical one.
   else if (time >= timeline.retainedFrom)
     timeline.set(time, Number.isNaN(value) ? Number.NaN : value);
 }
 
-/** Ready to be changed. If it has gone, the rule ends. */
+/** The rule's destination, prepared for a change. If it no longer exists, the rule is removed. */
 function destinationOf(call: Call, source: Series, rule: Rule): Series | undefined {
   const destination = seriesToChange(call.db, liveEntry(call, rule.destination));
   if (source.ruleFor(destination) === rule) return destination;
@@ -103,7 +122,7 @@ function destinationOf(call: Call, source: Series, rule: Rule): Series | undefin
   return undefined;
 }
 
-/** @returns its key */
+/** Signals a change of the destination. @returns its key */
 function changed({ db, keyspace }: Call, destination: Series): Buffer {
   const key = Buffer.from(destination.name, 'latin1');
   db.updateMemory(destination);

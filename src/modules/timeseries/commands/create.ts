@@ -1,4 +1,7 @@
-/** Makes and alters series and their rules. */
+/**
+ * TS.CREATE, ALTER, CREATERULE and DELETERULE, and the implicit creation of a series by its first
+ * sample.
+ */
 
 import { arityError } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
@@ -48,7 +51,10 @@ export function alter(call: Call): void {
   call.reply.ok();
 }
 
-/** Makes the series at argument 1 for its first sample. The caller must propagate that with `propagateAs`. */
+/**
+ * Creates the series at argument 1 for its first sample. The caller must propagate the sample with
+ * `propagateAs`.
+ */
 export function createForSample(call: Call, firstOption: number): Series {
   const series = parseSeries(call, firstOption);
   const compactions = parseCompactions(call.server.config.values['ts-compaction-policy'])!;
@@ -98,7 +104,10 @@ function addDefaultRules(call: Call, source: Series, compactions: readonly Compa
   }
 }
 
-/** With all settings spelled out: who replays it may have other defaults. */
+/**
+ * All settings are propagated explicitly, because a replica or an AOF replay may have other
+ * defaults.
+ */
 function propagateCreation(call: Call, { name, labels, timeline: { settings } }: Series): void {
   if (!call.propagating) return;
   const options = [
@@ -177,7 +186,7 @@ function parseEncoding(args: Args, first: number): Encoding | undefined {
   return ENCODINGS.find((word) => afterKeyword(args, word.toUpperCase(), first) > 0);
 }
 
-/** Those that are named. */
+/** Only the settings that the command names. */
 function parseSettings(args: Args, first: number): Partial<Settings> {
   const settings: Partial<Settings> = {};
   let at = afterKeyword(args, 'RETENTION', first);
@@ -211,7 +220,8 @@ export function parsePolicy(args: Args, word: string, first: number): DuplicateP
 function parseLabels({ args, isReplayed }: Call, first: number): Label[] | undefined {
   const at = afterKeyword(args, 'LABELS', first);
   if (at === 0) return undefined;
-  // What is replayed has happened already. A default rule's series has two labels more than its source.
+  // A replayed command must not be refused: the series of a default rule has two more labels than
+  // its source.
   if (args.count - at > 2 * MAX_LABELS && !isReplayed)
     throw failure(`a series can have ${MAX_LABELS} labels at most`);
   const labels: Label[] = [];

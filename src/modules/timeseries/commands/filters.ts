@@ -1,4 +1,7 @@
-/** Chooses series by their labels. The commands name no keys, so the user's key patterns are checked here. */
+/**
+ * Selects series by label filters. These commands have no key arguments, so the user's ACL key
+ * patterns are checked here.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Args } from '../../../resp/args.js';
@@ -16,7 +19,7 @@ const UNREADABLE = new ReplyError(
 );
 const MAX_FILTER_BYTES = 1024 * 1024;
 
-/** Arguments `from` to `end` - 1. */
+/** Parses the arguments in [from, end). */
 export function parseFilters(args: Args, from: number, end: number): LabelFilter[] {
   const filters: LabelFilter[] = [];
   for (let i = from, bytes = 0; i < end; i++) {
@@ -43,7 +46,10 @@ function parseFilter(text: string): LabelFilter {
   return { name, values, isWanted };
 }
 
-/** By their keys. @param unreadable what becomes of a series that the user may not read */
+/**
+ * The matching series, by key. @param unreadable what to do about a series that the user may not
+ * read
+ */
 export function* findSeries(
   call: Call,
   filters: readonly LabelFilter[],

@@ -1,4 +1,4 @@
-/** The handlers of the commands that index.ts declares. */
+/** The handlers of all TS.* commands. This file is loaded when the first of them runs. */
 import type { Handler } from '../../../commands/declare/declare.js';
 import { getMany, queryIndex, queryLabels, rangeOfMany } from './by-labels.js';
 import { alter, create, createRule, deleteRule } from './create.js';

@@ -1,4 +1,7 @@
-/** Time series: TS.*. Source: https://redis.io/docs/latest/develop/data-types/timeseries/ */
+/**
+ * The declarations of the TS.* commands. Source:
+ * https://redis.io/docs/latest/develop/data-types/timeseries/
+ */
 
 import { declareCommands, type Family } from '../../../commands/declare/declare.js';
 import { allKeys, countedKeys, oneKey } from '../../../commands/key-specs.js';

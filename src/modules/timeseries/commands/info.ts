@@ -1,4 +1,4 @@
-/** TS.INFO. */
+/** TS.INFO: the settings, rules and sizes of a series, and with DEBUG its chunks. */
 
 import { arityError } from '../../../commands/declare/keywords.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';

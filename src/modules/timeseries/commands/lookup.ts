@@ -1,4 +1,4 @@
-/** Finds series: those that a command names, and those at the other end of a rule. */
+/** Looks up series: those that a command names, and those at the other end of a compaction rule. */
 
 import { valueAt } from '../../../commands/declare/lookup.js';
 import { WRONG_TYPE } from '../../../resp/errors.js';
@@ -19,7 +19,10 @@ export function existing(call: Call, e: number): Series {
   return series;
 }
 
-/** The entry of a key that is no argument, or 0. A write removes an expired one, so that replicas decide as it does. */
+/**
+ * The entry of a key that is not an argument; 0 if it is missing or expired. A write command
+ * deletes an expired key, so that replicas see the same state.
+ */
 export function liveEntry(call: Call, name: string): number {
   const { db } = call;
   const e = entryNamed(db, name);
@@ -28,20 +31,20 @@ export function liveEntry(call: Call, name: string): number {
   return 0;
 }
 
-/** The rule that writes to a series. */
+/** The rule whose destination is this series. */
 export function feedingRule(call: Call, series: Series): Rule | undefined {
   if (series.source === undefined) return undefined;
   return seriesAt(call.db, liveEntry(call, series.source))?.ruleFor(series);
 }
 
-/** Its rules whose destinations are still there. */
+/** The rules of a series whose destinations still exist. */
 export function liveRules(call: Call, series: Series): Rule[] {
   return series.rules.filter(
     (rule) => series.ruleFor(seriesAt(call.db, liveEntry(call, rule.destination))) === rule,
   );
 }
 
-/** LATEST: the bucket that its source has not closed yet. */
+/** For LATEST: the value of the bucket that the series's source has not closed yet. */
 export function openSample(call: Call, series: Series): Sample | undefined {
   const rule = feedingRule(call, series);
   if (rule?.start === undefined) return undefined;

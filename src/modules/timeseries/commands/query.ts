@@ -1,8 +1,9 @@
 /**
- * Makes the rows of one series for a query.
+ * Computes the result rows of one series for a range query, with or without AGGREGATION.
  *
- * Buckets are gathered in the order of reading. `twa` and EMPTY need the samples on both sides of a bucket: for them
- * each row gets its LINE too, and a second pass makes the result.
+ * Buckets are aggregated in reading order. `twa` and EMPTY need the samples on both sides of a
+ * bucket. For them, the first pass also stores the `LINE` fields with each row, and a second pass
+ * computes the result.
  */
 
 import type { Work } from '../../../datastructs/work.js';
@@ -14,11 +15,11 @@ import { type Budget, Rows } from './rows.js';
 import type { Scan } from './scan.js';
 import { STEP } from './steps.js';
 
-/** Reading so many takes about as long as making a row. */
+/** Reading this many samples takes about as long as producing one row. */
 const SAMPLES_AS_ONE_ROW = 32;
 const LINE = ['count', 'area', 'firstTime', 'firstValue', 'lastTime', 'lastValue'] as const;
 
-/** @param key which of the query's lists of aggregators holds */
+/** @param key the index of the series, which selects its list of aggregators */
 export function* queryRows(scan: Scan, query: RangeQuery, budget: Budget, key = 0): Work<Rows> {
   const { aggregation, count } = query;
   if (aggregation !== undefined)
@@ -47,7 +48,7 @@ class Buckets {
   private readonly hasSecondPass: boolean;
   private readonly rows: Rows;
   private readonly open: Aggregate;
-  /** Of the open bucket. */
+  /** The start of the open bucket. */
   private start = Number.NEGATIVE_INFINITY;
   private hasEnough = false;
 
@@ -89,7 +90,7 @@ class Buckets {
     for (let at = 0; at < samples.length && !this.hasEnough; at = this.gather(samples, at)) yield;
   }
 
-  /** A step's buckets. @returns where it has stopped */
+  /** Aggregates up to `STEP` buckets. @returns the offset at which it stopped */
   private gather(samples: Samples, from: number): number {
     const { grid } = this;
     let at = from;
@@ -133,7 +134,7 @@ class Buckets {
     return Math.min(Math.max(start, 0) + this.grid.offsetMs, MAX_TIMESTAMP);
   }
 
-  /** The second pass. "Behind" and "ahead" are meant in the order of reading. */
+  /** The second pass. "Behind" and "ahead" refer to the reading order. */
   private *complete(): Work<Rows> {
     const { aggregators, grid, query, rows, scan } = this;
     const isForward = query.direction > 0;

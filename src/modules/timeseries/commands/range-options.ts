@@ -1,4 +1,4 @@
-/** The options that TS.RANGE shares with its relatives. */
+/** Parses the options that TS.RANGE, TS.MRANGE, TS.NRANGE and their reverse forms share. */
 
 import { arityError } from '../../../commands/declare/keywords.js';
 import type { Args } from '../../../resp/args.js';
@@ -16,9 +16,9 @@ import {
 import type { Direction, Selection } from './scan.js';
 
 export interface Aggregation extends Grid {
-  /** A list for each key. */
+  /** One list of aggregators for each key. */
   readonly aggregators: readonly (readonly Aggregator[])[];
-  /** From a bucket's start to the timestamp that it is shown with. */
+  /** The offset of a bucket's reported timestamp from its start (BUCKETTIMESTAMP). */
   readonly offsetMs: number;
   readonly showsEmpty: boolean;
 }
@@ -31,10 +31,13 @@ export interface RangeQuery extends Selection {
 
 const MAX_TIMES = 128;
 const MAX_AGGREGATORS = 16;
-/** Two words each for 0, 1 and 2 half buckets. */
+/** The values of BUCKETTIMESTAMP: two spellings each for an offset of 0, 1 and 2 half buckets. */
 const PLACES = ['start', '-', 'mid', '~', 'end', '+'];
 
-/** @param at where `from` stands @param keys how many lists of aggregators there are */
+/**
+ * @param at the index of the `from` argument
+ * @param keys the number of aggregator lists
+ */
 export function parseRange(args: Args, at: number, direction: Direction, keys = 1): RangeQuery {
   const [from, to] = rangeAt(args, at);
   const first = at + 2;
@@ -50,7 +53,10 @@ export function parseRange(args: Args, at: number, direction: Direction, keys = 
   };
 }
 
-/** `count` is an aggregator too. */
+/**
+ * `count` is also the name of an aggregator, so the arguments of AGGREGATION and REDUCE are
+ * skipped.
+ */
 function parseCount(args: Args, first: number, keys: number): number {
   for (let i = first; i < args.count; i++) {
     if (args.is(i, 'AGGREGATION')) i += keys;

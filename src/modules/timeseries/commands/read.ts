@@ -1,4 +1,4 @@
-/** Reads series that are named by their keys. */
+/** The commands that read series by key: TS.GET, RANGE, REVRANGE, NRANGE, NREVRANGE and READ. */
 
 import { arityError } from '../../../commands/declare/keywords.js';
 import { valueAt } from '../../../commands/declare/lookup.js';
@@ -20,7 +20,7 @@ import { replyInSteps, replyRows, replySample } from './reply.js';
 import { Budget, type Rows } from './rows.js';
 import { type Direction, Scan } from './scan.js';
 
-/** Samples in the answer to a timeout, which is made in one step. */
+/** The limit on samples in the reply at a TS.READ timeout, which is written in one step. */
 const MAX_AWAITED = 1_000_000;
 const CANNOT_BLOCK = new ReplyError(
   'TSDB: blocking TS.READ (with BLOCK) is not allowed inside MULTI, EVAL, or a deny-blocking context',
@@ -102,7 +102,7 @@ function wait(call: Call, query: RangeQuery, timeoutMs: number): void {
   const onTimeout = (reply: ReplyWriter) => {
     const db = keyspace.databases[index]!;
     const series = seriesAt(db, entryNamed(db, words[1]!));
-    // The user's rights may have changed meanwhile.
+    // The user's permissions may have changed while the client was blocked.
     if (series === undefined || !server.acl.mayReadKey(client, command, request, request.view(1)))
       return reply.array(0);
     const few = { ...query, count: Math.min(query.count, MAX_AWAITED) };

@@ -1,4 +1,4 @@
-/** Samples and labels in replies. */
+/** Writes samples and labels as replies. */
 
 import type { Work } from '../../../datastructs/work.js';
 import { atOnce } from '../../../datastructs/work.js';
@@ -11,12 +11,12 @@ import { STEP } from './steps.js';
 
 export type ShownLabel = readonly [name: string, value: string | undefined];
 
-/** A simple string; only its `+` means something between calls. */
+/** Scratch space for a simple string. Only its leading `+` is kept between calls. */
 const STATUS = Buffer.alloc(DOUBLE_TEXT_BYTES + 3, '+');
-/** Below this, `writeDouble` spells numbers of up to four decimals as they are wanted here. */
+/** Below this, `writeDouble` formats numbers of up to four decimals as these replies need. */
 const SHORT_BELOW = 65_536;
 
-/** RESP2 has a spelling of its own here: 0.25 is `2.5E-1`. */
+/** RedisTimeSeries has its own number format in RESP2: 0.25 is `2.5E-1`. */
 function spell(value: number): string {
   if (!Number.isFinite(value)) return String(value);
   const [mantissa = '', power] = value.toExponential().split('e');
@@ -72,13 +72,13 @@ function replySome(reply: ReplyWriter, rows: Rows, from: number, to: number, sha
   }
 }
 
-/** Begins a map, which in RESP2 is an array of arrays that begin with their names. */
+/** Begins a map. In RESP2 it is an array of arrays, each of which begins with its name. */
 export function beginNamed(reply: ReplyWriter, count: number): void {
   if (reply.resp3) reply.map(count);
   else reply.array(count);
 }
 
-/** Begins one of its entries, of so many parts. */
+/** Begins one entry of such a map, with `parts` values. */
 export function beginEntry(reply: ReplyWriter, name: string, parts: number): void {
   if (!reply.resp3) reply.array(1 + parts);
   reply.bulkText(name);

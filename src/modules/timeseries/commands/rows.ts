@@ -1,16 +1,19 @@
-/** The result of a query: rows of a timestamp and its values. They lie in blocks, so that growing copies nothing. */
+/**
+ * The result of a query: rows of a timestamp and its values. They are stored in fixed blocks, so
+ * growing copies nothing.
+ */
 import { failure } from './arguments.js';
 
-/** Timestamps and values that one command may gather: 10 million samples. */
+/** The limit on timestamps and values that one command may collect: 10 million samples. */
 const MAX_NUMBERS = 20_000_000;
 const BLOCK_SHIFT = 12;
 const BLOCK_MASK = (1 << BLOCK_SHIFT) - 1;
 
-/** Counts for all rows of one command. */
+/** Counts the numbers in all rows of one command. */
 export class Budget {
   used = 0;
 
-  /** Fails if so many more numbers are too many. */
+  /** Throws if this many more numbers would exceed the limit. */
   check(more: number): void {
     if (this.used + more > MAX_NUMBERS)
       throw failure(
@@ -20,12 +23,12 @@ export class Budget {
 }
 
 export class Rows {
-  /** Most results are short: the first block is a plain array. */
+  /** Most results are short, so the first block is a plain array. */
   private readonly head: number[] = [];
   private readonly blocks: Float64Array[] = [];
   private size = 0;
 
-  /** @param width numbers in a row, with the timestamp */
+  /** @param width the numbers in a row, including the timestamp */
   constructor(
     readonly width: number,
     readonly budget: Budget,

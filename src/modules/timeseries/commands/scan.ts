@@ -1,4 +1,7 @@
-/** The samples of a range, chunk by chunk. It keeps the chunks that it began with, whatever happens to the series. */
+/**
+ * Reads the samples of a time range, chunk by chunk, with the value and timestamp filters. It keeps
+ * the chunks that it began with, even if the series changes meanwhile.
+ */
 
 import type { Work } from '../../../datastructs/work.js';
 import type { Sample } from '../aggregate.js';
@@ -22,16 +25,16 @@ export interface Selection {
   readonly values?: readonly [min: number, max: number] | undefined;
 }
 
-/** Means nothing between two steps. */
+/** Scratch space, valid only within one step. */
 const CHOSEN = new Float64Array(2 * MAX_CHUNK_SAMPLES);
 
 export class Scan {
-  /** In the order of reading. */
+  /** In reading order. */
   readonly chunks: Chunk[];
   readonly from: number;
   private readonly to: number;
 
-  /** @param latest one more sample, behind the stored ones */
+  /** @param latest one more sample after the stored ones, for LATEST */
   constructor(
     private readonly timeline: Timeline,
     private readonly selection: Selection,
@@ -44,7 +47,7 @@ export class Scan {
       const chunk = new PlainChunk(SAMPLE_BYTES);
       chunk.append(latest.time, latest.value);
       const last = this.chunks.pop();
-      // The last chunk may yet get this very sample.
+      // Copy the last chunk, because this very sample may be appended to it while the scan runs.
       if (last !== undefined) this.chunks.push(last.copy());
       this.chunks.push(chunk);
     }
@@ -56,7 +59,7 @@ export class Scan {
     return !times && !values && chunk.firstTime >= this.from && chunk.lastTime <= this.to;
   }
 
-  /** In the order of reading; valid until any chunk is read again. */
+  /** The selected samples in reading order. They are valid until any chunk is read again. */
   read(chunk: Chunk): Samples {
     const { direction, times, values } = this.selection;
     const samples = readBetween(chunk, this.from, this.to);
@@ -76,7 +79,7 @@ export class Scan {
     return CHOSEN.subarray(0, length);
   }
 
-  /** What lies before or behind the range, from the range outward. */
+  /** A scan of the samples before or after the range, from the range outward. */
   outside(direction: Direction): Scan {
     const { selection } = this;
     const range =

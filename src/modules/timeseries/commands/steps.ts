@@ -1,12 +1,14 @@
-/** Work that is cut into short steps, for `longReads`. */
+/** A k-way merge and a sort that yield regularly, for use in long reads. */
 
 import { siftDown } from '../../../datastructs/heap.js';
 import type { Work } from '../../../datastructs/work.js';
 
-/** Rows, keys and the like between two yields. */
+/** The number of rows or keys between two yields. */
 export const STEP = 256;
 
-/** Visits the items of sorted runs by their rank; of equal ones, that of the earlier run first. */
+/**
+ * Merges sorted runs: visits their items in order of rank. On a tie, the earlier run comes first.
+ */
 export function* merge<Rank extends number | string>(
   lengths: readonly number[],
   rankOf: (run: number, at: number) => Rank,

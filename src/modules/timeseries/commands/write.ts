@@ -1,4 +1,7 @@
-/** Adds and deletes samples. Hot: TS.ADD at the end of a series; guarded by `npm run bench -- series`. */
+/**
+ * TS.ADD, MADD, INCRBY, DECRBY and DEL. The hot path is TS.ADD at the end of a series; `npm run
+ * bench -- series` guards it.
+ */
 
 import { arityError } from '../../../commands/declare/keywords.js';
 import { valueChanged } from '../../../commands/declare/lookup.js';
@@ -27,7 +30,7 @@ const BEFORE_LAST = new ReplyError(
 const BEYOND_RETENTION = failure(
   'When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible',
 );
-/** Arguments in one TS.MADD that is written anew for replicas. */
+/** The limit on arguments in one rewritten TS.MADD that is propagated. */
 const PROPAGATED_AT_ONCE = 3000;
 
 export function add(call: Call): void {
@@ -72,7 +75,10 @@ export function addMany(call: Call): void {
   for (let i = 1; i < args.count; i += 3) call.notify(i, EventClass.Module, 'ts.add');
 }
 
-/** Only series from older RedisTimeSeries dumps have no policy. A replica's default may be another. */
+/**
+ * Only series from older RedisTimeSeries RDB files have no policy. A replica's default may differ,
+ * so it is propagated.
+ */
 function usesDefaultPolicy({ timeline }: Series): boolean {
   return timeline.settings.duplicatePolicy === undefined;
 }
@@ -128,7 +134,9 @@ export function deleteRange(call: Call): void {
   call.reply.int(count);
 }
 
-/** Gives a sample to the series at argument `i`, and replies. @returns false if it is ignored */
+/**
+ * Stores a sample in the series at argument `i`, and replies. @returns false if IGNORE dropped it
+ */
 function store(
   call: Call,
   i: number,

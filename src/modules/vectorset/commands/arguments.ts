@@ -1,4 +1,4 @@
-/** What several commands of vector sets take and answer. */
+/** Argument parsing and reply helpers that several vector set commands share. */
 
 import { valueAt } from '../../../commands/declare/lookup.js';
 import type { Args } from '../../../resp/args.js';
@@ -16,7 +16,7 @@ export function readElements(call: Call): Elements | undefined {
   return valueAt(call, call.read(1), VectorSet)?.elements;
 }
 
-/** `FP32 blob` or `VALUES n x ...` from argument `i` on. */
+/** Parses `FP32 blob` or `VALUES n x ...` at argument `i`. */
 export function parseVector(args: Args, i: number): [vector: Float32Array, next: number] {
   const first = i + 2;
   if (first > args.count) throw INVALID_VECTOR;
@@ -58,7 +58,7 @@ export function project(vector: Float32Array, projection: Projection): Float32Ar
   );
 }
 
-/** 1 for the same direction, 0 for the opposite one. */
+/** Converts a cosine distance to a score: 1 for the same direction, 0 for the opposite one. */
 export function scoreOf(distance: number): number {
   return 1 - distance / 2;
 }

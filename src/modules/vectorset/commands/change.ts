@@ -1,4 +1,4 @@
-/** VADD, VREM and VSETATTR. They are propagated as sent, and have no keyspace events. */
+/** VADD, VREM and VSETATTR. They are propagated verbatim, and emit no keyspace events. */
 
 import { valueAt, valueChanged } from '../../../commands/declare/lookup.js';
 import { Kind } from '../../../keyspace/kinds.js';
@@ -19,7 +19,9 @@ import {
   wrongDimension,
 } from './arguments.js';
 
-/** Each VADD and VSIM goes through the whole matrix. Enough for 4096 dimensions to 512. */
+/**
+ * Each VADD and VSIM multiplies by the whole matrix. This allows reducing 4096 dimensions to 512.
+ */
 const MAX_MATRIX_CELLS = 1 << 21;
 const MATRIX_TOO_BIG = new ReplyError(
   `ERR the projection is too big: the product of both dimensions is limited to ${MAX_MATRIX_CELLS}`,
@@ -91,7 +93,7 @@ function parseAddition(args: Args): Addition {
     ef: DEFAULT_LINK_EF,
   };
   for (let i = at + 1; i < args.count; i++) {
-    // It allows Redis to link in another thread, with the same result.
+    // CAS lets Redis search for neighbours in a thread. It does not change the result.
     if (args.is(i, 'CAS')) continue;
     const quantization = QUANTIZATIONS.find(({ option }) => args.is(i, option));
     if (quantization !== undefined) {

@@ -1,17 +1,17 @@
-/** The values of a FILTER expression, and what its operators make of them. Texts are latin1. */
+/** The values and operators of a FILTER expression. Strings are latin1. */
 
 /** A boolean counts as 1 or 0. */
 export type Value = number | boolean | string | null | readonly Value[];
 
 export interface Operator {
-  /** A higher one binds more tightly. */
+  /** The precedence: a higher rank binds more tightly. */
   readonly rank: number;
   readonly isFromRight?: boolean;
   readonly isUnary?: boolean;
   apply(a: Value, b: Value): Value;
 }
 
-/** A longer text is no number. */
+/** A longer string is not converted to a number. */
 const MAX_NUMBER_LENGTH = 255;
 
 export function isTrue(value: Value): boolean {

@@ -1,4 +1,7 @@
-/** From a FILTER expression to its steps in postfix order: Dijkstra's shunting yard, so nesting takes no stack. */
+/**
+ * Parses a FILTER expression into postfix steps with Dijkstra's shunting-yard algorithm, so nesting
+ * needs no recursion.
+ */
 import { ReplyError } from '../../../resp/reply-error.js';
 import { Scanner } from '../../../text/scanner.js';
 import { OPERATORS, type Operator, type Value } from './filter-operators.js';
@@ -6,7 +9,7 @@ import { OPERATORS, type Operator, type Value } from './filter-operators.js';
 export type Step = Operator | { readonly field: string } | { readonly value: Value };
 
 const MAX_EXPRESSION_BYTES = 64 * 1024;
-/** Values, operators and parentheses. */
+/** The limit on values, operators and parentheses together. */
 const MAX_TOKENS = 4096;
 const TOO_LONG = new ReplyError(
   `ERR FILTER expression is longer than ${MAX_EXPRESSION_BYTES} bytes or ${MAX_TOKENS} tokens`,
@@ -16,7 +19,7 @@ const FIELD = /\.[\w-]*/y;
 const NUMBER = /-?\d(?:[\d.]|[eE][-+]?)*/y;
 const STRING = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/sy;
 const OPERATOR = /or|and|not|in|\|\||&&|\*\*|[<>!=]=|[-+*/%<>!]/y;
-/** Redis reports an unknown word or sign from its end on. */
+/** Redis reports an unknown word or operator at its end, so it is consumed first. */
 const UNKNOWN = /[a-z+\-*%/!()<>=|&]*/iy;
 
 /** @param text latin1 @throws ReplyError */
@@ -29,7 +32,7 @@ class Parser extends Scanner {
   private readonly steps: Step[] = [];
   private readonly waiting: (Operator | '(')[] = [];
   private tokens = 0;
-  /** Values that the steps so far leave; NaN once something was missing. */
+  /** The stack depth after the steps so far; NaN once an operand was missing. */
   private depth = 0;
   private isAfterValue = false;
 
@@ -40,7 +43,7 @@ class Parser extends Scanner {
     return this.steps;
   }
 
-  /** @returns whether it ends a value */
+  /** Parses one token. @returns whether it ends a value */
   private token(): boolean {
     if (++this.tokens > MAX_TOKENS) throw TOO_LONG;
     const operand = this.operand();
@@ -69,7 +72,7 @@ class Parser extends Scanner {
     return operator;
   }
 
-  /** Makes steps of the waiting operators of at least this rank, back to a parenthesis. */
+  /** Emits the pending operators of at least this rank, back to the last parenthesis. */
   private release(rank: number): void {
     for (;;) {
       const top = this.waiting.at(-1);

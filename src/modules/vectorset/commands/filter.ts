@@ -1,9 +1,15 @@
-/** VSIM's FILTER: an expression over the fields of an element's attribute, which is read as a JSON object. */
+/**
+ * Evaluates VSIM's FILTER: an expression over the fields of an element's attribute, which is parsed
+ * as a JSON object.
+ */
 import { ReplyError } from '../../../resp/reply-error.js';
 import { isTrue, type Value } from './filter-operators.js';
 import { parseFilter, type Step } from './filter-parser.js';
 
-/** For one element, which can't be interrupted. In the units of SLICE_WORK. */
+/**
+ * The limit for one element, whose evaluation cannot be interrupted. The unit is that of
+ * SLICE_WORK.
+ */
 const MAX_WORK = 4_000_000;
 const JSON_BYTE_WORK = 15;
 const STEP_WORK = 40;
@@ -21,7 +27,10 @@ export class Filter {
     this.steps = parseFilter(expression);
   }
 
-  /** False where a field is missing or an object, whatever the rest says. @param attribute latin1 */
+  /**
+   * False if a field is missing or is an object, whatever the rest of the expression says. @param
+   * attribute latin1
+   */
   accepts(attribute: string): boolean {
     if (attribute === '') return false;
     this.work = 0;
@@ -44,7 +53,7 @@ export class Filter {
     return isTrue(stack[0]);
   }
 
-  /** What the latest element took. It is told once. */
+  /** Returns the work spent on the last element, and resets it. */
   takeWork(): number {
     const { work } = this;
     this.work = 0;
@@ -69,7 +78,9 @@ export class Filter {
   }
 }
 
-/** Texts are compared as bytes, so `\u00e9` must become those of its letter. */
+/**
+ * Strings are compared as UTF-8 bytes, so an escape such as `\u00e9` must be converted to those.
+ */
 function asUtf8(escaped: string): string {
   return escaped.length === 2
     ? escaped

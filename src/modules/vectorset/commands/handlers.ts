@@ -1,3 +1,4 @@
+/** The handlers of all vector set commands. This file is loaded when the first of them runs. */
 import { vadd, vrem, vsetattr } from './change.js';
 import {
   vcard,

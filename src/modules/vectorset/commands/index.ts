@@ -1,4 +1,4 @@
-/** Vector sets: named vectors, and the search for the most similar ones. */
+/** The declarations of the vector set commands: named vectors, with similarity search. */
 
 import { declareCommands } from '../../../commands/declare/declare.js';
 import { onDemand } from '../../../platform/on-demand.js';

@@ -142,7 +142,7 @@ export function vrange(call: Call): void {
   if (!BOUND.test(start)) throw INVALID_START;
   if (!BOUND.test(end)) throw INVALID_END;
   if (start === '+' || end === '-') throw ENDS_SWAPPED;
-  // The next name after x is x with a zero byte.
+  // The smallest name after x is x followed by a zero byte.
   const first = start.slice(1) + (start[0] === '(' ? '\0' : '');
   const beyond = end.slice(1) + (end[0] === '[' ? '\0' : '');
   const names: string[] = [];
@@ -159,7 +159,7 @@ function readElement(call: Call) {
   return elements && element && { elements, element };
 }
 
-/** Floyd's algorithm. */
+/** Samples without replacement, by Floyd's algorithm. */
 function drawDistinct(all: Element[], count: number, below: (end: number) => number): Element[] {
   if (count >= all.length) return all;
   const drawn = new Set<Element>();

@@ -1,4 +1,7 @@
-/** VSIM. It runs in slices, between which the set may change: each result was true at some time meanwhile. */
+/**
+ * VSIM. It runs as a long read, and the set may change between its slices. Each result was valid at
+ * some time during the command.
+ */
 import {
   type DistanceTo,
   Nearest,
@@ -26,7 +29,10 @@ import { Filter } from './filter.js';
 const DEFAULT_COUNT = 10;
 const DEFAULT_EF = 100;
 const FILTER_EF_PER_RESULT = 100;
-/** A walk measures about so many vectors for each candidate. A smaller set is scanned. */
+/**
+ * A graph search measures about this many vectors per candidate. A set smaller than that total is
+ * scanned instead.
+ */
 const VISITS_PER_CANDIDATE = 4;
 
 const NO_ELEMENT = new ReplyError('ERR element not found in set');
@@ -148,7 +154,7 @@ class Search {
       maxSteps: options.filterEf ?? FILTER_EF_PER_RESULT * count,
     };
     const found = yield* elements.graph.search({ distanceTo, ef, ...filtering });
-    // Too few without a filter: removals have cut a part of the graph off.
+    // Too few results without a filter mean that removals have disconnected part of the graph.
     return filter || found.length === ef ? found : yield* this.scan();
   }
 
