@@ -1,19 +1,20 @@
 /**
- * Debugging sessions on a copy of the data (SCRIPT DEBUG YES): what they change is lost with them, and
- * others are served meanwhile. Redis forks a child for each.
+ * Forked debugging sessions (SCRIPT DEBUG YES). The script runs on a copy of the dataset, so its
+ * writes are discarded and other clients are served meanwhile. Redis forks a child process for each
+ * session (ldbStartSession in eval.c); respd starts a second server in the same process.
  *
- *     the client ──EVAL──> waits, and all keys are copied, a slice in every turn
+ *     the client ──EVAL──> blocks while all keys are copied, one slice per turn
  *                             │
  *                             v
  *                a second server in this process, with those keys and one client; it has no network,
  *                no disk and no cron
  *                             │
- *     the client <──bytes──> its client, whose script is debugged (debug-session.ts)
+ *     the client <──bytes──> that one client, whose script is debugged (debug-session.ts)
  *                             │
- *     when that ends, so do the second server and the client's connection
+ *     when the session ends, the second server stops and the client's connection is closed
  *
- * The copy takes as much memory as the data, and is made like a snapshot: while one is under way, none
- * can begin.
+ * The copy takes as much memory as the dataset. It is made as a snapshot, so no session can start
+ * while another snapshot is in progress.
  */
 import type { Duplex } from 'node:stream';
 import { isLfuPolicy } from '../../keyspace/access-clock.js';
@@ -31,10 +32,10 @@ import type { Client } from '../clients/client.js';
 import type { Snapshots } from '../persistence/snapshots.js';
 import { streamPair } from '../stream-pair.js';
 
-/** A server that serves a debugging session. */
+/** The second server, which runs one debugging session. */
 export interface ForkedServer {
   readonly keyspace: Keyspace;
-  /** Takes a connection for the client's: its user, its database, its protocol. */
+  /** Accepts a connection with the same user, database and protocol version as `client`. */
   join(stream: Duplex, client: Client): void;
   stop(): void;
 }
@@ -45,7 +46,7 @@ export interface DebugForksParts {
   readonly log: Log;
   readonly moduleLoaders: ModuleLoaders;
   readonly snapshots: Snapshots;
-  /** Makes a server without data. */
+  /** Creates an empty server. */
   fork(): ForkedServer;
 }
 
@@ -55,9 +56,9 @@ export class DebugForks {
   constructor(private readonly parts: DebugForksParts) {}
 
   /**
-   * The client waits from now on, and its connection ends with the session.
-   * @param request which begins the script
-   * @returns whether a session has begun: not while there is a snapshot under way
+   * Blocks the client for the whole session. Its connection is closed when the session ends.
+   * @param request the EVAL request to debug
+   * @returns false if a snapshot is in progress, in which case no session starts
    */
   begin(client: Client, request: Args): boolean {
     if (this.parts.snapshots.active !== undefined) return false;
@@ -67,7 +68,7 @@ export class DebugForks {
     return true;
   }
 
-  /** The server ends, and they with it. */
+  /** Ends all sessions, at shutdown. */
   stop(): void {
     for (const session of this.sessions) session.end();
   }
@@ -76,7 +77,7 @@ export class DebugForks {
 class DebugFork implements BlockReason {
   readonly kind = 'async';
   private readonly server: ForkedServer;
-  /** The client's end of the connection, and the second server's. */
+  /** The two ends of the in-memory connection: the client's side and the second server's. */
   private readonly near: Duplex;
   private readonly far: Duplex;
   private readonly stopCopy: () => void;
@@ -92,7 +93,7 @@ class DebugFork implements BlockReason {
     [this.near, this.far] = streamPair();
     this.near.on('data', (bytes: Buffer) => client.queueReply([bytes]));
     this.near.on('end', () => this.end());
-    // Read once the second server has its data.
+    // Buffered until the second server has its data and reads it.
     this.near.write(request.encode());
     this.stopCopy = this.copy();
   }
@@ -115,7 +116,7 @@ class DebugFork implements BlockReason {
     this.onEnd();
   }
 
-  /** @returns ends it before its time */
+  /** Starts copying the dataset. @returns a function that cancels the copy */
   private copy(): () => void {
     const { clock, config, log, moduleLoaders, snapshots } = this.parts;
     const { values } = config;
@@ -123,7 +124,7 @@ class DebugFork implements BlockReason {
     const format = new RdbFormat({
       usage: countsUses ? UsageField.Freq : UsageField.Idle,
       lfuDecayMinutes: values['lfu-decay-time'],
-      // A script can call none.
+      // An EVAL script cannot call functions, so no libraries are copied.
       functions: [],
       notes: [],
     });

@@ -1,19 +1,19 @@
 /**
- * The commands that a client sends to the debugger, one at a time: arrays of bulk strings, as requests
- * are, but few and short. What does not look like one ends the script.
+ * Parses the commands that a client sends to the Lua debugger, one at a time. They are RESP arrays
+ * of bulk strings, like requests, but with small limits. Malformed input aborts the script.
  */
 const MAX_WORDS = 1024;
 const MAX_WORD_LENGTH = 1024;
 const MAX_INPUT = 1024 * 1024;
 
-/** Why the script is to end. */
+/** Errors with which the script is aborted. */
 export const PROTOCOL_ERROR = 'protocol error';
 export const TOO_MUCH_INPUT = 'max client buffer reached';
 
 export class DebugInput {
   private text = '';
 
-  /** @returns what is wrong, if there is too much */
+  /** Buffers input. @returns an error message if the buffer limit is exceeded */
   add(bytes: Buffer): string | undefined {
     this.text += bytes.toString('latin1');
     if (this.text.length <= MAX_INPUT) return undefined;
@@ -21,7 +21,7 @@ export class DebugInput {
     return TOO_MUCH_INPUT;
   }
 
-  /** @returns a command's words; undefined: it is not there yet; a text: what is wrong */
+  /** @returns the next command's arguments, undefined if it is incomplete, or an error message */
   next(): string[] | string | undefined {
     const { text } = this;
     if (text === '') return undefined;
@@ -49,14 +49,14 @@ export class DebugInput {
   }
 }
 
-/** As C's atoi of a line. */
+/** Parses the rest of a line as C's atoi does. */
 function numberAt(text: string, from: number): { value: number; end: number } | undefined {
   const end = text.indexOf('\r\n', from);
   if (end < 0) return undefined;
   return { value: toInteger(text.slice(from, end)), end: end + 2 };
 }
 
-/** The integer that a text begins with; 0 if there is none. */
+/** The integer at the start of a string; 0 if there is none. */
 export function toInteger(text: string): number {
   return Number(/^\s*[+-]?\d+/.exec(text)?.[0] ?? 0);
 }

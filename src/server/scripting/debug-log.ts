@@ -1,17 +1,17 @@
 /**
- * What a debugging session tells its client: lines, sent together as an array of simple strings.
+ * The output of a debugging session: buffered lines, sent together as an array of simple strings.
  *
- *     <redis> GET x                         a command that the script runs, and its reply as it is shown:
+ *     <redis> GET x                         a command that the script runs, and its formatted reply:
  *     <reply> "text" | 5 | NULL | ["a",1]
  *
- * Long lines are cut, until the client says otherwise. Texts are latin1.
+ * Long lines are truncated; the debugger's `maxlen` command changes the limit. Strings are latin1.
  */
 import { quoteBytes } from '../../text/quote.js';
 
 const MAX_LENGTH = 256;
-/** A limit may not be lower, or lines tell nothing. */
+/** The lowest limit for `maxlen`: shorter lines would be useless. */
 const LEAST_LENGTH = 60;
-/** Arguments of a command that are shown. */
+/** The number of a command's arguments that are shown. */
 const MAX_WORDS = 10;
 const HINT = "<hint> The above reply was trimmed. Use 'maxlen 0' to disable trimming.";
 
@@ -19,7 +19,7 @@ const ERROR = 45; // -
 
 export class DebugLog {
   private lines: string[] = [];
-  /** 0: lines are not cut. */
+  /** 0 disables truncation. */
   private maxLength = MAX_LENGTH;
   private isHinted = false;
 
@@ -29,7 +29,7 @@ export class DebugLog {
     this.lines.push(line);
   }
 
-  /** Adds a line that may be long. */
+  /** Adds a line, truncated to `maxLength`. */
   addCut(line: string): void {
     if (this.maxLength === 0 || line.length <= this.maxLength) {
       this.add(line);
@@ -52,7 +52,7 @@ export class DebugLog {
     this.addCut(`<reply> ${new ReplyText(reply).value()}`);
   }
 
-  /** @param length undefined: it is only told */
+  /** The `maxlen` command. @param length the new limit; undefined only reports the current one */
   limit(length: number | undefined): void {
     if (length !== undefined) {
       this.isHinted = true;
@@ -65,7 +65,7 @@ export class DebugLog {
     );
   }
 
-  /** Sends what there is, be it nothing. */
+  /** Sends the buffered lines, or an empty array if there are none. */
   flush(): void {
     const lines = this.lines.map((line) => `+${line.replace(/[\r\n]/g, ' ')}\r\n`);
     this.lines = [];
@@ -73,7 +73,7 @@ export class DebugLog {
   }
 }
 
-/** A reply as people read it. */
+/** Formats a RESP reply in human-readable form. */
 class ReplyText {
   private at = 0;
 

@@ -1,13 +1,13 @@
 /**
- * A debugging session: a script that runs line by line, as its client says.
+ * A session of the Lua debugger (LDB): steps through a script under the control of its client.
  *
  *     the script ──onLine──> stops? ──"* Stopped at 3, stop reason = step over"──> the client
- *     the client ──"print x", "step", …──> take() ──> answers, or lets the script go on
+ *     the client ──"print x", "step", …──> take() ──> replies, or resumes the script
  *
- * While the script is stopped nothing else runs on the server: what it has done so far can't be seen
- * half done. When it ends, the client gets `<endsession>`, the script's reply, and its connection ends.
+ * While the script is stopped, the server runs nothing else, so the script stays atomic. When it
+ * ends, the client receives `<endsession>` and the script's reply, and the connection is closed.
  *
- * Source of the behaviour: https://redis.io/docs/latest/develop/programmability/lua-debugging/ and
+ * The behaviour follows https://redis.io/docs/latest/develop/programmability/lua-debugging/ and
  * Redis 7.2's eval.c.
  */
 import type { Probe, StoppedScript } from '../../scripting/debugging.js';
@@ -18,47 +18,49 @@ import { DebugInput, toInteger } from './debug-input.js';
 import { DebugLog } from './debug-log.js';
 
 const MAX_BREAKPOINTS = 64;
-/** Lines shown before and after the one that is asked for. */
+/** Lines of context that `list` shows on each side of the requested line. */
 const CONTEXT = 5;
 const ALL = 1_000_000;
-/** Lines that run between two looks at the clock. */
+/** Lines executed between two reads of the clock. */
 const LINES_PER_LOOK = 1000;
 const ABORTED = 'script aborted for user request';
 const NOT_THERE = '<out of range source code line>';
 const UNKNOWN = '<error> Unknown Redis Lua debugger command or wrong number of arguments.';
 
 export interface DebugSessionParts {
-  /** The script, latin1. */
+  /** The script's source, latin1. */
   readonly source: string;
   readonly host: ScriptHost;
-  /** Sends bytes to the client at once. */
+  /** Sends bytes to the client immediately. */
   send(bytes: Buffer): void;
-  /** The script is to go on. */
+  /** Resumes the script. */
   resume(): void;
-  /** … and to end with this error. */
+  /** Aborts the script with this error. */
   end(error: string): void;
   /** Monotonic microseconds. */
   micros(): number;
-  /** A script that runs on for so long is stopped, in ms. */
+  /** How long a script may run without a stop before the debugger stops it, in ms. */
   patienceMs(): number;
 }
 
 export class DebugSession implements Probe {
-  /** What the script has for its server. */
+  /** The host that the debugged script runs against. */
   readonly host: ScriptHost;
-  /** Whether the script waits for the client. */
+  /** Whether the script is paused, waiting for a debugger command. */
   isStopped = false;
   private readonly lines: readonly string[];
   private readonly log: DebugLog;
   private readonly input = new DebugInput();
   private breakpoints: number[] = [];
-  /** Whether the script stops at the next line, and its commands are shown. */
+  /** Step mode: the script stops at the next line, and its commands are shown. */
   private steps = true;
+  /** Set by redis.breakpoint(). */
   private isAsked = false;
   private line = 0;
   private untilLook = LINES_PER_LOOK;
   private startUs: number;
   private script: StoppedScript | undefined = undefined;
+  /** Set when the client has disconnected. */
   private isAlone = false;
 
   constructor(private readonly parts: DebugSessionParts) {
@@ -74,7 +76,7 @@ export class DebugSession implements Probe {
     return this.steps;
   }
 
-  /** The script is over: to be called before its reply is sent. */
+  /** Ends the session. Must be called before the script's reply is sent. */
   finish(): void {
     this.isStopped = false;
     this.log.add('<endsession>');
@@ -117,16 +119,16 @@ export class DebugSession implements Probe {
     return this.parts.micros() - this.startUs >= this.parts.patienceMs() * 1000;
   }
 
-  // ---- the client
+  // ---- client input
 
-  /** The client has sent something. */
+  /** Handles input from the client. */
   take(bytes: Buffer): void {
     const wrong = this.input.add(bytes);
     if (wrong !== undefined) this.parts.end(wrong);
     this.work();
   }
 
-  /** The client is gone: the script runs on without it. */
+  /** The client has disconnected: the script continues without it. */
   leave(): void {
     this.isAlone = true;
     this.steps = false;
@@ -135,7 +137,7 @@ export class DebugSession implements Probe {
     if (this.isStopped) this.resume();
   }
 
-  /** Runs the commands that are there, while the script is stopped. */
+  /** Runs buffered debugger commands for as long as the script is stopped. */
   work(): void {
     while (this.isStopped) {
       const words = this.input.next();
@@ -155,7 +157,7 @@ export class DebugSession implements Probe {
   }
 
   private run(words: readonly string[]): void {
-    // As C compares: up to a zero byte.
+    // Redis compares C strings, which end at the first NUL byte.
     const name = words[0]!.replace(/\0.*$/s, '').toLowerCase();
     switch (name) {
       case 's':
@@ -223,7 +225,7 @@ export class DebugSession implements Probe {
     else log.add(UNKNOWN);
   }
 
-  // ---- source
+  // ---- source listing and breakpoints
 
   private showLine(line: number): void {
     const isBreak = this.breakpoints.includes(line);
@@ -274,7 +276,7 @@ export class DebugSession implements Probe {
     }
   }
 
-  // ---- the script's state
+  // ---- inspecting the script
 
   private trace(): void {
     this.script?.frames().forEach(({ name, line }, i) => {
@@ -317,7 +319,7 @@ export class DebugSession implements Probe {
   }
 }
 
-/** The server as the script sees it, with its commands shown to the client. */
+/** Wraps a ScriptHost to show the script's commands and their replies in step mode. */
 class WatchedHost implements ScriptHost {
   constructor(
     private readonly inner: ScriptHost,

@@ -1,10 +1,10 @@
 /**
- * SCRIPT DEBUG: which of a client's scripts are debugged, where, and how such a session begins and ends.
+ * SCRIPT DEBUG: a client's debug mode, and the start and end of a debugging session.
  *
- *     SYNC   here: everything else waits, and what the script changes stays
- *     YES    on a copy of the data (debug-forks.ts): there it is a session like that of SYNC
+ *     SYNC   runs on this server: all other clients wait, and the script's writes are kept
+ *     YES    runs on a copy of the dataset (debug-forks.ts), where it is handled like SYNC
  *
- * One script runs at a time, so there is one session at a time.
+ * Only one script runs at a time, so a server has at most one session.
  */
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -25,24 +25,24 @@ const SYNC_STARTED = 'Redis synchronous debugging eval session started';
 const SYNC_ENDED = 'Redis synchronous debugging eval session ended';
 const FORK_STARTED = 'Redis forked for debugging eval';
 const FORK_ENDED = 'Lua debugging session child exiting';
-/** What a script that is debugged may take where the server knows no threshold. */
+/** How long a debugged script may run without a stop if `busy-reply-threshold` is 0. */
 const PATIENCE_MS = 5000;
 
 export interface DebuggingParts {
   readonly calls: ScriptCalls;
   readonly clock: Clock;
   readonly config: Config;
-  /** undefined: this is the server of such a session. */
+  /** Undefined if this server is itself the copy for a forked session. */
   readonly forks: DebugForks | undefined;
   readonly log: Log;
-  /** The script is to go on. */
+  /** Resumes the script. */
   resume(): void;
-  /** … and to end with this error. */
+  /** Aborts the script with this error. */
   endWith(error: string): void;
 }
 
 export class Debugging {
-  /** Set while a script is debugged here. */
+  /** Set while a script is being debugged on this server. */
   session: DebugSession | undefined = undefined;
 
   constructor(private readonly parts: DebuggingParts) {}
@@ -55,10 +55,11 @@ export class Debugging {
   }
 
   /**
-   * Begins a session.
-   * @param request EVAL, which begins the script
-   * @returns whether it is here; else it has been begun on a copy, and nothing more is to be done
-   * @throws ReplyError there can be no copy now; scripts are debugged no more
+   * Starts a session.
+   * @param request the EVAL request to debug
+   * @returns true if the session runs on this server; false if it was started on a copy, which
+   *   leaves the caller nothing to do
+   * @throws ReplyError if no copy can be made now; the client's debug mode is then turned off
    */
   begin(client: Client, request: Args): boolean {
     const { calls, clock, config, endWith, forks, resume, log } = this.parts;
@@ -80,7 +81,7 @@ export class Debugging {
     return true;
   }
 
-  /** The script of the session that has begun, as it is to be started. @throws ReplyError */
+  /** Compiles the script for the session that `begin` has started. @throws ReplyError */
   runnable(runnables: Runnables, source: string): Runnable {
     const session = this.session!;
     const { flags, name } = runnables.ofSource(source);
@@ -95,7 +96,9 @@ export class Debugging {
     };
   }
 
-  /** The script that was debugged, if one was, is over; its reply follows. */
+  /**
+   * Ends the session, if there is one, once its script has finished. The script's reply follows.
+   */
   end(client: Client): void {
     const { session } = this;
     if (session === undefined) return;

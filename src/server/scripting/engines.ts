@@ -1,4 +1,4 @@
-/** The scripting languages of a server. */
+/** The registry of a server's scripting engines. */
 import type { ScriptEngine } from '../../scripting/engine.js';
 
 export class Engines {
@@ -8,12 +8,12 @@ export class Engines {
     this.byLowerName = new Map(all.map((engine) => [engine.name.toLowerCase(), engine]));
   }
 
-  /** By its name in any case: libraries. */
+  /** Case-insensitive lookup, used for function libraries. */
   byName(name: string): ScriptEngine | undefined {
     return this.byLowerName.get(name.toLowerCase());
   }
 
-  /** By its name in small letters: scripts. */
+  /** Lookup by lowercase name only, used for EVAL scripts. */
   byExactName(name: string): ScriptEngine | undefined {
     return this.byLowerName.get(name);
   }

@@ -1,4 +1,4 @@
-/** FUNCTION: the libraries of a server. */
+/** The function libraries of a server, behind the FUNCTION commands (Redis's functions.c). */
 import { readFunctions, writeFunctions } from '../../persistence/rdb/functions-payload.js';
 import { isPayload } from '../../persistence/rdb/payload.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -15,7 +15,7 @@ export class Functions implements FunctionsApi {
 
   constructor(private readonly parts: FunctionsParts) {}
 
-  /** A function by its name in any case. */
+  /** Looks up a function by name, case-insensitively. */
   find(name: string): LibraryEntry | undefined {
     return this.current.find(name);
   }
@@ -49,9 +49,9 @@ export class Functions implements FunctionsApi {
   }
 
   /**
-   * Loads a library that a file brings.
-   * @param replaces whether it may take the place of one of its name
-   * @returns what is wrong with it, if anything is
+   * Loads a library from an RDB file, without a time limit.
+   * @param replaces whether it may replace a library of the same name
+   * @returns an error message if it cannot be loaded
    */
   loadFrom(code: Buffer, replaces: boolean): string | undefined {
     try {
@@ -63,7 +63,7 @@ export class Functions implements FunctionsApi {
     }
   }
 
-  /** The libraries' code, for files. */
+  /** The source of every library, for persistence. */
   codes(): readonly Buffer[] {
     return [...this.libraries()].map(({ source }) => Buffer.from(source, 'latin1'));
   }
@@ -79,7 +79,7 @@ export class Functions implements FunctionsApi {
     this.current = new Libraries();
   }
 
-  /** An empty set for libraries that may take the place of the present ones. */
+  /** Creates an empty staging set, whose libraries replace the current ones on `adopt`. */
   makeSpare(): SpareFunctions {
     const spare = new Functions(this.parts);
     return {

@@ -1,10 +1,10 @@
 /**
- * Libraries of functions: a set of them, in which no two functions have the same name.
+ * A set of function libraries, in which function names are unique (Redis's functionsLibCtx).
  *
- * Names of functions are told apart without regard to case, those of libraries with it.
+ * Function names are case-insensitive; library names are case-sensitive.
  *
- * A set changes in one step or not at all: what is to be joined is built aside first (`Libraries` of
- * its own), and checked.
+ * Changes are atomic: new libraries are first loaded on the side (for `join`, into a separate
+ * `Libraries`) and checked for name conflicts.
  */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Execution, LibraryFunction, LibraryHost, Script } from '../../scripting/engine.js';
@@ -18,7 +18,7 @@ const BAD_NAME =
   'Library names can only contain letters, numbers, or underscores(_) and must be at least one ' +
   'character long';
 const NAME = /^[a-zA-Z0-9_]+$/;
-/** What a library and a function take beside their texts and code, in bytes (the order of it). */
+/** Rough overhead of a library and of a function beyond their strings and code, in bytes. */
 const LIBRARY_BYTES = 200;
 const FUNCTION_BYTES = 150;
 
@@ -60,7 +60,7 @@ export class Library implements LibraryInfo {
   }
 }
 
-/** What loading needs of the server. */
+/** What loading a library needs from the server. */
 export interface LibraryLoading {
   readonly engines: Engines;
   log(level: number, text: string): void;
@@ -68,9 +68,9 @@ export interface LibraryLoading {
   micros(): number;
 }
 
-/** The code of a library may run so long, in milliseconds. */
+/** Time limit for the top-level code of a library, in milliseconds. */
 const LOAD_TIMEOUT_MS = 500;
-/** How often it is looked whether that is over, in microseconds. */
+/** Interval at which that limit is checked, in microseconds. */
 const LOAD_SLICE_US = 5000;
 
 export class Libraries {
@@ -82,14 +82,15 @@ export class Libraries {
     return this.functions.size;
   }
 
-  /** A function by its name in any case. */
+  /** Looks up a function by name, case-insensitively. */
   find(name: string): LibraryEntry | undefined {
     return this.functions.get(name) ?? this.functions.get(name.toLowerCase());
   }
 
   /**
-   * Runs a library's code and takes its functions in.
-   * @returns its name @throws ReplyError; nothing has changed then
+   * Runs a library's top-level code and adds the functions that it registers.
+   * @returns the library's name
+   * @throws ReplyError, leaving the set unchanged
    */
   load(source: string, replaces: boolean, isTimed: boolean, loading: LibraryLoading): string {
     const { engine: engineName, name, body } = parseLibraryHeader(source);
@@ -128,9 +129,9 @@ export class Libraries {
   }
 
   /**
-   * Takes in the libraries of another set.
-   * @param replaces whether they may take the place of those of their names
-   * @throws ReplyError; nothing has changed then
+   * Merges in the libraries of another set.
+   * @param replaces whether they may replace libraries of the same name
+   * @throws ReplyError, leaving the set unchanged
    */
   join(others: Libraries, replaces: boolean): void {
     const replaced = new Set<Library>();
@@ -147,7 +148,10 @@ export class Libraries {
     for (const library of others.byName.values()) this.add(library);
   }
 
-  /** @param goes whether a library that is here will not be any more */
+  /**
+   * Checks for conflicts between function names.
+   * @param goes whether an existing library is about to be replaced
+   */
   private checkFunctions(library: Library, goes: (owner: Library) => boolean): void {
     for (const { name } of library.byName.values()) {
       const other = this.find(name);
@@ -158,7 +162,7 @@ export class Libraries {
   }
 }
 
-/** Runs a library's code, which fills `library`. @throws ReplyError */
+/** Runs a library's top-level code, which registers functions in `library`. @throws ReplyError */
 function runLibrary(
   library: Library,
   isTimed: boolean,

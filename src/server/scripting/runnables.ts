@@ -1,7 +1,7 @@
 /**
- * What can be run: scripts, by their source or its SHA-1, and functions, by their name.
+ * Resolves what a request wants to run: a script by its source or SHA-1, or a function by its name.
  *
- *     EVAL source ──> known? ──no──> its first line says the language and the flags ──> compiled, cached
+ *     EVAL source ──> cached? ──no──> parse the shebang (engine, flags) ──> compile ──> cache
  */
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -16,7 +16,7 @@ import { parseScriptHeader, type ScriptHeader } from './shebang.js';
 
 export interface Runnable {
   readonly script: Script;
-  /** SHA-1, or the function's name. */
+  /** The script's SHA-1, or the function's name. */
   readonly name: string;
   /** Bits of ScriptFlag. */
   readonly flags: number;
@@ -24,7 +24,7 @@ export interface Runnable {
 
 export interface RunnablesParts {
   readonly engines: readonly ScriptEngine[];
-  /** @param level of LogLevel */
+  /** @param level a LogLevel */
   log(level: number, text: string): void;
   /** Monotonic microseconds. */
   micros(): number;
@@ -43,35 +43,35 @@ export class Runnables {
     this.functions = new Functions({ ...parts, engines: this.engines });
   }
 
-  /** A script by its source. @throws ReplyError */
+  /** Returns the cached script for a source, compiling it if necessary. @throws ReplyError */
   ofSource(source: string): CachedScript {
     return this.compiled(source, false);
   }
 
-  /** A script by the 40 digits of its SHA-1 in a buffer; undefined: there is none. */
+  /** Looks up a cached script by the 40 hex digits of its SHA-1 at buf[at]. */
   ofSha(buf: Buffer, at: number): CachedScript | undefined {
     const script = this.cache.at(buf, at);
     if (script !== undefined) this.cache.use(script);
     return script;
   }
 
-  /** A script that compiles, whose steps a debugger follows; it is to be started once. */
+  /** Compiles a script with debugger hooks. The result can be started only once. */
   forDebugging(source: string, probe: Probe): Script {
     const { body, engine } = this.header(source);
     return this.engine(engine).compileForDebugging(body, probe);
   }
 
-  /** Compiles a script and keeps it. @returns its SHA-1 @throws ReplyError */
+  /** SCRIPT LOAD: compiles a script and pins it. @returns its SHA-1 @throws ReplyError */
   load(source: string): string {
     return this.compiled(source, true).name;
   }
 
-  /** @param sha in any case */
+  /** @param sha case-insensitive */
   sourceOf(sha: string): string | undefined {
     return this.cache.get(sha)?.source;
   }
 
-  /** Forgets all scripts. @returns how many there were */
+  /** Empties the script cache. @returns the number of scripts removed */
   flush(): number {
     const scripts = this.cache.size;
     this.cache.clear();
@@ -79,7 +79,7 @@ export class Runnables {
     return scripts;
   }
 
-  /** Flags of what a command is to run (EVAL, EVALSHA, FCALL), as far as it can be told. */
+  /** The flags of the script that an EVAL, EVALSHA or FCALL would run; Undeclared if unknown. */
   flagsOf(command: Command, args: Args): number {
     if (command.fullName.startsWith('fcall')) {
       return this.functions.find(args.text(1))?.flags ?? ScriptFlag.Undeclared;
@@ -98,7 +98,7 @@ export class Runnables {
     }
   }
 
-  /** What INFO tells. */
+  /** Statistics for INFO. */
   get counts() {
     const { cache, engines, functions } = this;
     return {
@@ -113,7 +113,7 @@ export class Runnables {
     };
   }
 
-  /** @param keeps whether it is to stay until all are forgotten @throws ReplyError */
+  /** @param keeps pins the script in the cache until SCRIPT FLUSH @throws ReplyError */
   private compiled(source: string, keeps: boolean): CachedScript {
     const { cache } = this;
     const known = cache.find(source);

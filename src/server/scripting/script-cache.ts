@@ -1,11 +1,12 @@
 /**
- * Scripts by the SHA-1 of their source: what EVALSHA runs.
+ * The script cache: compiled scripts by the SHA-1 of their source, for EVALSHA.
  *
- * Each is compiled once. Those that SCRIPT LOAD brought stay until SCRIPT FLUSH, since somebody counts
- * on them; of those that only EVAL brought, the EVAL_SCRIPTS_MAX used last stay (as since Redis 7.4):
- * a client that puts its arguments into the source would fill the memory else.
+ * Each script is compiled once. Scripts added by SCRIPT LOAD are pinned until SCRIPT FLUSH, because
+ * clients rely on them. Scripts added only by EVAL form an LRU of EVAL_SCRIPTS_MAX entries, as in
+ * Redis 7.4 and later: otherwise a client that embeds its arguments in the source would exhaust
+ * memory.
  *
- * EVAL finds a script by its source, so that it need not be hashed each time.
+ * A second map, keyed by source, saves EVAL from computing the SHA-1 on every call.
  */
 import { createHash } from 'node:crypto';
 import type { Script } from '../../scripting/engine.js';
@@ -13,32 +14,32 @@ import type { Script } from '../../scripting/engine.js';
 export const EVAL_SCRIPTS_MAX = 500;
 export const SHA1_LENGTH = 40;
 const NAME_WORDS = SHA1_LENGTH / 4;
-/** A larger buffer is not held on to, in bytes. */
+/** The largest request buffer to which the cache keeps a reference, in bytes. */
 const VIEWED_MAX = 1024 * 1024;
-/** What a cached script takes beside its source, name and code, in bytes (the order of it). */
+/** Rough overhead of a cached script beyond its source, name and code, in bytes. */
 const OVERHEAD_BYTES = 200;
 
 export class CachedScript {
-  /** When it was used last, as a count of uses. */
+  /** The value of the cache's use counter at the last use, for LRU eviction. */
   lastUse = 0;
-  /** Its name, four bytes at a time. */
+  /** The name as 32-bit words, for fast comparison. */
   private readonly nameWords: Int32Array;
 
   constructor(
-    /** Its SHA-1, in small letters. */
+    /** The SHA-1, in lowercase hex. */
     readonly name: string,
     readonly source: string,
     /** Bits of ScriptFlag. */
     readonly flags: number,
     readonly script: Script,
-    /** Whether it stays: SCRIPT LOAD. */
+    /** Whether SCRIPT LOAD has pinned it. */
     public isKept: boolean,
   ) {
     const bytes = Buffer.from(name, 'latin1');
     this.nameWords = Int32Array.from({ length: NAME_WORDS }, (_, i) => bytes.readInt32LE(4 * i));
   }
 
-  /** Whether its name in small letters stands at this place. */
+  /** Whether the bytes at `at` equal the script's lowercase SHA-1. */
   isNamed(view: DataView, at: number): boolean {
     const { nameWords } = this;
     for (let i = 0; i < NAME_WORDS; i++) {
@@ -55,28 +56,28 @@ export class CachedScript {
 export class ScriptCache {
   private bySha = new Map<string, CachedScript>();
   private bySource = new Map<string, CachedScript>();
-  /** How many of them may go. */
+  /** The number of scripts that are not pinned. */
   private evictable = 0;
   private uses = 0;
   private last: CachedScript | undefined = undefined;
-  /** Where a name was last looked for, and a view of it: requests are nearly always in one buffer. */
+  /** The buffer of the last lookup, and a view of it. Requests nearly always share one buffer. */
   private viewed: Buffer | undefined = undefined;
   private view: DataView = new DataView(new ArrayBuffer(0));
-  /** Of all of them. */
+  /** Estimated memory of all cached scripts. */
   bytes = 0;
-  /** How many have gone for others. */
+  /** The number of scripts evicted. */
   evicted = 0;
 
   get size(): number {
     return this.bySha.size;
   }
 
-  /** @param sha in any case */
+  /** @param sha case-insensitive */
   get(sha: string): CachedScript | undefined {
     return this.bySha.get(sha) ?? this.bySha.get(sha.toLowerCase());
   }
 
-  /** The script whose SHA-1 stands at buf[off..off + SHA1_LENGTH), often the same as last time. */
+  /** Looks up the SHA-1 at buf[off..off + SHA1_LENGTH), with a fast path for a repeated one. */
   at(buf: Buffer, off: number): CachedScript | undefined {
     const { last } = this;
     if (buf !== this.viewed && !this.look(buf)) return this.get(nameAt(buf, off));
@@ -85,7 +86,7 @@ export class ScriptCache {
     return this.last;
   }
 
-  /** @returns false: it is too large to be kept for the next time */
+  /** Points `view` at `buf`. @returns false if the buffer is too large to retain */
   private look(buf: Buffer): boolean {
     if (buf.length > VIEWED_MAX) return false;
     this.viewed = buf;
@@ -93,12 +94,12 @@ export class ScriptCache {
     return true;
   }
 
-  /** By its source. */
+  /** Looks up a script by its source. */
   find(source: string): CachedScript | undefined {
     return this.bySource.get(source);
   }
 
-  /** Takes note that a script is run. */
+  /** Marks a script as most recently used. */
   use(script: CachedScript): void {
     script.lastUse = ++this.uses;
   }
@@ -112,7 +113,7 @@ export class ScriptCache {
     if (++this.evictable > EVAL_SCRIPTS_MAX) this.evictOldest();
   }
 
-  /** From now on it stays. */
+  /** Pins a script, so that it is never evicted. */
   keep(script: CachedScript): void {
     if (script.isKept) return;
     script.isKept = true;
@@ -147,7 +148,7 @@ function nameAt(buf: Buffer, off: number): string {
   return buf.toString('latin1', off, off + SHA1_LENGTH);
 }
 
-/** The SHA-1 of a text (latin1), in hexadecimal digits. */
+/** The SHA-1 of a latin1 string, in hex. */
 export function sha1(text: string): string {
   return createHash('sha1').update(text, 'latin1').digest('hex');
 }

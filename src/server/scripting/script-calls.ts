@@ -1,17 +1,18 @@
 /**
- * Commands that a script runs: the script's side of the server.
+ * Runs the commands that a script calls: the server side of redis.call (scriptCall in Redis's
+ * script.c).
  *
  *     request  GET k ──look up, check──> NestedCommands.runInScript ──> out: $1 v   ──> the script
  *
- * They run as the client's who has sent the script: its user, its tracking, its database until the
- * script selects another. Replies are written to a buffer of their own. Before the first write, what
- * forbids writing is asked for; afterwards no more, since a script can't be stopped in the middle.
+ * Commands run in the context of the client that sent the script: its ACL user, its tracking state
+ * and, until the script calls SELECT, its database. Replies go to a separate buffer. The conditions
+ * that forbid writes are checked only up to the first write, because a script that has written
+ * cannot be stopped halfway.
  *
- * Refusals are told with no code but where they have one of their own (`-READONLY …`), as scripts see
- * them.
+ * A rejected command yields the error in the form that scripts see: without an error code, unless
+ * it has a specific one (`-READONLY …`).
  *
- * `call` is on the path of every command of every script and allocates nothing; guarded by
- * `npm run bench`.
+ * `call` is on the hot path of every script and allocates nothing; guarded by `npm run bench`.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -38,10 +39,10 @@ const NOT_IN_SCRIPTS = 'This Redis command is not allowed from script';
 const READ_ONLY = 'Write commands are not allowed from read-only scripts.';
 const STALE = 'Can not execute the command on a stale replica';
 
-/** Names of commands that are remembered as scripts have written them: `GET`, `get`. */
+/** Capacity of the cache of command names as scripts spell them (`GET`, `get`). */
 const KNOWN_NAMES = 500;
 
-/** A script runs so long before anything else is looked at, in microseconds. */
+/** The length of a script's first time slice, in microseconds. */
 export const FIRST_SLICE_US = 5000;
 
 export interface ScriptCallsParts {
@@ -67,25 +68,25 @@ export class ScriptCalls implements ScriptHost {
   callMicros = DOUBLE_FIELD;
   resp = 2;
 
-  /** Whose script runs. */
+  /** The client whose script is running. */
   client: Client = undefined!;
-  /** Full name of the command that it has sent. */
+  /** Full name of the command that started the script. */
   sent = '';
-  /** Whether it may not write. */
+  /** Whether the script is forbidden to write. */
   isReadonly = false;
-  /** Whether it may run what needs memory when there is none. */
+  /** Whether it may run `denyoom` commands when the server is out of memory (allow-oom). */
   allowsOom = false;
-  /** The error, if there was none when it was begun. */
+  /** The OOM error, if the server was out of memory when the script started. */
   memoryRefusal: string | undefined = undefined;
-  /** Whether the server's data were too old to be served then. */
+  /** Whether the server was a stale replica that refuses reads when the script started. */
   private isStale = false;
-  /** Whether it has run a command that writes. */
+  /** Whether the script has run a write command. */
   hasWritten = false;
-  /** Whether any command may be run (for tests). */
+  /** Whether `noscript` commands are allowed too (for tests). */
   allowsAll = false;
-  /** Until when it may run on, in monotonic microseconds; 0: it has just begun. */
+  /** End of the current time slice, in monotonic microseconds; 0 until the first check. */
   sliceEndUs = DOUBLE_FIELD;
-  /** Commands by their names as scripts write them: those are constants, so that V8 knows their hash. */
+  /** Commands by name as scripts spell them. The names are constants, so V8 caches their hashes. */
   private readonly known = new Map<string, RegisteredCommand>();
 
   constructor(private readonly parts: ScriptCallsParts) {
@@ -95,7 +96,7 @@ export class ScriptCalls implements ScriptHost {
     this.callMicros = 0;
   }
 
-  /** A script begins. */
+  /** Resets the state for a new script. */
   begin(client: Client, sent: string): void {
     this.client = client;
     this.sent = sent;
@@ -106,12 +107,14 @@ export class ScriptCalls implements ScriptHost {
     this.isStale = !this.isObeyed && this.parts.refusals.ofAnyScript() !== undefined;
   }
 
-  /** Whether it was allowed once: a master or a log has sent it. */
+  /**
+   * Whether the script comes from a master or the AOF, and so must run (Redis's mustObeyClient).
+   */
   private get isObeyed(): boolean {
     return (this.client.flags & ClientFlag.Master) !== 0;
   }
 
-  /** Does what belongs to the script: what it calls replies to it, and waits for nothing. */
+  /** Runs `work` in the script's context: commands reply to `out` and cannot block. */
   within<T>(call: Call, work: () => T): T {
     return call.nested(() => {
       call.canBlock = false;
@@ -175,7 +178,7 @@ export class ScriptCalls implements ScriptHost {
     return now > this.sliceEndUs;
   }
 
-  /** The command that the request names. */
+  /** Looks up the command that `request` names. */
   private find(): RegisteredCommand | undefined {
     const { commands } = this.parts;
     const { args, name } = this.request;

@@ -1,6 +1,8 @@
 /**
- * On a node of a cluster: which keys a script may use. They have to be here, for nobody can be sent elsewhere in
- * the middle of a script; and of one slot, if it declares its flags and doesn't ask for more.
+ * Checks the keys that a script accesses in cluster mode (scriptVerifyClusterState in Redis's
+ * script.c). The keys must be local, because a client cannot be redirected in the middle of a
+ * script. They must also hash to one slot if the script declares flags without
+ * allow-cross-slot-keys.
  */
 import type { Args } from '../../resp/args.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -27,20 +29,20 @@ const SCRIPT_ERRORS: Readonly<Record<string, string>> = {
 };
 
 export class ScriptSlots {
-  /** That of the script's keys so far. */
+  /** The slot of the keys accessed so far. */
   private slot = NO_SLOT;
   private allowsAny = false;
 
   constructor(private readonly router: SlotRouter) {}
 
-  /** A request begins a script. @param flags bits of ScriptFlag @throws ReplyError */
+  /** Called when a script starts. @param flags bits of ScriptFlag @throws ReplyError */
   begin(command: Command, args: Args, flags: number): void {
     if ((flags & ScriptFlag.NoCluster) !== 0) throw NO_CLUSTER;
     this.allowsAny = (flags & (ScriptFlag.Undeclared | ScriptFlag.AllowCrossSlotKeys)) !== 0;
     this.slot = this.allowsAny ? NO_SLOT : firstSlot(command, args);
   }
 
-  /** Why the script may not run this; undefined: it may. */
+  /** The error if the script may not run this command; undefined if it may. */
   refusal(client: Client, command: Command, args: Args): string | undefined {
     const error = this.router.route(client, command, args, command.bits);
     if (error !== undefined) return SCRIPT_ERRORS[error] ?? NOT_HERE;

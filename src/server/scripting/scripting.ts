@@ -1,20 +1,21 @@
 /**
- * Runs scripts and functions, one at a time, and nothing else meanwhile.
+ * Runs scripts and functions atomically: one at a time, with no other command in between.
  *
- *     EVAL ──begin──> runs up to 5 ms ──done──> reply
- *                        │ not done: the client waits, the gate is shut (ServerGate.Scripting)
- *                        ├─> the event loop comes round ─> 2 ms more ─> … ──done──> reply, gate open
- *                        └─> busy-reply-threshold has passed: others are answered with BUSY
+ *     EVAL ──start──> runs up to 5 ms ──done──> reply
+ *                        │ not done: suspended; the client blocks, the gate closes (ServerGate.Scripting)
+ *                        ├─> next event-loop turn ─> 2 ms more ─> … ──done──> reply, the gate opens
+ *                        └─> busy-reply-threshold exceeded: other clients get a BUSY error
  *
- * So a script is atomic however long it takes, and still can be killed. Until the threshold has passed,
- * commands of others wait, as they do in Redis, which does not even read them; SCRIPT KILL and its
- * like run at once. What a script has changed is passed on when it is done, as one.
+ * Time slicing keeps a script atomic however long it takes, and still lets it be killed. Until the
+ * threshold is reached, other clients' commands wait, as in Redis, which does not even read them;
+ * SCRIPT KILL and similar commands run immediately. A script's writes are propagated as one unit
+ * when it finishes (effects replication).
  *
- * Time stands still for a script: nothing expires while it runs.
+ * The clock is frozen for a script, so no key expires while it runs.
  *
- * A script within a transaction has the rest of the transaction wait as well (Transactions.resume).
+ * A suspended script inside MULTI also suspends the rest of the transaction (Transactions.resume).
  *
- * Source of the behaviour: script.c and eval.c of Redis 7.2.
+ * The behaviour follows script.c and eval.c of Redis 7.2.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -48,9 +49,9 @@ import { commandBitsOf, ScriptFlag } from './script-flags.js';
 import type { ScriptSlots } from './script-slots.js';
 import type { WriteRefusals } from './write-refusals.js';
 
-/** A script that was left runs on for so long at a time, in microseconds. */
+/** The time slice of a script after its first suspension, in microseconds. */
 const SLICE_US = 2000;
-/** Arguments before the keys: the command, the script, how many keys. */
+/** Index of the first key: it follows the command name, the script and numkeys. */
 const FIRST_KEY = 3;
 
 const NO_SCRIPT = new ReplyError('NOSCRIPT No matching script. Please use EVAL.');
@@ -87,39 +88,39 @@ export interface ScriptingParts {
   readonly commands: CommandTable;
   readonly config: Config;
   readonly engines: readonly ScriptEngine[];
-  /** Sessions on a copy of the data; undefined: the server is one that has such a session. */
+  /** Forked debugging sessions; undefined if this server is itself the copy for one. */
   readonly forks: DebugForks | undefined;
   readonly gate: Gate;
   readonly nested: NestedCommands;
   readonly resumed: ResumedCommands;
   readonly log: ServerLog;
-  /** The error for a command that needs memory, while there is none. */
+  /** The OOM error for `denyoom` commands, if the server is out of memory. */
   memoryRefusal(): string | undefined;
   readonly pauses: PausesApi;
   readonly propagation: PropagationApi;
   readonly refusals: WriteRefusals;
-  /** Undefined: the server is no node of a cluster. */
+  /** Undefined outside cluster mode. */
   readonly slots: ScriptSlots | undefined;
   readonly stats: Stats;
-  /** To be called in another turn of the event loop. */
+  /** Schedules a callback for a later turn of the event loop. */
   defer(go: () => void): void;
-  /** Clients are told of a command that runs others before those. */
+  /** Feeds EVAL or FCALL to MONITOR clients early, so that it precedes the script's commands. */
   onMonitored(client: Client, args: Args): void;
-  /** A script that was left is done: the client's transaction may go on, if it was in one. */
+  /** Called when a suspended script finishes, to resume the client's transaction if it has one. */
   onDone(client: Client): void;
 }
 
-/** Why a client waits whose script was left. */
+/** The block reason of a client whose script is suspended. */
 class ScriptWait implements BlockReason, ResumedCommand {
   readonly kind = 'script';
-  /** What the command has taken so far, in microseconds. */
+  /** The command's execution time so far, in microseconds. */
   usec = 0;
 
   constructor(
     readonly client: Client,
     readonly request: Args,
     readonly command: RegisteredCommand,
-    /** Takes what the client says to the debugger of its script. */
+    /** Receives the client's input while its script is being debugged. */
     readonly onInput: ((bytes: Buffer) => void) | undefined,
     readonly onClose: (() => void) | undefined,
   ) {}
@@ -138,18 +139,18 @@ export class Scripting implements ScriptingApi, ScriptGate {
   readonly cache: ScriptCache;
   private readonly runnables: Runnables;
   private readonly debugging: Debugging;
-  /** Whether a script of a log that is replayed takes its time, and was left for a while: `resumeReplay`. */
+  /** Whether a script replayed from the AOF is suspended and needs `resumeReplay`. */
   isReplayLeft = false;
   readonly calls: ScriptCalls;
 
-  // The script that runs.
+  // The running script.
   private execution: Execution | undefined = undefined;
   private kind: ScriptKind = 'script';
   private name = '';
   private database: Client['db'] | undefined = undefined;
-  /** Unix ms at which it was begun. */
+  /** The script's start time, in Unix ms. */
   private startMs = DOUBLE_FIELD;
-  /** … in monotonic microseconds, about; known once it was left. */
+  /** Its approximate start time in monotonic microseconds; set when it is first suspended. */
   private beganUs = DOUBLE_FIELD;
   private frozen = DOUBLE_FIELD;
   private wait: ScriptWait | undefined = undefined;
@@ -240,7 +241,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     this.debugging.setMode(client, mode);
   }
 
-  /** EVAL of a client that debugs its scripts. @throws ReplyError */
+  /** EVAL from a client in debug mode. @throws ReplyError */
   private debugSource(call: Call, isReadonly: boolean): void {
     const { debugging } = this;
     const client = call.client as Client;
@@ -255,7 +256,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     }
   }
 
-  /** The client has sent something to the debugger of its script, which was left. */
+  /** Passes client input to the debugger of the suspended script. */
   private tellSession(bytes: Buffer): void {
     const { debugging, wait } = this;
     const { session } = debugging;
@@ -265,7 +266,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     resumed.resume(wait, this.startMs, work);
   }
 
-  /** Ends the script that runs, or waits for its debugger. */
+  /** Aborts the current script, even if it is stopped in the debugger. */
   private endWith(error: string): void {
     this.execution!.kill(error);
     const { session } = this.debugging;
@@ -288,7 +289,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     calls.memoryRefusal = this.parts.memoryRefusal();
     const isDeclared = (flags & ScriptFlag.Undeclared) === 0;
     const client = call.client as Client;
-    // What a master or a log says was allowed once.
+    // A script from a master or the AOF has passed these checks before.
     if ((client.flags & ClientFlag.Master) === 0) {
       this.parts.slots?.begin(call.command, call.args, flags);
       if (isDeclared) this.checkDeclared(flags, isReadonly);
@@ -314,7 +315,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     }
   }
 
-  /** A script takes its time. */
+  /** Suspends a script that has not finished in its first time slice. */
   private leave(call: Call): void {
     if (call.isReplayed) {
       this.isReplayLeft = true;
@@ -322,13 +323,13 @@ export class Scripting implements ScriptingApi, ScriptGate {
     } else this.suspend(call);
   }
 
-  /** @throws ReplyError if the data are too old for any script */
+  /** @throws ReplyError on a stale replica that refuses reads */
   private checkFresh(): void {
     const refusal = this.parts.refusals.ofAnyScript();
     if (refusal !== undefined) throw new ReplyError(refusal);
   }
 
-  /** What a script says of itself must fit the server and the command. @throws ReplyError */
+  /** Checks declared flags against the server's state and the command. @throws ReplyError */
   private checkDeclared(flags: number, isReadonly: boolean): void {
     const { refusals } = this.parts;
     if ((flags & ScriptFlag.NoWrites) === 0) {
@@ -342,19 +343,19 @@ export class Scripting implements ScriptingApi, ScriptGate {
     if (needsMemory && this.calls.memoryRefusal !== undefined) throw OUT_OF_MEMORY;
   }
 
-  /** Runs it on until it is done or due to pause. @returns whether it is done */
+  /** Runs the script until it finishes or its time slice ends. @returns whether it has finished */
   private slice(call: Call): boolean {
     return this.calls.within(call, () => this.execution!.resume());
   }
 
-  /** A script is done that was not left. */
+  /** Completes a script whose client was never blocked. */
   private finish(call: Call, client: Client): void {
     this.debugging.end(client);
     this.answer(call.reply);
     this.end(client);
   }
 
-  /** Writes what it has returned, or why it has failed. */
+  /** Writes the script's result or error as the reply. */
   private answer(reply: ReplyWriter): void {
     const execution = this.execution!;
     const { failure } = execution;
@@ -369,7 +370,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     else reply.error(error);
   }
 
-  /** It runs no more. */
+  /** Restores the client's database and ends the script's unit of propagation. */
   private end(client: Client): void {
     const { call, propagation } = this.parts;
     this.execution = undefined;
@@ -380,9 +381,9 @@ export class Scripting implements ScriptingApi, ScriptGate {
     propagation.end();
   }
 
-  // ---- running long
+  // ---- long-running scripts
 
-  /** Another slice of a script of a log that is replayed, and was left. */
+  /** Runs another time slice of a suspended script from the AOF. */
   resumeReplay(call: Call): void {
     const client = call.client as Client;
     call.now = this.startMs;
@@ -427,7 +428,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     this.parts.resumed.resume(wait, this.startMs, () => this.resumeWithin(wait));
   }
 
-  /** Another slice, when the command is resumed. */
+  /** Runs another time slice, in the context of the resumed command. */
   private resumeWithin(wait: ScriptWait): void {
     const { call, clock, defer } = this.parts;
     const begin = clock.micros();
@@ -457,7 +458,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     defer(this.resume);
   }
 
-  /** `busy-reply-threshold`: from then on, others are answered with BUSY. */
+  /** Once `busy-reply-threshold` is exceeded, other clients get a BUSY error. */
   private checkThreshold(): void {
     const { config, log, pauses } = this.parts;
     const threshold = config.values['busy-reply-threshold'];
@@ -472,7 +473,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     pauses.release();
   }
 
-  /** A script that was left is done. */
+  /** Completes a script that was suspended, and unblocks its client. */
   private finishLater(wait: ScriptWait, begin: number, write: () => void): void {
     const { gate, resumed, onDone, pauses } = this.parts;
     const { client } = wait;
@@ -493,7 +494,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     if (this.wait === undefined) pauses.release();
   }
 
-  /** Nothing goes on: the server stops. */
+  /** At shutdown: a suspended script is never resumed. */
   stop(): void {
     this.isStopped = true;
     this.parts.forks?.stop();
@@ -568,7 +569,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     this.cache.evicted = 0;
   }
 
-  /** What INFO tells. */
+  /** Statistics for INFO. */
   get counts() {
     return this.runnables.counts;
   }

@@ -1,10 +1,11 @@
 /**
- * The first line of a script or a library, which says what it is.
+ * Parses the shebang line of a script or a function library.
  *
- *     #!lua flags=no-writes,allow-stale          a script: optional, and so are its flags
- *     #!lua name=mylib                           a library of functions
+ *     #!lua flags=no-writes,allow-stale          a script: the line and its flags are optional
+ *     #!lua name=mylib                           a function library
  *
- * A script without one is run as before Redis 7: what it may do shows with each command.
+ * A script without a shebang runs as before Redis 7: each command that it calls is checked
+ * separately.
  */
 import { ReplyError } from '../../resp/reply-error.js';
 import { isScriptFlag } from '../../scripting/engine.js';
@@ -22,7 +23,7 @@ export interface ScriptHeader {
   readonly engine: string;
   /** Bits of ScriptFlag. */
   readonly flags: number;
-  /** The script without the line, but for its end, so that the lines' numbers stay. */
+  /** The source without the shebang. Its newline is kept, to preserve line numbers. */
   readonly body: string;
 }
 
@@ -32,7 +33,7 @@ export interface LibraryHeader {
   readonly body: string;
 }
 
-/** The line's words, and what is behind it; undefined: the line has no end, or no words. */
+/** Splits the first line into arguments; `words` is undefined if it is unterminated or invalid. */
 function splitHeader(source: string): { end: number; words: readonly string[] | undefined } {
   const end = source.indexOf('\n');
   if (end < 0) return { end, words: undefined };
@@ -41,7 +42,7 @@ function splitHeader(source: string): { end: number; words: readonly string[] | 
   return { end, words: words.map((word) => Buffer.from(word).toString('latin1')) };
 }
 
-/** An error about the first line; if that is only due to a character that nobody sees, it says so. */
+/** An error about the shebang, with a hint if an invisible or lookalike character is the cause. */
 function refused(message: string, source: string): ReplyError {
   const [line = ''] = source.split('\n', 1);
   const isMeant = line.includes(MARK);
@@ -49,7 +50,7 @@ function refused(message: string, source: string): ReplyError {
   return new ReplyError(`ERR ${message}${advice === undefined ? '' : `. ${advice}`}`);
 }
 
-/** @throws ReplyError when the line is there and wrong */
+/** @throws ReplyError if there is a shebang and it is invalid */
 export function parseScriptHeader(
   source: string,
   hasEngine: (name: string) => boolean,
@@ -86,7 +87,7 @@ function parseFlags(list: string): number {
   return scriptFlagBits(names);
 }
 
-/** @throws ReplyError when the line is wrong or missing */
+/** @throws ReplyError if the shebang is missing or invalid */
 export function parseLibraryHeader(source: string): LibraryHeader {
   if (!source.startsWith(MARK)) throw refused('Missing library metadata', source);
   const { end, words } = splitHeader(source);

@@ -1,8 +1,9 @@
 /**
- * Why nothing may be written now: the server is a replica, the disk fails, too few replicas are there.
+ * The errors for a script that may not write now: on a read-only replica, after a disk error, or
+ * with too few replicas.
  *
- * A script that says that it writes is asked before it begins, one that doesn't say with its first
- * write; each has words of its own, and so has the gate (gate.ts), for a single command.
+ * A script with a shebang is checked before it starts; one without is checked at its first write.
+ * Each case has its own error text, and both differ from the gate's (gate.ts) for a single command.
  */
 import { CommandBit } from '../api/command-table.js';
 import { type DiskGate, NO_REPLICAS, READ_ONLY, type ReplicaGate } from '../execution/gate.js';
@@ -15,7 +16,7 @@ export interface WriteState {
 }
 
 const SCRIPT_ON_REPLICA = 'READONLY Can not run script with write flag on readonly replica';
-/** What the disk gate says of the append-only file begins so. */
+/** The prefix of the disk gate's error when writing to the AOF fails. */
 const AOF_FAILS = 'MISCONF Errors writing to the AOF file: ';
 const SCRIPT_AOF_FAILS =
   "MISCONF Redis is configured to persist data to AOF, but it's currently unable to persist to " +
@@ -27,12 +28,12 @@ const SCRIPT_RDB_FAILS =
 export class WriteRefusals {
   constructor(private readonly state: WriteState) {}
 
-  /** For a script that doesn't say what it does: a replica has no data that could be served. */
+  /** For a script without a shebang: the error of a stale replica that refuses reads. */
   ofAnyScript(): string | undefined {
     return this.state.replica().staleRefusal(CommandBit.Readonly);
   }
 
-  /** For a command within a script, behind a `-`; undefined: it may write. */
+  /** For a write command inside a script: the error with a leading `-`, or undefined if allowed. */
   ofCommand(): string | undefined {
     const { state } = this;
     if (state.replica().isReadonly) return `-${READ_ONLY}`;
@@ -41,7 +42,7 @@ export class WriteRefusals {
     return state.hasReplicas() ? undefined : `-${NO_REPLICAS}`;
   }
 
-  /** For a script that says that it writes: the server forbids it. */
+  /** For a script whose flags allow writes: the error on a read-only replica or failing disk. */
   ofScript(): string | undefined {
     const { state } = this;
     if (state.replica().isReadonly) return SCRIPT_ON_REPLICA;
@@ -51,7 +52,7 @@ export class WriteRefusals {
     return SCRIPT_AOF_FAILS + refusal.slice(AOF_FAILS.length);
   }
 
-  /** … or would, if there were more replicas. */
+  /** For the same script: the error if `min-replicas-to-write` is not met. */
   ofScriptAlone(): string | undefined {
     return this.state.hasReplicas() ? undefined : NO_REPLICAS;
   }
