@@ -1,13 +1,16 @@
 /**
- * The 24 bits of a dict entry that say when or how often its key was used.
+ * The LRU clock and the LFU counter: the 24 bits of a dict entry that record when, or how often,
+ * its key was accessed. `maxmemory-policy` selects the format.
  *
  *     LRU   | seconds, modulo 2^24 (194 days)           |
  *     LFU   | minutes, modulo 2^16 | logarithmic counter |
  *
- * Which of the two it is, `maxmemory-policy` says. Under LFU, the counter goes up with an access
- * by chance, the higher it is the less often (1 in counter * factor), and down by one for every
- * `lfu-decay-time` minutes without one, which is reckoned when it is looked at. A new key begins
- * at 5, so that it is not the first to go. (Redis: evict.c.)
+ * The LFU counter is logarithmic. An access increments it with a probability of about 1 / (counter
+ * * `lfu-log-factor`), and it decays by one for every `lfu-decay-time` minutes without an access.
+ * The decay is computed lazily, when the counter is read. A new key starts at 5, so that it is not
+ * the first to be evicted.
+ *
+ * Redis: evict.c.
  */
 import { CLOCK_MASK } from './kinds.js';
 
@@ -16,50 +19,61 @@ const LFU_MAX = 255;
 const MINUTES_MASK = 0xffff;
 const MINUTE_MS = 60_000;
 
-/** Whether the policy counts accesses instead of noting the time of the last. */
+/** Whether the policy counts accesses instead of recording the time of the last one. */
 export function isLfuPolicy(policy: string): boolean {
   return policy.endsWith('-lfu');
 }
 
-/** Whether the policy goes by the time of the last use (LRU) or write (LRM). */
+/** Whether the policy evicts by the time of the last access (LRU) or the last write (LRM). */
 export function isIdlePolicy(policy: string): boolean {
   return policy.endsWith('-lru') || policy.endsWith('-lrm');
 }
 
-/** What a use does to a key's clock, where it does not just get the time. */
+/** How an access updates a key's clock when the clock is not a plain timestamp (LFU). */
 export interface AccessRule {
   /** @param current the clock of a new key */
   used(clock: number, current: number): number;
 }
 
-/** The clock of a key used now. @param now ms of a clock that nobody sets */
+/** The LRU clock of a key accessed now. @param now monotonic time in ms */
 export function lruClock(now: number): number {
   return Math.floor(now / 1000) & CLOCK_MASK;
 }
 
-/** Seconds since a key's last use. @param clock of the key @param current the clock's value now */
+/**
+ * Seconds since a key's last access.
+ * @param clock the key's LRU clock
+ * @param current the current LRU clock
+ */
 export function idleSeconds(clock: number, current: number): number {
   return current >= clock ? current - clock : current + CLOCK_MASK - clock;
 }
 
-/** The clock of a key that was not used for so many seconds. @param current the clock's value now */
+/**
+ * The LRU clock of a key that has been idle for `idle` seconds.
+ * @param current the current LRU clock
+ */
 export function restoredLruClock(idle: number, current: number): number {
   const clock = current - idle;
-  // Longer ago than the clock can tell: as long as it tells reliably.
+  // Idle for longer than the clock can represent: use the longest reliable idle time.
   return clock >= 0 ? clock : (current + (CLOCK_MASK >>> 1)) % CLOCK_MASK;
 }
 
-/** The clock of a new key under LFU. @param now ms of a clock that nobody sets */
+/** The clock of a new key under LFU. @param now monotonic time in ms */
 export function newLfuClock(now: number): number {
   return ((Math.floor(now / MINUTE_MS) & MINUTES_MASK) << 8) | LFU_INIT;
 }
 
-/** The clock of a key with this use counter. @param current the clock of a new key */
+/** The clock of a key whose LFU counter is `uses`. @param current the clock of a new key */
 export function restoredLfuClock(uses: number, current: number): number {
   return (current & ~LFU_MAX) | uses;
 }
 
-/** A key's use counter. @param current the clock of a new key @param decayMinutes `lfu-decay-time` */
+/**
+ * A key's LFU counter, after decay.
+ * @param current the clock of a new key
+ * @param decayMinutes `lfu-decay-time`
+ */
 export function lfuCounter(clock: number, current: number, decayMinutes: number): number {
   const counter = clock & LFU_MAX;
   if (decayMinutes === 0) return counter;
@@ -70,13 +84,13 @@ export function lfuCounter(clock: number, current: number, decayMinutes: number)
 }
 
 /**
- * Counts uses under LFU. Every access to a key comes here, so that how likely a counter goes up is
- * not worked out each time. Random numbers are Marsaglia's xorshift
+ * Updates LFU counters. This runs on every key access, so the increment probabilities are
+ * precomputed. Random numbers come from Marsaglia's xorshift
  * (https://www.jstatsoft.org/article/view/v008i14). Allocates nothing; guarded by `npm run bench`.
  */
 export class LfuClock implements AccessRule {
   private decayMinutes = 0;
-  /** By counter: of 2^32 random numbers, so many let it go up. */
+  /** For each counter value, the probability of an increment, scaled to 2^32. */
   private readonly growing = new Float64Array(LFU_MAX + 1);
   private random: number;
 
@@ -94,7 +108,7 @@ export class LfuClock implements AccessRule {
     }
   }
 
-  /** The clock of a key after one more use. @param current the clock of a new key */
+  /** A key's clock after one more access. @param current the clock of a new key */
   used(clock: number, current: number): number {
     const counter =
       (clock ^ current) >>> 8 === 0

@@ -1,15 +1,15 @@
 /**
- * Defragmentation of collections that have an arena of their own (see collection.ts).
+ * Active defragmentation of collections that have their own arena (see collection.ts).
  *
  *     objects of a database   [ list | set | stream | … ]
  *                                         |
- *     its arena's segments        |###  |  #  |#    |     choose sparse ones, walk the stream's blocks
- *                                 |#####|     |     |     then give the empty ones back
+ *     its arena's segments        |###  |  #  |#    |     pick sparse segments, relocate their blocks
+ *                                 |#####|     |     |     then release the empty segments
  *
- * A stream of which most was trimmed, or a set that has lost nearly all members, takes as much of the
- * system's memory as it ever had: its pages are empty, or nearly so. What does the moving is the
- * collection itself (OwnedObject.evacuate), some blocks at a time; meanwhile it may change, be deleted
- * or be flushed, so each step looks whether it is still there.
+ * A stream that was mostly trimmed, or a set that has lost nearly all members, still holds its peak
+ * amount of system memory, in pages that are empty or nearly empty. The collection relocates its
+ * own blocks (OwnedObject.evacuate), a few per step. It may be modified, deleted or flushed between
+ * steps, so each step first checks that it still exists.
  */
 import type { Arena } from '../datastructs/memory/arena.js';
 import type { BigArray } from '../datastructs/memory/release.js';
@@ -17,31 +17,31 @@ import type { Database } from './database.js';
 import type { ObjectTable, OwnedObject } from './object-table.js';
 import { chooseSegmentsOf } from './sparse-segments.js';
 
-/** Objects looked at with each step for one that is worth it. */
+/** Objects examined per step while searching for a fragmented collection. */
 const OBJECTS_AT_ONCE = 128;
-/** Places of a collection looked at with each step. */
+/** Entries of a collection examined per step. */
 const PLACES_AT_ONCE = 32;
-/** Less than this to gain is not worth a walk, in bytes. */
+/** A collection with fewer reclaimable bytes than this is skipped. */
 const GAIN_MIN = 1024 * 1024;
 
 export class CollectionDefragmenter {
-  /** Collections that were walked. */
+  /** The number of collections defragmented so far. */
   walked = 0;
   private db: Database | undefined = undefined;
-  /** What the walk began with: flushing while a snapshot is taken gives a database another. */
+  /** The table at the start of the pass. A flush replaces the database's table. */
   private objects: ObjectTable | undefined = undefined;
   private next = 0;
 
-  /** The collection that is walked, and its number. */
+  /** The collection being defragmented, and its object ID. */
   private object: OwnedObject | undefined = undefined;
   private id = 0;
   private arena: Arena | undefined = undefined;
   private chosen: readonly number[] = [];
-  /** Undefined: its walk is over, its empty segments are given back. */
+  /** Undefined once relocation has finished and the empty segments are being released. */
   private walk: Iterator<void> | undefined = undefined;
   private readonly give = (array: BigArray) => this.db!.discard([array]);
 
-  /** Begins with a database's collections. */
+  /** Starts a pass over the collections of a database. */
   begin(db: Database): void {
     this.end();
     this.db = db;
@@ -49,7 +49,7 @@ export class CollectionDefragmenter {
     this.next = 0;
   }
 
-  /** A little more. @returns whether there is more to do */
+  /** Performs one step. @returns whether there is more to do */
   step(): boolean {
     const { db } = this;
     if (db === undefined || db.objects !== this.objects) return false;
@@ -60,7 +60,7 @@ export class CollectionDefragmenter {
     return true;
   }
 
-  /** Leaves everything as it is. */
+  /** Ends the pass, even if it is incomplete. */
   end(): void {
     if (this.object !== undefined && this.isThere) this.endWalk();
     this.forget();

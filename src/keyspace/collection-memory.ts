@@ -1,10 +1,11 @@
 /**
- * What collections with an arena of their own (see collection.ts) hold of the system's memory beyond
- * what they use. Nobody is told when a collection gets such an arena, or shrinks; so all objects are
- * looked at, some with each call of the cron, and what a whole round has found is what is known.
+ * Measures fragmentation in collections that have their own arena (see collection.ts): the system
+ * memory that they hold but do not use.
  *
- * A collection that has lost much gives back what is empty by the way: as databases do (Maintenance).
- * What is sparse only, is for defragmentation (collection-defragmenter.ts).
+ * Nothing signals that a collection has acquired an arena or has shrunk, so the cron scans all
+ * objects incrementally, and the totals are those of the last complete pass. The scan also releases
+ * the empty segments of a collection that has shrunk a lot, as Maintenance does for databases.
+ * Segments that are only sparse are left to collection-defragmenter.ts.
  */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import type { BigArray } from '../datastructs/memory/release.js';
@@ -12,15 +13,15 @@ import type { Database } from './database.js';
 import type { Keyspace } from './keyspace.js';
 import type { OwnedObject } from './object-table.js';
 
-/** Objects looked at with each call: about 50 microseconds. */
+/** Objects examined per call: about 50 microseconds. */
 const OBJECTS_AT_ONCE = 5000;
-/** An arena keeps so many bytes for what is yet to come. */
+/** Unused bytes that an arena may keep for future allocations. */
 const SPARE_BYTES = 64 * 1024 * 1024;
 
 export class CollectionMemory {
-  /** Bytes of these arenas that were in use once and are not. */
+  /** Bytes in these arenas that were once allocated and are now free. */
   wastedBytes = DOUBLE_FIELD;
-  /** Bytes in use there. */
+  /** Bytes currently allocated in these arenas. */
   usedBytes = DOUBLE_FIELD;
 
   private roundWasted = DOUBLE_FIELD;
@@ -35,7 +36,7 @@ export class CollectionMemory {
     this.roundUsed = 0;
   }
 
-  /** Goes on looking. For the cron. */
+  /** Continues the scan. Called by the cron. */
   run(): void {
     const { databases } = this.keyspace;
     let left = OBJECTS_AT_ONCE;

@@ -1,26 +1,32 @@
 /**
- * A database as it was at one instant, while a snapshot saves it in slices (persistence/snapshot). The
- * snapshot must hear of every entry before that entry changes.
+ * The copy-on-write hooks of a snapshot. A cut is a database as of one instant, which the snapshot
+ * saves in time slices (persistence/snapshot). Redis gets copy-on-write from fork(); here the
+ * snapshot must be notified before any entry changes.
  *
- * The database itself reports entries that are removed or replaced, and a flush. A change inside a value
- * (APPEND, HSET, XACK …) is reported by the access that hands the value out for writing: `Call.write` and
- * its relatives for a command's keys, `Database.beforeChange` for any other key. Key flags play no part.
+ * The database itself reports removed and replaced entries, and flushes. An in-place change
+ * (APPEND, HSET, XACK …) is reported by the lookup that returns the value for writing: `Call.write`
+ * and related methods for a command's keys, `Database.beforeChange` for any other key. A command's
+ * key flags play no part.
  */
 export interface Cut<D> {
-  /** An entry is about to change or go. If it is not saved yet, it is encoded now, however long that takes. */
+  /**
+   * Called before an entry is changed or removed. If the entry has not been saved yet, it is
+   * encoded now, however long that takes.
+   */
   beforeChange(e: number): void;
   /**
-   * An entry's object is about to go: the key is removed, or gets another value.
-   * @returns where to move it, under the same key; undefined: nobody wants it, but `beforeChange` does
+   * Called before an entry loses its object, because the key is removed or overwritten.
+   * @returns the database to move the object to, under the same key; undefined if the snapshot does
+   *   not take it over, in which case `beforeChange` must be called
    */
   beforeLoss(e: number): D | undefined;
   /** Whether `beforeChange` would stall the event loop: the value is large and not fully encoded. */
   wouldStall(e: number): boolean;
   /**
-   * Encodes one slice of such a value, for a writer that can wait and ask again.
+   * Encodes such a value for one time slice, on behalf of a writer that can wait and retry.
    * @returns whether the entry can now change without a stall
    */
   encodeAhead(e: number): boolean;
-  /** All keys have gone to another database, which is the snapshot's alone. */
+  /** Called on a flush: all keys have moved to `twin`, which only the snapshot uses. */
   detached(twin: D): void;
 }

@@ -1,19 +1,20 @@
 /**
- * One numbered database: keys, their values and their times to live.
+ * One numbered database: its keys, their values and their TTLs. Redis: db.c.
  *
- * Keys are in a Dict (see there for the layout). The value bytes of an entry are, by kind:
+ * Keys are stored in a Dict (see datastructs/dict.ts for the layout). An entry's value bytes depend
+ * on its kind (kinds.ts):
  *
- *     [ expiry slot: 4 bytes, if VOLATILE ] [ string | listpack | intset | object number: 4 bytes ]
+ *     [ expiry slot: 4 bytes, if VOLATILE ] [ string | listpack | intset | object ID: 4 bytes ]
  *
- * The listpack of a hash whose fields may have deadlines has the number of its slot in `fieldExpires`
- * before it (Kind.HashListpackEx).
+ * The listpack of a hash with field TTLs (Kind.HashListpackEx) is preceded by its slot number in
+ * `fieldExpires`.
  *
- * All methods take an entry number found by `find`; 0 is "no such key". An entry number stays valid
- * until the key is removed. `open` sets `buf`, `off` and `len` to a string's bytes, wherever they
- * are; these are valid until the next change of the keyspace.
+ * Methods take an entry number returned by `find`, where 0 means "no such key". An entry number
+ * stays valid until the key is removed. `open` points `buf`, `off` and `len` at a string's bytes,
+ * wherever they are stored; they are valid until the next change of the keyspace.
  *
- * This class neither counts, nor notifies, nor looks at the clock: that is the caller's business
- * (server/api/call.ts for commands).
+ * This class does not update statistics, send keyspace notifications or check for expiry. Its
+ * callers do (server/api/call.ts for commands).
  */
 
 import { Dict } from '../datastructs/dict.js';
@@ -39,72 +40,78 @@ import { SpareStrings } from './spare-strings.js';
 export const INLINE_MAX = 4096;
 /** Longest `embstr` (Redis: what fits a 64-byte allocation with its headers). */
 export const EMBSTR_MAX = 44;
-/** Longest text of a 64-bit integer. */
+/** Length of the longest 64-bit integer in decimal. */
 const INT_TEXT_MAX = 20;
 const SLOT_BYTES = 4;
 const REFERENCE_BYTES = 4;
-/** More than a collection in a shared arena has: it moves in one step. */
+/** More entries than any collection in a shared arena has, so that it is relocated in one step. */
 const ALL_PLACES = 0x7fffffff;
-/** Objects of flushed keys looked at in one step: under 100 microseconds. */
+/** Objects of flushed keys disposed of per step: under 100 microseconds. */
 const DISPOSED_AT_ONCE = 1024;
-/** Instead of a slot in `fieldExpires`: no field has a deadline. */
+/** Stored instead of a slot in `fieldExpires` when no field has a TTL. */
 const NO_SLOT = -1;
-/** A growing large string doubles its room up to so many bytes more, then takes an eighth more. */
+/**
+ * A growing large string doubles its capacity, but adds at most this many bytes or an eighth of its
+ * length, whichever is more.
+ */
 const MAX_DOUBLING = 1024 * 1024;
 
 export class Database {
-  /** Whether a key ever had a value that no commands can make anew. */
+  /** Whether a key ever held a module value, which cannot be rewritten as commands. */
   hasHadModuleValues = false;
-  /** Whether an object has ever needed Redis 8. Who changes one so that it does says so here. */
+  /**
+   * Whether an object ever needed Redis 8's RDB format. Code that changes an object so that it does
+   * must set this flag.
+   */
   hasNeededRedis8 = false;
   /** Whether a key has ever been a stream. */
   hasHadStreams = false;
-  /** Blocks of this database alone, so that flushing it is throwing them away. */
+  /** Holds only this database's blocks, so that a flush can discard it whole. */
   arena: Arena;
   dict: Dict;
   expires: ExpiryTable;
-  /** Hashes whose fields have deadlines, with the earliest of them. */
+  /** The hashes that have field TTLs, each with its earliest expiry time. */
   fieldExpires: ExpiryTable;
   objects = new ObjectTable();
   /** Bytes of the objects in `objects`. */
   objectBytes = DOUBLE_FIELD;
   /** Access clock given to new entries; kept up to date by the cron. */
   clock = 0;
-  /** Mean time to live of the keys that the expire cycle saw, in ms. */
+  /** Average TTL of the keys sampled by the expire cycle, in ms. */
   avgTtlMs = DOUBLE_FIELD;
-  /** Where the expire cycle goes on. */
+  /** The slot at which the expire cycle takes its next sample. */
   expireCursor = 0;
 
-  /** Who waits for keys of this database to appear; undefined while nobody does. */
+  /** The clients blocked on keys of this database; undefined while there are none. */
   waiters: KeyWaiters<Database> | undefined = undefined;
-  /** Told of an entry whose object is about to be replaced; undefined: nobody wants to know. */
+  /** Called before an entry's object is replaced. */
   onReplaced: ((db: Database, e: number) => void) | undefined = undefined;
-  /** Who is told before an entry changes or goes; undefined while no snapshot is taken. */
+  /** The running snapshot's copy-on-write hooks; undefined while there is no snapshot. */
   cut: Cut<Database> | undefined = undefined;
 
-  /** What counts `objectBytes` now, and the rest of the content. */
+  /** The meter that currently counts `objectBytes` and the rest of the content. */
   private counting: MemoryMeter | undefined = undefined;
-  /** Objects of flushed keys, which may have such memory. */
+  /** Object tables of flushed keys, whose memory `trim` has yet to release. */
   private readonly flushed: ObjectTable[] = [];
 
-  // What `open` found.
+  // The bytes located by `open`.
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
   readonly spareStrings = new SpareStrings((buffer) => this.discard([buffer]));
 
   constructor(
-    /** Number in SELECT; SWAPDB changes it. */
+    /** The index used by SELECT. SWAPDB changes it. */
     public index: number,
     readonly hasher: SipHasher,
-    /** Up to which size collections stay compact. */
+    /** The size limits of the compact encodings. */
     readonly limits = new EncodingLimits(),
     private readonly debugArena = false,
-    /** Counts `usedBytes` of all databases, and knows how much they may use. */
+    /** Sums `usedBytes` over all databases and holds the memory limit. */
     private readonly meter = new MemoryMeter(),
-    /** Whether it knows the keys of each hash slot: on a node of a cluster. */
+    /** Whether to index keys by hash slot (cluster mode). */
     private readonly indexesSlots = false,
-    /** Memory that nothing needs any more, not yet given back. */
+    /** Discarded memory that has not been released yet. */
     private readonly discarded: BigArray[] = [],
   ) {
     this.objectBytes = 0;
@@ -121,7 +128,7 @@ export class Database {
     return new Dict(this.arena, undefined, this.indexesSlots ? new SlotIndex() : undefined);
   }
 
-  /** The keys of each hash slot; on a node of a cluster only. */
+  /** The keys of each hash slot. Exists only in cluster mode. */
   get slotIndex(): SlotIndex {
     return this.dict.index as SlotIndex;
   }
@@ -136,7 +143,10 @@ export class Database {
     return this.arena.usedBytes + tables + this.objectBytes;
   }
 
-  /** The key's entry or 0, due or not. @param hash from `hasher`, or 0 to have it computed */
+  /**
+   * Returns the key's entry, even if it has expired, or 0.
+   * @param hash from `hasher`, or 0 to have it computed
+   */
   find(key: Uint8Array, off: number, len: number, hash: number): number {
     return this.dict.find(key, off, len, hash !== 0 ? hash : this.hasher.hash(key, off, len));
   }
@@ -153,8 +163,8 @@ export class Database {
   }
 
   /**
-   * To be called before a value or its TTL is changed in place, so that a running snapshot saves the old
-   * state first. What `open` has found stays valid.
+   * Must be called before a value or its TTL is changed in place, so that a running snapshot saves
+   * the old state first (copy-on-write). The result of `open` stays valid.
    */
   beforeChange(e: number): void {
     if (this.cut === undefined) return;
@@ -192,8 +202,8 @@ export class Database {
   }
 
   /**
-   * Stores a string under a key that has no entry.
-   * @param kind Kind.StringInt/Embstr/Raw; by default what SET would choose
+   * Adds a key that does not exist yet, with a string value.
+   * @param kind Kind.StringInt/Embstr/Raw; by default the encoding that SET would choose
    * @returns the new entry
    */
   addString(
@@ -217,10 +227,7 @@ export class Database {
     return e;
   }
 
-  /**
-   * Replaces whatever an entry holds by a string.
-   * @param keepTtl whether the time to live stays
-   */
+  /** Replaces an entry's value, of any type, with a string. */
   setString(
     e: number,
     value: Uint8Array,
@@ -231,7 +238,8 @@ export class Database {
   ): void {
     const { dict } = this;
     if (len > INLINE_MAX) {
-      // Fresh memory costs several times the copy; but a snapshot may want the old value.
+      // Reuse the buffer unless a snapshot may need the old value: allocating costs several times
+      // as much as copying.
       const isOwn = this.kind(e) === Kind.StringLarge && this.cut === undefined;
       if (isOwn && (this.objectOf(e) as LargeString).overwrite(value, off, len)) {
         if (!keepTtl) this.persist(e);
@@ -248,8 +256,8 @@ export class Database {
   }
 
   /**
-   * Makes a string `length` bytes long (new bytes are zero) and raw, ready to be changed in place,
-   * and opens it.
+   * Resizes a string to `length` bytes (padding with zeros), converts it to the raw encoding and
+   * opens it, ready to be changed in place.
    */
   resizeString(e: number, length: number): void {
     const { dict } = this;
@@ -267,7 +275,7 @@ export class Database {
     this.open(e);
     const before = this.len;
     if (length > INLINE_MAX) {
-      // Room to grow only for a string that has grown before.
+      // Reserve spare capacity only when an existing string grows.
       const capacity = before > 0 ? grownCapacity(length) : length;
       const large = new LargeString(Buffer.alloc(capacity), length);
       large.buf.set(this.buf.subarray(this.off, this.off + before));
@@ -283,7 +291,7 @@ export class Database {
     this.open(e);
   }
 
-  // ---- collections: small ones are bytes in the key's block, big ones objects
+  // ---- collections: small ones are stored inline in the key's block, large ones as objects
 
   /** The object that an entry of an object kind refers to. */
   objectOf(e: number): unknown {
@@ -291,8 +299,7 @@ export class Database {
   }
 
   /**
-   * Stores value bytes of a kind that is no object (listpack, intset, short string) under a key that
-   * has no entry.
+   * Adds a key that does not exist yet, with an inline value (listpack, intset, short string).
    * @returns the new entry
    */
   addRaw(
@@ -313,7 +320,7 @@ export class Database {
     return e;
   }
 
-  /** As `addRaw`, with a time to live from the start. @returns the new entry */
+  /** Like `addRaw`, for a key with a TTL. @returns the new entry */
   addVolatile(
     key: Uint8Array,
     keyOff: number,
@@ -334,7 +341,7 @@ export class Database {
     return e;
   }
 
-  /** Replaces whatever an entry holds by value bytes of a kind that is no object. */
+  /** Replaces an entry's value, of any type, with an inline value. */
   setRaw(
     e: number,
     kind: number,
@@ -352,7 +359,7 @@ export class Database {
     if (this.waiters !== undefined) this.tellReplaced(e);
   }
 
-  /** Makes an inline value `len` bytes long, keeping its first bytes as far as they fit; opens it. */
+  /** Resizes an inline value to `len` bytes, keeping its prefix, and opens it. */
   resizeRaw(e: number, len: number): void {
     const { dict } = this;
     const skip = (dict.meta(e) & VOLATILE) !== 0 ? SLOT_BYTES : 0;
@@ -363,8 +370,8 @@ export class Database {
   }
 
   /**
-   * Replaces whatever an entry holds by an object.
-   * @param keepTtl whether the time to live stays; a change of encoding keeps it, a new value not
+   * Replaces an entry's value, of any type, with an object.
+   * @param keepTtl true for a change of encoding, false for a new value
    */
   setObject(e: number, kind: number, object: OwnedObject, keepTtl: boolean): void {
     const { dict } = this;
@@ -378,7 +385,7 @@ export class Database {
     if (this.waiters !== undefined) this.tellReplaced(e);
   }
 
-  /** Takes note of an object's size. To be called after every change of an object. */
+  /** Updates the memory accounting of an object. Must be called after every change to it. */
   updateMemory(object: OwnedObject): void {
     const bytes = object.memoryBytes;
     const grown = bytes - object.accountedBytes;
@@ -387,7 +394,7 @@ export class Database {
     this.accountObjects(grown);
   }
 
-  /** Stores an object under a key that has no entry. @returns the new entry */
+  /** Adds a key that does not exist yet, with an object as its value. @returns the new entry */
   addObjectKey(
     key: Uint8Array,
     keyOff: number,
@@ -406,18 +413,18 @@ export class Database {
     return e;
   }
 
-  // ---- time to live
+  // ---- TTLs
 
   isVolatile(e: number): boolean {
     return (this.dict.meta(e) & VOLATILE) !== 0;
   }
 
-  /** When the key expires, Unix ms; -1 when it does not. */
+  /** The key's expiry time in Unix ms; -1 if it has no TTL. */
   expiry(e: number): number {
     return this.isVolatile(e) ? this.expires.get(this.slot(e)) : -1;
   }
 
-  /** As `expiry`, exact to the last digit. */
+  /** Like `expiry`, but exact over the whole 64-bit range. */
   expiryExact(e: number): bigint {
     return this.isVolatile(e) ? this.expires.getExact(this.slot(e)) : -1n;
   }
@@ -436,7 +443,7 @@ export class Database {
     dict.setMeta(e, dict.meta(e) | VOLATILE);
   }
 
-  /** Takes the time to live away. @returns whether there was one */
+  /** Removes the key's TTL. @returns whether it had one */
   persist(e: number): boolean {
     if (!this.isVolatile(e)) return false;
     this.dropSlot(e);
@@ -444,15 +451,15 @@ export class Database {
   }
 
   /**
-   * When the first field of a hash (Kind.Hash*Ex) is due, or the hash has to be looked at again,
-   * Unix ms; infinite: no field has a deadline.
+   * A lower bound on the expiry times of the fields of a hash (Kind.Hash*Ex), in Unix ms. Infinity
+   * if no field has a TTL.
    */
   fieldExpiry(e: number): number {
     const slot = this.fieldSlot(e);
     return slot === NO_SLOT ? Number.POSITIVE_INFINITY : this.fieldExpires.get(slot);
   }
 
-  /** Says when the first field of a hash (Kind.Hash*Ex) is due; infinite: none has a deadline. */
+  /** Sets the time that `fieldExpiry` returns. Infinity means that no field has a TTL. */
   setFieldExpiry(e: number, atMs: number): void {
     const slot = this.fieldSlot(e);
     if (atMs === Number.POSITIVE_INFINITY) {
@@ -466,7 +473,7 @@ export class Database {
 
   // ---- keys
 
-  /** Removes a key with all it owns. */
+  /** Removes a key and frees its value. */
   remove(e: number): void {
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
     const meta = this.dict.meta(e);
@@ -478,9 +485,9 @@ export class Database {
   }
 
   /**
-   * Gives an entry's value to a new key of `target` (this database, or another of the same
-   * keyspace), which must not have that key yet; the entry is removed. The time to live goes along;
-   * the access clock begins anew, as Redis has it.
+   * Moves an entry's value and TTL to a new key in `target` and removes the entry. `target` is this
+   * database or another of the same keyspace, and must not contain that key. As in Redis, the
+   * access clock is reset.
    * @returns the new entry, in `target`
    */
   moveTo(e: number, target: Database, key: Uint8Array, keyOff: number, keyLen: number): number {
@@ -510,7 +517,7 @@ export class Database {
     return added;
   }
 
-  /** As `moveTo`, but the entry stays and `target` gets a copy of the value. */
+  /** Like `moveTo`, but the entry stays and `target` gets a copy of the value. */
   copyTo(e: number, target: Database, key: Uint8Array, keyOff: number, keyLen: number): number {
     const kind = this.kind(e);
     let added: number;
@@ -534,7 +541,7 @@ export class Database {
     return added;
   }
 
-  /** The value bytes of an entry that is no object (listpack, intset, short string): a copy. */
+  /** A copy of an inline value (listpack, intset, short string). */
   rawValue(e: number): Buffer {
     const { dict } = this;
     dict.locate(e);
@@ -551,7 +558,7 @@ export class Database {
     this.dict.setMeta(e, (this.dict.meta(e) & 0xff) | (clock << CLOCK_SHIFT));
   }
 
-  /** Bytes that the key takes: entry, its share of the buckets, block, object. */
+  /** The memory usage of a key: its entry, share of the buckets, block and object. */
   memoryBytes(e: number): number {
     let object = 0;
     if (isObject(this.kind(e))) {
@@ -562,8 +569,8 @@ export class Database {
   }
 
   /**
-   * Removes all keys at once. Their memory is given back by `trim`, a piece at a time; or, while a
-   * snapshot is taken, by who takes it.
+   * Removes all keys at once. `trim` then releases their memory incrementally. During a snapshot
+   * the keys are handed over to the snapshot, which releases them.
    */
   clear(): void {
     this.waiters?.cleared();
@@ -584,8 +591,9 @@ export class Database {
   }
 
   /**
-   * Throws all keys away, and is no database of the keyspace any more: it stays empty, and counts nowhere.
-   * @param heir gives their memory back
+   * Discards all keys and takes the database out of service: it stays empty and is no longer
+   * metered.
+   * @param successor releases the memory of the keys
    */
   retire(successor: Database): void {
     this.clear();
@@ -594,7 +602,10 @@ export class Database {
     successor.flushed.push(...this.flushed.splice(0));
   }
 
-  /** Throws all keys away, for `successor` to give their memory back. The database can't be used then. */
+  /**
+   * Discards all keys, leaving `successor` to release their memory. The database is unusable
+   * afterwards.
+   */
   discardContent(successor: Database): void {
     this.countContent(undefined);
     successor.discard(this.arena.takeMemory());
@@ -604,7 +615,7 @@ export class Database {
     if (this.objects.top > 0) successor.flushed.push(this.objects);
   }
 
-  /** Leaves all keys to the snapshot, in a database of their own, and is empty. */
+  /** Hands all keys over to the snapshot in a separate database, and leaves this one empty. */
   private detach(cut: Cut<Database>): void {
     const { arena, dict, expires, fieldExpires, objects, objectBytes } = this;
     const twin = this.twin();
@@ -632,8 +643,9 @@ export class Database {
   }
 
   /**
-   * An empty database for what only a snapshot needs, or for a value that is being built. Its meter is
-   * its own: that is no one's data. What it discards is given back by this one.
+   * Creates an empty database for data that only a snapshot needs, or for a value under
+   * construction. It has its own meter, so its content does not count as dataset memory. This
+   * database releases the memory that the twin discards.
    */
   twin(): Database {
     const { debugArena, discarded, hasher, index, limits } = this;
@@ -642,7 +654,7 @@ export class Database {
     return twin;
   }
 
-  /** Has the snapshot under way take what it needs of an entry that is about to lose its value. */
+  /** Lets the running snapshot save or take over a value that is about to be freed. */
   private beforeLoss(cut: Cut<Database>, e: number): void {
     const kind = this.kind(e);
     const successor = isObject(kind) ? cut.beforeLoss(e) : undefined;
@@ -665,19 +677,19 @@ export class Database {
   // ---- defragmentation: see defragmenter.ts
 
   /**
-   * Moves an entry's blocks out of the arena's segments that are being emptied.
-   * @returns whether there were any
+   * Relocates an entry's blocks out of the segments that are being emptied.
+   * @returns whether a block may have moved
    */
   moveBlocks(e: number): boolean {
     const hasMoved = this.dict.moveBlock(e);
     if (!isObject(this.kind(e))) return hasMoved;
-    // Where an object's blocks lie only the object knows; one that has an arena of its own has none here.
+    // Only the object knows where its blocks are. One with its own arena has none in this one.
     const object = this.objectOf(e) as OwnedObject;
     if (object.ownArena === undefined) object.evacuate(ALL_PLACES).next();
     return true;
   }
 
-  /** As Dict.closeGaps. */
+  /** See Dict.closeGaps. */
   closeGaps(count: number): boolean {
     return this.dict.closeGaps(count, this.renumbered);
   }
@@ -690,28 +702,31 @@ export class Database {
   };
 
   /**
-   * Gives a piece of memory back that nothing needs any more, if there is one (some milliseconds).
-   * @param give takes it instead
-   * @returns whether there was one
+   * Releases one piece of unused memory, which can take some milliseconds.
+   * @param give receives the piece; by default it is released immediately
+   * @returns whether there was anything to do
    */
   trim(give: (array: BigArray) => void = release): boolean {
     const piece = this.discarded.pop();
     if (piece !== undefined) {
-      this.buf = EMPTY; // it may be this one, and would keep it from the collector
+      this.buf = EMPTY; // it may refer to this piece and keep it alive
       give(piece);
       return true;
     }
     return this.disposeFlushed() || this.dict.trim(give) || this.arena.trim(give);
   }
 
-  /** Looks at some objects of flushed keys, and discards the memory of a big one. @returns whether there were any */
+  /**
+   * Disposes of some objects of flushed keys, stopping at the first large one.
+   * @returns whether any flushed table was left
+   */
   disposeFlushed(): boolean {
     const table = this.flushed.at(-1);
     if (table === undefined) return false;
     for (let i = Math.min(table.top, DISPOSED_AT_ONCE); i > 0; i--) {
       const object = table.pop() as OwnedObject | undefined;
       if (object === undefined) continue;
-      // What shared an arena went with it; so small ones have nothing that is worth a call.
+      // Blocks in the shared arena were discarded with it, so small objects need no call.
       const isApart = object.ownArena !== undefined || object instanceof LargeString;
       if (isApart) this.discard(object.dispose());
       if (this.discarded.length > 0) return true;
@@ -720,12 +735,12 @@ export class Database {
     return true;
   }
 
-  /** Pieces that `trim` has yet to give back. */
+  /** The number of pieces that `trim` has yet to release. */
   get discardedPieces(): number {
     return this.discarded.length;
   }
 
-  /** Takes memory that nothing needs any more, to be given back by `trim`. */
+  /** Queues unused memory for `trim` to release. */
   discard(arrays: readonly BigArray[]): void {
     for (const array of arrays) if (array.byteLength >= RELEASE_MIN) this.discarded.push(array);
   }
@@ -734,7 +749,7 @@ export class Database {
     return kind | (this.clock << CLOCK_SHIFT);
   }
 
-  /** Has all that is there counted; undefined: no more. */
+  /** Moves the accounting of all content to `meter`; undefined stops the accounting. */
   private countContent(meter: MemoryMeter | undefined): void {
     if (this.counting !== undefined) this.counting.add(-this.objectBytes);
     this.counting = meter;
@@ -755,7 +770,7 @@ export class Database {
     return readUint32(this.dict.buf, this.dict.valOff);
   }
 
-  /** Frees the slot and takes its number out of the value. */
+  /** Frees the expiry slot and removes its number from the value bytes. */
   private dropSlot(e: number): void {
     const { dict } = this;
     this.freeSlot(e);
@@ -814,7 +829,7 @@ export class Database {
     else this.discard(object.dispose());
   }
 
-  /** Takes the object out of an entry, which is to be removed. */
+  /** Detaches the object from an entry that is about to be removed. */
   private takeObject(e: number): OwnedObject {
     const id = this.objectId(e);
     const object = this.objects.get(id) as OwnedObject;
@@ -826,8 +841,7 @@ export class Database {
   }
 
   /**
-   * Frees what an entry holds, and its time to live unless that stays; another value must be put in
-   * its place.
+   * Frees an entry's value and, unless `keepTtl`, its TTL. The caller must store another value.
    * @returns the entry's meta
    */
   private vacate(e: number, keepTtl: boolean): number {
@@ -883,7 +897,7 @@ export function stringKind(value: Uint8Array, off: number, len: number): number 
   return len <= EMBSTR_MAX ? Kind.StringEmbstr : Kind.StringRaw;
 }
 
-/** What to allocate for a string that grows, so that appending to it costs a constant per byte. */
+/** The capacity for a growing string. Geometric growth makes appends amortized O(1) per byte. */
 function grownCapacity(length: number): number {
   return length + Math.min(length, Math.max(MAX_DOUBLING, length >>> 3));
 }

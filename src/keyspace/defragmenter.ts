@@ -1,21 +1,21 @@
 /**
- * Active defragmentation: gives memory back that deleted keys have left in pieces.
+ * Active defragmentation: returns to the system the memory that deleted keys have left fragmented.
  *
- * A segment of an arena (32 MiB) goes back to the system once it holds nothing. After many keys were
- * deleted all over, every segment holds a little. Then the emptiest are chosen, nothing is allocated
- * there any more, and a walk over all keys moves what they have in these segments to others. Last, the
- * dict's entries are closed up, so that the end of their table can go, too. In between, collections that
- * have an arena of their own are walked (collection-defragmenter.ts).
+ * An arena segment (32 MiB) can be released only when it is empty. After many scattered deletions,
+ * every segment still holds a few blocks. The defragmenter picks the sparsest segments, stops
+ * allocation in them, and scans all keys to relocate their blocks to other segments. It then
+ * handles the collections that have their own arena (collection-defragmenter.ts). Finally it
+ * compacts the dict's entry table, so that the end of that table can be released too.
  *
  *     segments   |#  # |###  |  # #|# ## |   #  |      # in use
- *     measure     keep  keep  empty keep  empty        a segment at a time
- *     walk       |# ## |###  |     |# ## |#     | …    then `trim` gives the empty ones back
+ *     measure     keep  keep  empty keep  empty        one segment per step
+ *     relocate   |# ## |###  |     |# ## |#     | …    then `trim` releases the empty segments
  *
- * It goes in short slices, between the turns of the event loop, and takes the share of time that
- * `effort` says: more, the more there is to gain (Redis: active-defrag-cycle-min to -max).
+ * The work runs in short time slices between event-loop turns. Its share of CPU time (`effort`)
+ * grows with the fragmentation, from `active-defrag-cycle-min` to `active-defrag-cycle-max`.
  *
- * Redis asks its allocator, jemalloc, which blocks had better move, and does this with each block; here
- * the arena knows.
+ * Redis (defrag.c) asks jemalloc, for each allocation, whether it should move. Here the arena has
+ * that information.
  */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { SLICE_US } from '../datastructs/slice-lengths.js';
@@ -27,12 +27,12 @@ import { chooseSegments, type SparseSegment } from './sparse-segments.js';
 export interface DefragSettings {
   /** `activedefrag` */
   readonly isOn: boolean;
-  /** Bytes in use by no one from which on it begins. */
+  /** `active-defrag-ignore-bytes`: the minimum of wasted bytes at which a run starts. */
   readonly ignoreBytes: number;
-  /** In percent of the bytes in use: where it begins, and where it works hardest. */
+  /** Wasted bytes, in percent of used bytes, at which a run starts and reaches full effort. */
   readonly lowerPercent: number;
   readonly upperPercent: number;
-  /** Percent of the time that it takes then. */
+  /** The percentage of CPU time used at those two thresholds. */
   readonly minEffort: number;
   readonly maxEffort: number;
 }
@@ -41,26 +41,26 @@ export interface DefragmenterParts {
   readonly keyspace: Keyspace;
   settings(): DefragSettings;
   micros(): number;
-  /** What collections with an arena of their own hold and do not use. */
+  /** The memory of collections that have their own arena. */
   readonly collections?: { readonly wastedBytes: number; readonly usedBytes: number };
-  /** Whether nothing may move now: a snapshot is taken, data is loaded, a script waits. */
+  /** Whether relocation is unsafe now: during a snapshot, while loading, or in a busy script. */
   isHeld(): boolean;
-  /** Calls after so many milliseconds; 0: after this turn. */
+  /** Schedules `go` after `ms` milliseconds; 0 means after this turn. */
   later(go: () => void, ms: number): void;
-  /** Told of how long each slice took. */
+  /** Called with the duration of each time slice. */
   onSlice?(micros: number): void;
 }
 
-/** Keys looked at between two looks at the clock. */
+/** Keys processed between two reads of the clock. */
 const KEYS_AT_ONCE = 32;
-/** Of entry numbers that are closed up. */
+/** Entry numbers compacted per step. */
 const NUMBERS_AT_ONCE = 256;
-/** A dict is closed up if so many of its numbers are in no use, … */
+/** A dict is compacted only if at least this many entry numbers are unused … */
 const GAPS_MIN = 1 << 18;
-/** … which is one of so many of all. */
+/** … and they make up at least 1 / GAPS_SHARE of the table. */
 const GAPS_SHARE = 4;
 
-/** What it does to a database, in this order. */
+/** The phases of defragmenting one database, in order. */
 const Phase = {
   Measuring: 0,
   Emptying: 1,
@@ -71,12 +71,12 @@ const Phase = {
 } as const;
 
 export class Defragmenter {
-  /** Percent of the time that it takes now; 0: it rests. INFO's active_defrag_running. */
+  /** Current percentage of CPU time; 0 when idle. Reported by INFO as active_defrag_running. */
   effort = 0;
-  /** Keys of which something was moved, and those of which nothing was. */
+  /** The number of keys that had blocks relocated, and of keys that had none. */
   hits = DOUBLE_FIELD;
   misses = DOUBLE_FIELD;
-  /** Time that it has been at work, in microseconds. */
+  /** Total duration of completed runs, in microseconds. */
   private workedMicros = DOUBLE_FIELD;
   private startedAt = DOUBLE_FIELD;
 
@@ -84,12 +84,12 @@ export class Defragmenter {
   private queue: Database[] = [];
   private db: Database | undefined = undefined;
   private phase: number = Phase.Measuring;
-  /** Entry that is moved next, or segment, or place among those chosen. */
+  /** The phase's cursor: an entry number, a segment, or an index into `chosen`. */
   private next = 1;
   private sparse: SparseSegment[] = [];
-  /** Segments that are to be emptied, or are. */
+  /** The segments chosen to be emptied. */
   private chosen: number[] = [];
-  /** What the walk began with: flushing gives a database another. */
+  /** The dict at the start of the pass. A flush replaces the database's dict. */
   private dict: Database['dict'] | undefined = undefined;
   private readonly resume = () => this.slice();
 
@@ -100,7 +100,7 @@ export class Defragmenter {
     this.startedAt = 0;
   }
 
-  /** Time since it last began, in microseconds; 0 while it rests. */
+  /** Duration of the current run in microseconds; 0 when idle. */
   get currentMicros(): number {
     return this.effort === 0 ? 0 : this.parts.micros() - this.startedAt;
   }
@@ -116,7 +116,7 @@ export class Defragmenter {
     if (this.effort !== 0) this.startedAt = this.parts.micros();
   }
 
-  /** Begins, if there is reason to; sets the effort anew if it is at work. For the cron. */
+  /** Starts a run if needed, or adjusts the effort of the current one. Called by the cron. */
   check(): void {
     const { isOn } = this.parts.settings();
     if (!isOn) {
@@ -125,7 +125,7 @@ export class Defragmenter {
     }
     const effort = this.effortNeeded();
     if (this.effort !== 0) {
-      // What has begun is done; it may only get harder.
+      // A run that has started is completed, and its effort can only increase.
       this.effort = Math.max(this.effort, effort);
       return;
     }
@@ -136,7 +136,7 @@ export class Defragmenter {
     this.parts.later(this.resume, 0);
   }
 
-  /** Ends at once: the server stops, or a snapshot is to be taken. */
+  /** Stops immediately, for example on shutdown or before a snapshot. */
   end(): void {
     if (this.effort === 0) return;
     this.leave();
@@ -181,7 +181,7 @@ export class Defragmenter {
     later(this.resume, Math.ceil((took * (100 / this.effort - 1)) / 1000));
   }
 
-  /** A little more. @returns whether there is more to do */
+  /** Performs one step. @returns whether there is more to do */
   private step(): boolean {
     if (this.db === undefined || this.db.dict !== this.dict) {
       const db = this.queue.shift();
@@ -203,7 +203,7 @@ export class Defragmenter {
     this.dict = db.dict;
     this.sparse = [];
     this.chosen = [];
-    // The first is small, and never given back.
+    // Skip the first segment: it is small and never released.
     this.begin(Phase.Measuring, 1);
   }
 
@@ -273,7 +273,7 @@ export class Defragmenter {
     dict.beginClosing();
   }
 
-  /** Is done with the database, or leaves it as it is. */
+  /** Ends the work on the current database, even if it is incomplete. */
   private leave(): void {
     const { db } = this;
     this.db = undefined;

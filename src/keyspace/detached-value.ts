@@ -1,22 +1,23 @@
 /**
- * A value that belongs to no key yet: what was read from an RDB file or a DUMP payload, on its way into
- * a database.
+ * A value that does not belong to a key yet, because it has just been read from an RDB file or a
+ * DUMP payload.
  *
- * A small one is bytes that lie in somebody's buffer, to be stored before that is used again; a big
- * one is an object made for the database that it goes to. It ends with `addTo` or `drop`.
+ * A small value is a range in a borrowed buffer, and must be stored before that buffer is reused. A
+ * large value is an object allocated for its target database. Either `addTo` or `drop` must be
+ * called.
  */
 import type { Database } from './database.js';
 import { isString, Kind } from './kinds.js';
 import type { OwnedObject } from './object-table.js';
 
 export class DetachedValue {
-  /** Kind.None: there is nothing in it (a collection without members). */
+  /** Kind.None stands for no value, such as an empty collection. */
   kind: number = Kind.None;
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
   object: OwnedObject | undefined = undefined;
-  /** When the first field of a hash is due, Unix ms; infinite: never. */
+  /** The earliest field expiry time of a hash, in Unix ms; Infinity if there is none. */
   fieldExpiryMs = Number.POSITIVE_INFINITY;
 
   setBytes(kind: number, buf: Uint8Array, off: number, len: number): void {
@@ -37,7 +38,11 @@ export class DetachedValue {
     this.setBytes(Kind.None, EMPTY, 0, 0);
   }
 
-  /** Stores it under a key that has no entry. @param hash of the key, or 0 @returns the entry */
+  /**
+   * Stores the value under a key that does not exist yet.
+   * @param hash the key's hash, or 0 to have it computed
+   * @returns the new entry
+   */
   addTo(db: Database, key: Uint8Array, keyOff: number, keyLen: number, hash: number): number {
     const { kind, buf, off, len, object } = this;
     if (object !== undefined) {
@@ -51,7 +56,7 @@ export class DetachedValue {
     return e;
   }
 
-  /** Gives back what it holds. @param db that it was made for */
+  /** Frees the value. @param db the database that it was allocated for */
   drop(db: Database): void {
     if (this.object !== undefined) db.discard(this.object.dispose());
     this.setNothing();

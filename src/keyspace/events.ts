@@ -1,13 +1,13 @@
 /**
- * What a change of the keyspace tells others: WATCH, client-side caching, keyspace notifications,
- * blocked clients. Who listens says so (observers.ts); while nobody does, `Keyspace` doesn't call
- * anybody.
+ * The listener interfaces for keyspace changes, used by WATCH, client-side caching, keyspace
+ * notifications and propagation. Observers register in observers.ts; while there are none,
+ * `Keyspace` makes no calls.
  */
 import type { Database } from './database.js';
 
-/** Classes of `notify-keyspace-events`, one bit each (letters in Redis's documentation). */
+/** The event classes of `notify-keyspace-events`, one bit each, with their flag characters. */
 export const EventClass = {
-  /** g: DEL, EXPIRE, RENAME and others that know no type */
+  /** g: type-independent commands such as DEL, EXPIRE and RENAME */
   Generic: 1 << 2,
   /** $ */
   String: 1 << 3,
@@ -25,15 +25,15 @@ export const EventClass = {
   Evicted: 1 << 9,
   /** t */
   Stream: 1 << 10,
-  /** m: a key was looked for and not there */
+  /** m: a lookup missed */
   KeyMiss: 1 << 11,
   /** d */
   Module: 1 << 13,
   /** n: a key was created */
   New: 1 << 14,
-  /** o: a key's value was replaced as a whole, … */
+  /** o: a key's whole value was overwritten */
   Overwritten: 1 << 20,
-  /** c: … by one of another type */
+  /** c: a key's value was overwritten with another type */
   TypeChanged: 1 << 21,
   /** a */
   Array: 1 << 22,
@@ -41,32 +41,35 @@ export const EventClass = {
 
 export interface KeyspaceObserver {
   /**
-   * A key's value or time to live has changed, or it came or went.
-   * @param by server: what was due has gone, or the key had to make room; no client has said so
+   * A key was created or removed, or its value or TTL changed.
+   * @param by 'server' if no command caused the change, as with expiry and eviction
    */
   keyChanged(db: Database, key: Uint8Array, by: 'command' | 'server'): void;
-  /** Something with a name has happened to a key. */
+  /** A keyspace notification event, such as `set` or `expired`. */
   keyEvent(db: Database, eventClass: number, event: string, key: Uint8Array): void;
-  /** All keys of this database (all databases: undefined) are about to go. */
+  /** Called before a database is flushed; `db` is undefined when all are. */
   flushed(db: Database | undefined): void;
-  /** Two databases are about to exchange their numbers: who uses one sees the other's keys. */
+  /** Called before SWAPDB exchanges two databases. */
   swapped(a: Database, b: Database): void;
 }
 
-/** Told which fields the next event of a hash is about. */
+/** Receives the fields that the next hash event refers to. */
 export interface FieldListener {
   fieldChanged(field: Uint8Array): void;
 }
 
-/** Why a key goes though no command says so: it was due, memory was full, or its slot is another node's. */
+/**
+ * Why the server removed a key on its own: it expired, it was evicted, or its hash slot belongs to
+ * another node.
+ */
 export type RemovalReason = 'expired' | 'evicted' | 'disowned';
 
 /**
- * Told of what the server removes though no command says so, which others (the append-only file,
- * replicas) would not know of. Apart from the observers, for whoever propagates needs nothing else.
+ * Notified of removals that no command caused, so that they can be propagated to the AOF and
+ * replicas. It is separate from KeyspaceObserver because propagation needs no other events.
  */
 export interface RemovalListener {
   keyRemoved(db: Database, key: Uint8Array, why: RemovalReason): void;
-  /** A field of a hash was removed: it was due. */
+  /** A hash field expired and was removed. */
   fieldRemoved(db: Database, key: Uint8Array, field: Uint8Array): void;
 }

@@ -1,19 +1,19 @@
 /**
- * Removes keys, and fields of hashes, whose time has come though nobody asks for them.
+ * Active expiry: removes expired keys and hash fields that no command accesses.
  *
- * Redis draws samples: 20 volatile keys at a time, again and again while many of them are due, so
- * up to a tenth of all volatile keys may be due and still there. Here the ExpiryTable knows a lower
- * bound of the times in every 1024 slots, so the cycle goes straight to the keys that are due and,
- * given the time, leaves none.
+ * Redis (activeExpireCycle in expire.c) samples 20 volatile keys at a time and repeats while many
+ * of them have expired, so up to a tenth of all volatile keys may be expired but still in memory.
+ * Here the ExpiryTable keeps a lower bound on the expiry times of every 1024 slots. The cycle goes
+ * straight to the expired keys and, given enough time, leaves none.
  *
- *     cron, hz times a second:  slow()  a quarter of the cron's period, more by effort
- *                                 |     in goes of 1 ms, the event loop in between
- *     each turn, before it ends: fast()  1 ms, only while the last go left keys that are due,
- *                                        and was not a moment ago
+ *     cron, hz times a second   slow()  25% of the cron period, more with a higher effort,
+ *                                       in time slices of 1 ms that yield to the event loop
+ *     end of each turn          fast()  1 ms, only if the last slice left expired keys
+ *                                       and did not just end
  *
- * No go is longer than its limit: the clock is read after at most 64 removals. So a million keys
- * that come due together cost other clients no more than a small delay, and are gone in a second
- * or two.
+ * A slice keeps to its limit because it reads the clock about every 64 removals. A million keys
+ * that expire together therefore delay other clients only slightly, and are gone in a second or
+ * two.
  */
 
 import { SLICE_US } from '../datastructs/slice-lengths.js';
@@ -24,21 +24,21 @@ import type { Keyspace } from './keyspace.js';
 
 /** The fast cycle's time limit at the lowest `active-expire-effort`. */
 const FAST_MICROS = 1000;
-/** The slow cycle's part of the cron's period, and what each step of effort adds, in percent. */
+/** The slow cycle's share of the cron period, and the increase per effort level, in percent. */
 const SLOW_PERCENT = 25;
 const SLOW_PERCENT_PER_EFFORT = 2;
-/** Removals between two looks at the clock (each about a microsecond). */
+/** Removals between two reads of the clock (each takes about a microsecond). */
 const REMOVALS_PER_LOOK = 64;
-/** Volatile keys looked at for the averages, per database and cycle. */
+/** Volatile keys sampled for the statistics, per database and cycle. */
 const SAMPLES = 20;
-/** Weight of a new sample in the mean time to live, and in the share of keys left over. */
+/** Weights of a new sample in the moving averages of the TTL and of the stale share. */
 const TTL_WEIGHT = 0.02;
 const STALE_WEIGHT = 0.05;
 
 export interface ExpireCycleOptions {
   /** Unix ms. */
   now: () => number;
-  /** Microseconds of a clock that never goes back. */
+  /** Monotonic time in microseconds. */
   micros: () => number;
   /** Cycles per second. */
   hz: () => number;
@@ -46,30 +46,30 @@ export interface ExpireCycleOptions {
   effort: () => number;
   /** Whether keys may be removed now (not on a replica, not while paused …). */
   isActive: () => boolean;
-  /** Calls soon, after the event loop has served others. */
+  /** Schedules a callback to run after the event loop has served pending I/O. */
   defer: (go: () => void) => void;
-  /** Told how long a go has taken, in microseconds. */
+  /** Called with the duration of each time slice, in microseconds. */
   onGo?: (micros: number) => void;
 }
 
 export class ExpireCycle {
-  /** Share of volatile keys that are due and still there, estimated over some time; 0 to 1. */
+  /** Moving estimate of the share of volatile keys that are expired but not removed; 0 to 1. */
   staleShare = 0;
-  /** Cycles that ended because their time was up. */
+  /** The number of cycles that ran out of time. */
   timeLimitReached = 0;
-  /** Time spent so far. */
+  /** Total time spent in the cycle. */
   microsUsed = 0;
-  /** Longest single go so far. */
+  /** Duration of the longest time slice so far. */
   longestGoMicros = 0;
 
-  /** Database where the next go begins. */
+  /** The database at which the next slice starts. */
   private at = 0;
-  /** What is left of the slow cycle's time. */
+  /** The slow cycle's remaining time, in microseconds. */
   private budget = 0;
-  /** Whether the last go left keys that are due. */
+  /** Whether the last slice left expired keys. */
   private unfinished = false;
   private deferred = false;
-  /** When the last go ended, in microseconds. */
+  /** When the last slice ended, in microseconds. */
   private lastGo = Number.NEGATIVE_INFINITY;
   /** Entries to be removed next. */
   private readonly expired = new Int32Array(REMOVALS_PER_LOOK);
@@ -83,7 +83,7 @@ export class ExpireCycle {
     private readonly options: ExpireCycleOptions,
   ) {}
 
-  /** The cron's call: begins a cycle, which may go on in later turns. */
+  /** Starts a slow cycle, which may continue in later turns. Called by the cron. */
   slow(): void {
     const { hz, effort } = this.options;
     const percent = SLOW_PERCENT + SLOW_PERCENT_PER_EFFORT * (effort() - 1);
@@ -92,7 +92,7 @@ export class ExpireCycle {
     this.sample();
   }
 
-  /** To be called at the end of a turn: a short go, if the slow cycle could not do it all. */
+  /** Runs one short slice if expired keys were left over. Called at the end of each turn. */
   fast(): void {
     if (!this.unfinished) return;
     const { micros, effort } = this.options;
@@ -102,7 +102,7 @@ export class ExpireCycle {
     this.go(limit);
   }
 
-  /** Zeroes what CONFIG RESETSTAT zeroes. */
+  /** For CONFIG RESETSTAT. */
   resetCounters(): void {
     this.timeLimitReached = 0;
     this.microsUsed = 0;
@@ -119,7 +119,7 @@ export class ExpireCycle {
     }
   }
 
-  /** Removes keys that are due for at most `limit` microseconds. @returns the time it took */
+  /** Removes expired keys for at most `limit` microseconds. @returns the time taken */
   private go(limit: number): number {
     const { now, micros, isActive } = this.options;
     this.unfinished = false;
@@ -134,7 +134,7 @@ export class ExpireCycle {
       if (this.expireIn(db, ms, end) && expireFieldsIn(this.keyspace, db, ms, micros, end))
         continue;
       this.unfinished = true;
-      // The others have their turn first, next time.
+      // Start with the next database next time, so that none starves.
       this.at = (index + 1) % databases.length;
     }
     this.lastGo = micros();
@@ -145,14 +145,17 @@ export class ExpireCycle {
     return took;
   }
 
-  /** @param end when to stop, in microseconds @returns whether no key of the database is due */
+  /**
+   * @param end when to stop, in microseconds
+   * @returns whether the database has no expired keys left
+   */
   private expireIn(db: Database, now: number, end: number): boolean {
     const { expires } = db;
     const { micros } = this.options;
     let block = expires.expiredBlockBelow(expires.blocks, now);
     let removals = 0;
     while (block >= 0) {
-      // Also a block with nothing to remove takes about a microsecond: its bound was out of date.
+      // A block with a stale bound and nothing to remove also costs about a microsecond.
       removals += 1 + this.expireBlock(db, block, now);
       if (removals > REMOVALS_PER_LOOK) {
         removals = 0;
@@ -164,10 +167,9 @@ export class ExpireCycle {
   }
 
   /**
-   * Removes the keys of a block that are due, REMOVALS_PER_LOOK of them at most. It is walked from
-   * its end, as blocks are: a slot that is given up is filled with the table's last one, which has
-   * been looked at before.
-   * @returns how many keys were removed
+   * Removes up to REMOVALS_PER_LOOK expired keys of a block. Slots, like blocks, are scanned
+   * backwards: a freed slot is filled with the table's last slot, which has already been examined.
+   * @returns the number of keys removed
    */
   private expireBlock(db: Database, block: number, now: number): number {
     const { expires } = db;
@@ -192,7 +194,7 @@ export class ExpireCycle {
     return count;
   }
 
-  /** Keeps the averages: time to live by database, and the share of keys that are due. */
+  /** Updates the moving averages: the TTL per database, and the share of expired keys. */
   private sample(): void {
     const now = this.options.now();
     let sampled = 0;

@@ -1,19 +1,19 @@
 /**
- * When keys expire: one dense table per database.
+ * The expiry times of a database's keys, in one dense table. It replaces Redis's `expires` dict.
  *
  *     slot   0: { low, high, entry }   1: { low, high, entry }   …      (12 bytes each)
  *     bounds [ earliest of slots 0..1023 | earliest of slots 1024..2047 | … ]
  *
- * A volatile key's value begins with its slot number; the slot names the key's dict entry. A slot
- * that is given up is filled with the last one, so the table has no holes.
+ * The value of a volatile key starts with its slot number, and the slot points back to the key's
+ * dict entry. A freed slot is filled with the last one, so the table has no holes.
  *
- * For each block of 1024 slots there is a lower bound of its times. It is lowered by every change
- * and made exact again when the block is walked, so the active expire cycle finds the keys that are
- * due without drawing samples: it reads one bound per 1024 keys and walks only the blocks that
- * may have one (10 million keys that are not due cost about 10 microseconds).
+ * Each block of 1024 slots has a lower bound on its expiry times. Writes can only lower the bound,
+ * and a scan of the block makes it exact again. Active expiry therefore needs no sampling: it reads
+ * one bound per 1024 keys and scans only the blocks that may contain an expired key. Checking 10
+ * million unexpired keys takes about 10 microseconds.
  *
- * Times are Unix milliseconds as signed 64-bit integers: PEXPIREAT accepts all of them, and
- * PEXPIRETIME must give them back to the last digit.
+ * Times are Unix milliseconds stored as signed 64-bit integers, because PEXPIREAT accepts that
+ * whole range and PEXPIRETIME must return the exact value.
  */
 import type { MemoryMeter } from '../datastructs/memory/memory-meter.js';
 import { type BigArray, release } from '../datastructs/memory/release.js';
@@ -24,7 +24,7 @@ const SLOT_MASK = (1 << SLOT_SHIFT) - 1;
 const WORDS = 3;
 const SEGMENT_WORDS = (SLOT_MASK + 1) * WORDS;
 const FIRST_SLOTS = 64;
-/** Slots of a block, as a shift. */
+/** log2 of the number of slots per block. */
 const BLOCK_SHIFT = 10;
 export const BLOCK_SLOTS = 1 << BLOCK_SHIFT;
 const BLOCK_MASK = BLOCK_SLOTS - 1;
@@ -34,17 +34,17 @@ const BOUND_BYTES = 8;
 export class ExpiryTable {
   /** Slots in use. */
   size = 0;
-  /** Bytes that the table takes. */
+  /** Memory used by the table. */
   bytes = FIRST_BLOCKS * BOUND_BYTES;
   private readonly segments: Int32Array[] = [];
   private bounds = new Float64Array(FIRST_BLOCKS);
-  /** Counts `bytes` along with others'. */
+  /** The meter that includes `bytes` in its total. */
   private meter: MemoryMeter | undefined = undefined;
 
-  /** @param discard takes memory that is not needed any more */
+  /** @param discard receives memory that is no longer needed */
   constructor(private readonly discard: (array: BigArray) => void = release) {}
 
-  /** Has `bytes` counted; undefined: no more. */
+  /** Moves the accounting of `bytes` to `meter`; undefined stops the accounting. */
   setMeter(meter: MemoryMeter | undefined): void {
     this.meter?.add(-this.bytes);
     this.meter = meter;
@@ -89,7 +89,7 @@ export class ExpiryTable {
     }
   }
 
-  /** The time, exact to ±2^53 ms. */
+  /** A slot's expiry time, exact within ±2^53 ms. */
   get(slot: number): number {
     const words = this.segments[slot >>> SLOT_SHIFT]!;
     const at = (slot & SLOT_MASK) * WORDS;
@@ -107,14 +107,14 @@ export class ExpiryTable {
     return this.segments[slot >>> SLOT_SHIFT]![(slot & SLOT_MASK) * WORDS + 2]!;
   }
 
-  /** Says that the entry of a slot has another number now. */
+  /** Updates a slot after its entry has been renumbered. */
   setEntry(slot: number, entry: number): void {
     this.segments[slot >>> SLOT_SHIFT]![(slot & SLOT_MASK) * WORDS + 2] = entry;
   }
 
   /**
-   * Gives a slot up.
-   * @returns the entry whose slot now has this number (the last one moved here), or 0
+   * Frees a slot by moving the last slot into it.
+   * @returns the entry whose slot moved and now has this number, or 0
    */
   remove(slot: number): number {
     const last = --this.size;
@@ -143,7 +143,7 @@ export class ExpiryTable {
     return (this.size + BLOCK_MASK) >>> BLOCK_SHIFT;
   }
 
-  /** The last block below `below` that may hold a time before `atMs`; -1 for none. */
+  /** The last block before `below` that may hold a time earlier than `atMs`, or -1. */
   expiredBlockBelow(below: number, atMs: number): number {
     const { bounds } = this;
     let block = Math.min(below, this.blocks) - 1;
@@ -151,7 +151,7 @@ export class ExpiryTable {
     return block;
   }
 
-  /** A time that none is before; infinite when the table is empty. */
+  /** A lower bound on all expiry times; Infinity if the table is empty. */
   earliest(): number {
     const { bounds, blocks } = this;
     let earliest = Number.POSITIVE_INFINITY;
@@ -161,12 +161,12 @@ export class ExpiryTable {
     return earliest;
   }
 
-  /** Says that no time in this block is before `atMs`. */
+  /** Sets a block's lower bound. No time in the block may be earlier than `atMs`. */
   setBound(block: number, atMs: number): void {
     this.bounds[block] = atMs;
   }
 
-  /** Empties the table. @returns the memory it had, for the caller to free */
+  /** Empties the table. @returns its former memory, for the caller to free */
   clear(): Int32Array[] {
     this.size = 0;
     this.bounds = new Float64Array(FIRST_BLOCKS);

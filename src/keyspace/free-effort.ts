@@ -1,7 +1,7 @@
 /**
- * How much work it would be to free a value piece by piece, in allocations: what Redis goes by when it
- * decides whether a value is freed by another thread. Here no value is freed at once that is big; the
- * number only says which are counted as freed lazily (INFO's lazyfreed_objects).
+ * Estimates the cost of freeing a value, in allocations. Redis uses this number to decide whether a
+ * background thread frees the value (lazyfree.c). respd never frees a large value synchronously, so
+ * here the number decides only what INFO counts in lazyfreed_objects.
  */
 import type { Quicklist } from '../datastructs/quicklist/quicklist.js';
 import type { Database } from './database.js';
@@ -11,7 +11,7 @@ import type { DictSet } from './set/dict-set.js';
 import type { Stream } from './stream/stream.js';
 import type { ZsetSkiplist } from './zset/zset-skiplist.js';
 
-/** From more than this on a value is freed lazily, when it may be (Redis: LAZYFREE_THRESHOLD). */
+/** A value with a greater effort counts as lazily freed (Redis: LAZYFREE_THRESHOLD). */
 export const LAZY_FREE_FROM = 64;
 
 export function freeEffort(db: Database, e: number): number {
@@ -32,7 +32,7 @@ export function freeEffort(db: Database, e: number): number {
   }
 }
 
-/** The first group stands for all. */
+/** Assumes that all consumer groups are as large as the first. */
 function streamEffort({ nodes, groups }: Stream): number {
   let effort = nodes.nodes;
   if (groups !== undefined) {

@@ -1,7 +1,6 @@
 /**
- * The value bytes of a small collection, a listpack or intset, that lies in its key's block.
- *
- * Valid until any other key of the database changes; attach it anew after that.
+ * A ByteStore over the listpack or intset of a small collection, which is stored inline in its
+ * key's block. It must be attached again after any other key of the database changes.
  */
 import { ByteRange, type ByteStore } from '../datastructs/memory/byte-store.js';
 import type { Database } from './database.js';
@@ -12,7 +11,7 @@ export class InlineValue implements ByteStore {
   private entry = 0;
   private skip = 0;
 
-  /** Looks at the value of this entry. @param skip bytes at its begin that belong to others */
+  /** Attaches to the value of entry `e`. @param skip length of a prefix to leave out */
   attach(db: Database, e: number, skip = 0): this {
     this.db = db;
     this.entry = e;

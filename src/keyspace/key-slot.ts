@@ -1,8 +1,10 @@
 /**
- * The slot of a key, in a cluster: CRC16 (XMODEM) of the key, or of what stands between its first `{` and the
- * next `}`, if that is not empty, so that keys can be kept together.
+ * Computes the cluster hash slot of a key: CRC16 (XMODEM) modulo 16384. If the key has a hash tag,
+ * a non-empty string between its first `{` and the next `}`, only the tag is hashed, so that
+ * related keys can share a slot.
  *
- * Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#key-distribution-model
+ * Source:
+ * https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#key-distribution-model
  */
 /** Slots 0 to 16383. */
 export const SLOT_COUNT = 16384;
@@ -12,10 +14,10 @@ const LAST_SLOT = SLOT_COUNT - 1;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 
-/** Above a checksum: one of its bytes is `{`. */
+/** A flag above the 16 checksum bits: the input contains `{`. */
 const HAS_OPEN = 1 << 16;
 
-/** Four tables: what a byte adds to the checksum that has 0, 1, 2 or 3 others behind it. */
+/** Slicing-by-4 tables: the contribution of a byte that is followed by 0, 1, 2 or 3 more bytes. */
 const TABLE = Uint16Array.from({ length: 4 * 256 }, (_, i) => {
   let crc = (i & 0xff) << 8;
   for (let bits = 8 + 8 * (i >> 8); bits > 0; bits--) {
@@ -24,7 +26,9 @@ const TABLE = Uint16Array.from({ length: 4 * 256 }, (_, i) => {
   return crc;
 });
 
-/** On every request's path in a cluster: allocates nothing; guarded by `npm run bench -- cluster`. */
+/**
+ * Runs for every request in cluster mode. Allocates nothing; guarded by `npm run bench -- cluster`.
+ */
 export function keySlot(buf: Uint8Array, off: number, len: number): number {
   const end = off + len;
   const whole = crc16(buf, off, end);
@@ -41,7 +45,10 @@ function indexOf(buf: Uint8Array, byte: number, off: number, end: number): numbe
   return i;
 }
 
-/** Four bytes at a time: their lookups don't wait for each other. @returns the checksum, with HAS_OPEN */
+/**
+ * Processes four bytes at a time, so that the table lookups are independent.
+ * @returns the checksum, with the HAS_OPEN flag
+ */
 function crc16(buf: Uint8Array, off: number, end: number): number {
   let crc = 0;
   let found = 0;

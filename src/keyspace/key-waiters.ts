@@ -1,18 +1,18 @@
 /**
- * Who waits for keys to appear, change or go (BLPOP, XREAD BLOCK and their like), as the keyspace
- * sees it. A database that nobody waits in knows none, so the common path pays one check.
+ * The keyspace's interface to clients that are blocked on keys (BLPOP, XREAD BLOCK and so on). A
+ * database without blocked clients has no KeyWaiters, so the common path costs one check.
  *
- * Whoever implements this only takes note: clients are served once the command is done.
+ * An implementation only marks keys as ready; the clients are served after the command ends.
  */
 
-/** Of one numbered database of type `D`. */
+/** The blocked clients of one database, which has type `D`. */
 export interface KeyWaiters<D> {
-  /** A key has come, or holds another value than before, of whatever type. */
+  /** A key was created or overwritten, with a value of any type. */
   keyAdded(key: Uint8Array, off: number, len: number): void;
-  /** A key is about to go. */
+  /** A key is about to be removed. */
   keyRemoved(key: Uint8Array, off: number, len: number): void;
-  /** All keys are about to go. */
+  /** The database is about to be flushed. */
   cleared(): void;
-  /** From now on, another database has the number that they wait in (SWAPDB). */
+  /** Another database now has the index that the clients are blocked in (SWAPDB). */
   replaced(db: D): void;
 }

@@ -1,6 +1,7 @@
 /**
- * All databases of a server, and what they have in common: the hash key, the counters, the access
- * clock, and the one place where a key that is due is removed.
+ * All databases of a server and the state that they share: the SipHash key, the statistics, the
+ * access clock and the observers. Every expired or evicted key is removed here, so that its removal
+ * is counted, propagated and notified in one place.
  */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { SipHasher } from '../datastructs/hashing/siphash.js';
@@ -22,11 +23,11 @@ const REMOVAL_CLASS = { expired: EventClass.Expired, evicted: EventClass.Evicted
 
 export interface KeyspaceOptions {
   databases: number;
-  /** A random number in [0, 1): seeds the hash, draws random keys. */
+  /** Returns a random number in [0, 1). Seeds the hash function and picks random keys. */
   random: () => number;
-  /** Check the arenas' every free; slow. For tests. */
+  /** Validates every free in the arenas. Slow; for tests. */
   debugArena?: boolean;
-  /** Whether the keys of each hash slot are to be known: on a node of a cluster. */
+  /** Whether to index keys by hash slot (cluster mode). */
   indexesSlots?: boolean;
 }
 
@@ -34,39 +35,42 @@ export class Keyspace {
   readonly databases: Database[];
   readonly hasher: SipHasher;
   readonly random: () => number;
-  /** Up to which size collections stay compact, in all databases. */
+  /** The size limits of the compact encodings, shared by all databases. */
   readonly limits = new EncodingLimits();
-  /** Counts what all databases use; who limits memory has a limit set. */
+  /** Counts the memory of all databases, and holds the memory limit if there is one. */
   readonly meter = new MemoryMeter();
-  /** Whether anyone wants to be told of changes: to be asked before `observers` is called. */
+  /** Whether any observer is registered. Check this before calling `observers`. */
   observed = false;
   readonly observers = new Observers();
   /** Whether an observer wants the events `overwritten` and `type_changed`. */
   tellsReplaced = false;
   fieldListener: FieldListener | undefined = undefined;
-  /** Who propagates what is removed without a command. */
+  /** Propagates removals that no command caused. */
   removals: RemovalListener | undefined = undefined;
   /**
-   * Whether keys that are due stay where they are, unseen: nothing may change (a pause), or another server
-   * says when they go. Who comes across one asks; see Call.removesExpired.
+   * Whether expired keys are hidden rather than removed, because writes are paused or the master
+   * decides when keys expire. Lookups check it; see Call.removesExpired.
    */
   expiryHeld = false;
-  /** Keys that go all the same: of a writable replica, whose clients have given them their time to live. */
+  /**
+   * Keys that are removed despite `expiryHeld`: those whose TTL was set by a client of this
+   * writable replica.
+   */
   ownExpiries: OwnExpiries | undefined = undefined;
 
   // Counters, for INFO stats.
   hits = DOUBLE_FIELD;
   misses = DOUBLE_FIELD;
   expired = DOUBLE_FIELD;
-  /** Of those, found by the cycle and not by an access. */
+  /** The part of `expired` that active expiry removed, as opposed to lazy expiry on access. */
   expiredByCycle = DOUBLE_FIELD;
-  /** Fields of hashes. */
+  /** Expired hash fields. */
   expiredFields = DOUBLE_FIELD;
-  /** Keys that went because memory was full. */
+  /** Evicted keys. */
   evicted = DOUBLE_FIELD;
-  /** Values that were big and allowed to be freed lazily, and keys flushed so. */
+  /** Large values that count as lazily freed, plus keys flushed asynchronously. */
   lazyFreed = DOUBLE_FIELD;
-  /** Whether what expires and is evicted is allowed to (lazyfree-lazy-expire, lazyfree-lazy-eviction). */
+  /** `lazyfree-lazy-expire`, `lazyfree-lazy-eviction` and `lazyfree-lazy-server-del`. */
   expiresLazily = false;
   evictsLazily = false;
   private replacesLazily = false;
@@ -93,8 +97,8 @@ export class Keyspace {
   }
 
   /**
-   * Empty databases, as many as there are, for data that may take the place of these (`replaceAll`). What
-   * they take is counted with the rest.
+   * Creates a full set of empty databases for data that may replace the current data
+   * (`replaceAll`). Their memory counts towards the same meter.
    */
   makeSpares(): Database[] {
     return this.databases.map(({ clock }, index) => {
@@ -104,14 +108,14 @@ export class Keyspace {
     });
   }
 
-  /** Bytes of all keys and values, their tables included: what `meter` counts, summed up anew. */
+  /** Bytes of all keys, values and tables. Recomputes the total that `meter` tracks. */
   get usedBytes(): number {
     let total = 0;
     for (const db of this.databases) total += db.usedBytes;
     return total;
   }
 
-  /** As `usedBytes`, with what the arenas hold and nobody uses. */
+  /** `usedBytes` plus the unused capacity of the arenas. */
   get capacityBytes(): number {
     let total = 0;
     for (const { arena, usedBytes } of this.databases) {
@@ -130,12 +134,11 @@ export class Keyspace {
     this.lazyFreed = 0;
   }
 
-  /** Gives all databases the access clock that new entries get. */
+  /** Sets the access clock that new entries get, in all databases. */
   setClock(clock: number): void {
     for (const db of this.databases) db.clock = clock;
   }
 
-  /** From now on this observer is told of changes. */
   addObserver(observer: KeyspaceObserver): void {
     this.observers.add(observer);
     this.observed = true;
@@ -146,60 +149,62 @@ export class Keyspace {
     this.observed = this.observers.count > 0;
   }
 
-  /** A key's time has come: it goes, and whoever has to know of it is told. */
+  /** Removes an expired key, propagates the removal and notifies observers. */
   expire(db: Database, e: number): void {
     this.expired++;
     this.noteExpired(db, e);
     this.removeUnasked(db, e, 'expired');
   }
 
-  /** Says whether values that commands replace by the way may be freed lazily (lazyfree-lazy-server-del). */
+  /**
+   * Applies `lazyfree-lazy-server-del`, which covers values that commands delete as a side effect.
+   */
   setReplacesLazily(isLazy: boolean): void {
     this.replacesLazily = isLazy;
     for (const db of this.databases) db.onReplaced = isLazy ? this.countReplaced : undefined;
   }
 
-  /** Counts a key that a command is about to remove by the way, to put another in its place for one. */
+  /** Updates the lazy-free count for a key that a command is about to delete as a side effect. */
   noteReplaced(db: Database, e: number): void {
     if (this.replacesLazily) this.noteLazy(db, e);
   }
 
-  /** Removes a key that a command replaces by the way. */
+  /** Removes a key as a side effect of a command that replaces it. */
   removeReplaced(db: Database, e: number): void {
     this.noteReplaced(db, e);
     db.remove(e);
   }
 
-  /** Counts a key that is about to be removed because its time is set to what is past. */
+  /** Updates the lazy-free count for a key that is about to be removed as expired. */
   noteExpired(db: Database, e: number): void {
     if (this.expiresLazily) this.noteLazy(db, e);
   }
 
-  /** Counts a key's value, which is about to be freed and may be lazily, if it is big. */
+  /** Counts a value that is about to be freed as lazily freed, if it is large enough. */
   noteLazy(db: Database, e: number): void {
     if (freeEffort(db, e) > LAZY_FREE_FROM) this.lazyFreed++;
   }
 
-  /** Pieces of memory that nothing needs any more and that were not yet given back. */
+  /** The number of discarded pieces of memory that have not been released yet. */
   get pendingPieces(): number {
     let pieces = 0;
     for (const db of this.databases) pieces += db.discardedPieces;
     return pieces;
   }
 
-  /** Memory is full: a key makes room, and whoever has to know of it is told. */
+  /** Evicts a key, propagates the removal and notifies observers. */
   evict(db: Database, e: number): void {
     this.evicted++;
     if (this.evictsLazily) this.noteLazy(db, e);
     this.removeUnasked(db, e, 'evicted');
   }
 
-  /** A key's slot is another node's: it goes, and whoever has to know of it is told. */
+  /** Removes a key whose hash slot belongs to another node, and propagates the removal. */
   disown(db: Database, e: number): void {
     this.removeUnasked(db, e, 'disowned');
   }
 
-  /** Removes a key though no command says so. */
+  /** Removes a key on the server's own initiative. */
   private removeUnasked(db: Database, e: number, why: RemovalReason): void {
     if (!this.observed && this.removals === undefined) {
       db.remove(e);
@@ -210,18 +215,18 @@ export class Keyspace {
     this.removals?.keyRemoved(db, key, why);
     if (!this.observed) return;
     this.observers.keyChanged(db, key, 'server');
-    // It still exists, on another node: there is no event for that.
+    // A disowned key still exists on another node, so it raises no keyspace event.
     if (why !== 'disowned') this.observers.keyEvent(db, REMOVAL_CLASS[why], why, key);
   }
 
-  /** Whether a snapshot is being taken: nothing may be moved about. */
+  /** Whether a snapshot is running, during which entries must not be relocated. */
   get isBeingSaved(): boolean {
     return this.databases.some((db) => db.cut !== undefined);
   }
 
   /**
-   * Puts other databases in the place of all that there are, whose keys are thrown away. Clients of the old
-   * ones must be given the new; whoever still looks at an old one finds it empty.
+   * Replaces all databases and discards the old keys. The caller must switch clients to the new
+   * databases; a stale reference sees an empty one.
    * @param spares from `makeSpares`
    */
   replaceAll(spares: readonly Database[]): void {
@@ -236,12 +241,12 @@ export class Keyspace {
     }
   }
 
-  /** Throws the data away that were to take the place of the present ones. */
+  /** Discards databases from `makeSpares` that are not going to be used. */
   dropSpares(spares: readonly Database[]): void {
     for (const [i, spare] of spares.entries()) spare.retire(this.databases[i]!);
   }
 
-  /** Exchanges two databases' content; clients that use one of them see the other's keys. */
+  /** Implements SWAPDB: clients that have selected one database see the other's keys. */
   swap(a: number, b: number): void {
     const { databases } = this;
     const first = databases[b]!;
@@ -250,7 +255,7 @@ export class Keyspace {
     databases[b] = second;
     first.index = a;
     second.index = b;
-    // Who waits, waits in the number.
+    // Blocked clients stay with the database index.
     [first.waiters, second.waiters] = [second.waiters, first.waiters];
     first.waiters?.replaced(first);
     second.waiters?.replaced(second);

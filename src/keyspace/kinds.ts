@@ -1,20 +1,21 @@
 /**
- * What a key holds: its type and encoding in one small number, kept in the dict entry's `meta`.
+ * A key's kind: its type and encoding as one small number, stored in the dict entry's `meta`.
  *
  *     meta   | access clock (24 bits) | spare | epoch | volatile | kind (5 bits) |
  *
- * The access clock is Redis's LRU clock, or the LFU counter and its decrement time. `volatile` says
- * that the value begins with the number of its slot in the database's ExpiryTable.
+ * The access clock is Redis's LRU clock, or the LFU counter with its decrement time
+ * (access-clock.ts). `volatile` means that the key has a TTL, and that its value starts with its
+ * slot number in the database's ExpiryTable.
  */
 export const Kind = {
   None: 0,
-  /** A canonical 64-bit integer, kept as its digits. */
+  /** A canonical 64-bit integer, stored as decimal digits. */
   StringInt: 1,
-  /** At most 44 bytes, never changed in place (the name is Redis's). */
+  /** At most 44 bytes, never changed in place (Redis's `embstr`). */
   StringEmbstr: 2,
-  /** Any bytes, in the block. */
+  /** Any string, stored inline in the key's block. */
   StringRaw: 3,
-  /** Raw too, in a buffer of its own: the value is the number of a LargeString object. */
+  /** A `raw` string in its own buffer. The value is the ID of a LargeString object. */
   StringLarge: 4,
   ListListpack: 5,
   ListQuicklist: 6,
@@ -26,16 +27,16 @@ export const Kind = {
   HashListpack: 12,
   HashDict: 13,
   Stream: 14,
-  /** A listpack too, of a hash that Redis would keep as a hash table: see hash/hash-fields.ts. */
+  /** A listpack that reports `hashtable`, because Redis would convert it (hash/hash-fields.ts). */
   HashWide: 15,
   /** A ModuleValue, which knows its type. */
   Module: 16,
-  // Those after it are hashes whose fields may have deadlines of their own.
+  // This kind and all later ones are hashes that support field TTLs.
   HashListpackEx: 17,
   HashDictEx: 18,
 } as const;
 
-/** Kinds as sets of bits, by type: what a command may find under its key. */
+/** For each type, a bitmask of its kinds. Commands use these for their type checks. */
 export const KindSet = {
   String:
     (1 << Kind.StringInt) |
@@ -63,7 +64,7 @@ export const CLOCK_MASK = 0xffffff;
 /** All of `meta` but the access clock. */
 export const META_REST = 0xff;
 
-/** TYPE's answers, but for the last: see type-of.ts. */
+/** The replies of TYPE. 'module' is a placeholder for the value's own type name (type-of.ts). */
 export type TypeName = 'string' | 'list' | 'set' | 'zset' | 'hash' | 'stream' | 'module';
 
 const TYPES: readonly (TypeName | 'none')[] = [
@@ -110,12 +111,12 @@ const ENCODINGS: readonly string[] = [
   'hashtable',
 ];
 
-/** TYPE's answer for a kind. */
+/** The reply of TYPE for a kind. */
 export function typeName(kind: number): TypeName | 'none' {
   return TYPES[kind]!;
 }
 
-/** OBJECT ENCODING's answer for a kind. */
+/** The reply of OBJECT ENCODING for a kind. */
 export function encodingName(kind: number): string {
   return ENCODINGS[kind]!;
 }
@@ -124,12 +125,12 @@ export function isString(kind: number): boolean {
   return kind <= Kind.StringLarge;
 }
 
-/** Whether the value is the number of an object in the database's ObjectTable. */
+/** Whether the value is the ID of an object in the database's ObjectTable. */
 export function isObject(kind: number): boolean {
   return ((OBJECT_KINDS >>> kind) & 1) !== 0;
 }
 
-/** Whether the value is an object that finds its members with a Dict, which is its field `dict`. */
+/** Whether the value is an object that keeps its members in a Dict, in a field named `dict`. */
 export function isHashed(kind: number): boolean {
   return ((HASHED_KINDS >>> kind) & 1) !== 0;
 }

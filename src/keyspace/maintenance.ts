@@ -1,14 +1,13 @@
 /**
- * Housekeeping of the databases, a little at every call of the cron:
+ * Database housekeeping, a bounded amount per cron tick (Redis: databasesCron):
  *
- *  - bucket tables that are mostly empty begin to shrink;
- *  - a table that is growing or shrinking is moved on, so that an idle database does not keep two
- *    (Redis: activerehashing, 1 ms of every 100);
- *  - memory that flushing, deleting or expiring has left goes back to the operating system: by the
- *    garbage collector, or, where that can't do it, through a thread that is started when it is needed.
+ * - Dicts with a low load factor start to shrink.
+ * - Incremental rehashing advances, so that an idle database does not keep two bucket tables
+ *   (`activerehashing`; in Redis 1 ms of every 100).
+ * - Memory freed by flushing, deletion or expiry is released to the operating system. The garbage
+ *   collector does this where it can; otherwise a thread is started on demand.
  *
- * No call takes much longer than its limit. Databases have their turns one after the
- * other.
+ * No call runs much longer than its time limit. Databases are served round robin.
  */
 import { CollectorRelease } from '../datastructs/memory/collector-release.js';
 import type { BigArray } from '../datastructs/memory/release.js';
@@ -16,16 +15,19 @@ import { ReleaseThread } from '../datastructs/memory/release-thread.js';
 import { SLICE_US } from '../datastructs/slice-lengths.js';
 import type { Keyspace } from './keyspace.js';
 
-/** The part of the rehash slice that may go to releasing memory: a few pieces handed to the thread, or one of up to 8 MiB. */
+/**
+ * The part of the rehash slice that may be spent on releasing memory: enough to hand a few pieces
+ * to the thread, or to release one of up to 8 MiB.
+ */
 const TRIM_MICROS = 250;
-/** The thread goes when there are fewer bytes of data, and it has had nothing to do for so many calls. */
+/** The release thread stops after THREAD_IDLE_CALLS idle calls with less data than this. */
 const THREAD_UNTIL_BYTES = 64 * 1024 * 1024;
 const THREAD_IDLE_CALLS = 100;
-/** Databases looked at per call for shrinking and trimming (Redis: CRON_DBS_PER_CALL). */
+/** Databases checked per call for shrinking and trimming (Redis: CRON_DBS_PER_CALL). */
 const DATABASES_PER_CALL = 16;
 
 export interface MaintenanceOptions {
-  /** Microseconds of a clock that never goes back. */
+  /** Monotonic time in microseconds. */
   micros: () => number;
   /** `activerehashing`. */
   rehashes: () => boolean;
@@ -38,7 +40,7 @@ export class Maintenance {
   private readonly give = (array: BigArray) => {
     if (!this.collector.takes(array)) this.release(array);
   };
-  /** Calls since there was much data, or something to give back. */
+  /** Calls since the dataset was last large or memory was last released. */
   private idleCalls = 0;
 
   constructor(
@@ -48,7 +50,7 @@ export class Maintenance {
     private readonly collector = new CollectorRelease(),
   ) {}
 
-  /** To be called by the cron. */
+  /** Called by the cron. */
   run(): void {
     const { databases } = this.keyspace;
     const count = Math.min(DATABASES_PER_CALL, databases.length);
@@ -68,12 +70,12 @@ export class Maintenance {
     if (this.options.rehashes()) this.rehash(start + SLICE_US.rehash);
   }
 
-  /** To be called ten times a second, whatever `hz` is. */
+  /** Must be called ten times a second, regardless of `hz`. */
   collectorCron(): void {
     this.collector.tick(this.release);
   }
 
-  /** Ends its thread, if it has one. `run` may start another. */
+  /** Stops the release thread, if any. A later `run` may start another. */
   stop(): void {
     this.thread.stop();
   }
@@ -83,7 +85,10 @@ export class Maintenance {
     else if (++this.idleCalls > THREAD_IDLE_CALLS) this.thread.stop();
   }
 
-  /** Moves one database's table on: the first that needs it. @param end when to stop, in microseconds */
+  /**
+   * Advances incremental rehashing in the first database that needs it.
+   * @param end when to stop, in microseconds
+   */
   private rehash(end: number): void {
     const { micros } = this.options;
     const { databases } = this.keyspace;

@@ -1,6 +1,6 @@
 /**
- * JavaScript objects that keys own: big collections and big strings. A block in the arena holds an
- * object's number. Numbers of freed objects are used again, so the table stays dense.
+ * The JavaScript objects that keys own: large collections and large strings. A key's block in the
+ * arena stores the object's ID. Freed IDs are reused through a free list, so the table stays dense.
  */
 
 import type { Arena } from '../datastructs/memory/arena.js';
@@ -15,14 +15,17 @@ export class ObjectTable {
   private readonly freed: number[] = [];
   private commons: Map<unknown, unknown> | undefined = undefined;
 
-  /** The one instance of a class that these objects share, such as an index of them. It goes where they go. */
+  /**
+   * Returns this table's single instance of `type`: state that its objects share, such as an index.
+   * The instance is discarded or handed over together with the table.
+   */
   common<T>(type: new () => T): T {
     this.commons ??= new Map();
     if (!this.commons.has(type)) this.commons.set(type, new type());
     return this.commons.get(type) as T;
   }
 
-  /** Above all numbers in use. */
+  /** An exclusive upper bound on the IDs in use. */
   get top(): number {
     return this.objects.length;
   }
@@ -48,65 +51,67 @@ export class ObjectTable {
     this.freed.push(id);
   }
 
-  /** Takes the last number's object out of a table that is thrown away; undefined: it had none. */
+  /**
+   * Removes the highest ID from a discarded table. @returns its object, or undefined if it was free
+   */
   pop(): unknown {
     return this.objects.pop();
   }
 }
 
 /**
- * What an object in the table must tell.
+ * The interface of every object in the table.
  *
- * Its blocks lie in the arena of its database (`shared`) while it is small, so that many of medium
- * size waste nothing, and in an arena of its own once it is big, so that it is thrown away as a
- * whole. See collection.ts.
+ * A small object allocates its blocks in its database's shared arena, so that many medium-sized
+ * objects waste no memory. A large object has its own arena, which can be discarded whole. See
+ * collection.ts.
  */
 export interface OwnedObject {
-  /** Bytes of its tables and of its own arena: all that the database's arena doesn't count. */
+  /** Bytes of its tables and its own arena: everything that the database's arena does not count. */
   readonly memoryBytes: number;
   /** Bytes of its blocks in the database's arena. */
   readonly sharedBytes: number;
-  /** What the database has counted of `memoryBytes`; the database's to write. */
+  /** The `memoryBytes` that the database last accounted for. Written only by the database. */
   accountedBytes: number;
   /**
-   * Whom it tells of a size that changes without a change of its content, as a lookup may end a dict's
-   * rehash; undefined: it has no such. The database's to write.
+   * Receives size changes that happen without a write, as when a lookup completes a dict's
+   * incremental rehash. Undefined for objects that have no such changes. Set by the database.
    */
   ledger?: Ledger;
-  /** Whether it holds something that dumps of Redis 7 have no form for. */
+  /** Whether it holds something that Redis 7's RDB format cannot represent. */
   readonly needsRedis8?: boolean;
   readonly isStream?: boolean;
-  /** Another object of the same content. @param arena of the database that it will belong to */
+  /** Returns a deep copy. @param arena the arena of the database that the copy will belong to */
   copy(arena: Arena): OwnedObject;
-  /** It goes to another database: its blocks leave the arena of the old one. */
+  /** Moves its shared blocks to the arena of another database. */
   moveTo(arena: Arena): void;
-  /** The arena that is its own, if it has one. */
+  /** Its own arena, if it has one. */
   readonly ownArena: Arena | undefined;
   /**
-   * Moves its blocks out of segments that are being emptied (see Arena.beginEmptying), so many places
-   * looked at with each step. Between two of them the object may change, but not go.
+   * Relocates its blocks out of segments that are being emptied (see Arena.beginEmptying),
+   * examining `count` entries per step. Between steps the object may be modified, but not freed.
    */
   evacuate(count: number): Iterator<void>;
-  /** Frees its blocks in the database's arena. @returns the big arrays that were its own */
+  /** Frees its blocks in the database's arena. @returns the large arrays that it owned */
   dispose(): readonly BigArray[];
 }
 
-/** Who counts objects' memory: their database. */
+/** Accounts for the memory of objects. Implemented by Database. */
 export interface Ledger {
-  /** Takes note of an object's size. */
+  /** Updates the accounted size of an object. */
   updateMemory(object: OwnedObject): void;
 }
 
 /** The ledger of an object that is in no database yet. */
 export const NO_LEDGER: Ledger = { updateMemory() {} };
 
-/** An object of which the database keeps when the first of its fields is due. */
+/** An object with field TTLs, whose earliest expiry time the database tracks. */
 export interface FieldOwner extends OwnedObject {
-  /** Its slot in the database's `fieldExpires`; -1: none. The database's to write. */
+  /** Its slot in the database's `fieldExpires`, or -1. Written only by the database. */
   expirySlot: number;
 }
 
-/** A string with a buffer of its own, which may be longer than the string (room to append). */
+/** A string in its own buffer, which may have spare capacity for appends. */
 export class LargeString implements OwnedObject {
   readonly sharedBytes = 0;
   readonly ownArena = undefined;
@@ -121,7 +126,7 @@ export class LargeString implements OwnedObject {
     return this.buf.length;
   }
 
-  /** Takes other bytes, if they fit well. @returns whether they do */
+  /** Overwrites the string in place if the new length suits the buffer. @returns whether it did */
   overwrite(value: Uint8Array, off: number, len: number): boolean {
     const { buf } = this;
     if (!fitsWell(len, buf)) return false;
@@ -139,7 +144,7 @@ export class LargeString implements OwnedObject {
 
   moveTo(): void {}
 
-  /** Its buffer is no arena's. */
+  /** Does nothing: the buffer is not in an arena. */
   *evacuate(): Work {}
 
   dispose(): readonly BigArray[] {

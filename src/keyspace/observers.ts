@@ -1,20 +1,20 @@
 /**
- * Those who are told what happens in a keyspace: watches, client-side caching, notifications. Each says by
- * itself when it has reason to listen; while none has, nobody calls any of this (`Keyspace.observed`), and
- * a change costs nothing more.
+ * The active observers of a keyspace: WATCH, client-side caching and keyspace notifications. Each
+ * registers only while it has a reason to listen. With no observer, callers skip this class
+ * (`Keyspace.observed`), so a write has no further cost.
  */
 import type { Database } from './database.js';
 import type { KeyspaceObserver } from './events.js';
 
 export class Observers implements KeyspaceObserver {
-  /** In the order in which they are told. */
+  /** In notification order. */
   private active: KeyspaceObserver[] = [];
 
   get count(): number {
     return this.active.length;
   }
 
-  /** Does nothing if it is there already. */
+  /** Does nothing if the observer is already registered. */
   add(observer: KeyspaceObserver): void {
     if (!this.active.includes(observer)) this.active = [...this.active, observer];
   }

@@ -1,12 +1,13 @@
 /**
- * Times to live that clients of a writable replica have given. Its master doesn't know of them, so nobody
- * would say when these keys go: the replica removes them itself. All other keys go when the master says so.
+ * Expires keys whose TTL was set by a client of a writable replica. A replica normally waits for
+ * its master to delete expired keys, but the master does not know these TTLs.
  *
- *     a client   SET k v EX 10      noted: k goes at that instant
- *     the cycle  the time has come  k goes, if it still has that very time to live
+ *     client         SET k v EX 10       record k with its expiry time
+ *     expire cycle   that time passes    remove k, if it still has exactly that expiry time
  *
- * A key that has another time by then was changed since, by the master perhaps, and is none of these. So
- * nothing has to be taken back when keys change, go, or are replaced by a master's data.
+ * A key with a different expiry time has been changed since, perhaps by the master, and is left
+ * alone. Records therefore need no cleanup when keys are changed, deleted or replaced by a full
+ * sync.
  *
  * Source of the behaviour: the comment on slaveKeysWithExpire in Redis 7.2's expire.c
  */
@@ -16,25 +17,25 @@ import type { Database } from './database.js';
 
 const LOOKS_PER_CLOCK = 64;
 
-/** Who removes keys whose time has come. */
+/** Removes expired keys. Implemented by Keyspace. */
 interface Expirer {
   expire(db: Database, e: number): void;
 }
 
 export class OwnExpiries {
-  /** By database and key (latin1), when it goes, Unix ms. */
+  /** Expiry times in Unix ms, by database and key name (latin1). */
   private readonly times = new Map<Database, Map<string, number>>();
 
   constructor(private readonly keyspace: Expirer) {}
 
-  /** How many keys are waited for. */
+  /** The number of tracked keys. */
   get size(): number {
     let size = 0;
     for (const keys of this.times.values()) size += keys.size;
     return size;
   }
 
-  /** A client has given this key a time to live. */
+  /** Records the TTL that a client has just set on this key. */
   note(db: Database, e: number): void {
     let keys = this.times.get(db);
     if (keys === undefined) {
@@ -45,8 +46,9 @@ export class OwnExpiries {
   }
 
   /**
-   * Removes those that are due; if there are very many keys, some now and the rest later.
-   * @param now Unix ms @param micros a clock
+   * Removes the tracked keys that have expired, for at most one time slice.
+   * @param now Unix ms
+   * @param micros a monotonic clock
    */
   run(now: number, micros: () => number): void {
     const end = micros() + SLICE_US.replicaExpire;
@@ -59,7 +61,7 @@ export class OwnExpiries {
         looks++;
         keys.delete(name);
         if (atMs < now) this.end(db, Buffer.from(name, 'latin1'), atMs);
-        // Behind all others: next time these have their turn first.
+        // Re-insert at the end, so that the next run starts with the keys not yet examined.
         else keys.set(name, atMs);
       }
       if (keys.size === 0) this.times.delete(db);

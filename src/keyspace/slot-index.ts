@@ -1,21 +1,21 @@
 /**
- * The keys of each hash slot, on a node of a cluster: a list per slot, linked both ways through the numbers of
- * the dict's entries.
+ * Indexes keys by hash slot in cluster mode. Each slot has a doubly linked list, whose links are
+ * dict entry numbers.
  *
  *     slots   … 12182: { first: 7, count: 2 } …
  *                               │
  *     links   … 3: { next: 0, previous: 7 } … 7: { next: 3, previous: 0 } …
  *
- * That is 8 bytes a key. A key's slot is not kept: it is worked out again when the key goes.
+ * This costs 8 bytes per key. A key's slot is not stored; it is recomputed when the key is removed.
  */
 import type { EntryIndex } from '../datastructs/dict.js';
 import { keySlot, SLOT_COUNT } from './key-slot.js';
 
-/** Links of 2^14 entries lie together: growth copies nothing. */
+/** Links are stored in segments of 2^14 entries, so that growing copies nothing. */
 const SEGMENT_SHIFT = 14;
 const SEGMENT_MASK = (1 << SEGMENT_SHIFT) - 1;
 const SEGMENT_WORDS = 2 << SEGMENT_SHIFT;
-/** The words of a slot, and those of an entry. */
+/** Word offsets within a slot's record and within an entry's links. */
 const FIRST = 0;
 const COUNT = 1;
 const NEXT = 0;
@@ -29,12 +29,12 @@ export class SlotIndex implements EntryIndex {
     return this.slots[2 * slot + COUNT]!;
   }
 
-  /** The slot's newest entry; 0: it has none. */
+  /** The slot's newest entry, or 0 if it is empty. */
   first(slot: number): number {
     return this.slots[2 * slot + FIRST]!;
   }
 
-  /** The next entry of the same slot; 0: there is none. */
+  /** The next entry of the same slot, or 0. */
   next(e: number): number {
     return this.link(e, NEXT);
   }

@@ -1,7 +1,7 @@
-/** Which segments of an arena are worth emptying: see defragmenter.ts. */
+/** Chooses the segments of an arena that defragmentation should empty (see defragmenter.ts). */
 import { type Arena, SEGMENT_BYTES } from '../datastructs/memory/arena.js';
 
-/** Share of the free room that moved blocks may be expected to fit into. */
+/** The share of free space that relocated blocks can be expected to fill. */
 const FILL_FACTOR = 0.9;
 
 /** A segment that may be worth emptying, and the bytes that would have to move. */
@@ -11,13 +11,14 @@ export interface SparseSegment {
 }
 
 /**
- * Chooses the segments whose blocks should move so that as many segments as possible can be given back.
- * @param room bytes that no one uses, in all segments
+ * Chooses the segments to empty, so that as many segments as possible can be released.
+ * @param capacity the free bytes in all segments
  */
 export function chooseSegments(sparse: readonly SparseSegment[], capacity: number): number[] {
   const total = sparse.reduce((sum, { used }) => sum + used, 0);
-  // All that move may go to fresh segments, of which no page is in memory but for those in use, if that
-  // frees more than it takes; else what stays must have room for what moves.
+  // If the sparse segments are at most half full, empty them all: their blocks can go to new
+  // segments, whose unused pages are not resident. Otherwise the remaining segments must have
+  // enough free space.
   if (total <= (sparse.length * SEGMENT_BYTES) / 2) return sparse.map(({ segment }) => segment);
   const chosen: number[] = [];
   let moving = 0;
@@ -31,10 +32,10 @@ export function chooseSegments(sparse: readonly SparseSegment[], capacity: numbe
   return chosen;
 }
 
-/** As `chooseSegments`, of an arena that is small enough to be looked at as a whole. */
+/** Like `chooseSegments`, for an arena that is small enough to measure in one step. */
 export function chooseSegmentsOf(arena: Arena): number[] {
   const sparse: SparseSegment[] = [];
-  // The first is small, and never given back.
+  // Skip the first segment: it is small and never released.
   for (let segment = 1; segment < arena.segments; segment++) {
     const used = arena.sparseBytes(segment);
     if (used >= 0) sparse.push({ segment, used });

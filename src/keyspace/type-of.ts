@@ -1,17 +1,18 @@
+/** The replies of TYPE and OBJECT ENCODING for an entry, including module values. */
 import type { Database } from './database.js';
 import { encodingName, Kind, typeName } from './kinds.js';
 import type { ModuleValue } from './module/module-value.js';
 
-/** Arrays are of Kind.Module, though Redis has them in its core. */
+/** Arrays have Kind.Module here, although they are a core type in Redis. */
 export const ARRAY_TYPE = 'array';
 
-/** TYPE's answer for an entry. */
+/** The reply of TYPE. */
 export function typeOf(db: Database, e: number): string {
   const kind = db.kind(e);
   return kind === Kind.Module ? (db.objectOf(e) as ModuleValue).typeName : typeName(kind);
 }
 
-/** OBJECT ENCODING's answer. */
+/** The reply of OBJECT ENCODING. */
 export function encodingOf(db: Database, e: number): string {
   return typeOf(db, e) === ARRAY_TYPE ? 'sliced-array' : encodingName(db.kind(e));
 }

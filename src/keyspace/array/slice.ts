@@ -1,16 +1,19 @@
-/** Neighbours in an array: their indexes, which rise, and their values in a listpack. */
+/**
+ * A slice of a sparse array: consecutive elements, stored as a sorted array of their indexes and a
+ * listpack of their values.
+ */
 
 import { Listpack } from '../../datastructs/listpack.js';
 import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 
 export const SLICE_ELEMENTS = 128;
 const SLICE_BYTES = 8192;
-/** On the JavaScript heap, about. */
+/** Approximate size on the JavaScript heap. */
 const OBJECT_BYTES = 480;
 
 export class Slice {
   constructor(
-    /** With room behind `count`. */
+    /** May have spare capacity beyond `count`. */
     public indexes = new BigUint64Array(2),
     private values = new HeapBytes(),
     public count = 0,
@@ -30,7 +33,7 @@ export class Slice {
     return this.count + elements <= SLICE_ELEMENTS && this.values.range.len + bytes <= SLICE_BYTES;
   }
 
-  /** How many of its elements are below an index. */
+  /** The number of elements whose index is less than `index`. */
   rank(index: bigint): number {
     let low = 0;
     for (let high = this.count; low < high; ) {
@@ -41,7 +44,7 @@ export class Slice {
     return low;
   }
 
-  /** Valid until any slice is used again. */
+  /** The result is valid until the next call on any slice. */
   valueAt(rank: number): Uint8Array {
     lp.read(lp.attach(this.values).seek(rank));
     return lp.buf.subarray(lp.off, lp.off + lp.len);
@@ -51,7 +54,7 @@ export class Slice {
     return lp.attach(this.values).copies();
   }
 
-  /** Shows each element in place, without a copy. `visit` must not use any slice. */
+  /** Visits each element in place, without copying. `visit` must not use any slice. */
   forEach(visit: (index: bigint, buf: Uint8Array, off: number, len: number) => void): void {
     let rank = 0;
     for (let p = lp.attach(this.values).first(); p !== 0; p = lp.next(p)) {
@@ -80,7 +83,7 @@ export class Slice {
     this.count++;
   }
 
-  /** By ranks; `to` stays. */
+  /** Removes the elements with ranks in [from, to). */
   remove(from: number, to: number): void {
     if (from === to) return;
     lp.attach(this.values).removeRange(from, to - from);
@@ -89,7 +92,7 @@ export class Slice {
     this.shrinkToFit();
   }
 
-  /** @returns its upper half, which it no longer has */
+  /** Splits the slice in two. @returns the upper half */
   split(): Slice {
     const half = this.count >>> 1;
     const upper = this.copy();
@@ -109,5 +112,5 @@ export class Slice {
   }
 }
 
-// Scratch.
+// Scratch listpack, shared by all slices.
 const lp = new Listpack(new HeapBytes());

@@ -1,9 +1,9 @@
 /**
- * An array of Redis 8.8: strings under indexes from 0 to 2^64 - 2. A gap costs nothing.
+ * The array type of Redis 8.8: strings at indexes from 0 to 2^64 - 2. Gaps take no memory.
  *
- *     slices   | 0 1 2 … 127 | 128 129 5000 | 2^40 2^63 |      found by bisection
+ *     slices   | 0 1 2 … 127 | 128 129 5000 | 2^40 2^63 |      found by binary search
  *
- * Invariant: no slice is empty, and indexes rise from slice to slice.
+ * Invariant: no slice is empty, and indexes increase from one slice to the next.
  */
 
 import type { Work } from '../../datastructs/work.js';
@@ -25,16 +25,16 @@ export class SparseArray extends ModuleValue {
   readonly needsRedis8 = true;
   memoryBytes = ARRAY_BYTES;
   count = 0;
-  /** Where ARINSERT and ARRING go on; up to INDEX_MAX + 1. */
+  /** The index at which ARINSERT and ARRING write next; at most INDEX_MAX + 1. */
   next = 0n;
   readonly slices: Slice[] = [];
 
-  /** The highest index and one. */
+  /** The highest index plus one. */
   get length(): bigint {
     return (this.slices.at(-1)?.last ?? -1n) + 1n;
   }
 
-  /** Valid until any array is used again. */
+  /** The result is valid until the next call on any array. */
   get(index: bigint): Uint8Array | undefined {
     const slice = this.slices[this.placeOf(index)];
     if (slice === undefined) return undefined;
@@ -56,7 +56,7 @@ export class SparseArray extends ModuleValue {
     this.tally(slice, 1);
   }
 
-  /** Both ends included, in either order. */
+  /** Deletes an inclusive range. The bounds may be given in either order. */
   delete(from: bigint, to: bigint): void {
     const [low, high] = from <= to ? [from, to] : [to, from];
     const first = this.placeOf(low);
@@ -71,7 +71,10 @@ export class SparseArray extends ModuleValue {
     if (kept.length < touched.length) this.slices.splice(first, touched.length, ...kept);
   }
 
-  /** Both ends included; downwards if `from` is the greater. The array may change meanwhile. */
+  /**
+   * Iterates over an inclusive range, in descending order if `from` > `to`. The array may be
+   * modified during iteration.
+   */
   *elements(from = 0n, to = INDEX_MAX): Generator<ArrayElement> {
     const isUp = from <= to;
     let [low, high] = isUp ? [from, to] : [to, from];
@@ -91,8 +94,9 @@ export class SparseArray extends ModuleValue {
   }
 
   /**
-   * Makes it fit to be a ring of this size. One that shrinks, or grows after it has come round, begins anew at 0 with
-   * its newest elements, back to the first gap.
+   * Prepares the array for use as a ring buffer of `size` elements. A ring that shrinks, or grows
+   * after it has wrapped around, is rebuilt from index 0 with its newest elements, back to the
+   * first gap.
    */
   fitRing(size: bigint): void {
     const { length, next } = this;
@@ -117,7 +121,7 @@ export class SparseArray extends ModuleValue {
     return copy;
   }
 
-  /** For its digest: in dumps it has a type of its own. */
+  /** Used only for the digest: arrays have their own type in RDB files. */
   *save(out: ModuleWriter): Work {
     out.unsigned(this.next);
     for (const [index, value] of this.elements()) {
@@ -126,7 +130,7 @@ export class SparseArray extends ModuleValue {
     }
   }
 
-  /** The first slice that reaches up to an index; behind the last, if none does. */
+  /** The position of the first slice whose last index is >= `index`; `slices.length` if none. */
   private placeOf(index: bigint): number {
     let low = 0;
     for (let high = this.slices.length; low < high; ) {

@@ -1,15 +1,15 @@
 /**
- * The best keys to evict that have been seen so far.
+ * The eviction pool: the best eviction candidates sampled so far.
  *
  *     worst | 3 | 8 | 8 | 40 | 97 | … | best        at most 16, by score
  *
- * Finding the key that was used longest ago would mean to look at all; looking at some and taking the
- * oldest of those comes near. Keeping the best of earlier draws comes nearer: a key goes in if it is
- * better than the worst one here, and the best is taken from the other end.
+ * Exact LRU would have to examine every key. Evicting the oldest of a random sample approximates
+ * it, and keeping the best keys of earlier samples improves the approximation. A sampled key enters
+ * the pool if it scores higher than the worst candidate, and eviction takes the best one.
  *
- * A key is remembered by its entry's number and hash. When it is taken it may be gone (its number given
- * to another key, perhaps), or have been used since: then it is passed over. (Redis looks only whether
- * the name is still there, so it evicts keys that were used a moment ago.)
+ * A candidate is identified by its entry number and hash. By the time it is taken, the key may have
+ * been deleted (and its number reused) or accessed again; it is then skipped. Redis (evict.c)
+ * checks only that the name still exists, so it can evict a key that was just accessed.
  *
  * Source: https://redis.io/docs/latest/develop/reference/eviction/#approximated-lru-algorithm
  */
@@ -19,21 +19,21 @@ const PLACES = 16;
 
 export class EvictionCandidates {
   private count = 0;
-  /** The places of those that are here, the worst first; behind them those that are free. */
+  /** Indexes into the arrays below: the occupied ones, worst first, followed by the free ones. */
   private readonly order = Uint8Array.from({ length: PLACES }, (_, i) => i);
-  // By place.
+  // Parallel arrays, one element per candidate.
   private readonly scores = new Float64Array(PLACES);
   private readonly entries = new Int32Array(PLACES);
   private readonly hashes = new Int32Array(PLACES);
   private readonly clocks = new Int32Array(PLACES);
   private readonly databases: (Database | undefined)[] = new Array(PLACES).fill(undefined);
 
-  /** The database of the key that `take` found. */
+  /** The database of the key that `take` returned. */
   database: Database | undefined = undefined;
 
   /**
-   * Remembers a key if it is better than one that is here. Allocates nothing.
-   * @param score greater: goes first
+   * Adds a key if the pool is not full or the key beats the worst candidate. Allocates nothing.
+   * @param score a higher score is evicted sooner
    */
   offer(db: Database, e: number, score: number): void {
     const { count, order, scores } = this;
@@ -59,7 +59,10 @@ export class EvictionCandidates {
     this.databases[place] = db;
   }
 
-  /** Takes the best key that is still there as it was. @returns its entry in `database`; 0: none */
+  /**
+   * Removes the best candidate that still exists and has not been accessed since it was sampled.
+   * @returns its entry in `database`, or 0 if there is none
+   */
   take(): number {
     while (this.count > 0) {
       const place = this.order[--this.count]!;
@@ -81,7 +84,7 @@ export class EvictionCandidates {
     this.database = undefined;
   }
 
-  /** Whether the key is among those of the same score, which end before `at`. */
+  /** Whether the key is already among the candidates with the same score, which end at `at`. */
   private isKnown(db: Database, e: number, score: number, at: number): boolean {
     const { order } = this;
     for (let i = at - 1; i >= 0 && this.scores[order[i]!] === score; i--) {

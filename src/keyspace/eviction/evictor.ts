@@ -1,11 +1,13 @@
 /**
- * Chooses keys to evict: the policies of `maxmemory-policy`.
+ * Chooses the keys to evict according to `maxmemory-policy`. Redis: evict.c.
  *
- *     which keys   allkeys: any; volatile: those that expire
- *     which first  lru, lrm: unused, unwritten for longest; lfu: least used; ttl: expires first; random: any
+ *     candidates   allkeys: every key; volatile: keys with a TTL
+ *     order        lru: least recently used; lrm: least recently modified;
+ *                  lfu: least frequently used; ttl: nearest expiry time; random
  *
- * All but random draw some keys of every database and remember the best (candidates.ts). The draws
- * are of entry numbers, which are dense: each key is as likely drawn as any other.
+ * Every policy except random samples some keys of each database and keeps the best in the eviction
+ * pool (candidates.ts). Sampling picks entry numbers, which are dense, so it is uniform over the
+ * keys.
  */
 import { idleSeconds, lfuCounter } from '../access-clock.js';
 import type { Database } from '../database.js';
@@ -20,16 +22,16 @@ export interface EvictorSettings {
   lfuDecayMinutes(): number;
   /** `maxmemory-samples` */
   samples(): number;
-  /** Whether only keys may go whose value has objects on V8's heap. */
+  /** Restricts eviction to keys whose values have objects on V8's heap. */
   readonly takesObjectsOnly?: boolean;
 }
 
-/** Draws that are looked at together. */
+/** Samples drawn per batch. */
 const DRAWS_AT_ONCE = 16;
-/** The most draws that are spent on finding one key with objects. */
+/** Maximum number of samples spent on finding one key with heap objects. */
 const OBJECT_DRAWS_MAX = 4096;
 const LFU_MAX = 255;
-/** Beyond all times of expiry. */
+/** Later than any expiry time. */
 const LATEST = Number.MAX_SAFE_INTEGER;
 
 export class Evictor {
@@ -37,12 +39,12 @@ export class Evictor {
   private isVolatileOnly = false;
   private readonly candidates = new EvictionCandidates();
   private readonly drawn = new Int32Array(DRAWS_AT_ONCE);
-  /** `lfu-decay-time`, as of the choice that is being made. */
+  /** `lfu-decay-time`, cached for the current `choose` call. */
   private decayMinutes = 0;
-  /** Whose turn it is to lose a random key. */
+  /** The next database to evict from under a random policy (round robin). */
   private nextDatabase = 0;
 
-  /** The database of the key that `choose` found. */
+  /** The database of the key that `choose` returned. */
   database: Database | undefined = undefined;
 
   constructor(
@@ -50,7 +52,7 @@ export class Evictor {
     private readonly settings: EvictorSettings,
   ) {}
 
-  /** @param policy of `maxmemory-policy` */
+  /** @param policy the value of `maxmemory-policy` */
   set policy(policy: string) {
     const [keys, order] = policy.split('-');
     this.order = order === undefined ? 'none' : (order as EvictionOrder);
@@ -58,16 +60,16 @@ export class Evictor {
     this.candidates.clear();
   }
 
-  /** Whether nothing is ever evicted. */
+  /** Whether the policy is `noeviction`. */
   get isIdle(): boolean {
     return this.order === 'none';
   }
 
-  /** The key that should go next. @returns its entry in `database`; 0: there is none */
+  /** Picks the next key to evict. @returns its entry in `database`, or 0 if there is none */
   choose(): number {
     if (this.order === 'none') return 0;
     if (this.order === 'lfu') this.decayMinutes = this.settings.lfuDecayMinutes();
-    // The first try may find only candidates that are out of date.
+    // The first attempt may find only stale candidates.
     if (this.settings.takesObjectsOnly) return this.chooseObject() || this.chooseObject();
     return this.order === 'random' ? this.chooseAny() : this.chooseBest();
   }
@@ -120,7 +122,7 @@ export class Evictor {
     return e;
   }
 
-  /** @returns 0: none was found */
+  /** Samples a key with heap objects. @returns its entry, or 0 if none was found */
   private drawObject(db: Database): number {
     const { random } = this.keyspace;
     const count = this.countOf(db);
@@ -135,12 +137,12 @@ export class Evictor {
     return 0;
   }
 
-  /** Keys of a database that may go. */
+  /** The number of keys in a database that the policy may evict. */
   private countOf(db: Database): number {
     return this.isVolatileOnly ? db.expires.size : db.size;
   }
 
-  /** Offers some of a database's keys, all if they are few. */
+  /** Offers a sample of a database's keys to the pool, or all of them if there are few. */
   private draw(db: Database, count: number): void {
     const { random } = this.keyspace;
     const samples = this.settings.samples();
@@ -156,7 +158,7 @@ export class Evictor {
     if (count > samples) {
       const { drawn } = this;
       for (let left = samples; left > 0; left -= DRAWS_AT_ONCE) {
-        // All draws first, so that the processor waits for the memory of all at the same time.
+        // Draw the whole batch first, so that the cache misses overlap.
         const draws = Math.min(left, DRAWS_AT_ONCE);
         for (let i = 0; i < draws; i++) drawn[i] = dict.randomEntry(random);
         for (let i = 0; i < draws; i++) this.offer(db, drawn[i]!);
@@ -170,7 +172,7 @@ export class Evictor {
     this.candidates.offer(db, e, this.scoreOf(db, e));
   }
 
-  /** The greater, the sooner it goes. */
+  /** A higher score is evicted sooner. */
   private scoreOf(db: Database, e: number): number {
     if (this.order === 'lru' || this.order === 'lrm') return idleSeconds(db.clockOf(e), db.clock);
     if (this.order === 'ttl') return LATEST - db.expiry(e);

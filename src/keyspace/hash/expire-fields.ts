@@ -1,9 +1,9 @@
 /**
- * Removes fields of hashes whose deadlines have passed: when a command meets one, and from the
- * expire cycle though nobody asks for them.
+ * Removes expired hash fields, both lazily (when a command encounters one) and actively (from the
+ * expire cycle).
  *
- * Each field that goes is propagated as HDEL; then, once for all of them, `hexpired` is notified,
- * and a hash that has become empty is removed with `del`.
+ * Each removed field is propagated as HDEL. One `hexpired` notification then covers all of them,
+ * and a hash that has become empty is removed with a `del` notification.
  */
 import { scratch } from '../../datastructs/memory/scratch.js';
 import type { Database } from '../database.js';
@@ -12,12 +12,12 @@ import { BLOCK_SLOTS } from '../expiry-table.js';
 import type { Keyspace } from '../keyspace.js';
 import { HashFields } from './hash-fields.js';
 
-/** Fields removed between two looks at the clock. */
+/** Fields removed between two reads of the clock. */
 const FIELDS_PER_LOOK = 64;
-/** Hashes taken from the table at a time. */
+/** Hashes taken from the expiry table per batch. */
 const HASHES_PER_LOOK = 64;
 
-/** Removes the field that was found, which is due. `tellExpired` has to follow. */
+/** Removes the current field, which has expired. The caller must then call `tellExpired`. */
 export function dropExpiredField(keyspace: Keyspace, fields: HashFields): void {
   keyspace.expiredFields++;
   if (fields.db.cut !== undefined) {
@@ -41,8 +41,8 @@ function tellOfField({ fieldListener, removals }: Keyspace, fields: HashFields):
 }
 
 /**
- * Tells that fields have gone, and removes the hash if none is left; `fields` is then an empty hash
- * without a key.
+ * Notifies observers that fields have expired, and removes the hash if it is empty. In that case
+ * `fields` is left as an empty hash without a key.
  */
 export function tellExpired(keyspace: Keyspace, fields: HashFields): void {
   const { db, entry } = fields;
@@ -58,7 +58,7 @@ export function tellExpired(keyspace: Keyspace, fields: HashFields): void {
   if (key !== undefined) keyspace.observers.keyChanged(db, key, 'server');
 }
 
-/** Removes all fields that are due, of a hash that a command has opened. */
+/** Removes all expired fields of a hash that a command has opened. */
 export function removeExpiredFields(keyspace: Keyspace, fields: HashFields, now: number): void {
   if (!fields.hasDeadlines) return;
   let removed = 0;
@@ -72,9 +72,10 @@ export function removeExpiredFields(keyspace: Keyspace, fields: HashFields, now:
 }
 
 /**
- * The expire cycle's part: removes fields that are due, from all hashes of a database.
- * @param micros the clock @param end when to stop
- * @returns whether no field of the database is due
+ * Active expiry of hash fields: removes the expired fields of all hashes in a database.
+ * @param micros a monotonic clock
+ * @param end when to stop, on that clock
+ * @returns whether the database has no expired fields left
  */
 export function expireFieldsIn(
   keyspace: Keyspace,
@@ -95,13 +96,16 @@ export function expireFieldsIn(
       removals = 0;
       if (micros() >= end) return fieldExpires.expiredBlockBelow(block + 1, now) < 0;
     }
-    // Hashes may have moved into this block's slots, or still have fields that are due.
+    // Check this block again: hashes may have moved into its slots, or still have expired fields.
     block = fieldExpires.expiredBlockBelow(block + 1, now);
   }
   return true;
 }
 
-/** Fills HASHES with a block's entries that are due; if there are none, its bound is made exact. */
+/**
+ * Fills HASHES with the entries of a block that may have expired fields. If there are none, makes
+ * the block's bound exact.
+ */
 function collectHashes(db: Database, block: number, now: number): number {
   const { fieldExpires } = db;
   const first = block * BLOCK_SLOTS;
@@ -118,19 +122,19 @@ function collectHashes(db: Database, block: number, now: number): number {
   return count;
 }
 
-/** Removes some fields of a hash that are due. @returns how many */
+/** Removes a batch of expired fields from a hash. @returns the number removed */
 function expireSome(keyspace: Keyspace, db: Database, e: number, now: number): number {
   const fields = FIELDS.open(db, e);
   const removed = dropSome(keyspace, fields, now);
   if (removed > 0) tellExpired(keyspace, fields);
-  // Nothing more is due: the hash comes up again when its next field is.
+  // No expired field is left, so schedule the hash for its next field expiry.
   if (removed < EXPIRED.length && fields.entry !== 0) fields.reschedule();
   return removed;
 }
 
 function dropSome(keyspace: Keyspace, fields: HashFields, now: number): number {
   const count = fields.collectExpired(now, EXPIRED);
-  // From the last: removing a field moves those behind it.
+  // Go backwards, because removing a field shifts the later ones.
   for (let i = count - 1; i >= 0; i--) {
     fields.go(EXPIRED[i]!);
     dropExpiredField(keyspace, fields);
@@ -138,7 +142,7 @@ function dropSome(keyspace: Keyspace, fields: HashFields, now: number): number {
   return count;
 }
 
-// What these hold means nothing between calls.
+// Scratch state; its content is meaningless between calls.
 const FIELDS = scratch(new HashFields());
 const EXPIRED = new Int32Array(FIELDS_PER_LOOK);
 const HASHES = new Int32Array(HASHES_PER_LOOK);

@@ -1,5 +1,21 @@
 /**
- * A hash, whatever its encoding: find, walk, set and remove fields.
+ * A hash in any encoding: finds, iterates, sets and removes fields. Redis: t_hash.c.
+ *
+ *     Kind.HashListpack     field value field value …        a listpack in the key's block
+ *     Kind.HashListpackEx   field value time field value …   the same, with field expiry times
+ *     Kind.HashWide         field value field value …        a HashListpack beyond its limits
+ *     Kind.HashDict         a HashTable
+ *     Kind.HashDictEx       a HashTable that may have field TTLs
+ *
+ * A hash starts as a listpack. It converts permanently to the `hashtable` encoding when it has too
+ * many fields, or a field or value that is too long (EncodingLimits). Even a small table costs
+ * about a thousand bytes, so a small hash stays a listpack internally (HashWide) and only reports
+ * `hashtable`.
+ *
+ * The first command that could set a field TTL converts the hash to one of the two Ex kinds, so
+ * other hashes pay nothing for field TTLs. A HashListpackEx is sorted by expiry time, with the
+ * fields that have none (0) last; its first triplet is the next to expire. The database's
+ * `fieldExpires` tracks all hashes with field TTLs.
  *
  *     Kind.HashListpack     field value field value …        a listpack in the key's block
  *     Kind.HashListpackEx   field value time field value …   the same, with the fields' deadlines
@@ -7,23 +23,11 @@
  *     Kind.HashDict         a HashTable
  *     Kind.HashDictEx       a HashTable, some of whose fields have had deadlines
  *
- * A hash begins as a listpack and becomes what Redis calls a hash table for good once it has too
- * many fields or too long a field or value (EncodingLimits). But a table of a few fields costs a
- * thousand bytes to begin with; so as long as it is small, a listpack it stays (HashWide), in all but
- * its name. The first command that could give a field a deadline makes it one
- * of the two Ex kinds; a hash without deadlines pays nothing for them. In a HashListpackEx the times
- * are in rising order, and fields without one (0) come last: the first triplet says when the hash
- * has to be looked at. The database's `fieldExpires` knows all such hashes.
+ * A HashFields is a reusable view, and must be reopened after any other change to the database. Its
+ * results are valid until the next call. Expired fields are returned too; the caller filters them
+ * with `isExpired`.
  *
- *     const fields = new HashFields().open(db, e);
- *     if (fields.find(name, 0, name.length)) use(fields.value, fields.valueOff, fields.valueLen);
- *     for (fields.rewind(); fields.next(); ) …
- *
- * A HashFields is a window: it may be opened on one hash after the other, and is to be opened anew
- * after any other change of the database. What it found is valid until the next call. Whether a
- * field that is due is shown is the caller's business (`isExpired`).
- *
- * Walking and finding allocate nothing; guarded by `npm run bench`.
+ * Iteration and lookup allocate nothing; guarded by `npm run bench`.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -36,53 +40,53 @@ import { InlineValue } from '../inline-value.js';
 import { KIND_MASK, Kind } from '../kinds.js';
 import { HashTable } from './hash-table.js';
 
-/** Elements of a listpack that make one field, without and with a deadline. */
+/** Listpack elements per field, without and with an expiry time. */
 const PAIR = 2;
 const TRIPLET = 3;
-/** Before the listpack of a HashListpackEx: its slot in `fieldExpires` (the database's). */
+/** Size of the prefix of a HashListpackEx, which holds its slot in `Database.fieldExpires`. */
 export const FIELD_SLOT_BYTES = 4;
 const NO_SLOT = -1;
-/** Longest text of a deadline. */
+/** Maximum length of an expiry time in decimal. */
 const TIME_DIGITS = 20;
 const NEVER = Number.POSITIVE_INFINITY;
-/** Up to where a HashWide is better than a table: in fields, of which half are looked at to find … */
+/** Field limit of a HashWide: a lookup scans half of the fields on average. */
 const WIDE_MAX_FIELDS = 64;
-/** … one, and in bytes, which move when one of them grows. */
+/** Byte limit of a HashWide: growing a value shifts all bytes after it. */
 const WIDE_MAX_BYTES = 4096;
-/** Bytes that a field and its value may take in a listpack beyond their own. */
+/** Maximum listpack overhead of one field and its value, in bytes. */
 const PAIR_OVERHEAD = 20;
 
 export class HashFields {
-  // The field that was found last.
+  // The current field.
   field: Uint8Array = NO_BYTES;
   fieldOff = 0;
   fieldLen = 0;
   value: Uint8Array = NO_BYTES;
   valueOff = 0;
   valueLen = 0;
-  /** When the field is due, Unix ms; 0: never. */
+  /** The current field's expiry time in Unix ms; 0 if it has no TTL. */
   deadline = DOUBLE_FIELD;
 
-  /** Of the encodings, the table; undefined: a listpack. */
+  /** The hash table; undefined while the hash is a listpack. */
   table: HashTable | undefined = undefined;
   db: Database = undefined!;
-  /** The key's entry; 0 for a hash that has none yet. */
+  /** The key's entry; 0 for a hash that has no key yet. */
   entry = 0;
   kind: number = Kind.None;
-  /** Elements of the listpack that make a field. */
+  /** Listpack elements per field. */
   private stride = PAIR;
-  /** What was found: a position in the listpack, or a dict entry. */
+  /** The current field's listpack position or dict entry. */
   private at = 0;
   /** Whether the table's size may have changed. */
   private hasChanged = false;
-  /** Where `next` goes on. */
+  /** The position at which `next` continues. */
   private upcoming = 0;
 
   private readonly inline = new InlineValue();
   private readonly heap = new HeapBytes();
   /** The listpack; its `buf`, `off`, `len` are the value. */
   private readonly pack = new Listpack(this.inline);
-  /** A second view of it, for the field's name. */
+  /** A second view of the listpack, for the field name. */
   private readonly names = new Listpack(this.inline);
   private readonly digits = new Uint8Array(TIME_DIGITS);
 
@@ -90,7 +94,7 @@ export class HashFields {
     this.deadline = 0;
   }
 
-  /** Looks at the hash of this entry. */
+  /** Opens the hash stored in entry `e`. */
   open(db: Database, e: number): this {
     this.db = db;
     this.entry = e;
@@ -104,7 +108,7 @@ export class HashFields {
     return this;
   }
 
-  /** Begins a hash that no key holds yet; `keep` in commands/hash gives it one. */
+  /** Starts a new hash that has no key yet; `keep` in commands/hash stores it. */
   begin(db: Database): this {
     this.db = db;
     this.entry = 0;
@@ -117,27 +121,27 @@ export class HashFields {
     return this;
   }
 
-  /** The listpack of a hash that was begun. */
+  /** The listpack of a hash started with `begin`. */
   get begun(): HeapBytes {
     return this.heap;
   }
 
-  /** The listpack, if the hash is one of only fields and values. */
+  /** The listpack, if the hash is encoded as plain field-value pairs. */
   get pairs(): Listpack | undefined {
     return this.table === undefined && this.stride === PAIR ? this.pack : undefined;
   }
 
-  /** Fields, those that are due included. */
+  /** The number of fields, including expired ones. */
   get count(): number {
     return this.table === undefined ? this.pack.count / this.stride : this.table.size;
   }
 
-  /** Whether the fields of this hash may have deadlines. */
+  /** Whether the encoding supports field TTLs. */
   get hasDeadlines(): boolean {
     return this.kind >= Kind.HashListpackEx;
   }
 
-  /** How many fields are due. */
+  /** The number of expired fields. */
   countExpired(now: number): number {
     if (this.kind < Kind.HashListpackEx) return 0;
     if (this.table !== undefined) return this.table.countExpired(now);
@@ -146,17 +150,17 @@ export class HashFields {
     return count;
   }
 
-  /** Whether the field that was found is due. */
+  /** Whether the current field has expired. */
   isExpired(now: number): boolean {
     return this.deadline !== 0 && this.deadline < now;
   }
 
-  // ---- finding
+  // ---- lookup and iteration
 
   /**
-   * Looks for a field.
-   * @param hash from the database's hasher, or 0 to have it computed where it is needed
-   * @returns whether it is there, due or not
+   * Looks up a field and makes it the current one.
+   * @param hash from the database's hasher, or 0 to have it computed if needed
+   * @returns whether the field exists, even if it has expired
    */
   find(field: Uint8Array, off: number, len: number, hash = 0): boolean {
     const { table, pack } = this;
@@ -172,12 +176,12 @@ export class HashFields {
     return true;
   }
 
-  /** Begins a walk over all fields. */
+  /** Starts an iteration over all fields. */
   rewind(): void {
     this.upcoming = this.table === undefined ? this.pack.first() : 1;
   }
 
-  /** Finds the next field of the walk, due or not. @returns false at the end */
+  /** Advances to the next field, even if it has expired. @returns false at the end */
   next(): boolean {
     const { table } = this;
     if (table === undefined) {
@@ -194,7 +198,7 @@ export class HashFields {
     return true;
   }
 
-  /** Finds the field at a place that was given by `place`, `placeAt` or `scan`. */
+  /** Moves to the field at a position such as one from `place` or `randomPlace`. */
   go(place: number): void {
     this.at = place;
     const { table } = this;
@@ -215,21 +219,23 @@ export class HashFields {
     this.upcoming = place + 1;
   }
 
-  /** Where the field is that was found: valid until the hash changes. */
+  /** The current field's position; valid until the hash changes. */
   get place(): number {
     return this.at;
   }
 
-  /** Any field's place, each about as likely as the other. @param random numbers in [0, 1) */
+  /** The position of a roughly uniformly chosen field. @param random numbers in [0, 1) */
   randomPlace(random: () => number): number {
     const { table, pack } = this;
     if (table !== undefined) return table.dict.randomEntry(random);
     return pack.seek(Math.floor(random() * this.count) * this.stride);
   }
 
-  // ---- changing: `updateMemory` is due afterwards
+  // ---- modification: call `commitChanges` afterwards
 
-  /** Says that so many fields, repeated ones included, are about to be set. */
+  /**
+   * Prepares for setting this many fields (counting duplicates), converting the encoding if needed.
+   */
   expect(fields: number): void {
     const isWide = this.kind === Kind.HashWide;
     if (!isWide && fields <= this.db.limits.hashMaxListpackEntries) return;
@@ -238,7 +244,7 @@ export class HashFields {
     else if (!isWide) this.outgrow(0);
   }
 
-  /** Sets a field's value, and takes its deadline away. @returns whether the field is new */
+  /** Sets a field's value and clears its TTL. @returns whether the field is new */
   set(
     field: Uint8Array,
     fieldOff: number,
@@ -253,7 +259,7 @@ export class HashFields {
     return false;
   }
 
-  /** As `set`, but the field keeps its deadline. @returns whether the field is new */
+  /** Like `set`, but the field keeps its TTL. @returns whether the field is new */
   update(
     field: Uint8Array,
     fieldOff: number,
@@ -285,7 +291,7 @@ export class HashFields {
     return isNew;
   }
 
-  /** Removes the field that was found. */
+  /** Removes the current field. */
   remove(): void {
     const { table } = this;
     if (table === undefined) {
@@ -297,7 +303,7 @@ export class HashFields {
     if (this.deadline !== 0) this.deadlineGone();
   }
 
-  /** Takes note of the hash's size; places are not valid any more. To be called after changes. */
+  /** Updates the memory accounting and invalidates positions. Must be called after changes. */
   commitChanges(): void {
     if (!this.hasChanged) return;
     this.hasChanged = false;
@@ -307,9 +313,9 @@ export class HashFields {
     db.updateMemory(table);
   }
 
-  // ---- deadlines: of a hash that has a key
+  // ---- field TTLs: only for a hash that has a key
 
-  /** Makes it a hash whose fields may have deadlines. */
+  /** Converts the hash to an encoding that supports field TTLs. */
   allowDeadlines(): void {
     if (this.kind >= Kind.HashListpackEx) return;
     const { db, entry } = this;
@@ -326,8 +332,8 @@ export class HashFields {
   }
 
   /**
-   * Says when the field that was found is due (Unix ms; 0: never). The hash must allow deadlines.
-   * What was found is not valid any more.
+   * Sets the current field's expiry time (Unix ms; 0 clears the TTL). Requires `allowDeadlines`,
+   * and invalidates the current field.
    */
   setDeadline(atMs: number): void {
     const { db, entry, table } = this;
@@ -339,14 +345,14 @@ export class HashFields {
     else if (atMs < db.fieldExpiry(entry)) db.setFieldExpiry(entry, atMs);
   }
 
-  /** Puts in the database's table when the first field is due. */
+  /** Records the earliest field expiry time in the database's `fieldExpires`. */
   reschedule(): void {
     const { db, entry, table } = this;
     db.setFieldExpiry(entry, table === undefined ? this.firstTime() : table.earliestDeadline());
   }
 
   /**
-   * Places of fields that are due, the earliest first if it is a listpack.
+   * Collects the positions of expired fields, earliest first for a listpack.
    * @returns how many, at most `expired.length`
    */
   collectExpired(now: number, expired: Int32Array): number {
@@ -391,7 +397,7 @@ export class HashFields {
     this.names.attach(this.inline);
   }
 
-  /** Reads the value and deadline behind the field at `at`. */
+  /** Reads the value and expiry time that follow the field at `at`. */
   private readValue(): void {
     const { pack } = this;
     const v = pack.next(this.at);
@@ -419,8 +425,9 @@ export class HashFields {
   }
 
   /**
-   * Gives a listpack another encoding if a field and value cannot be added to it.
-   * @param more bytes of both @param longest of the two
+   * Converts a listpack to another encoding if a field and value would not fit.
+   * @param more their combined length in bytes
+   * @param longest the length of the longer one
    */
   private makeFit(more: number, longest: number): void {
     const isWide = this.kind === Kind.HashWide;
@@ -430,14 +437,14 @@ export class HashFields {
     } else if (!isWide && longest > this.db.limits.hashMaxListpackValue) this.outgrow(more);
   }
 
-  /** Fields that the listpack may have. */
+  /** The maximum number of fields in the listpack. */
   private maxFields(): number {
     if (this.kind === Kind.HashWide) return WIDE_MAX_FIELDS;
     return this.db.limits.hashMaxListpackEntries;
   }
 
   /**
-   * The listpack is beyond its limits: makes it a hash table, perhaps in name only.
+   * Converts a listpack that exceeds its limits to a HashWide or a HashTable.
    * @param more bytes that are about to be added
    */
   private outgrow(more: number): void {
@@ -451,7 +458,7 @@ export class HashFields {
     if (entry !== 0) db.dict.setMeta(entry, (db.dict.meta(entry) & ~KIND_MASK) | this.kind);
   }
 
-  /** Makes the listpack a HashTable. @param fields how many to make room for, at least */
+  /** Converts the listpack to a HashTable. @param fields the minimum capacity */
   private becomeTable(fields: number): void {
     const { db, entry } = this;
     const table = HashTable.empty(db.hasher, db.arena, Math.max(fields, this.count));
@@ -469,7 +476,7 @@ export class HashFields {
     if (hadDeadlines) this.reschedule();
   }
 
-  /** The value bytes of this listpack as a HashListpackEx. */
+  /** Re-encodes this listpack as the value bytes of a HashListpackEx. */
   private withTimes(): Uint8Array {
     const { heap } = this;
     Listpack.init(heap);
@@ -485,7 +492,7 @@ export class HashFields {
     return bytes;
   }
 
-  /** Gives the field at `at` another time and the place that belongs to it. */
+  /** Changes the expiry time of the field at `at` and moves it to its sorted position. */
   private moveTriplet(atMs: number): void {
     const { pack, heap, digits } = this;
     this.go(this.at);
@@ -496,14 +503,14 @@ export class HashFields {
     buf.set(this.value.subarray(this.valueOff, this.valueOff + valueLen), fieldLen);
     pack.remove(this.at, TRIPLET);
     const p = this.placeForTime(atMs);
-    // The last first: each goes to where the one before it stood.
+    // Insert in reverse order, because each element goes in at the same position.
     pack.insertBefore(p, digits, 0, writeInteger(digits, 0, atMs));
     pack.insertBefore(p, buf, fieldLen, valueLen);
     pack.insertBefore(p, buf, 0, fieldLen);
     this.at = p;
   }
 
-  /** Position of the first triplet whose time is not before `atMs`; the end mark's if there is none. */
+  /** Position of the first triplet that expires at or after `atMs`, or else of the terminator. */
   private placeForTime(atMs: number): number {
     const { pack } = this;
     const end = pack.byteLength - 1;
@@ -517,7 +524,7 @@ export class HashFields {
     return end;
   }
 
-  /** The listpack's earliest deadline. */
+  /** The earliest expiry time in the listpack. */
   private firstTime(): number {
     const { pack } = this;
     const p = pack.first();
@@ -525,10 +532,10 @@ export class HashFields {
     return time === 0 ? NEVER : time;
   }
 
-  /** A deadline has gone, or the listpack's first triplet may be another one. */
+  /** Reschedules the hash after a TTL was cleared or the listpack's first triplet changed. */
   private deadlineGone(): void {
     const { table } = this;
-    // A table's bound may stay early: the cycle puts it right when it comes by.
+    // A table's bound may stay too early; the expire cycle corrects it on its next visit.
     if (table === undefined || !table.hasDeadlines) this.reschedule();
   }
 }

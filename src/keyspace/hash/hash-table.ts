@@ -1,16 +1,16 @@
 /**
- * A big hash: a Dict of fields, each in one block with its value.
+ * The `hashtable` encoding of a hash: a Dict of fields, each stored in one block with its value.
  *
- *     dict entry   field | value      meta: slot of the field's deadline + 1 (0: it has none)
- *     deadlines    slot 0: { time, dict entry }   slot 1: …      made when the first field gets one
+ *     dict entry   field | value      meta: slot of the field's expiry time + 1 (0: no TTL)
+ *     deadlines    slot 0: { time, dict entry }   slot 1: …      created with the first field TTL
  *
- * The table of deadlines is the same as the database's for keys (see expiry-table.ts): dense, with a
- * lower bound of the times for every 1024 slots, so that fields that are due are found without a
- * walk over the others. A hash none of whose fields has a deadline has no such table.
+ * Field expiry times use the same table as key expiry times (expiry-table.ts). It is dense and has
+ * a lower bound for every 1024 slots, so expired fields are found without scanning the others. A
+ * hash without field TTLs has no such table.
  *
- * The blocks lie in the database's arena at first, and in an arena of its own from OWN_ARENA_MEMBERS
- * fields on (see collection.ts). A hash that loses nearly all of its fields moves back: else a walk
- * over the few that are left would pass the places of all that were.
+ * Blocks are allocated in the database's arena at first, and in the hash's own arena beyond
+ * OWN_ARENA_MEMBERS fields (see collection.ts). A hash that loses nearly all its fields moves back;
+ * otherwise iterating over the few that remain would scan every entry number that it ever used.
  */
 
 import { Dict, type TableOwner } from '../../datastructs/dict.js';
@@ -22,23 +22,23 @@ import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { BLOCK_SLOTS, ExpiryTable } from '../expiry-table.js';
 import { type BigArray, type FieldOwner, type Ledger, NO_LEDGER } from '../object-table.js';
 
-/** This object with its dict, and a table of field TTLs, on V8's heap (measured). */
+/** Measured V8 heap size of this object with its dict, and of a table of field TTLs. */
 const OBJECT_BYTES = 770;
 const DEADLINES_BYTES = 800;
 
-/** Fields with which a hash leaves its own arena again. */
+/** The field count at which a hash gives up its own arena. */
 const MOVE_BACK_FIELDS = OWN_ARENA_MEMBERS / 2;
 
 export class HashTable implements FieldOwner, TableOwner {
   accountedBytes = DOUBLE_FIELD;
   ledger: Ledger = NO_LEDGER;
   expirySlot = -1;
-  /** Hash of the field that `find` looked for last. */
+  /** The hash code of the field last passed to `find`. */
   private hash = 0;
   ownArena: Arena | undefined = undefined;
   private deadlines: ExpiryTable | undefined = undefined;
 
-  /** @param dict empty, or a copy with the same meaning of `meta` */
+  /** @param dict an empty dict, or a copy whose `meta` has the same meaning */
   private constructor(
     public dict: Dict,
     private readonly hasher: SipHasher,
@@ -47,7 +47,7 @@ export class HashTable implements FieldOwner, TableOwner {
     dict.owner = this;
   }
 
-  /** An empty hash. @param arena of its database @param fields how many to make room for */
+  /** Creates an empty hash. @param arena the database's arena @param fields the initial capacity */
   static empty(hasher: SipHasher, arena: Arena, fields: number): HashTable {
     const table = new HashTable(new Dict(arena), hasher);
     table.dict.expand(fields);
@@ -68,18 +68,18 @@ export class HashTable implements FieldOwner, TableOwner {
     return this.ownArena === undefined ? this.dict.blockBytes : 0;
   }
 
-  /** Fields, those that are due included. */
+  /** The number of fields, including expired ones. */
   get size(): number {
     return this.dict.size;
   }
 
-  /** The field's dict entry, 0 if there is none. @param hash from the hasher, or 0 */
+  /** The field's dict entry, or 0. @param hash from the hasher, or 0 to have it computed */
   find(field: Uint8Array, off: number, len: number, hash: number): number {
     this.hash = hash !== 0 ? hash : this.hasher.hash(field, off, len);
     return this.dict.find(field, off, len, this.hash);
   }
 
-  /** Adds the field that `find` has just not found. @returns its dict entry */
+  /** Adds the field that the last `find` missed. @returns its dict entry */
   add(
     field: Uint8Array,
     fieldOff: number,
@@ -111,9 +111,9 @@ export class HashTable implements FieldOwner, TableOwner {
     this.dict.shrinkIfSparse();
   }
 
-  // ---- deadlines
+  // ---- field TTLs
 
-  /** When the field is due, Unix ms; 0: never. */
+  /** A field's expiry time in Unix ms; 0 if it has no TTL. */
   deadline(f: number): number {
     const slot = this.dict.meta(f) - 1;
     return slot < 0 ? 0 : this.deadlines!.get(slot);
@@ -134,17 +134,17 @@ export class HashTable implements FieldOwner, TableOwner {
     this.dict.setMeta(f, 0);
   }
 
-  /** Whether any field has a deadline. */
+  /** Whether any field has a TTL. */
   get hasDeadlines(): boolean {
     return this.deadlines !== undefined && this.deadlines.size > 0;
   }
 
-  /** A time that no field is due before; infinite: none has a deadline. */
+  /** A lower bound on the fields' expiry times; Infinity if no field has a TTL. */
   earliestDeadline(): number {
     return this.deadlines === undefined ? Number.POSITIVE_INFINITY : this.deadlines.earliest();
   }
 
-  /** How many fields are due. */
+  /** The number of expired fields. */
   countExpired(now: number): number {
     const { deadlines } = this;
     if (deadlines === undefined) return 0;
@@ -160,9 +160,8 @@ export class HashTable implements FieldOwner, TableOwner {
   }
 
   /**
-   * Dict entries of fields that are due, and makes the bounds of what it walks exact: when it finds
-   * fewer than asked for, there are no more.
-   * @returns how many, at most `expired.length`
+   * Collects the dict entries of expired fields, and makes the bounds of the scanned blocks exact.
+   * @returns how many; less than `expired.length` means that there are no more
    */
   collectExpired(now: number, expired: Int32Array): number {
     const { deadlines } = this;
@@ -185,14 +184,14 @@ export class HashTable implements FieldOwner, TableOwner {
     return count;
   }
 
-  // ---- as an object of a database
+  // ---- OwnedObject
 
-  /** Whether it has become small again and is to move back. */
+  /** Whether the hash has shrunk enough to move back to the database's arena. */
   get isSparse(): boolean {
     return this.ownArena !== undefined && this.dict.size <= MOVE_BACK_FIELDS;
   }
 
-  /** Moves back to the arena of its database, into a dict without holes. @returns its old memory */
+  /** Rebuilds the dict, without holes, in the database's arena. @returns the old memory */
   moveBack(arena: Arena): readonly BigArray[] {
     const { dict: from, deadlines, ownArena } = this;
     const dict = new Dict(arena);
@@ -209,7 +208,7 @@ export class HashTable implements FieldOwner, TableOwner {
       const slot = from.meta(f) - 1;
       if (slot >= 0) this.setDeadline(moved, deadlines!.get(slot));
     };
-    // By bucket: there may be a thousand entry numbers to each that is still in use.
+    // Scan by bucket: there may be a thousand unused entry numbers for each used one.
     let cursor = 0;
     do cursor = from.scan(cursor, move);
     while (cursor !== 0);

@@ -1,12 +1,12 @@
 /**
- * A place in a list: walks its elements in either direction, compares, removes, inserts.
+ * A cursor over a list: iterates in either direction, and compares, removes and inserts elements.
  *
  *     if (cursor.seek(list, 0)) do { … } while (cursor.next());
  *     cursor.finish();
  *
- * A compressed node is decompressed to read it, not in the list; only one that is changed is, and
- * `finish` or leaving it compresses it again. While a cursor is in use the list must be changed
- * through it alone.
+ * Reading a compressed node decompresses a temporary copy. Only a node that is modified is
+ * decompressed in the list, and it is recompressed by `finish` or when the cursor leaves it. While
+ * a cursor is in use, the list must not be modified in any other way.
  */
 import { Listpack } from '../../datastructs/listpack.js';
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
@@ -17,13 +17,13 @@ import type { Database } from '../database.js';
 import { InlineValue } from '../inline-value.js';
 import type { List } from './list.js';
 
-/** What elements are compared with: bytes, and the integer that they are kept as if they spell one. */
+/** A search value: its bytes and, if they represent an integer, that integer. */
 export class Needle {
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
   isInteger = false;
-  /** Its value; beyond ±2^53 the nearest double. */
+  /** The integer value; beyond ±2^53, the nearest double. */
   integer = DOUBLE;
 
   set(buf: Uint8Array, off: number, len: number): this {
@@ -38,23 +38,23 @@ export class Needle {
 }
 
 export class ListCursor {
-  // The element that `read` found.
+  // The element located by `read`.
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
 
-  /** The node's listpack and the position in it; unless `isPlain`. */
+  /** The node's listpack and the position in it. Not meaningful if `isPlain`. */
   readonly listpack: Listpack;
   position = 0;
-  /** Whether the node is one element's bytes. */
+  /** Whether the node is a plain node, which holds the raw bytes of a single element. */
   isPlain = false;
-  /** Elements from the one at hand to the node's end, right after `seek` or `nextNode`. */
+  /** Elements from the current one to the end of the node. Set by `seek` and `nextNode`. */
   run = 0;
 
   private db: Database = undefined!;
   private quicklist: Quicklist | undefined = undefined;
   private node = 0;
-  /** The node that was changed, until it is left. */
+  /** The modified node, until the cursor leaves it. */
   private touched = 0;
   private readonly inline = new InlineValue();
   private readonly view = new NodeView();
@@ -63,7 +63,7 @@ export class ListCursor {
     this.listpack = new Listpack(this.inline);
   }
 
-  /** Goes to the element with this index. @returns whether there is one */
+  /** Moves to the element at `index`. @returns whether it exists */
   seek(list: List, index: number): boolean {
     if (index < 0 || index >= list.length) return false;
     const { db, quicklist } = list;
@@ -84,7 +84,7 @@ export class ListCursor {
     return true;
   }
 
-  /** Goes to the element behind. @returns false if there is none */
+  /** Moves to the next element. @returns false if there is none */
   next(): boolean {
     if (!this.isPlain) {
       this.position = this.listpack.next(this.position);
@@ -93,7 +93,7 @@ export class ListCursor {
     return this.nextNode();
   }
 
-  /** Goes to the element before. @returns false if there is none */
+  /** Moves to the previous element. @returns false if there is none */
   prev(): boolean {
     if (!this.isPlain) {
       this.position = this.listpack.prev(this.position);
@@ -102,7 +102,7 @@ export class ListCursor {
     return this.prevNode();
   }
 
-  /** Goes to the first element of the node behind. @returns false if there is none */
+  /** Moves to the first element of the next node. @returns false if there is none */
   nextNode(): boolean {
     const { quicklist } = this;
     if (quicklist === undefined) return false;
@@ -130,7 +130,7 @@ export class ListCursor {
     this.len = listpack.len;
   }
 
-  /** Whether the element is these bytes. */
+  /** Whether the current element equals `needle`. */
   is(needle: Needle): boolean {
     const { listpack, position } = this;
     const { buf, off, len } = needle;
@@ -144,7 +144,7 @@ export class ListCursor {
     return Number.isSafeInteger(needle.integer) || listpack.is(position, buf, off, len);
   }
 
-  /** Removes the element and goes to the one behind. @returns false if there is none */
+  /** Removes the current element and moves to the next. @returns false if there is none */
   removeForwards(): boolean {
     const { quicklist } = this;
     if (quicklist === undefined) {
@@ -167,7 +167,7 @@ export class ListCursor {
     return this.nextNode();
   }
 
-  /** Removes the element and goes to the one before. @returns false if there is none */
+  /** Removes the current element and moves to the previous. @returns false if there is none */
   removeBackwards(): boolean {
     const { quicklist, listpack, position } = this;
     const before = this.isPlain ? 0 : listpack.prev(position);
@@ -192,7 +192,7 @@ export class ListCursor {
     return before !== 0 || this.prevNode();
   }
 
-  /** Puts an element before (Head) or behind (Tail) the one at hand, and is done with the list. */
+  /** Inserts an element before (Head) or after (Tail) the current one. Invalidates the cursor. */
   insert(side: ListEnd, bytes: Uint8Array, off: number, len: number): void {
     const { quicklist, listpack, position } = this;
     if (quicklist !== undefined) {
@@ -205,7 +205,7 @@ export class ListCursor {
     }
   }
 
-  /** To be called at the end, if elements were removed. */
+  /** Must be called at the end if elements were removed. */
   finish(): void {
     this.leave();
     if (this.quicklist !== undefined) this.db.updateMemory(this.quicklist);

@@ -1,12 +1,14 @@
 /**
- * A key's list, in either of its encodings: one listpack inside of the key's block, or a Quicklist.
+ * A key's list in either encoding: a listpack stored inline in the key's block, or a Quicklist.
+ * Redis: t_list.c.
  *
- * A list begins as a listpack and becomes a quicklist before it outgrows `list-max-listpack-size`;
- * it goes back to a listpack when it has shrunk to a single node of at most half of that, so that a
- * list near the limit doesn't change to and fro.
+ * A list starts as a listpack and converts to a quicklist before it exceeds
+ * `list-max-listpack-size`. It converts back when it has shrunk to a single node of at most half
+ * that size. This hysteresis keeps a list near the limit from converting repeatedly.
  *
- * A List is a window: `open` points it at an entry, and it is valid until another key of that
- * database changes. Elements that are read are `buf`, `off`, `len`, valid until the next call.
+ * A List is a reusable view. `open` points it at an entry, and it is valid until another key of
+ * that database changes. An element that is read is returned in `buf`, `off` and `len`, valid until
+ * the next call.
  */
 
 import { EMPTY_LISTPACK_BYTES, Listpack } from '../../datastructs/listpack.js';
@@ -26,7 +28,7 @@ export class List {
   db: Database = undefined!;
   entry = 0;
 
-  // The element that `peek` found.
+  // The element located by `peek`.
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
@@ -37,7 +39,7 @@ export class List {
   private readonly view = new NodeView();
   private readonly node = new Listpack(this.view);
 
-  /** Looks at the list of an entry. */
+  /** Opens the list stored in entry `e`. */
   open(db: Database, e: number): this {
     this.db = db;
     this.entry = e;
@@ -49,14 +51,15 @@ export class List {
     return this;
   }
 
-  /** Elements. */
+  /** The number of elements. */
   get length(): number {
     return this.quicklist !== undefined ? this.quicklist.count : this.listpack.count;
   }
 
   /**
-   * To be called before elements are added: makes it a quicklist if a listpack won't do.
-   * @param bytes of the elements in all
+   * Converts to a quicklist if the new elements would not fit the listpack. Must be called before
+   * adding elements.
+   * @param bytes the total size of the elements
    */
   reserve(bytes: number, elements: number): void {
     if (this.quicklist !== undefined) return;
@@ -65,7 +68,7 @@ export class List {
     if (exceedsNode(fill, inline.range.len + bytes, listpack.count + elements)) this.toQuicklist();
   }
 
-  /** To be called after elements were removed: makes it a listpack again if it has become small. */
+  /** Converts back to a listpack if the list is small enough. Call after removing elements. */
   shrink(): void {
     const { quicklist } = this;
     if (quicklist === undefined || quicklist.nodes.length !== 1) return;
@@ -77,7 +80,7 @@ export class List {
     this.toListpack(quicklist);
   }
 
-  /** Puts an element at an end. */
+  /** Adds an element at one end. */
   push(end: ListEnd, bytes: Uint8Array, off: number, len: number): void {
     const { quicklist } = this;
     if (quicklist !== undefined) {
@@ -115,7 +118,7 @@ export class List {
     this.found(listpack.buf, listpack.off, listpack.len);
   }
 
-  /** Takes the element at an end of a list that is not empty away. */
+  /** Removes the element at one end of a non-empty list. */
   drop(end: ListEnd): void {
     const { quicklist, listpack } = this;
     if (quicklist !== undefined) {
@@ -126,7 +129,7 @@ export class List {
     }
   }
 
-  /** Puts another element in the place of the one with this index (0 … length - 1). */
+  /** Replaces the element at `index` (0 … length - 1). */
   replace(index: number, bytes: Uint8Array, off: number, len: number): void {
     const { quicklist, listpack } = this;
     if (quicklist !== undefined) {
@@ -137,7 +140,7 @@ export class List {
     }
   }
 
-  /** Removes `n` elements (there are so many) from this index on. */
+  /** Removes `n` elements, which must exist, starting at `index`. */
   removeRange(index: number, n: number): void {
     const { quicklist } = this;
     if (quicklist !== undefined) {
@@ -173,7 +176,7 @@ export class List {
   private toListpack(quicklist: Quicklist): void {
     const { db, entry } = this;
     const { nodes } = quicklist;
-    // A copy: storing it frees the node first.
+    // Copy the bytes, because `setRaw` frees the node before it stores them.
     this.view.attach(nodes, nodes.head);
     const { buf, off, len } = this.view.range;
     const bytes = buf.slice(off, off + len);
@@ -182,7 +185,7 @@ export class List {
   }
 }
 
-/** An empty quicklist as the database's limits want it. */
+/** Creates an empty quicklist with the database's node size and compression settings. */
 export function newQuicklist(db: Database): Quicklist {
   const { limits } = db;
   return new Quicklist(db.arena, limits.listMaxListpackSize, limits.listCompressDepth, limits);
@@ -190,7 +193,7 @@ export function newQuicklist(db: Database): Quicklist {
 
 const EMPTY = new Uint8Array(0);
 
-/** What a new list's key holds before the first element is pushed. */
+/** The value of a new list key before the first element is pushed. */
 export const EMPTY_LIST: Uint8Array = (() => {
   const bytes = new HeapBytes();
   Listpack.init(bytes);

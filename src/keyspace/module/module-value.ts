@@ -1,7 +1,8 @@
 /**
- * Values of the types that Redis has as modules: JSON, sketches, time series, vector sets. They are all of
- * Kind.Module, and the rest of the server knows no more of them than this: they have a size, can be copied, and
- * save themselves as numbers and strings. Dumps, DUMP, replication and DEBUG DIGEST follow from that.
+ * The contract for the types that Redis implements as modules: JSON, sketches, time series and
+ * vector sets. All have Kind.Module. The rest of the server knows only that such a value has a
+ * size, can be copied, and serializes itself as numbers and strings. RDB files, DUMP, replication
+ * and DEBUG DIGEST are built on that.
  */
 import type { Arena } from '../../datastructs/memory/arena.js';
 import type { Work } from '../../datastructs/work.js';
@@ -10,9 +11,9 @@ import type { BigArray } from '../object-table.js';
 import type { PlacedValue } from './placed-value.js';
 
 export interface ModuleWriter {
-  /** Whether the value goes without the other keys: DUMP, MIGRATE. */
+  /** Whether the value is serialized without the other keys (DUMP, MIGRATE). */
   readonly isAlone: boolean;
-  /** Whether it is time to yield. */
+  /** Whether the caller should yield. */
   readonly isFull: boolean;
   unsigned(n: number | bigint): void;
   signed(n: number | bigint): void;
@@ -21,15 +22,17 @@ export interface ModuleWriter {
   string(bytes: Uint8Array): void;
   /** For a string that may be megabytes: `yield* out.longString(bytes)`. */
   longString(bytes: Uint8Array): Work;
-  /** Parts as they were read, with their tags. */
+  /** Writes already serialized parts verbatim, including their type tags. */
   unread(bytes: Uint8Array): Work;
 }
 
-/** Each method throws if something else stands there. */
+/** Each method throws if the next part has a different type. */
 export interface ModuleReader {
-  /** Bytes that are left. Each part takes two at least: no count above that is true. */
+  /**
+   * Remaining bytes. Every part takes at least two, so this bounds any count read from the input.
+   */
   readonly remaining: number;
-  /** Beyond 2^53 the nearest double. */
+  /** Beyond 2^53, the nearest double. */
   unsigned(): number;
   unsignedExact(): bigint;
   signedExact(): bigint;
@@ -37,14 +40,14 @@ export interface ModuleReader {
   double(): number;
   /** A copy, with an ArrayBuffer of its own. */
   string(): Buffer;
-  /** What to throw when the parts make no sense. */
+  /** Creates the error to throw for malformed data. */
   fault(reason: string): Error;
 }
 
 /**
- * Reads a value of one type.
- * @param db which it will belong to
- * @returns undefined: that version is not known, and the value is kept unread
+ * Deserializes a value of one module type.
+ * @param db the database that the value will belong to
+ * @returns undefined for an unknown version; the value is then kept as an UnreadValue
  */
 export type ModuleLoad = (
   input: ModuleReader,
@@ -55,27 +58,30 @@ export type ModuleLoad = (
 /** The loader of each module type, by its name in RDB files. Calling an entry loads the module's code. */
 export type ModuleLoaders = ReadonlyMap<string, () => ModuleLoad>;
 
-/** As it is, for a value that has no blocks in an arena. After a change: `db.updateMemory(value)`. */
+/**
+ * Base class of module values. The defaults suit a value without arena blocks. After changing a
+ * value, call `db.updateMemory(value)`.
+ */
 export abstract class ModuleValue implements PlacedValue<Database> {
   accountedBytes = 0;
 
-  /** TYPE's answer, and its name in dumps: nine characters. */
+  /** The reply of TYPE, and the type's nine-character name in RDB files. */
   abstract get typeName(): string;
-  /** Of the form in which it saves itself. */
+  /** The version of the serialization format. */
   abstract get version(): number;
   abstract get memoryBytes(): number;
   abstract copy(arena: Arena): ModuleValue;
-  /** A big one yields when `out.isFull`. It is not changed meanwhile. */
+  /** A large value yields when `out.isFull`. It is not modified while it is being saved. */
   abstract save(out: ModuleWriter): Work;
 
-  /** Writes what is the same for equal values, however they came about. */
+  /** Writes a canonical form, which is the same for equal values regardless of their history. */
   digest(out: ModuleWriter): Work {
     return this.save(out);
   }
 
   /**
-   * State that later writes depend on, and that the module's format has no room for. RDB files carry it in an AUX
-   * field before the key, which other servers ignore.
+   * State that later writes depend on but that the module's format cannot hold. RDB files carry it
+   * in an AUX field before the key, which other servers ignore.
    */
   extraState(): Uint8Array | undefined {
     return undefined;

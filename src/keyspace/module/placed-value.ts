@@ -1,11 +1,16 @@
-/** What a database tells the values of Kind.Module, for those that keep track of each other. */
+/**
+ * Lifecycle callbacks from a database to its module values, for values that refer to each other.
+ */
 import type { OwnedObject } from '../object-table.js';
 
 export interface PlacedValue<D> extends OwnedObject {
-  /** It has become the value of an entry; also in a database that only a snapshot sees. */
+  /** The value was stored in entry `e`. Also called for a database that only a snapshot uses. */
   stored(db: D, e: number): void;
-  /** It is no value of that database any more. Not told of a flush: what is in `db.objects.common` goes then too. */
+  /**
+   * The value was removed from `db`. Not called on a flush, which discards `db.objects.common`
+   * along with the values.
+   */
   removed(db: D): void;
-  /** RENAME or MOVE is about to give it to another key. */
+  /** RENAME or MOVE is about to move the value to another key. */
   beforeMove(db: D, target: D, key: Uint8Array): void;
 }

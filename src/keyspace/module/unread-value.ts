@@ -1,4 +1,7 @@
-/** A value of a module that respd lacks. Commands for any key work on it, and it is saved as it was loaded. */
+/**
+ * An opaque value of a module type that respd does not implement. Generic key commands work on it,
+ * and it is saved exactly as it was loaded.
+ */
 
 import type { Work } from '../../datastructs/work.js';
 import { ModuleValue, type ModuleWriter } from './module-value.js';

@@ -1,8 +1,8 @@
 /**
- * A set as a hash table: what a set becomes when it is too big for a listpack or intset.
+ * The `hashtable` encoding of a set, used when it is too large for a listpack or intset.
  *
- * The dict's entries have no value. They are removed so that their numbers stay dense, 1 … size: a
- * random member is a random number, and each is exactly as likely as the others.
+ * The dict's entries have no value. Removal keeps the entry numbers dense (1 … size), so picking a
+ * random member is picking a random number, and the choice is exactly uniform.
  */
 
 import {
@@ -17,18 +17,18 @@ import type { Arena } from '../../datastructs/memory/arena.js';
 import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
 
-/** This object, its dict and their typed arrays on V8's heap (measured). */
+/** Measured V8 heap size of this object, its dict and their typed arrays. */
 const OBJECT_BYTES = 720;
 
-/** The table shrinks when it has more than so many buckets for a member (as Redis's does). */
+/** As in Redis, the table shrinks when its load factor falls below 1 / MIN_FILL. */
 const MIN_FILL = 10;
 
 export class DictSet implements OwnedObject, TableOwner {
   accountedBytes = 0;
   ledger: Ledger = NO_LEDGER;
-  /** Whether the blocks are in an arena of the set's own. */
+  /** Whether the set has its own arena. */
   private ownsArena = false;
-  /** Made by the first pop from a big set. */
+  /** Created by the first pop from a large set. */
   private draws: Draws | undefined = undefined;
 
   constructor(
@@ -38,7 +38,7 @@ export class DictSet implements OwnedObject, TableOwner {
     dict.owner = this;
   }
 
-  /** An empty set. @param arena of the database @param count members to be expected */
+  /** Creates an empty set. @param arena the database's arena @param count the expected size */
   static create(arena: Arena, hasher: SipHasher, count: number): DictSet {
     const dict = new Dict(arena, undefined, undefined, EntryWords.WithoutMeta);
     const set = new DictSet(dict, hasher);
@@ -68,7 +68,7 @@ export class DictSet implements OwnedObject, TableOwner {
     return this.ownsArena ? 0 : this.dict.blockBytes;
   }
 
-  /** @param hash of the member, 0 if it is not known */
+  /** @param hash the member's hash, or 0 if it is not known */
   has(bytes: Uint8Array, off: number, len: number, hash: number): boolean {
     const h = hash !== 0 ? hash : this.hasher.hash(bytes, off, len);
     return this.dict.find(bytes, off, len, h) !== 0;
@@ -84,7 +84,7 @@ export class DictSet implements OwnedObject, TableOwner {
     return true;
   }
 
-  /** @returns false if it was no member */
+  /** @returns false if it was not a member */
   remove(bytes: Uint8Array, off: number, len: number, hash: number): boolean {
     const h = hash !== 0 ? hash : this.hasher.hash(bytes, off, len);
     const e = this.dict.find(bytes, off, len, h);
@@ -134,11 +134,12 @@ export class DictSet implements OwnedObject, TableOwner {
 }
 
 /**
- * The entries of the next pops, drawn ahead so that their cache misses overlap. Each is drawn for the size
- * that the set will have, and used only at that size: so it is as fair as one drawn then.
+ * Prefetches the entries of upcoming pops: they are drawn in advance, so that their cache misses
+ * overlap. Each is drawn for the size that the set will then have, and is used only at that size,
+ * so the choice stays uniform.
  */
 class Draws {
-  /** Pairs of a drawn entry and the last one, which will get its number. */
+  /** Pairs of a drawn entry and the last entry, which will take over its number. */
   private readonly entries = new Int32Array(2 * POPS_AHEAD);
   private at = 0;
   private end = 0;
@@ -148,7 +149,7 @@ class Draws {
     const { entries } = this;
     const isRun = dict.size === this.expectedSize;
     if (!isRun || this.at === this.end) {
-      // The longer a run has been, the further it is trusted.
+      // The longer a run of consecutive pops, the further ahead to draw.
       this.end = isRun ? Math.min(2 * this.end, entries.length) : 2;
       for (let i = 0, size = dict.size; i < this.end; i += 2, size--) {
         entries[i] = anyUpTo(size, random);

@@ -1,7 +1,6 @@
 /**
- * A set that belongs to no key (yet): the result of SUNIONSTORE and its like, or what SPOP leaves.
- *
- * Its end is either to become a key's value, or `dispose`.
+ * A set that does not belong to a key yet, such as the result of SUNIONSTORE or the remainder after
+ * SPOP. It must either be stored under a key or freed with `dispose`.
  */
 
 import { Intset } from '../../datastructs/intset.js';
@@ -16,7 +15,10 @@ export class FreeSet extends SetValue {
   /** Bytes of the intset or listpack. */
   bytes: HeapBytes;
 
-  /** @param db that the set is for @param kind Kind.SetIntset or SetListpack: what it begins as */
+  /**
+   * @param db the database that the set is allocated for
+   * @param kind the initial encoding: Kind.SetIntset or Kind.SetListpack
+   */
   constructor(db: Database, kind: number) {
     const bytes = HeapBytes.pooled();
     super(bytes);
@@ -27,7 +29,7 @@ export class FreeSet extends SetValue {
     else Listpack.init(bytes);
   }
 
-  /** Makes it an intset if it may be one. All members must be integers. */
+  /** Converts to an intset if the size allows it. All members must be integers. */
   preferIntset(): void {
     if (this.kind === Kind.SetIntset || this.size > maxIntset(this.db)) return;
     const bytes = HeapBytes.pooled();
@@ -42,7 +44,7 @@ export class FreeSet extends SetValue {
     this.take(bytes);
   }
 
-  /** Gives back what a set holds that is not going to be a key's value. */
+  /** Frees a set that is not going to be stored. */
   dispose(): void {
     if (this.table !== undefined) this.db.discard(this.table.dispose());
     this.table = undefined;

@@ -1,6 +1,6 @@
 /**
- * The set that a key holds. Changing it changes the key's value, its encoding included; the caller
- * removes the key when the set has become empty.
+ * A view of the set stored under a key. Modifications change the key's value, including its
+ * encoding. The caller removes the key when the set becomes empty.
  */
 import type { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import type { Database } from '../database.js';
@@ -22,8 +22,8 @@ export class KeySet extends SetValue {
   }
 
   /**
-   * Looks at the set of this entry, which must hold one. A set that is no hashtable must be attached
-   * anew when any other key of the database has changed.
+   * Attaches to the set in entry `e`. An intset or listpack must be attached again after any other
+   * key of the database changes.
    */
   attach(db: Database, e: number): this {
     this.db = db;
@@ -33,7 +33,7 @@ export class KeySet extends SetValue {
     if (kind === Kind.SetDict) {
       const table = db.objectOf(e) as DictSet;
       this.table = table;
-      // While the database's table must not be resized, no other may.
+      // While resizing is paused for the database's dict, it is paused for the set's too.
       table.dict.resizePaused = db.dict.resizePaused;
     } else {
       this.table = undefined;
@@ -42,12 +42,12 @@ export class KeySet extends SetValue {
     return this;
   }
 
-  /** Has the database take note of the set's size; to be called at the end of every change. */
+  /** Updates the memory accounting. Must be called after every change. */
   commitChanges(): void {
     if (this.kind === Kind.SetDict) this.db.updateMemory(this.table!);
   }
 
-  /** Puts a set that belongs to no key in this one's place; the time to live stays. */
+  /** Replaces this set with `other`, keeping the key's TTL. */
   replaceBy(other: FreeSet): void {
     const { db, entry } = this;
     if (other.table !== undefined) {

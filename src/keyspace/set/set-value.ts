@@ -1,17 +1,18 @@
 /**
- * A set in any of its encodings, seen as one thing.
+ * A set in any of its encodings. Redis: t_set.c.
  *
  *     intset      sorted integers, in the key's block         while all members are integers
  *     listpack    strings and integers, in the key's block    while they are few and short
  *     hashtable   an object (DictSet)                         from then on
  *
- * Members are bytes, whatever they are kept as: `next`, `at` and `random` set `buf`, `off`, `len`,
- * which are valid until the set changes or the next of them is called. Nothing here allocates.
+ * Members are returned as bytes in every encoding. `next`, `at` and `random` set `buf`, `off` and
+ * `len`, which are valid until the set changes or one of those methods is called again. Reading
+ * allocates nothing.
  *
  *     const set = new KeySet().attach(db, e);
  *     for (set.rewind(); set.next(); ) reply.bulk(set.buf, set.off, set.len);
  *
- * When a set changes its encoding is Redis 7.2's rule: see `add`. It never changes back.
+ * Encoding conversions follow Redis 7.2's rules (see `add`). A set never converts back.
  */
 
 import { INTSET_MAX_MEMBERS, Intset } from '../../datastructs/intset.js';
@@ -21,13 +22,13 @@ import type { Database } from '../database.js';
 import { Kind } from '../kinds.js';
 import { DictSet } from './dict-set.js';
 
-/** Most bytes that a listpack needs for an integer. */
+/** The maximum size of an integer in a listpack. */
 const LISTPACK_INTEGER_BYTES = 10;
 
 export abstract class SetValue {
   /** Kind.SetIntset, SetListpack or SetDict. */
   kind: number = Kind.SetIntset;
-  /** The hashtable, while it is one. */
+  /** Defined while the encoding is `hashtable`. */
   table: DictSet | undefined = undefined;
 
   // The current member.
@@ -40,9 +41,11 @@ export abstract class SetValue {
   protected db: Database = undefined!;
   protected readonly intset: Intset;
   protected readonly listpack: Listpack;
-  /** Index, position or entry of the current member; before the first: 0 (intset: -1). */
+  /**
+   * Index, position or entry of the current member. Before the first it is 0 (-1 for an intset).
+   */
   private place = 0;
-  /** Whether `next` is to begin at the beginning. */
+  /** Whether `next` starts at the first member. */
   private atStart = true;
 
   constructor(protected store: ByteStore) {
@@ -56,7 +59,7 @@ export abstract class SetValue {
     return this.kind === Kind.SetIntset ? this.intset.count : this.listpack.count;
   }
 
-  /** Whether it is a member. @param hash of it, 0 if it is not known */
+  /** Tests membership. @param hash the member's hash, or 0 if it is not known */
   has(bytes: Uint8Array, off: number, len: number, hash = 0): boolean {
     if (this.kind === Kind.SetDict) return this.table!.has(bytes, off, len, hash);
     if (this.kind === Kind.SetIntset) {
@@ -65,15 +68,15 @@ export abstract class SetValue {
     return this.listpack.find(this.listpack.first(), bytes, off, len, 0) !== 0;
   }
 
-  // ---- members one by one
+  // ---- iteration
 
-  /** Begins an iteration; the set must not change while it lasts. */
+  /** Starts an iteration, during which the set may be changed only by `removeCurrent`. */
   rewind(): void {
     this.atStart = true;
     this.place = this.kind === Kind.SetIntset ? -1 : 0;
   }
 
-  /** Goes to the next member. @returns false when there is none */
+  /** Moves to the next member. @returns false when there is none */
   next(): boolean {
     if (this.kind === Kind.SetDict) {
       if (this.place >= this.table!.size) return false;
@@ -93,23 +96,23 @@ export abstract class SetValue {
     return true;
   }
 
-  /** Goes to the member of this index, 0 … size - 1, in the order of `next`. */
+  /** Moves to the member at `index` (0 … size - 1), in iteration order. */
   at(index: number): void {
     if (this.kind === Kind.SetDict) {
       const { dict } = this.table!;
-      // Whoever only reads has the table come to its new size, too.
+      // Reads also advance incremental rehashing.
       if (dict.rehashAt >= 0) dict.rehashStep();
       this.readEntry(index + 1);
     } else if (this.kind === Kind.SetIntset) this.readIndex(index);
     else this.readPosition(this.listpack.seek(index));
   }
 
-  /** Goes to any member of a set that has some, each as likely as the others. */
+  /** Moves to a uniformly random member. The set must not be empty. */
   random(random: () => number): void {
     this.at(Math.floor(random() * this.size));
   }
 
-  /** As `random`, for a member that is to be removed. */
+  /** Like `random`, for a member that is about to be removed. */
   draw(random: () => number): void {
     if (this.kind === Kind.SetDict) this.at(this.table!.draw(random) - 1);
     else this.random(random);
@@ -118,9 +121,12 @@ export abstract class SetValue {
   // ---- changes
 
   /**
-   * Adds a member, and goes over to another encoding where this one can't hold it:
-   * an intset with a member too many, or that is no integer where a listpack has no room for all,
-   * becomes a hashtable; so does a listpack that is full or gets a member too long.
+   * Adds a member, converting the encoding if necessary:
+   *
+   * - An intset that exceeds its limit becomes a hashtable.
+   * - An intset that gets a non-integer becomes a listpack if all members fit, or else a hashtable.
+   * - A listpack that is full, or gets a member that is too long, becomes a hashtable.
+   *
    * @returns false if it was a member already
    */
   add(bytes: Uint8Array, off: number, len: number, hash = 0): boolean {
@@ -129,7 +135,7 @@ export abstract class SetValue {
     return this.addToListpack(bytes, off, len, hash);
   }
 
-  /** @returns false if it was no member */
+  /** @returns false if it was not a member */
   remove(bytes: Uint8Array, off: number, len: number, hash = 0): boolean {
     if (this.kind === Kind.SetDict) return this.table!.remove(bytes, off, len, hash);
     if (this.kind === Kind.SetIntset) {
@@ -142,7 +148,7 @@ export abstract class SetValue {
     return true;
   }
 
-  /** Removes the current member, whose bytes are then gone. An iteration goes on behind it. */
+  /** Removes the current member and invalidates its bytes. An iteration continues after it. */
   removeCurrent(): void {
     if (this.kind === Kind.SetDict) this.table!.removeEntry(this.place--);
     else if (this.kind === Kind.SetIntset) this.intset.removeAt(this.place--);
@@ -155,7 +161,7 @@ export abstract class SetValue {
     }
   }
 
-  /** Goes over to a hashtable if so many members, were all new, would not fit. */
+  /** Converts to a hashtable in advance if `count` members exceed the encoding's limit. */
   expect(count: number): void {
     const { limits } = this.db;
     if (
@@ -166,10 +172,10 @@ export abstract class SetValue {
     }
   }
 
-  /** Puts a listpack, in a buffer of its own, in the intset's place. */
+  /** Replaces the intset with a listpack that was built in a separate buffer. */
   protected abstract adoptListpack(bytes: HeapBytes): void;
 
-  /** Puts a hashtable in the place of whatever there was. */
+  /** Replaces the current encoding with a hashtable. */
   protected abstract adoptTable(table: DictSet): void;
 
   private addToIntset(bytes: Uint8Array, off: number, len: number, hash: number): boolean {
@@ -213,7 +219,7 @@ export abstract class SetValue {
     return true;
   }
 
-  /** Digits of the longest member of an intset; the longest are at its ends. */
+  /** The decimal length of an intset's longest member, which is its first or last. */
   private longestInteger(): number {
     const { intset } = this;
     const { count } = intset;
@@ -237,7 +243,7 @@ export abstract class SetValue {
     this.adoptListpack(built);
   }
 
-  /** @param count members to be expected */
+  /** @param count the expected number of members */
   private toDict(count: number): void {
     const { db } = this;
     const table = DictSet.create(db.arena, db.hasher, count);
@@ -276,12 +282,12 @@ export abstract class SetValue {
   }
 }
 
-/** The configured limit, or what an intset can hold. */
+/** `set-max-intset-entries`, capped at what an intset can hold. */
 export function maxIntset(db: Database): number {
   return Math.min(db.limits.setMaxIntsetEntries, INTSET_MAX_MEMBERS);
 }
 
-/** Bytes of an empty listpack, for keys being made. */
+/** An empty listpack: the initial value of a new key. */
 export const EMPTY_LISTPACK: Uint8Array = (() => {
   const bytes = new HeapBytes();
   Listpack.init(bytes);

@@ -1,13 +1,15 @@
 /**
- * A consumer group: readers who share a stream's entries out among them. Each entry goes to one
- * consumer and is pending (in the group's list and in that consumer's) until it is acknowledged.
+ * A consumer group: a set of consumers that divide a stream's entries among them. Each entry is
+ * delivered to one consumer. It then stays in the pending entries list (PEL) of both the group and
+ * that consumer until it is acknowledged.
  *
  *     group   last-delivered ID ──────────────┐
- *     stream  ... 1-0  2-0  3-0  4-0  5-0 ... │ new: goes to whoever asks first
- *     pending     1-0 -> Alice     4-0 -> Bob ┘ 2-0, 3-0, 5-0 are acknowledged
+ *     stream  ... 1-0  2-0  3-0  4-0  5-0 ... │ new: delivered to the first consumer that reads
+ *     PEL         1-0 -> Alice     4-0 -> Bob ┘ 2-0, 3-0, 5-0 are acknowledged
  *
- * Invariant: an ID in a consumer's list is in the group's too, and in no other consumer's; both refer to the same
- * block (pending.ts). One that is in the group's list alone was released (XNACK), and its delivery time is 0.
+ * Invariant: an ID in a consumer's PEL is also in the group's PEL, and in no other consumer's. Both
+ * PELs point to the same block (pending.ts). An ID that is only in the group's PEL was released by
+ * XNACK, and its delivery time is 0.
  *
  * Source: https://redis.io/docs/latest/develop/data-types/streams/#consumer-groups
  */
@@ -34,27 +36,27 @@ import {
 } from './pending.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
 
-/** What `entriesRead` is when nobody can know how many entries the group has passed. */
+/** The value of `entriesRead` when the number of entries read cannot be determined. */
 export const ENTRIES_READ_UNKNOWN = -1;
 /** `activeTime` of a consumer that never got an entry. */
 export const NEVER_ACTIVE = -1;
 
-/** Bytes on the JavaScript heap, about, for used_memory. */
+/** Approximate sizes on the JavaScript heap, for used_memory. */
 export const CONSUMER_BYTES = 430;
 export const GROUP_BYTES = 960;
 
 export class Consumer implements Named {
   index = 0;
-  /** When it tried to read or claim last, Unix ms. */
+  /** Time of the last attempt to read or claim, in Unix ms. */
   seenTime = DOUBLE_FIELD;
-  /** When it read or claimed an entry last, Unix ms, or NEVER_ACTIVE. */
+  /** Time of the last successful read or claim, in Unix ms, or NEVER_ACTIVE. */
   activeTime = DOUBLE_FIELD;
   /** The `seenTime` that replicas and the AOF have. */
   propagatedSeenTime = DOUBLE_FIELD;
 
   constructor(
     readonly name: Uint8Array,
-    /** Its pending entries. */
+    /** The consumer's PEL. */
     readonly pel: Rax,
     nowMs: number,
   ) {
@@ -66,17 +68,17 @@ export class Consumer implements Named {
 
 export class ConsumerGroup implements Named {
   index = 0;
-  /** The last entry that was delivered; only entries behind it are new. */
+  /** The last-delivered ID. Only entries after it are new. */
   readonly lastId = new StreamId();
-  /** How many entries the group has passed since the stream began, or ENTRIES_READ_UNKNOWN. */
+  /** The number of entries read since the stream was created, or ENTRIES_READ_UNKNOWN. */
   entriesRead: Counter = ENTRIES_READ_UNKNOWN;
-  /** From the first `release` or `byIdleTime` on. */
+  /** Created by the first call to `release` or `byIdleTime`. */
   queue: IdleQueue | undefined = undefined;
 
   constructor(
     readonly name: Uint8Array,
     private readonly home: StreamHome,
-    /** All pending entries. */
+    /** The group's PEL. */
     readonly pel = new Rax(home.arena),
     readonly consumers = new NameIndex<Consumer>(home.arena),
   ) {}
@@ -88,7 +90,7 @@ export class ConsumerGroup implements Named {
     return bytes;
   }
 
-  /** Adds a consumer whose name is not there. */
+  /** Adds a consumer. The name must not exist yet. */
   addConsumer(name: Uint8Array, nowMs: number): Consumer {
     const consumer = new Consumer(name, new Rax(this.home.arena), nowMs);
     this.consumers.add(consumer);
@@ -96,7 +98,7 @@ export class ConsumerGroup implements Named {
     return consumer;
   }
 
-  /** Removes a consumer and the entries that are pending for it. */
+  /** Removes a consumer and its pending entries. */
   removeConsumer(consumer: Consumer): void {
     const it = new RaxIterator().attach(consumer.pel);
     for (let ok = it.first(); ok; ok = it.next()) {
@@ -108,7 +110,7 @@ export class ConsumerGroup implements Named {
     this.home.consumers--;
   }
 
-  /** The block of a pending entry, or NOT_FOUND. @param key an ID as a key */
+  /** The block address of a pending entry, or NOT_FOUND. @param key an ID encoded as a rax key */
   pending(key: Uint8Array): number {
     return this.pel.find(key, 0, ID_KEY_BYTES);
   }
@@ -120,9 +122,9 @@ export class ConsumerGroup implements Named {
   }
 
   /**
-   * Makes an entry pending for a consumer, who has just got it. If it is pending already (the
-   * group's last ID was set back), it is taken from whoever had it.
-   * @returns its block
+   * Records the delivery of an entry to a consumer. If the entry is already pending (because the
+   * last-delivered ID was set back), it is taken from its previous owner.
+   * @returns its block address
    */
   deliver(key: Uint8Array, consumer: Consumer, nowMs: number): number {
     const { arena } = this.home;
@@ -141,7 +143,10 @@ export class ConsumerGroup implements Named {
     return address;
   }
 
-  /** Makes an entry pending for nobody as yet: `give` or `release` must follow. @returns its block */
+  /**
+   * Adds a pending entry without an owner. `give` or `release` must follow.
+   * @returns its block address
+   */
   addUnowned(key: Uint8Array, nowMs: number): number {
     const address = addPending(this.home.arena, NO_CONSUMER, nowMs);
     this.pel.set(key, 0, ID_KEY_BYTES, address);
@@ -150,7 +155,7 @@ export class ConsumerGroup implements Named {
     return address;
   }
 
-  /** Gives a pending entry to a consumer. */
+  /** Assigns a pending entry to a consumer. */
   give(key: Uint8Array, address: number, consumer: Consumer): void {
     const owner = this.ownerOf(address);
     if (owner === consumer) return;
@@ -159,14 +164,14 @@ export class ConsumerGroup implements Named {
     setPendingConsumer(this.home.arena, address, consumer.index);
   }
 
-  /** Says when a pending entry was delivered. */
+  /** Sets the delivery time of a pending entry. */
   stamp(key: Uint8Array, address: number, ms: number): void {
     this.queue?.remove(key, address);
     setDeliveryTime(this.home.arena, address, ms);
     this.queue?.add(key, address);
   }
 
-  /** Takes a pending entry from its consumer: anybody may claim it at once. */
+  /** Releases a pending entry from its consumer, so that any consumer can claim it immediately. */
   release(key: Uint8Array, address: number): void {
     this.queue ??= new IdleQueue(this.home);
     this.ownerOf(address)?.pel.remove(key, 0, ID_KEY_BYTES);
@@ -217,7 +222,7 @@ export class ConsumerGroup implements Named {
     this.freeList(this.pel);
   }
 
-  /** A group of the same content in another place. */
+  /** Returns a deep copy, allocated in `home`. */
   copy(home: StreamHome): ConsumerGroup {
     const { arena } = this.home;
     const moved = new Map<number, number>();
@@ -243,7 +248,7 @@ export class ConsumerGroup implements Named {
     return copy;
   }
 
-  /** Moves all blocks to another arena, which the home must be told of after that. */
+  /** Moves all blocks to another arena. The caller must then update `home.arena`. */
   rehome(arena: Arena): void {
     const from = this.home.arena;
     const moved = new Map<number, number>();
@@ -279,7 +284,7 @@ export class ConsumerGroup implements Named {
     this.ownerOf(moved)?.pel.set(key, 0, ID_KEY_BYTES, moved);
   }
 
-  /** Frees a list of pending entries with its blocks. */
+  /** Frees a PEL and its blocks. */
   private freeList(pel: Rax): void {
     const { home } = this;
     pel.clear((address) => {

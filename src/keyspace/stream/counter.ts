@@ -1,6 +1,6 @@
 /**
- * Counters of 64 bits that are small in practice and may be set to anything by a client: a number
- * while that is exact, a bigint beyond.
+ * 64-bit counters that are small in practice, but that a client can set to any value. A counter is
+ * a number while it is a safe integer, and a bigint otherwise.
  */
 export type Counter = number | bigint;
 

@@ -1,4 +1,4 @@
-/** The first and last entries of a stream, and whether a given one is there. */
+/** Finds the first and last entries of a stream, and looks up or deletes a single entry. */
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { EntryCursor } from './entry-cursor.js';
 import type { Stream } from './stream.js';
@@ -7,29 +7,29 @@ import { StreamId } from './stream-id.js';
 const MIN = new StreamId();
 const MAX = StreamId.max();
 
-// Scratch: what it looks at means nothing between calls.
+// Scratch state; its content is meaningless between calls.
 const cursor = scratch(new EntryCursor());
 const lastEntry = new StreamId();
 
-/** The last entry's ID. @param id where it goes; 0-0 if there is none */
+/** Stores the last entry's ID in `id` and returns it; 0-0 if the stream is empty. */
 export function lastEntryId(stream: Stream, id: StreamId): StreamId {
   cursor.attach(stream).beginReverse(MIN, MAX);
   return cursor.next() ? id.copyFrom(cursor.id) : id.setZero();
 }
 
-/** The first entry's ID, deleted ones left out. @returns the greatest ID if there is none */
+/** Stores the first live entry's ID in `id` and returns it; the maximum ID if there is none. */
 export function firstEntryId(stream: Stream, id: StreamId): StreamId {
   cursor.attach(stream).begin(MIN, MAX);
   return cursor.next() ? id.copyFrom(cursor.id) : id.setMax();
 }
 
-/** Brings the stream's own note of its first entry up to date. */
+/** Recomputes the stream's cached `firstId`. */
 export function updateFirstId(stream: Stream): void {
   if (stream.length === 0) stream.firstId.setZero();
   else firstEntryId(stream, stream.firstId);
 }
 
-/** Whether there is an entry behind this ID. */
+/** Whether the stream has an entry with an ID greater than `id`. */
 export function hasEntryBehind(stream: Stream, id: StreamId): boolean {
   if (stream.length === 0 || stream.lastId.compare(id) <= 0) return false;
   return stream.lastIdIsThere || lastEntryId(stream, lastEntry).compare(id) > 0;
@@ -41,8 +41,8 @@ export function hasEntry(stream: Stream, id: StreamId): boolean {
 }
 
 /**
- * Deletes an entry: marks it, and notes its ID as the greatest one deleted if it is.
- * @returns whether it was there
+ * Marks an entry as deleted and updates `maxDeletedId`.
+ * @returns whether the entry existed
  */
 export function deleteEntry(stream: Stream, id: StreamId): boolean {
   cursor.attach(stream).begin(id, id);

@@ -1,5 +1,5 @@
 /**
- * Reads a stream's entries in a range of IDs, upwards or downwards.
+ * Iterates over a range of a stream's entries, forwards or in reverse (Redis: streamIterator).
  *
  *     const cursor = new EntryCursor().attach(stream).begin(start, end);
  *     while (cursor.next()) {
@@ -7,9 +7,10 @@
  *       for (let i = 0; i < cursor.fields; i++) { cursor.readField(); … cursor.readValue(); … }
  *     }
  *
- * `readField` and `readValue` leave the bytes in `lp.buf`, `lp.off`, `lp.len`; they must be called
- * in turn. Not all fields of an entry need be read. The stream must not change meanwhile. Making a
- * cursor takes longer than reading an entry, so whoever reads often keeps one.
+ * `readField` and `readValue` must be called alternately, and return their bytes in `lp.buf`,
+ * `lp.off` and `lp.len`. The remaining fields of an entry may be left unread. The stream must not
+ * change during iteration. Creating a cursor costs more than reading an entry, so hot paths reuse
+ * one.
  */
 import { Listpack } from '../../datastructs/listpack.js';
 import type { HoldsValue } from '../../datastructs/memory/scratch.js';
@@ -36,20 +37,20 @@ export class EntryCursor implements HoldsValue {
 
   /** Whether a node is open. */
   private inNode = false;
-  /** Whether `it` is at the node to open, not before it. */
+  /** Whether `it` is already at the next node to open, rather than before it. */
   private isFresh = false;
   private flags = 0;
   private masterFields = 0;
-  /** Positions in the node: of the first master field, and of the next one to read. */
+  /** Positions in the node of the first master field, and of the next one to read. */
   private masterStart = 0;
   private masterAt = 0;
-  /** Position of the entry's next element; before the first entry, of the master's last one. */
+  /** Position of the entry's next element, or of the master entry's last before the first entry. */
   private at = 0;
   /** Fields and values of the entry that have not been read. */
   private unread = 0;
-  /** Whether entries below the start may come. */
+  /** Whether entries before `start` may still have to be skipped. */
   private isSeeking = false;
-  /** Going down: position of the lp-count of the entry before. */
+  /** In reverse iteration, the position of the previous entry's lp-count. */
   private before = 0;
 
   private stream: Stream = undefined!;
@@ -62,13 +63,13 @@ export class EntryCursor implements HoldsValue {
     this.stream = undefined!;
   }
 
-  /** Looks at a stream; `begin` must follow. */
+  /** Attaches to a stream. `begin` or `beginReverse` must follow. */
   attach(stream: Stream): this {
     this.stream = stream;
     return this;
   }
 
-  /** The open node: its block. */
+  /** The block address of the open node. */
   get address(): number {
     return this.it.value;
   }
@@ -78,7 +79,7 @@ export class EntryCursor implements HoldsValue {
     return this.it.key;
   }
 
-  /** Goes before the first entry from `start` to `end`, both included. */
+  /** Starts a forward iteration over the inclusive range from `start` to `end`. */
   begin(start: StreamId, end: StreamId): this {
     this.reset(start, end);
     start.writeKey(scratch, 0);
@@ -87,7 +88,7 @@ export class EntryCursor implements HoldsValue {
     return this;
   }
 
-  /** Goes behind the last entry from `start` to `end`; `next` then goes downwards. */
+  /** Starts a reverse iteration over the inclusive range from `start` to `end`. */
   beginReverse(start: StreamId, end: StreamId): this {
     this.reset(start, end);
     this.isReverse = true;
@@ -97,7 +98,7 @@ export class EntryCursor implements HoldsValue {
     return this;
   }
 
-  /** To the next entry. @returns whether there is one */
+  /** Moves to the next entry. @returns whether there is one */
   next(): boolean {
     for (;;) {
       if (!this.inNode && !this.openNode()) return false;
@@ -160,7 +161,7 @@ export class EntryCursor implements HoldsValue {
 
   /** Reads the next entry of the node. */
   private step(): boolean {
-    let p = this.lp.skip(this.at, this.unread + 1); // what is unread, and lp-count
+    let p = this.lp.skip(this.at, this.unread + 1); // the unread elements and lp-count
     if (this.isSeeking) {
       p = this.skipBelowStart(p);
       this.isSeeking = false;
@@ -171,12 +172,13 @@ export class EntryCursor implements HoldsValue {
   }
 
   /**
-   * Passes over entries below the start, as far as small numbers tell which those are.
-   * @param from an entry's position @returns the position of an entry behind them, 0 if there is none
+   * Skips entries before `start`, as far as that can be decided without bigint arithmetic.
+   * @param from an entry's position
+   * @returns the position of the first entry that was not skipped, or 0
    */
   private skipBelowStart(from: number): number {
     const { lp, node, start } = this;
-    // Differences as the entries have them; comparing with NaN ends the loop.
+    // Deltas as the entries store them. A comparison with NaN ends the loop.
     const wantedMs = start.msSince(node.id);
     const wantedSeq = start.seqSince(node.id);
     const leastSeq = -node.id.seq;
@@ -187,7 +189,7 @@ export class EntryCursor implements HoldsValue {
       const ms = lp.integer(msAt);
       const seq = lp.integer(seqAt);
       const isBelow = ms < wantedMs || (ms === wantedMs && seq < wantedSeq);
-      // A negative number may also be a great one, modulo 2^64.
+      // A negative delta may stand for a large one, modulo 2^64.
       if (!isBelow || ms < 0 || seq < leastSeq) break;
       const same = (lp.integer(p) & SAME_FIELDS) !== 0;
       p = same
@@ -197,7 +199,7 @@ export class EntryCursor implements HoldsValue {
     return p;
   }
 
-  /** Reads the entry before in the node. */
+  /** Reads the previous entry of the node. */
   private stepBack(): boolean {
     const { lp } = this;
     let p = this.before;

@@ -1,12 +1,13 @@
-/** How a radix tree of a stream leaves segments that are being emptied: see OwnedObject.evacuate. */
+/** Defragments a radix tree of a stream (see OwnedObject.evacuate). */
 
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Rax } from '../../datastructs/rax/rax.js';
 import type { Work } from '../../datastructs/work.js';
 
 /**
- * Moves a tree's nodes, so many keys with each step; between two steps the tree may change.
- * @param move has what the key stands for moved, and the key's value changed, before that
+ * Relocates a tree's nodes, `count` keys per step. The tree may change between steps.
+ * @param move called first for each key, to relocate the block that its value points to and update
+ *   the value
  */
 export function* evacuateTree(
   rax: Rax,

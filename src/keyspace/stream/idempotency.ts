@@ -1,8 +1,10 @@
 /**
- * What a stream remembers so that a message that is sent twice is added once (XADD IDMP): for each producer, the
- * names of its last messages and the entries that they became. Names are latin1.
+ * The state of idempotent XADD (IDMP), which adds a message only once even if it is sent twice. For
+ * each producer it maps the most recent message IDs to the entry IDs that they were given. Names
+ * are latin1 strings.
  *
- * A message counts until its entry's ID is `durationS` old. Later messages sweep it away.
+ * A record is valid until its entry ID is `durationS` seconds old. Later messages sweep out expired
+ * records.
  */
 
 import type { EncodingLimits } from '../encoding-limits.js';
@@ -11,26 +13,26 @@ import { StreamId } from './stream-id.js';
 export const IDMP_DURATION_MAX_S = 86_400;
 export const IDMP_SIZE_MAX = 10_000;
 
-/** Bytes on the JavaScript heap besides the name, about. */
+/** Approximate sizes on the JavaScript heap, excluding the name. */
 const PRODUCER_BYTES = 250;
 const MESSAGE_BYTES = 180;
-/** Old messages that one sweep removes at most. */
+/** The maximum number of expired records that one sweep removes. */
 const SWEPT_MAX = 8;
 
 export class Idempotency {
-  /** Both maps have what was added to last at their end. No producer is without messages. */
+  /** Both levels are ordered by last addition, oldest first. Every producer has a message. */
   readonly producers = new Map<string, Map<string, StreamId>>();
   added = 0;
   duplicates = 0;
   memoryBytes = 0;
 
-  /** @param maxSize messages of each producer */
+  /** @param maxSize the maximum number of messages per producer */
   constructor(
     readonly durationS: number,
     readonly maxSize: number,
   ) {}
 
-  /** A stream's; an empty one as configured, if it has none. */
+  /** Returns a stream's state or, if it has none, an empty one with the configured limits. */
   static of(
     { idempotency }: { idempotency: Idempotency | undefined },
     limits: EncodingLimits,
@@ -43,7 +45,7 @@ export class Idempotency {
     return this.added + this.duplicates === 0 && this.producers.size === 0;
   }
 
-  /** Whether it is the same as what `of` gives a stream that has none. */
+  /** Whether this state equals the one that `of` creates for a stream without any. */
   isDefault({ streamIdmpDuration, streamIdmpMaxSize }: EncodingLimits): boolean {
     return (
       this.isUnused && this.durationS === streamIdmpDuration && this.maxSize === streamIdmpMaxSize
@@ -78,7 +80,7 @@ export class Idempotency {
       for (const [message, id] of messages) yield [producer, message, id];
   }
 
-  /** How many of both still count. */
+  /** Counts the unexpired messages and their producers. */
   tracked(nowMs: number): { producers: number; messages: number } {
     const counts = { producers: 0, messages: 0 };
     for (const messages of this.producers.values()) {
@@ -89,7 +91,7 @@ export class Idempotency {
     return counts;
   }
 
-  /** One with the same counters, that remembers nothing. */
+  /** Returns a state with new limits, the same counters and no records. */
   withLimits(durationS: number, maxSize: number): Idempotency {
     const other = new Idempotency(durationS, maxSize);
     other.added = this.added;

@@ -1,9 +1,11 @@
 /**
- * A group's pending entries, the longest idle first: a radix tree whose keys say all.
+ * An index of a group's PEL by idle time, longest idle first. It is a radix tree that keeps all its
+ * data in the keys; `turn` is a sequence number that orders entries with the same delivery time.
  *
  *     | delivery time: 8 | turn: 4 | ID: 16 |
  *
- * An entry leaves it before its time changes. Only groups that use CLAIM or XNACK have one.
+ * An entry must be removed before its delivery time changes. Only groups that use XREADGROUP CLAIM
+ * or XNACK have this index.
  */
 
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
@@ -28,7 +30,7 @@ export class IdleQueue {
     private readonly home: StreamHome,
     readonly rax = new Rax(home.arena),
     private turn = 0,
-    /** Until the first CLAIM it has the released entries alone. */
+    /** Until the first CLAIM, the index holds only the released entries. */
     private hasAll = false,
   ) {}
 
@@ -39,7 +41,7 @@ export class IdleQueue {
     this.rax.set(this.keyOf(id, address), 0, KEY_BYTES, 0);
   }
 
-  /** @param pel all pending entries of the group */
+  /** Extends the index to all pending entries. @param pel the group's PEL */
   complete(pel: Rax): this {
     if (this.hasAll) return this;
     this.hasAll = true;
@@ -53,7 +55,7 @@ export class IdleQueue {
     this.rax.remove(this.keyOf(id, address), 0, KEY_BYTES);
   }
 
-  /** The IDs, as keys. Blocks may move between two of them. */
+  /** Yields the IDs, encoded as rax keys. Blocks may be relocated between steps. */
   *[Symbol.iterator](): Generator<Uint8Array> {
     const it = new RaxIterator().attach(this.rax);
     for (let ok = it.first(); ok; ) {
@@ -78,7 +80,7 @@ export class IdleQueue {
 
   private keyOf(id: Uint8Array, address: number): Uint8Array {
     const { arena } = this.home;
-    // Doubles from 0 on sort as their bytes do.
+    // Non-negative doubles sort in the same order as their big-endian bytes.
     keyView.setFloat64(0, Math.max(0, deliveryTime(arena, address)));
     keyView.setInt32(TURN_AT, pendingTurn(arena, address));
     copyBytes(id, 0, ID_KEY_BYTES, key, ID_AT);
@@ -86,6 +88,6 @@ export class IdleQueue {
   }
 }
 
-// Scratch.
+// Scratch buffer.
 const key = new Uint8Array(KEY_BYTES);
 const keyView = new DataView(key.buffer);

@@ -1,13 +1,13 @@
 /**
- * How far a consumer group is behind its stream.
+ * Computes the lag of a consumer group: the number of entries not yet delivered to it.
  *
- * A group counts the entries that it has passed (`entriesRead`), as the stream counts those that it
- * was ever given (`entriesAdded`): the difference is the lag. But where an entry in between has been
- * deleted, nobody knows how many there were, and the count can be told only for some places: the
- * stream's end, its first entry, and what is before that.
+ * A group counts the entries that it has read (`entriesRead`), and the stream counts all entries
+ * ever added (`entriesAdded`). The lag is the difference. If an entry in between was deleted, the
+ * count is unknown, and can be derived only at certain positions: the end of the stream, its first
+ * entry, and anything before that.
  *
- * A group's counter is never above the stream's, so the lag is never negative. The rules are those of Redis 8.8,
- * which corrected 7.2 for groups that a trim has overtaken.
+ * `entriesRead` never exceeds `entriesAdded`, so the lag is never negative. The rules are those of
+ * Redis 8.8, which corrected 7.2 for groups whose unread entries were trimmed.
  *
  * Source: https://redis.io/docs/latest/commands/xinfo-groups/#consumer-group-lag
  */
@@ -16,7 +16,7 @@ import { type Counter, minus, plus } from './counter.js';
 import type { Stream } from './stream.js';
 import type { StreamId } from './stream-id.js';
 
-/** Entries that are yet to be delivered; undefined if that can't be known. */
+/** The number of undelivered entries; undefined if it cannot be determined. */
 export function groupLag(stream: Stream, group: ConsumerGroup): Counter | undefined {
   const { firstId, length, maxDeletedId } = stream;
   if (length === 0) return 0;
@@ -28,7 +28,7 @@ export function groupLag(stream: Stream, group: ConsumerGroup): Counter | undefi
   return read === ENTRIES_READ_UNKNOWN ? undefined : minus(stream.entriesAdded, read);
 }
 
-/** Has the group pass an entry, which is behind all that it passed before. */
+/** Advances the group to `id`, which must be greater than its last-delivered ID. */
 export function passEntry(stream: Stream, group: ConsumerGroup, id: StreamId): void {
   const { entriesRead, lastId } = group;
   const isNext =

@@ -1,16 +1,17 @@
 /**
- * A macro node's listpack, in the format that RDB files carry too: a master entry that the others
- * refer to, then the entries.
+ * The listpack of a stream's macro node, in the format that RDB files also use. It holds a master
+ * entry, followed by entries that are delta-encoded against it.
  *
  *     master   | count | deleted | fields | field 1 | … | field N | 0 |
  *     entry    | flags | ms | seq | fields | field 1 | value 1 | … | field N | value N | lp-count |
  *     same     | flags | ms | seq | value 1 | … | value N | lp-count |
  *
- * `count` and `deleted` are the entries in the node by whether they still count: a deleted entry is
- * only marked. `ms` and `seq` are differences to the node's key, the ID of its first entry, whose
- * fields are the master's. An entry with these very fields has a flag that says so and leaves them
- * out: a stream of records repeats no field name. `lp-count` is the number of elements before it in
- * the entry, so that one can walk backwards; the master's stands for "no more".
+ * `count` and `deleted` are the numbers of live and deleted entries; deletion only sets a flag (a
+ * tombstone). `ms` and `seq` are deltas from the node's key, which is the ID of its first entry.
+ * The master fields are that entry's fields. An entry with the same fields has the SAME_FIELDS flag
+ * and omits them, so a stream of uniform records does not repeat field names. `lp-count` is the
+ * number of preceding elements in the entry, and allows reverse iteration; the master entry's 0
+ * marks the start.
  *
  * Source: https://github.com/redis/redis/blob/7.2/src/t_stream.c (the layout)
  */
@@ -21,22 +22,22 @@ import type { StreamId } from './stream-id.js';
 export const DELETED = 1 << 0;
 export const SAME_FIELDS = 1 << 1;
 
-/** Elements of an entry besides fields and values, lp-count not counted. */
+/** Elements of an entry other than its fields, values and lp-count. */
 const FIXED_ELEMENTS = 3;
-/** Bytes of an entry's elements at most, fields and values left out: two of them may be long. */
+/** Maximum bytes of an entry excluding fields and values. The two ID deltas take up to 10 each. */
 export const FIXED_OVERHEAD = 2 + 10 + 10 + 6 + 6;
 
-/** Bytes that a field or value takes at most besides its own. */
+/** The maximum listpack overhead of a field or value of this length. */
 export function elementOverhead(length: number): number {
   return length < 64 ? 2 : length < 4096 ? 4 : 10;
 }
 
-/** Fields and values of an entry to be added, as arguments of a request: field, value, field, … */
+/** The fields and values of a new entry, as request arguments: field, value, field, … */
 export interface EntrySource {
   readonly buf: Uint8Array;
   readonly offs: Int32Array;
   readonly lens: Int32Array;
-  /** Number of the first field in `offs` and `lens`. */
+  /** Index of the first field in `offs` and `lens`. */
   readonly at: number;
   /** Number of pairs. */
   readonly fields: number;
@@ -51,13 +52,14 @@ export function putMaster(lp: Listpack, entry: EntrySource): void {
   lp.putInteger(0);
 }
 
-/** What `countIn` answers instead of flags: the node has as many entries as it may. */
+/** Returned by `countIn` instead of flags when the node has reached its entry limit. */
 export const FULL = -1;
 
 /**
- * Counts an entry that is about to be appended, in one walk over the master entry.
- * @param maxEntries of the node, deleted ones included; 0: no limit
- * @returns the entry's flags: SAME_FIELDS if it has the master's fields in the same order; or FULL
+ * Counts an entry that is about to be appended and compares its fields, in one pass over the master
+ * entry.
+ * @param maxEntries the node's limit, including deleted entries; 0 means no limit
+ * @returns the entry's flags (SAME_FIELDS if it has the master fields in the same order), or FULL
  */
 export function countIn(lp: Listpack, entry: EntrySource, maxEntries: number): number {
   const { fields } = entry;
@@ -102,12 +104,12 @@ export function putEntry(
   lp.putInteger(FIXED_ELEMENTS + 1 + 2 * fields);
 }
 
-/** Entries that count. */
+/** The number of entries that are not deleted. */
 export function liveCount(lp: Listpack): number {
   return lp.integer(lp.first());
 }
 
-/** Changes the number of entries that count, and of those that are marked as deleted. */
+/** Adds `live` and `deleted` to the two counts in the master entry. */
 export function changeCounts(lp: Listpack, live: number, deleted: number): void {
   if (live !== 0) lp.replaceByInteger(lp.first(), liveCount(lp) + live);
   if (deleted !== 0) {
@@ -121,7 +123,7 @@ export function fieldCountAt(lp: Listpack): number {
   return lp.next(lp.next(lp.first()));
 }
 
-/** Reads the ID of an entry whose ms difference is at `p`. @param base the node's key */
+/** Reads the ID of an entry whose ms delta is at `p`. @param base the node's key */
 export function readId(lp: Listpack, p: number, base: StreamId, id: StreamId): void {
   const seqAt = lp.next(p);
   if (id.setSince(base, lp.integer(p), lp.integer(seqAt))) return;

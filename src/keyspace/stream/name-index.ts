@@ -1,6 +1,7 @@
 /**
- * Things with names: a stream's groups, a group's consumers. A radix tree gives their order, a table
- * the things themselves; a thing's number in the table is what others may remember it by.
+ * An index of named items: a stream's groups, or a group's consumers. A radix tree maps names, in
+ * sorted order, to positions in a table of the items. An item's position is stable, so other
+ * structures can use it as a reference.
  */
 import type { Arena } from '../../datastructs/memory/arena.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
@@ -8,7 +9,7 @@ import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
 
 export interface Named {
   readonly name: Uint8Array;
-  /** Its number in the table; the index's to write. */
+  /** The item's position in the table. Written only by the NameIndex. */
   index: number;
 }
 
@@ -25,7 +26,7 @@ export class NameIndex<T extends Named> {
     return this.rax.size;
   }
 
-  /** The thing with this name. */
+  /** Looks up an item by name. */
   find(name: Uint8Array, off: number, len: number): T | undefined {
     const index = this.rax.find(name, off, len);
     return index === NOT_FOUND ? undefined : this.things[index];
@@ -35,7 +36,7 @@ export class NameIndex<T extends Named> {
     return this.things[index]!;
   }
 
-  /** All things by their numbers; things may come and go meanwhile. */
+  /** Iterates in table order. Items may be added or removed during iteration. */
   *inAnyOrder(): Generator<T> {
     for (let i = 0; i < this.things.length; i++) {
       const thing = this.things[i];
@@ -43,7 +44,7 @@ export class NameIndex<T extends Named> {
     }
   }
 
-  /** Adds a thing whose name is not there. */
+  /** Adds an item. Its name must not exist yet. */
   add(thing: T): void {
     const index = this.freed.pop() ?? this.things.length;
     this.things[index] = thing;
@@ -57,13 +58,13 @@ export class NameIndex<T extends Named> {
     this.freed.push(thing.index);
   }
 
-  /** All things in the order of their names. */
+  /** Iterates in name order. */
   *[Symbol.iterator](): Generator<T> {
     const it = new RaxIterator().attach(this.rax);
     for (let ok = it.first(); ok; ok = it.next()) yield this.things[it.value]!;
   }
 
-  /** An index of copies, which keep their numbers. */
+  /** Returns a deep copy in which the items keep their positions. */
   copy(arena: Arena, copyOf: (thing: T) => T): NameIndex<T> {
     const copy = new NameIndex<T>(
       arena,

@@ -1,11 +1,13 @@
 /**
- * The bytes of one of a stream's macro nodes: a listpack in a block of the stream's arena.
+ * A ByteStore over one macro node of a stream: a listpack in a block of the stream's arena.
  *
- * A node's length is the first word of the listpack itself, so a block needs none. Only the last
- * node grows: it has room in advance, by doubling, which it loses once it is full; all others take
- * just what they need. When a block moves, the stream's tree learns of its new address.
+ * The listpack's header holds its length, so the block needs no length field. Only the last node
+ * grows. Its capacity doubles as needed, and the excess is trimmed when the node is full; all other
+ * nodes have the smallest block that fits. When a block moves, its address in the stream's radix
+ * tree is updated.
  *
- * Valid until another node of the stream, or anything in its arena, changes: open it anew after that.
+ * The store must be reopened after another node of the stream, or anything else in its arena,
+ * changes.
  */
 import { blockBytes, SEGMENT_MASK, SEGMENT_SHIFT } from '../../datastructs/memory/arena.js';
 import { ByteRange, type ByteStore } from '../../datastructs/memory/byte-store.js';
@@ -16,16 +18,16 @@ import type { Rax } from '../../datastructs/rax/rax.js';
 import type { StreamHome } from './home.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
 
-/** What a store must know of the stream whose nodes it looks at, and may change. */
+/** The parts of a stream that a NodeStore reads and updates. */
 export interface NodeOwner {
   readonly home: StreamHome;
   /** The nodes' addresses, by their keys. */
   readonly nodes: Rax;
-  /** The last node: its block and the bytes of that, its key. */
+  /** The last node's block address, block size and key. */
   tail: number;
   tailCapacity: number;
   readonly tailId: StreamId;
-  /** The capacity to give a node that has to grow to so many bytes. */
+  /** The capacity for a node that must grow to `length` bytes. */
   capacityFor(length: number): number;
 }
 
@@ -41,7 +43,7 @@ export class NodeStore implements ByteStore, HoldsValue {
     this.id = this.ownId;
   }
 
-  /** Looks at a node. @param key its key's bytes, from `at` on */
+  /** Opens a node. @param key holds the node's key at offset `at` */
   open(stream: NodeOwner, address: number, key: Uint8Array, at: number): this {
     this.stream = stream;
     this.address = address;
@@ -51,7 +53,7 @@ export class NodeStore implements ByteStore, HoldsValue {
     return this;
   }
 
-  /** Looks at a stream's last node, whose ID it knows. */
+  /** Opens a stream's last node, using the cached `tailId`. */
   openTail(stream: NodeOwner): this {
     this.stream = stream;
     this.address = stream.tail;
@@ -74,7 +76,7 @@ export class NodeStore implements ByteStore, HoldsValue {
     range.len = len;
   }
 
-  /** Makes the last node's block no bigger than it need be. */
+  /** Trims the spare capacity of the last node. */
   shrinkToFit(): void {
     const { tailCapacity } = this.stream;
     const needed = blockBytes(this.range.len);
@@ -105,7 +107,7 @@ export class NodeStore implements ByteStore, HoldsValue {
       stream.tail = moved;
       stream.tailCapacity = capacity;
     }
-    // The tree may have taken blocks, and the arena another buffer.
+    // Updating the tree may have allocated blocks and replaced the arena's buffer.
     this.locate();
   }
 }

@@ -1,10 +1,11 @@
 /**
- * An entry that was delivered and not yet acknowledged (Redis: NACK): a block of six words.
+ * A PEL entry: a stream entry that was delivered but not yet acknowledged (Redis: streamNACK). It
+ * is a block of six 32-bit words.
  *
  *     | delivery time, ms: low, high | deliveries: low, high | consumer | turn |
  *
- * The group's list of pending entries and the consumer's are radix trees from the entry's ID to the
- * address of this block, which both share. The consumer is its number in the group.
+ * The group's PEL and the consumer's PEL are radix trees that map the entry's ID to the address of
+ * this shared block. `consumer` is the owner's index in the group.
  */
 import {
   type Arena,
@@ -22,10 +23,10 @@ const TIME = 0;
 const COUNT = 2;
 const CONSUMER = 4;
 const TURN = 5;
-/** Consumer number of an entry that nobody owns. */
+/** The consumer index of an entry without an owner. */
 export const NO_CONSUMER = -1;
 
-/** A new block: delivered once, now. @returns its address */
+/** Allocates a PEL entry with one delivery, at `nowMs`. @returns its address */
 export function addPending(arena: Arena, consumer: number, nowMs: number): number {
   const address = arena.alloc(PENDING_BYTES);
   setDeliveryTime(arena, address, nowMs);
@@ -38,7 +39,7 @@ export function freePending(arena: Arena, address: number): void {
   arena.free(address, PENDING_BYTES);
 }
 
-/** When the entry was delivered last, Unix ms. */
+/** The time of the last delivery, in Unix ms. */
 export function deliveryTime(arena: Arena, address: number): number {
   const words = arena.words[address >>> SEGMENT_SHIFT]!;
   const at = ((address & SEGMENT_MASK) << 1) + TIME;
@@ -52,7 +53,7 @@ export function setDeliveryTime(arena: Arena, address: number, ms: number): void
   words[at + 1] = Math.floor(ms / WORD);
 }
 
-/** How often it was delivered. */
+/** The delivery count. */
 export function deliveries(arena: Arena, address: number): Counter {
   const words = arena.words[address >>> SEGMENT_SHIFT]!;
   const at = ((address & SEGMENT_MASK) << 1) + COUNT;
@@ -74,13 +75,13 @@ export function setDeliveries(arena: Arena, address: number, count: Counter): vo
   }
 }
 
-/** Counts one delivery more. The greatest number stays: it marks an entry that nobody can process. */
+/** Increments the delivery count. INT64_MAX is sticky: it marks an entry as unprocessable. */
 export function countDelivery(arena: Arena, address: number): void {
   const count = deliveries(arena, address);
   if (count !== INT64_MAX) setDeliveries(arena, address, plus(count, 1));
 }
 
-/** The number of the consumer that owns it, or NO_CONSUMER. */
+/** The index of the owning consumer, or NO_CONSUMER. */
 export function pendingConsumer(arena: Arena, address: number): number {
   return arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + CONSUMER]!;
 }
@@ -89,7 +90,7 @@ export function setPendingConsumer(arena: Arena, address: number, consumer: numb
   arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + CONSUMER] = consumer;
 }
 
-/** Its place among those of the same time (idle-queue.ts). */
+/** The sequence number that orders entries with the same delivery time (idle-queue.ts). */
 export function pendingTurn(arena: Arena, address: number): number {
   return arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + TURN]!;
 }
@@ -98,7 +99,7 @@ export function setPendingTurn(arena: Arena, address: number, turn: number): voi
   arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + TURN] = turn;
 }
 
-/** A copy of a block in another arena. @returns its address */
+/** Copies a PEL entry to the arena `to`. @returns the copy's address */
 export function copyPending(from: Arena, address: number, to: Arena): number {
   const copy = to.alloc(PENDING_BYTES);
   const source = from.words[address >>> SEGMENT_SHIFT]!;

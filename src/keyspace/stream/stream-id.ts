@@ -1,25 +1,25 @@
 /**
- * A stream entry's ID: the millisecond when it was added, and a number to tell entries of the same
- * millisecond apart. IDs of a stream only ever rise.
+ * A stream entry ID: the time in milliseconds at which the entry was added, and a sequence number
+ * within that millisecond. The IDs of a stream strictly increase.
  *
  *     1526919030474-55      each part is an unsigned 64-bit integer
  *
- * A JavaScript number is exact up to 2^53 only, so each part is two numbers of 32 bits. As a key in
- * a radix tree an ID is 16 bytes, the highest first, so that keys sort as IDs do. Arithmetic on
- * parts below 2^53 (all that a clock ever gives) is done with numbers, beyond that with bigints.
+ * A JavaScript number is exact only up to 2^53, so each part is stored as two 32-bit halves. As a
+ * radix tree key, an ID is 16 big-endian bytes, so that keys sort like IDs. Arithmetic uses numbers
+ * for parts below 2^53, which covers all real timestamps, and bigints beyond that.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { writeInteger } from '../../text/int64.js';
 
-/** Bytes of an ID as a key. */
+/** Size of an ID encoded as a rax key. */
 export const ID_KEY_BYTES = 16;
-/** Bytes of the longest ID's text. */
+/** Maximum length of an ID as a string. */
 const ID_TEXT_BYTES = 41;
 
 const WORD = 0x100000000;
 const WORD_MAX = 0xffffffff;
-/** The upper halves of numbers below 2^53. */
+/** A part is below 2^53 if its high half is below this. */
 const SAFE_HIGH = 1 << 21;
 const DASH = 45;
 
@@ -68,7 +68,7 @@ export class StreamId {
     return this;
   }
 
-  /** The first ID of a millisecond. @param ms a safe integer */
+  /** Sets this to the first ID of a millisecond. @param ms a safe integer */
   setTime(ms: number): this {
     this.msHigh = Math.floor(ms / WORD);
     this.msLow = ms - this.msHigh * WORD;
@@ -89,12 +89,12 @@ export class StreamId {
     this.seqLow = Number(BigInt.asUintN(32, seq));
   }
 
-  /** The millisecond; beyond 2^53 the nearest double. */
+  /** The millisecond part; beyond 2^53, the nearest double. */
   get ms(): number {
     return this.msHigh * WORD + this.msLow;
   }
 
-  /** The number within the millisecond; beyond 2^53 the nearest double. */
+  /** The sequence number; beyond 2^53, the nearest double. */
   get seq(): number {
     return this.seqHigh * WORD + this.seqLow;
   }
@@ -115,12 +115,12 @@ export class StreamId {
     return this.hasLastSeq && this.msLow === WORD_MAX && this.msHigh === WORD_MAX;
   }
 
-  /** Whether no other ID of the same millisecond is above it. */
+  /** Whether the sequence number is at its maximum. */
   get hasLastSeq(): boolean {
     return this.seqLow === WORD_MAX && this.seqHigh === WORD_MAX;
   }
 
-  /** Negative, 0 or positive, as this ID is below, the same as or above another. */
+  /** Negative, 0 or positive if this ID is less than, equal to or greater than `id`. */
   compare(id: StreamId): number {
     if (this.msHigh !== id.msHigh) return this.msHigh - id.msHigh;
     if (this.msLow !== id.msLow) return this.msLow - id.msLow;
@@ -132,7 +132,7 @@ export class StreamId {
     return this.msLow === id.msLow && this.msHigh === id.msHigh;
   }
 
-  /** To the next ID. @returns false, and 0-0, behind the last one */
+  /** Advances to the next ID. @returns false if it wrapped around to 0-0 */
   increment(): boolean {
     if (this.seqLow !== WORD_MAX) {
       this.seqLow++;
@@ -154,7 +154,7 @@ export class StreamId {
     return !wrapped;
   }
 
-  /** To the ID before. @returns false, and the last ID, before 0-0 */
+  /** Steps back to the previous ID. @returns false if it wrapped around to the maximum ID */
   decrement(): boolean {
     if (this.seqLow !== 0) {
       this.seqLow--;
@@ -176,21 +176,21 @@ export class StreamId {
     return !wrapped;
   }
 
-  // ---- differences, as entries of a macro node keep their IDs (modulo 2^64)
+  // ---- deltas, as stored by the entries of a macro node (modulo 2^64)
 
-  /** This millisecond less another's, or NaN where a number would not be exact. */
+  /** The millisecond delta from `base`, or NaN if a number could not hold it exactly. */
   msSince(base: StreamId): number {
     if (this.msHigh >= SAFE_HIGH || base.msHigh >= SAFE_HIGH) return Number.NaN;
     return (this.msHigh - base.msHigh) * WORD + (this.msLow - base.msLow);
   }
 
-  /** As `msSince`, of the sequence numbers. */
+  /** Like `msSince`, for the sequence numbers. */
   seqSince(base: StreamId): number {
     if (this.seqHigh >= SAFE_HIGH || base.seqHigh >= SAFE_HIGH) return Number.NaN;
     return (this.seqHigh - base.seqHigh) * WORD + (this.seqLow - base.seqLow);
   }
 
-  /** The ID so far behind a base. @returns whether that could be done with numbers */
+  /** Sets this ID to `base` plus the deltas. @returns false if that needs bigint arithmetic */
   setSince(base: StreamId, ms: number, seq: number): boolean {
     const newMs = base.msHigh * WORD + base.msLow + ms;
     const newSeq = base.seqHigh * WORD + base.seqLow + seq;
@@ -205,9 +205,9 @@ export class StreamId {
     return true;
   }
 
-  // ---- as bytes
+  // ---- serialization
 
-  /** Writes the ID as a key: 16 bytes. */
+  /** Writes the ID as a 16-byte rax key. */
   writeKey(bytes: Uint8Array, at: number): void {
     writeBigEndian(bytes, at, this.msHigh);
     writeBigEndian(bytes, at + 4, this.msLow);
@@ -237,10 +237,13 @@ export class StreamId {
 
 const SAFE = SAFE_HIGH * WORD;
 
-/** The text of the ID that was written last. Nobody else may write here. */
+/** The output buffer of `writeText`. No other code may write to it. */
 export const ID_TEXT = new Uint8Array(ID_TEXT_BYTES);
 
-/** The millisecond that ID_TEXT begins with, and its dash: IDs that follow each other mostly have the same. */
+/**
+ * Caches the millisecond part and dash at the start of ID_TEXT, which consecutive IDs usually
+ * share.
+ */
 class MsText {
   high = DOUBLE_FIELD;
   low = DOUBLE_FIELD;

@@ -1,18 +1,21 @@
 /**
- * A stream: a log of entries, each a list of fields and values under an ID that only rises.
+ * A stream: a sequence of entries, each a list of fields and values with an increasing ID.
  *
  *     nodes (a radix tree by ID)       macro nodes (listpacks in an arena's blocks)
  *       1526919030474-0  ───────────>  | master | entry | entry | … 100 of them |
  *       1526919030512-7  ───────────>  | master | entry | entry | … |             <- tail
  *
- * Entries are appended to the last node until it is full (4096 bytes or 100 entries, as
- * configured); see macro-node.ts for what a node holds. Deleted entries are only marked; a node
- * goes once none of its entries counts any more.
+ * Entries are appended to the last macro node until it is full (by default 4096 bytes or 100
+ * entries); macro-node.ts describes a node's format. A deleted entry is only marked, and a node is
+ * freed when all its entries are deleted.
  *
- * Invariants: a node's key is not above its first entry's ID; `length` is the sum of the nodes' live
- * counts; `tail` is the last node's block, or 0; all IDs in the stream are at most `lastId`.
+ * Invariants:
+ * - A node's key is at most the ID of its first entry.
+ * - `length` is the sum of the nodes' live counts.
+ * - `tail` is the last node's block address, or 0.
+ * - No ID in the stream is greater than `lastId`.
  *
- * The structure is Redis's (stream.h), where also the counters come from.
+ * The structure and its counters are those of Redis's stream.h.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -54,31 +57,31 @@ import { type NodeOwner, NodeStore } from './node-store.js';
 import { PENDING_BYTES } from './pending.js';
 import { ID_KEY_BYTES, StreamId } from './stream-id.js';
 
-/** A node is never let grow beyond this, whatever is configured; nor is an entry, in bytes. */
+/** The hard limit on the bytes of a node or an entry, regardless of configuration. */
 export const ENTRY_MAX_BYTES = 1 << 30;
 /** Up to this size a growing node's block doubles. */
 const DOUBLING_MAX = 4096;
-/** Bytes of a stream on the JavaScript heap, about, for used_memory. */
+/** Approximate size of a stream on the JavaScript heap, for used_memory. */
 const STREAM_BYTES = 820;
 
 export class Stream implements OwnedObject, NodeOwner {
   accountedBytes = 0;
-  /** Entries. */
+  /** The number of live entries. */
   length = 0;
   /** The greatest ID that was ever added. */
   readonly lastId = new StreamId();
-  /** Whether `lastId` is known to be the last entry's; if not, it may still be. */
+  /** True if `lastId` is known to be the ID of the last live entry; false if that is unknown. */
   lastIdIsThere = false;
   /** The first entry's ID; 0-0 if there is none. */
   readonly firstId = new StreamId();
   /** The greatest ID that was ever deleted by XDEL. */
   readonly maxDeletedId = new StreamId();
-  /** Entries that were ever added. */
+  /** The number of entries ever added. */
   entriesAdded: Counter = DOUBLE_FIELD;
   groups: NameIndex<ConsumerGroup> | undefined = undefined;
   idempotency: Idempotency | undefined = undefined;
 
-  /** The last node: its block and the bytes of that, its key. */
+  /** The last node's block address, block size and key. */
   tail = 0;
   tailCapacity = 0;
   readonly tailId = new StreamId();
@@ -87,7 +90,7 @@ export class Stream implements OwnedObject, NodeOwner {
 
   constructor(
     arena: Arena,
-    /** Macro nodes: from an ID to a block's address. */
+    /** Maps the key of each macro node to its block address. */
     readonly nodes = new Rax(arena),
     home = new StreamHome(arena),
   ) {
@@ -99,8 +102,8 @@ export class Stream implements OwnedObject, NodeOwner {
 
   /**
    * Appends an entry.
-   * @param id greater than `lastId` @param entry not in this stream's arena, at most
-   *   ENTRY_MAX_BYTES
+   * @param id must be greater than `lastId`
+   * @param entry at most ENTRY_MAX_BYTES, and not stored in this stream's arena
    */
   append(id: StreamId, entry: EntrySource, limits: EncodingLimits): void {
     const size = entryBytes(entry);
@@ -128,9 +131,10 @@ export class Stream implements OwnedObject, NodeOwner {
   }
 
   /**
-   * Marks an entry as deleted and takes it from the counts, or its node away if it was the last.
-   * The caller sees to `firstId` and `maxDeletedId`.
-   * @param key of the node @param flagsAt position of the entry's flags
+   * Marks an entry as deleted and updates the counts, or removes the node if this was its last live
+   * entry. The caller updates `firstId` and `maxDeletedId`.
+   * @param key the node's key
+   * @param flagsAt position of the entry's flags
    */
   markDeleted(address: number, key: Uint8Array, flagsAt: number): void {
     lp.attach(node.open(this, address, key, 0));
@@ -143,7 +147,7 @@ export class Stream implements OwnedObject, NodeOwner {
     changeCounts(lp, -1, 1);
   }
 
-  /** Removes a node with all its entries; `length` is the caller's to change. */
+  /** Removes a node with all its entries. The caller updates `length`. */
   removeNode(address: number, key: Uint8Array): void {
     const isTail = address === this.tail;
     const capacity = isTail ? this.tailCapacity : blockBytes(this.nodeLength(address));
@@ -153,19 +157,20 @@ export class Stream implements OwnedObject, NodeOwner {
     if (isTail) this.findTail();
   }
 
-  /** The capacity to give a node that has to grow to so many bytes. */
+  /** The capacity for a node that must grow to `length` bytes. */
   capacityFor(length: number): number {
     const needed =
       2 * length <= DOUBLING_MAX ? 2 * length : Math.max(DOUBLING_MAX, length + (length >>> 3));
     return blockBytes(needed);
   }
 
-  // ---- a stream that is read from a file: its nodes in any order, then `nodesLoaded`
+  // ---- loading from RDB: call `loadNode` in any order, then `nodesLoaded`
 
   /**
    * Adds a macro node.
-   * @param key its key, 16 bytes @param live entries in it that count
-   * @returns false if there is one with that key
+   * @param key its 16-byte key
+   * @param live the number of entries in it that are not deleted
+   * @returns false if a node with that key already exists
    */
   loadNode(key: Uint8Array, bytes: Uint8Array, off: number, len: number, live: number): boolean {
     if (this.nodes.find(key, 0, ID_KEY_BYTES) !== NOT_FOUND) return false;
@@ -191,7 +196,7 @@ export class Stream implements OwnedObject, NodeOwner {
     return this.groups?.find(name, off, len);
   }
 
-  /** Adds a group whose name is not there. @param name not to be changed any more */
+  /** Adds a group. @param name must not exist yet, and must not be modified afterwards */
   addGroup(name: Uint8Array, lastId: StreamId, entriesRead: Counter): ConsumerGroup {
     this.groups ??= new NameIndex(this.home.arena);
     const group = new ConsumerGroup(name, this.home);
@@ -211,7 +216,7 @@ export class Stream implements OwnedObject, NodeOwner {
     return false;
   }
 
-  /** Whether every group has passed this ID. */
+  /** Whether every group has read up to this ID. */
   isReadByAll(id: StreamId): boolean {
     for (const { lastId } of this.groups?.inAnyOrder() ?? [])
       if (id.compare(lastId) > 0) return false;
@@ -226,12 +231,12 @@ export class Stream implements OwnedObject, NodeOwner {
     return !this.isReadByAll(id);
   }
 
-  /** Has the stream move to an arena of its own if it has become too big; after adding to groups. */
+  /** Moves the stream to its own arena if it has become too large. Call after adding to a PEL. */
   moveIfOutgrown(): void {
     if (this.home.isCramped) this.moveOut();
   }
 
-  // ---- as an object of a database
+  // ---- OwnedObject
 
   get isStream(): boolean {
     return true;
@@ -309,7 +314,7 @@ export class Stream implements OwnedObject, NodeOwner {
   // ---- nodes
 
   /**
-   * Opens the last node and counts an entry of so many bytes that is to be appended to it.
+   * Opens the last node and counts an entry of `size` bytes that is about to be appended to it.
    * @returns the entry's flags, or FULL
    */
   private countInTail(size: number, entry: EntrySource, limits: EncodingLimits): number {
@@ -320,7 +325,7 @@ export class Stream implements OwnedObject, NodeOwner {
     return countIn(lp.attach(node), entry, entries);
   }
 
-  /** Adds an empty last node and opens it. @param bytes that it will need about */
+  /** Adds an empty last node and opens it. @param bytes its estimated size */
   private addNode(id: StreamId, bytes: number): void {
     const { home } = this;
     const capacity = blockBytes(EMPTY_LISTPACK_BYTES + bytes);
@@ -335,7 +340,7 @@ export class Stream implements OwnedObject, NodeOwner {
     node.range.len = 0;
   }
 
-  /** Learns anew which node is the last, of which all have just the blocks they need. */
+  /** Recomputes the tail fields. Assumes that no node has spare capacity. */
   private findTail(): void {
     const it = new RaxIterator().attach(this.nodes);
     if (!it.last()) {
@@ -369,7 +374,7 @@ export class Stream implements OwnedObject, NodeOwner {
     if (isTail) this.tail = moved;
   }
 
-  /** A copy of a node, without room, in another arena. @returns its address */
+  /** Copies a node, without spare capacity, to another arena. @returns the copy's address */
   private copyNode(address: number, home: StreamHome): number {
     const length = this.nodeLength(address);
     const capacity = blockBytes(length);
@@ -382,7 +387,7 @@ export class Stream implements OwnedObject, NodeOwner {
     return copy;
   }
 
-  /** To an arena of its own. */
+  /** Moves the stream to its own arena. */
   private moveOut(): void {
     this.rehome(this.home.arena.sibling());
     this.home.owned = true;
@@ -410,7 +415,7 @@ export class Stream implements OwnedObject, NodeOwner {
   }
 }
 
-// Scratch: what they look at means nothing between calls.
+// Scratch state; its content is meaningless between calls.
 const node = new NodeStore();
 const lp = scratch(new Listpack(node));
 const scratchKey = new Uint8Array(ID_KEY_BYTES);
@@ -430,7 +435,7 @@ function fieldBytes(entry: EntrySource): number {
   return bytes;
 }
 
-/** Bytes that an entry's elements take at most besides fields and values, the fixed ones included. */
+/** The maximum listpack overhead of an entry, including its fixed elements. */
 function entryOverhead(entry: EntrySource): number {
   let bytes = FIXED_OVERHEAD;
   const end = entry.at + 2 * entry.fields;

@@ -1,8 +1,9 @@
 /**
- * Trimming: takes the oldest entries away until a stream is short enough, or begins late enough.
+ * Stream trimming (MAXLEN and MINID): removes the oldest entries. Redis: streamTrim.
  *
- * Whole nodes go first, at the cost of one removal for a hundred entries. An exact trim then marks
- * entries of the first node that stays; an approximate one ends there, and so may leave more.
+ * Whole macro nodes are removed first, which costs one removal per hundred entries. An exact trim
+ * then marks entries as deleted in the first remaining node. An approximate trim (`~`) skips that
+ * step, so it may leave more entries.
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
@@ -15,15 +16,15 @@ import { NodeStore } from './node-store.js';
 import type { Stream } from './stream.js';
 import { StreamId } from './stream-id.js';
 
-/** Down to what a stream is trimmed. */
+/** The arguments of a trim. */
 export interface TrimTarget {
-  /** At most so many entries stay. Ignored with `minId`. */
+  /** MAXLEN: the maximum number of entries to keep. Ignored if `minId` is set. */
   readonly maxLength: number;
-  /** No entry below stays. */
+  /** MINID: entries with a smaller ID are removed. */
   readonly minId: StreamId | undefined;
-  /** Only whole nodes. */
+  /** Whether to remove only whole nodes. */
   readonly isApproximate: boolean;
-  /** At most so many entries are removed, in whole nodes; 0: no limit. */
+  /** LIMIT: the maximum number of entries to remove, in whole nodes; 0 means no limit. */
   readonly limit: number;
 }
 
@@ -51,8 +52,9 @@ export function trimStream(stream: Stream, target: TrimTarget): number {
 }
 
 /**
- * Trims entry by entry, but for those that are spared. It looks no further than the node in which a plain trim
- * would end, and is never approximate: a replica of Redis 8 must remove just what its master has removed.
+ * Trims entry by entry, optionally sparing those that a consumer group still needs. It stops at the
+ * node where a plain trim would end, and is never approximate, because a Redis 8 replica must
+ * remove exactly what its master removed.
  * @returns the IDs that were removed
  */
 export function trimEach(
@@ -94,7 +96,7 @@ function isReached(stream: Stream, { minId, maxLength }: TrimTarget): boolean {
   return minId === undefined && stream.length <= maxLength;
 }
 
-/** Whether all of the open node is to go. */
+/** Whether the whole open node can be removed. */
 function trimsWholeNode(stream: Stream, { minId, maxLength }: TrimTarget, live: number): boolean {
   if (minId === undefined) return stream.length - live >= maxLength;
   return lastIdOfNode().compare(minId) < 0;
@@ -128,7 +130,7 @@ function entriesToTrim(stream: Stream, target: TrimTarget): number[] {
   return flags;
 }
 
-/** Whether the entry at the cursor stays. @param going entries before it that are about to go */
+/** Whether the entry at the cursor is kept. @param going earlier entries about to be removed */
 function isKept(stream: Stream, { minId, maxLength }: TrimTarget, going: number): boolean {
   return minId === undefined ? stream.length - going <= maxLength : cursor.id.compare(minId) >= 0;
 }
@@ -136,7 +138,7 @@ function isKept(stream: Stream, { minId, maxLength }: TrimTarget, going: number)
 const MIN = new StreamId();
 const MAX = StreamId.max();
 
-// Scratch: what they look at means nothing between calls.
+// Scratch state; its content is meaningless between calls.
 const it = scratch(new RaxIterator());
 const node = new NodeStore();
 const lp = scratch(new Listpack(node));

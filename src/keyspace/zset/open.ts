@@ -1,8 +1,8 @@
 /**
- * Sorted sets under their keys: reading one, changing one, building one that is to be stored.
+ * Opens the sorted set of a key for reading or writing, or builds a new one to be stored.
  *
- * Which encoding a set has is decided here: a listpack becomes a skip list before it would exceed
- * the configured limits, and never goes back while it lives under its key.
+ * The encoding is chosen here. A listpack converts to a skip list before it would exceed the
+ * configured limits, and a stored set never converts back.
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
@@ -15,16 +15,16 @@ import { ZsetListpack } from './zset-listpack.js';
 import { ZsetSkiplist } from './zset-skiplist.js';
 
 /**
- * Looks at the sorted sets of keys, one at a time.
+ * Opens sorted sets for reading, one at a time.
  *
- * A listpack is looked at in place: what `open` returns is valid until the next `open` of the same
- * reader, and until any other key of the database changes.
+ * A listpack is read in place, so the result of `open` is valid only until this reader's next
+ * `open`, or until any other key of the database changes.
  */
 export class ZsetReader {
   private readonly inline = new InlineValue();
   private readonly listpack = new ZsetListpack(this.inline);
 
-  /** The set of an entry, which must be a sorted set. */
+  /** Opens the value of entry `e`, which must be a sorted set. */
   open(db: Database, e: number): Zset {
     if (db.kind(e) === Kind.ZsetSkiplist) return db.objectOf(e) as ZsetSkiplist;
     return this.listpack.attach(this.inline.attach(db, e));
@@ -33,11 +33,11 @@ export class ZsetReader {
 
 /** Changes the sorted set of a key, or builds a new one. */
 export class ZsetWriter {
-  /** What is being changed. */
+  /** The set being changed. */
   zset: Zset;
 
   private db: Database = undefined!;
-  /** 0 while building. */
+  /** The key's entry; 0 while building a new set. */
   private entry = 0;
   private readonly inline = new InlineValue();
   private readonly heap = new HeapBytes();
@@ -47,7 +47,7 @@ export class ZsetWriter {
     this.zset = this.listpack;
   }
 
-  /** Begins to change the set of an entry. `updateMemory` ends it. */
+  /** Opens the set of entry `e` for writing. Call `commitChanges` afterwards. */
   open(db: Database, e: number): Zset {
     this.db = db;
     this.entry = e;
@@ -59,8 +59,9 @@ export class ZsetWriter {
   }
 
   /**
-   * Begins a set of its own, to be stored as `kind`, `bytes` and `object` say, or to be dropped.
-   * @param members how many are expected @param len length of one of them
+   * Starts a new set without a key. The caller stores it from `object` or `bytes`, or drops it.
+   * @param members the expected number of members
+   * @param len the length of one member
    */
   begin(db: Database, members: number, len: number): Zset {
     this.db = db;
@@ -74,8 +75,8 @@ export class ZsetWriter {
   }
 
   /**
-   * Takes a set that belongs to no key; as a listpack, if that may hold it.
-   * @param longest length of its longest member
+   * Takes over a set without a key, converting it to a listpack if it fits.
+   * @param longest the length of its longest member
    */
   adopt(db: Database, zset: ZsetSkiplist, longest: number): void {
     this.db = db;
@@ -92,14 +93,14 @@ export class ZsetWriter {
     db.discard(zset.dispose());
   }
 
-  /** Prepares for so many more members. */
+  /** Converts to a skip list in advance if `members` new members exceed the listpack limit. */
   expect(members: number): void {
     if (this.zset === this.listpack && members > this.db.limits.zsetMaxListpackEntries) {
       this.convert(members);
     }
   }
 
-  /** Adds a member that isn't there; the set may change its encoding. */
+  /** Adds a member that does not exist yet, converting the encoding if necessary. */
   add(buf: Uint8Array, off: number, len: number, score: number, hash = 0): void {
     if (this.zset === this.listpack && !this.listpack.takes(len, this.db.limits)) {
       this.convert(this.zset.size + 1);
@@ -107,13 +108,13 @@ export class ZsetWriter {
     this.zset.add(buf, off, len, score, hash);
   }
 
-  /** Ends the changes: the database takes note of the set's size. */
+  /** Updates the memory accounting. Must be called after changes. */
   commitChanges(): void {
     if (this.entry !== 0 && this.zset !== this.listpack)
       this.db.updateMemory(this.zset as ZsetSkiplist);
   }
 
-  /** The object of a set that was built, undefined while it is a listpack: `bytes` then. */
+  /** The skip list that was built; undefined if the set is a listpack (see `bytes`). */
   get object(): ZsetSkiplist | undefined {
     return this.zset === this.listpack ? undefined : (this.zset as ZsetSkiplist);
   }
@@ -125,7 +126,7 @@ export class ZsetWriter {
 
   private convert(members: number): void {
     const { db, entry } = this;
-    // The listpack shares its arena with the blocks about to be made: it may move meanwhile.
+    // Copy an inline listpack first: allocating blocks in the same arena may move it.
     const source = entry === 0 ? this.listpack : copyOf(db, entry);
     const zset = toSkiplist(source, db, members);
     this.zset = zset;
@@ -137,7 +138,7 @@ function copyOf(db: Database, e: number): ZsetListpack {
   return new ZsetListpack(new HeapBytes(db.rawValue(e)));
 }
 
-/** @param members how many to make room for */
+/** @param members the initial capacity */
 function toSkiplist(source: ZsetListpack, db: Database, members: number): ZsetSkiplist {
   const zset = ZsetSkiplist.create(db.arena, db.hasher, Math.max(members, source.size));
   for (let p = source.first(); p !== 0; p = source.next(p)) {

@@ -1,8 +1,8 @@
 /**
- * Members with a score each, in no order: what ZUNION and its like gather before the sum of all
- * scores of a member is known. In the end the same dict becomes that of a sorted set.
+ * An unordered map from member to score, in which ZUNION and related commands aggregate their
+ * inputs. Its dict then becomes the dict of the resulting sorted set.
  *
- *     dict entry  { …, meta } -> number of the score in `scores`
+ *     dict entry  { …, meta } -> index of the score in `scores`
  */
 import { Dict } from '../../datastructs/dict.js';
 import { OWN_ARENA_MEMBERS } from '../collection.js';
@@ -25,12 +25,12 @@ export class ScoreTable {
     return this.dict.size;
   }
 
-  /** @param known the hash, if it is not 0 */
+  /** @param known the member's hash, or 0 to have it computed */
   hash(buf: Uint8Array, off: number, len: number, known = 0): number {
     return known !== 0 ? known : this.db.hasher.hash(buf, off, len);
   }
 
-  /** The member's number, to be used for its score; -1 if it isn't there. */
+  /** The index of the member's score, or -1 if the member does not exist. */
   find(buf: Uint8Array, off: number, len: number, hash = this.hash(buf, off, len)): number {
     const e = this.dict.find(buf, off, len, hash);
     return e === 0 ? -1 : this.dict.meta(e);
@@ -44,7 +44,7 @@ export class ScoreTable {
     this.scores[number] = score;
   }
 
-  /** Adds a member that isn't there. */
+  /** Adds a member that does not exist yet. */
   add(
     buf: Uint8Array,
     off: number,
@@ -62,7 +62,7 @@ export class ScoreTable {
     }
   }
 
-  /** The sorted set of these members; the table can't be used after that. */
+  /** Converts the table to a sorted set. The table is unusable afterwards. */
   toZset(): ZsetSkiplist {
     return ZsetSkiplist.ofScores(this.dict, this.ownsArena, this.scores, this.db.hasher);
   }

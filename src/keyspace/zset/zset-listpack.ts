@@ -1,12 +1,12 @@
 /**
- * A small sorted set: one listpack of members and scores in turns, in order.
+ * The `listpack` encoding of a small sorted set: alternating members and scores, in sorted order.
  *
  *     [ header | member | score | member | score | … | end ]
  *       position  ^                ^
  *
- * A score that is an integer is kept as one, any other as its text. That is Redis's format, and RDB
- * files hold it as it is. Everything but the ends is found by walking, which for a hundred members
- * is cheaper than any index.
+ * An integer score is stored as a listpack integer, and any other as a decimal string. This is
+ * Redis's format, and RDB files contain it verbatim. Everything except the two ends is found by
+ * linear scan, which for a hundred members is cheaper than any index.
  */
 
 import { LISTPACK_MAX_BYTES, Listpack } from '../../datastructs/listpack.js';
@@ -24,14 +24,14 @@ export class ZsetListpack implements Zset {
   count = 0;
 
   private readonly lp: Listpack;
-  /** Text of the score about to be written. */
+  /** Buffer for the formatted score. */
   private readonly text = new Uint8Array(DOUBLE_TEXT_BYTES);
 
   constructor(store: ByteStore) {
     this.lp = new Listpack(store);
   }
 
-  /** Looks at another set. */
+  /** Attaches to another set. */
   attach(store: ByteStore): this {
     this.lp.attach(store);
     return this;
@@ -41,7 +41,7 @@ export class ZsetListpack implements Zset {
     return this.lp.count >>> 1;
   }
 
-  /** Whether a further member of this length keeps the set within the limits of its encoding. */
+  /** Whether one more member of this length fits within the listpack limits. */
   takes(len: number, limits: EncodingLimits): boolean {
     return (
       this.size < limits.zsetMaxListpackEntries &&
@@ -121,7 +121,7 @@ export class ZsetListpack implements Zset {
     this.count = 0;
     this.from = this.isOutside(range) ? 0 : reversed ? this.last() : this.first();
     let p = this.from;
-    // Up to the range's nearer end, then on to the other.
+    // Skip to the near end of the range, then count up to the far end.
     while (p !== 0 && !this.isInMembers(p, range, !reversed)) {
       p = reversed ? this.prev(p) : this.next(p);
     }
@@ -137,7 +137,7 @@ export class ZsetListpack implements Zset {
     const { lp } = this;
     const textLength = this.writeScore(score);
     const last = this.last();
-    // Members often come in order: by time, or from another set.
+    // Fast path for appending: members often arrive sorted, by time or from another set.
     let p = last !== 0 && this.score(last) < score ? 0 : lp.first();
     while (p !== 0) {
       const other = this.score(p);
@@ -194,7 +194,7 @@ export class ZsetListpack implements Zset {
     return p;
   }
 
-  /** Whether `p` is within the range's upper (`lower`: lower) end. */
+  /** Whether the score at `p` satisfies the range's upper bound (its lower bound if `lower`). */
   private isInScores(p: number, range: ScoreRange, lower: boolean): boolean {
     const score = this.score(p);
     return lower ? range.isAboveMin(score) : range.isBelowMax(score);
@@ -208,7 +208,7 @@ export class ZsetListpack implements Zset {
       : range.isBelowMax(lp.buf, lp.off, lp.len);
   }
 
-  /** Whether the ends tell that nothing is in the range. */
+  /** Whether the first and last members show that no member is in the range. */
   private isOutside(range: MemberRange): boolean {
     if (range.isEmpty || this.size === 0) return true;
     return (
@@ -222,9 +222,9 @@ export class ZsetListpack implements Zset {
     return compareBytes(lp.buf, lp.off, lp.len, buf, off, len) > 0;
   }
 
-  /** Puts the score's text into `text`. @returns its length */
+  /** Formats the score into `text`. @returns its length */
   private writeScore(score: number): number {
-    // As an integer, -0 is 0.
+    // Store -0 as the integer 0.
     return writeDouble(this.text, 0, score === 0 ? 0 : score);
   }
 }

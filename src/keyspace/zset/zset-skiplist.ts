@@ -1,13 +1,14 @@
 /**
- * A big sorted set: a dict that finds a member, a skip list that keeps them in order.
+ * The `skiplist` encoding of a large sorted set: a dict for lookup by member, and a skip list for
+ * order and rank.
  *
  *     dict entry  { hash, next, block, meta } ---meta---> run [ entries | scores ]
  *                               |      ^                          |
  *                 arena   [ member ]   +----------entry-----------+
  *
- * A position is the skip list's. Members' bytes lie in blocks of the database's arena, beyond
- * OWN_ARENA_MEMBERS in an arena of this set alone (see collection.ts): deleting a set of any size
- * then takes no time.
+ * Positions are those of the skip list. Members are stored in blocks of the database's arena or,
+ * beyond OWN_ARENA_MEMBERS, of the set's own arena (see collection.ts), so that a set of any size
+ * is deleted quickly.
  */
 
 import { Dict, POPS_AHEAD, PREFETCH_SIZE, type TableOwner } from '../../datastructs/dict.js';
@@ -18,7 +19,7 @@ import { evacuateDict, OWN_ARENA_MEMBERS } from '../collection.js';
 import { type BigArray, type Ledger, NO_LEDGER, type OwnedObject } from '../object-table.js';
 import type { MemberBound, MemberRange, ScoreRange, Zset } from './zset.js';
 
-/** This object, its dict, its skip list and their typed arrays on V8's heap (measured). */
+/** Measured V8 heap size of this object, its dict, its skip list and their typed arrays. */
 const OBJECT_BYTES = 2050;
 
 export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
@@ -29,7 +30,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   len = 0;
   from = 0;
   count = 0;
-  /** Members at an end that were warmed, and are still there. */
+  /** The number of prefetched members at one end that have not been popped yet. */
   private prefetchAtEnd = 0;
 
   private constructor(
@@ -42,9 +43,9 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   }
 
   /**
-   * An empty set.
-   * @param arena of the database that it will belong to
-   * @param members how many are expected
+   * Creates an empty set.
+   * @param arena the arena of the database that it will belong to
+   * @param members the expected number of members
    */
   static create(arena: Arena, hasher: SipHasher, members: number): ZsetSkiplist {
     const dict = new Dict(arena);
@@ -53,9 +54,9 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
   }
 
   /**
-   * A set of the members that are in a dict already.
-   * @param dict whose `meta` is the number of the member's score in `scores`
-   * @param ownsArena whether the dict's arena is its own
+   * Creates a set from the members of an existing dict.
+   * @param dict its `meta` is the index of each member's score in `scores`
+   * @param ownsArena whether the dict has its own arena
    */
   static ofScores(
     dict: Dict,
@@ -120,7 +121,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     this.readEntry(this.list.entry(p));
   }
 
-  /** As `read`, by the member's entry in the dict. */
+  /** Like `read`, given the member's dict entry. */
   readEntry(e: number): void {
     const { dict } = this;
     dict.locate(e);
@@ -166,7 +167,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     if (this.prefetchAtEnd <= 0) this.prefetchEnd(rank === 0);
   }
 
-  /** Touches what the next pops from an end will touch in the dict. */
+  /** Prefetches the dict entries that the next pops from one end will touch. */
   private prefetchEnd(isLow: boolean): void {
     const { list } = this;
     let p = isLow ? list.first : list.last;
@@ -178,12 +179,12 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
     this.prefetchAtEnd = POPS_AHEAD;
   }
 
-  /** As SkipList.warm. The dict is warm for these members already. */
+  /** See SkipList.prefetch. The dict entries of these members are already prefetched. */
   prefetch(entries: Int32Array, scores: Float64Array, count: number): void {
     this.list.prefetch(entries, scores, count);
   }
 
-  // ---- as an object of the database
+  // ---- OwnedObject
 
   get memoryBytes(): number {
     const own = this.ownsArena ? this.dict.arena.usedBytes : 0;
@@ -242,7 +243,7 @@ export class ZsetSkiplist implements Zset, OwnedObject, TableOwner {
 const ENTRIES = new Int32Array(POPS_AHEAD);
 
 function newList(dict: Dict, hasher: SipHasher, members: number): SkipList {
-  // Keyed, so nobody can guess it; that all sets begin alike does no harm.
+  // A keyed hash makes the seed unpredictable. It is harmless that all sets share it.
   return new SkipList(dict, hasher.hash(SEED_TEXT, 0, SEED_TEXT.length), members);
 }
 

@@ -1,42 +1,41 @@
 /**
- * A sorted set, whatever its encoding: members with a score each, in the order of score and, among
- * equal scores, of the members' bytes.
+ * The interface of a sorted set in either encoding. Members are ordered by score, and members with
+ * equal scores by their bytes. Redis: t_zset.c.
  *
  *     small   listpack     [ a | 1 | b | 2 | c | 2 ]            inside the key's block
- *     big     skiplist     a dict (member -> place) and a skip list (order, ranks)
+ *     large   skiplist     a dict (member -> position) and a skip list (order, ranks)
  *
- * Both are walked by positions: numbers that name a member, 0 for "none". A position is valid until
- * the set changes. Ranks count from 0, from the least score on.
+ * A position is a number that identifies a member, or 0 for none, and is valid until the set
+ * changes. Ranks start at 0 with the lowest score.
  *
- * A caller looks at a few things and writes a reply, so nothing here makes objects: `read` leaves a
- * member's bytes in `buf`, `off`, `len`, and the `select` methods leave what they found in `from`
- * and `count`.
+ * To avoid allocation, results are returned in fields: `read` sets `buf`, `off` and `len`, and the
+ * `select` methods set `from` and `count`.
  */
 import { compareBytes } from '../../datastructs/memory/move-bytes.js';
 
 export interface Zset {
   readonly size: number;
 
-  // What `read` found: valid until the next call of `read` and the next change.
+  // The result of `read`; valid until the next `read` or change.
   readonly buf: Uint8Array;
   readonly off: number;
   readonly len: number;
 
-  /** What `select…` found: the position to begin at (0: nothing is in the range), … */
+  /** The position of the first member selected by `select…`; 0 if the range is empty. */
   readonly from: number;
-  /** … and how many members there are from there on. */
+  /** The number of members selected. */
   readonly count: number;
 
   first(): number;
   last(): number;
   next(p: number): number;
   prev(p: number): number;
-  /** Position of this rank, 0 if there are not so many members. */
+  /** The position of the member with this rank; 0 if the rank is out of range. */
   at(rank: number): number;
   rank(p: number): number;
-  /** Position of a member, 0 if it isn't there. @param hash of it, if it is known */
+  /** The position of a member; 0 if it does not exist. @param hash the member's hash, if known */
   find(buf: Uint8Array, off: number, len: number, hash?: number): number;
-  /** As `find`, and cheaper. */
+  /** Tests membership. Cheaper than `find`. */
   has(buf: Uint8Array, off: number, len: number, hash: number): boolean;
 
   score(p: number): number;
@@ -45,32 +44,33 @@ export interface Zset {
   /** Sets `buf`, `off`, `len` to the member's bytes. */
   read(p: number): void;
 
-  /** Selects the members with scores in the range; `reversed`: `from` is the last of them. */
+  /** Selects the members whose scores are in the range. If `reversed`, `from` is the last one. */
   selectScores(range: ScoreRange, reversed: boolean): void;
-  /** As `selectScores`, by the members themselves. All scores should be the same. */
+  /** Like `selectScores`, for a lexicographic range. All scores should be equal. */
   selectMembers(range: MemberRange, reversed: boolean): void;
 
   /**
-   * Adds a member that isn't there. The bytes must not lie in this set.
-   * @param hash of the member, if it is known
+   * Adds a member that does not exist yet. The bytes must not be stored in this set.
+   * @param hash the member's hash, if known
    */
   add(buf: Uint8Array, off: number, len: number, score: number, hash?: number): void;
-  /** Gives the member at `p`, which is these bytes, another score. */
+  /** Changes the score of the member at `p`, whose bytes are also passed. */
   setScore(p: number, buf: Uint8Array, off: number, len: number, score: number): void;
   remove(p: number): void;
-  /** Removes `count` members from this rank on, which must be there. */
+  /** Removes `count` members, which must exist, starting at `rank`. */
   removeRange(rank: number, count: number): void;
 }
 
 /**
- * Whether members may be out of their own order. What `selectMembers` finds then depends on the encoding, and on
- * the chance that has built a skip list: replicas and the log have to be told by ranks.
+ * Whether the members may be out of lexicographic order. The result of `selectMembers` then depends
+ * on the encoding and on the skip list's random levels, so a write must be propagated to replicas
+ * and the AOF by rank.
  */
 export function hasSeveralScores(zset: Zset): boolean {
   return zset.score(zset.first()) !== zset.score(zset.last());
 }
 
-/** Scores from `min` to `max`, each of them in or out. */
+/** A range of scores. Each bound is inclusive or exclusive. */
 export class ScoreRange {
   constructor(
     readonly min: number,
@@ -94,15 +94,15 @@ export class ScoreRange {
   }
 }
 
-/** One end of a range of members: bytes, or one of the two that no member reaches. */
+/** One bound of a lexicographic range: a string, or `-` or `+`. */
 export interface MemberBound {
-  /** -1: before all members, 1: behind all, 0: these bytes. */
+  /** -1 for `-` (before all members), 1 for `+` (after all members), 0 to use `bytes`. */
   readonly infinite: -1 | 0 | 1;
   readonly bytes: Uint8Array;
   readonly exclusive: boolean;
 }
 
-/** Members from `min` to `max`. */
+/** A lexicographic range of members. */
 export class MemberRange {
   constructor(
     readonly min: MemberBound,
