@@ -1,19 +1,21 @@
 /**
- * `maxmemory-clients`: when all clients together take more memory than that, the biggest are ended.
+ * Client eviction (`maxmemory-clients`): when all clients together use more memory than the limit,
+ * the largest ones are disconnected. Corresponds to Redis's evictClients.
  *
- * What each takes is counted anew whenever it was served, and by the cron. Clients are kept in
- * buckets by size, each for twice the size of the one before, so that a big one is found without a
- * look at all; within a bucket the one that came first goes first. Clients with CLIENT NO-EVICT,
- * replicas and the master are in no bucket; the memory of the former counts all the same.
+ * A client's memory is recounted whenever it is served, and by the cron. Clients are kept in
+ * buckets by size, each covering twice the size of the previous one, so a large client is found
+ * without a full scan. Within a bucket, the client that entered first is evicted first. Clients
+ * with CLIENT NO-EVICT are in no bucket but count toward the total; replicas and the master are not
+ * counted at all.
  *
  *     bucket:  0        1        2             18
  *              <32 KB   <64 KB   <128 KB  …    4 GB and above
- *              o o o    o o               …    o  <- ended first
+ *              o o o    o o               …    o  <- evicted first
  *
- * It happens between the requests of two clients, and at the end of a turn, when everything due has
- * been sent. A client over its output limit has forgotten its replies by then, and pays for itself.
- *
- * While the limit is 0 nothing is counted, and nothing here costs anything.
+ * Eviction runs between the requests of two clients, and at the end of a turn after all output has
+ * been sent. By then a client over its output buffer limit has dropped its replies, so no other
+ * client is evicted on its account. While the limit is 0, nothing is counted and there is no
+ * overhead.
  *
  * Source of the behaviour: https://redis.io/docs/latest/develop/reference/clients/#client-eviction
  */
@@ -22,31 +24,31 @@ import { clientInfo } from '../api/client-info.js';
 import type { Log } from '../api/log.js';
 import type { Client } from './client.js';
 
-/** A smaller limit would leave no room to speak to the server at all, in bytes. */
+/** The smallest effective limit. Anything lower would make the server unusable. */
 const LIMIT_MIN_BYTES = 128 * 1024;
 /** Sizes below 2^15 share the first bucket, those from 2^32 the last. */
 const SMALLEST_LOG = 15;
 const BUCKETS = 19;
-/** Clients that are in no bucket and in no sum. */
+/** Clients that are neither evicted nor counted in the total. */
 const NOT_COUNTED = ClientFlag.Master | ClientFlag.Replica;
 
 export interface ClientEvictionParts {
   readonly log: Log;
-  /** Milliseconds of the monotonic clock. */
+  /** The monotonic clock, in milliseconds. */
   now(): number;
   all(): Iterable<Client>;
 }
 
-/** What is known of a counted client. */
+/** A client's last counted memory usage. */
 interface Count {
   bytes: number;
-  /** Number of its bucket, -1: none. */
+  /** The index of its bucket, or -1 for none. */
   bucket: number;
 }
 
 /**
  * The limit in bytes, 0 for none.
- * @param setting `maxmemory-clients`: bytes, or below zero a percentage of `maxMemory`
+ * @param setting `maxmemory-clients`: bytes, or a percentage of `maxMemory` if negative
  */
 export function clientMemoryLimit(setting: number, maxMemory: number): number {
   if (setting === 0 || (setting < 0 && maxMemory === 0)) return 0;
@@ -55,14 +57,14 @@ export function clientMemoryLimit(setting: number, maxMemory: number): number {
 }
 
 export class ClientEviction {
-  /** How many clients were ended. */
+  /** The number of evicted clients. */
   evicted = 0;
   private limitBytes = 0;
-  /** Of all counted clients. */
+  /** The memory of all counted clients. */
   private totalBytes = 0;
   private readonly counts = new Map<Client, Count>();
   private readonly buckets = Array.from({ length: BUCKETS }, () => new Set<Client>());
-  /** Clients that are to be counted anew. */
+  /** Clients whose memory must be recounted. */
   private readonly touched = new Set<Client>();
 
   constructor(private readonly parts: ClientEvictionParts) {}
@@ -71,7 +73,7 @@ export class ClientEviction {
     return this.limitBytes !== 0;
   }
 
-  /** @param bytes 0: none */
+  /** @param bytes 0 for no limit */
   setLimit(bytes: number): void {
     const wasOn = this.isOn;
     this.limitBytes = bytes;
@@ -85,12 +87,12 @@ export class ClientEviction {
     }
   }
 
-  /** The client may take more or less memory than before. */
+  /** Marks the client's memory usage for recounting. */
   touch(client: Client): void {
     if (this.isOn) this.touched.add(client);
   }
 
-  /** Counts those that were touched, and ends the biggest clients until the limit is kept. */
+  /** Recounts the touched clients, then evicts the largest until the total is below the limit. */
   evictClients(): void {
     if (this.touched.size === 0) return;
     for (const client of this.touched) this.count(client);

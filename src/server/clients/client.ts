@@ -1,14 +1,15 @@
 /**
- * A connected client: its state for commands (api/client.ts), the bytes that wait to be parsed, and
- * the replies that wait to be written.
+ * A connected client, like Redis's `client` struct: the state that commands see (api/client.ts),
+ * the query buffer and the output buffer.
  *
- *     in:   read buffer ──whole requests──> run at once
- *                       └─the rest────────> inBuf[inStart..inEnd) ──with later bytes──> run
- *     out:  this turn's stretch of the shared reply buffer, or of the messages that many get
- *           (message-buffer.ts): seg*, behind what had to wait: output
+ *     in:   shared read buffer ──complete requests──> run immediately
+ *                              └─the rest──> query buffer inBuf[inStart..inEnd) ──more input──> run
+ *     out:  `output`, the queue of data left from earlier, followed by this turn's segment (seg*)
+ *           of the shared reply buffer or the shared message buffer (message-buffer.ts)
  *
- * What has to wait is limited: see output-control.ts (its requests wait, too: ClientFlag.Behind; or the
- * client is ended) and client-eviction.ts (the biggest clients are ended).
+ * Buffered data is limited in two places. output-control.ts applies backpressure
+ * (ClientFlag.Behind) or disconnects the client, and client-eviction.ts disconnects the largest
+ * clients.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -33,73 +34,84 @@ import type { Transaction } from './transaction.js';
 import type { Transport } from './transport.js';
 import { type Unfinished, unfinishedRequest } from './unfinished-request.js';
 
-/** What a client needs of its server. */
+/** The services that a client needs from its server. */
 export interface ClientHost {
-  /** Replies are due: flush at the end of the turn. */
+  /** Schedules a flush of the client's replies at the end of the turn. */
   flushLater(client: Client): void;
-  /** Messages are due: flush at the end of the turn, after all replies. */
+  /** Schedules a flush of the client's push messages at the end of the turn, after all replies. */
   flushMessagesLater(client: Client): void;
-  /** Has the client's waiting requests run again. */
+  /** Resumes processing of the client's query buffer. */
   resume(client: Client): void;
-  /** … in a later turn, when others have had theirs. */
+  /** Like `resume`, but in a later turn, after other clients have been served. */
   resumeLater(client: Client): void;
   /** Writes a reply outside of a command. @returns whether it is an error */
   reply(client: Client, write: (reply: ReplyWriter) => void): boolean;
-  /** The connection has been ended at once. */
+  /** The connection was closed immediately. */
   gone(client: Client): void;
   addDeadline(deadline: Deadline): void;
   removeDeadline(deadline: Deadline): void;
   blockedChanged(client: Client, by: BlockReason | undefined): void;
-  /** A request that has not come whole takes a buffer of so many bytes. */
+  /** Reports a new query buffer of this size, allocated for an incomplete request. */
   inputGrew(bytes: number): void;
-  /** More waits for the client than goes without saying: is it too much? */
+  /** The client's output has grown beyond UNLIMITED_BYTES, so its limits must be checked. */
   outputGrew(client: Client): void;
-  /** The connection has accepted bytes that waited for it. */
+  /** The connection has accepted queued output. */
   outputTaken(client: Client): void;
-  /** Less may wait for the client than before. */
+  /** The client's pending output may have shrunk. */
   outputShrank(client: Client): void;
-  /** Memory that is kept for the client elsewhere (keys it watches, …), in bytes. */
+  /** Memory that other components hold for the client (watched keys, …), in bytes. */
   stateBytes(client: Client): number;
   watchedKeys(client: Client): number;
 }
 
-/** Runs what a client sends: the executor, or for a server that this one follows what applies its stream. */
+/**
+ * Runs a client's input: the executor, or the replication stream's consumer if the client is the
+ * master.
+ */
 export interface RequestRunner {
   /**
-   * Runs the whole requests in `buf[at..end)`, and says in the client what the next one needs.
-   * @returns the offset behind the last one that was run
+   * Runs the complete requests in `buf[at..end)`, and records in the client how much input the next
+   * one needs.
+   * @returns the offset after the last request that ran
    */
   run(client: Client, buf: Buffer, at: number, end: number): number;
-  /** So many bytes have come: it counts them itself. */
+  /** If present, the runner counts input bytes itself. */
   onRead?(bytes: number): void;
-  /** The client is gone. */
+  /** Called when the client has disconnected. */
   onGone?(client: Client): void;
 }
 
-/** What is due to a client at the turn's end, and in which of the turn's lists it is therefore. */
+/**
+ * The output that a client has pending at the end of the turn, which decides its list in `Turn`.
+ */
 export const Due = { Nothing: 0, Messages: 1, Replies: 2 } as const;
 
-/** Why nothing more may be sent. */
+/** Flags of a client that is being closed. */
 const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
-/** Why requests that have come wait, though the client waits for nothing. */
+/** Flags that hold back the requests of a client that is not blocked. */
 export const HELD = ClientFlag.Behind | ClientFlag.SliceOver;
-/** The peak of what a turn answers is that of the last so many ms, or up to twice as many. */
+/** The reply peak covers at least this many ms, and at most twice as many. */
 const PEAK_MS = 5000;
-/** The least that is shown as a client's part of the reply buffer, in bytes. */
+/** The smallest size reported for a client's share of the reply buffer, in bytes. */
 const REPLY_SHARE_MIN = 1024;
 
-/** A buffer of a client's own is kept for its next input up to this size … */
+/** An empty query buffer up to this size is kept for reuse. */
 const INPUT_KEEP_MAX = 1024 * 1024;
-/** … until the cron finds it idle so long, or (if larger than that) twice what it needs. */
+/**
+ * The cron shrinks a query buffer that has been idle this long, or that is larger than
+ * INPUT_RESIZE_FROM and more than twice the size needed.
+ */
 const INPUT_IDLE_MS = 2000;
 const INPUT_RESIZE_FROM = 32 * 1024;
-/** Room behind a long request for the rest of its last read: else all of it would be copied. */
+/**
+ * Spare capacity after a large request for the rest of its last read, which avoids copying it all.
+ */
 const INPUT_SLACK = 64 * 1024;
-/** Less to gain isn't worth a copy. */
+/** Shrinking is not worth a copy if it frees fewer bytes than this. */
 const INPUT_WASTE_MIN = 4096;
-/** The buffers that were too long to be kept, for any client's next long request. */
+/** Query buffers too large to keep per client, pooled for any client's next large request. */
 const SPARE_INPUT = new SpareBuffers();
-/** What a client that has read of late is shown to hold of the read buffer that all share. */
+/** The share of the common read buffer that is reported for a recently active client. */
 const READ_SHARE = 16 * 1024;
 
 export interface ClientOptions {
@@ -145,41 +157,43 @@ export class Client implements ClientApi {
   tracking: TrackedClient<Client> | undefined = undefined;
   /** Set between MULTI and EXEC. */
   transaction: Transaction | undefined = undefined;
-  /** Whether the connection is gone. */
+  /** Whether the connection is closed. */
   closed = false;
-  /** Whether it has ended its side: it will send no more. */
+  /** Whether the peer has half-closed the connection and will send no more. */
   hasEnded = false;
 
-  /** Bytes received and not yet run: inBuf[inStart..inEnd). */
+  /** The query buffer. The unprocessed input is inBuf[inStart..inEnd). */
   inBuf: Buffer = NO_BYTES;
   inStart = 0;
   inEnd = 0;
-  /** No use parsing before so many bytes are there. */
+  /** Parsing is not retried until this many bytes are buffered. */
   inNeeded = 0;
-  /** Bytes that the unfinished request will take at least; 0: unknown. */
+  /** The minimum total size of the incomplete request, or 0 if unknown. */
   inNeededBytes = 0;
   readonly progress = new RequestProgress();
-  /** Bytes of the read that is being worked off. */
+  /** The length of the read being processed. */
   reading = 0;
-  /** Whether it has read since the cron last found it idle. */
+  /** Whether input has arrived since the cron last found the client idle. */
   private hasRead = false;
-  /** The most that has waited in inBuf since the cron last looked. */
+  /** The peak usage of inBuf since the cron's last visit. */
   private inPeak = 0;
 
-  /** In which of the turn's lists the client is. */
+  /** A `Due` value: which of the turn's flush lists holds the client. */
   due: number = Due.Nothing;
   private segBuf: Buffer = NO_BYTES;
   private segStart = 0;
   private segEnd = 0;
-  /** Told when its transport takes bytes again, if more than replies go through it: to a replica. */
+  /**
+   * Called when the transport is writable again. Set for a replica, which gets more than replies.
+   */
   onDrain: (() => void) | undefined = undefined;
-  /** What waits for it in memory that others share: the replication stream, for a replica. */
+  /** Pending output held in shared memory: the replication stream, for a replica. */
   sharedOutput: { readonly pendingBytes: number } | undefined = undefined;
   readonly output: OutputQueue;
   readonly outputWatch = new OutputWatch();
   /**
-   * The most that one turn's end has sent of late, up to UNLIMITED_BYTES: whatever is not more
-   * needs no look at limits.
+   * The largest recent output of one turn, capped at UNLIMITED_BYTES. Output up to this size skips
+   * the limit checks.
    */
   private replyPeak = 0;
   private replyPeakMs = 0;
@@ -222,7 +236,7 @@ export class Client implements ClientApi {
     return this.transaction === undefined ? 0 : this.transaction.bytes;
   }
 
-  /** Bytes that have come and are not run. */
+  /** Input that has been received but not processed. */
   get inputBytes(): number {
     return this.reading + this.inEnd - this.inStart;
   }
@@ -236,7 +250,7 @@ export class Client implements ClientApi {
     return this.hasUnfinished ? this.unfinished.argumentBytes : 0;
   }
 
-  /** Whether what waits is the beginning of a request, which only its rest can get going. */
+  /** Whether the buffered input is an incomplete request that only waits for more bytes. */
   private get hasUnfinished(): boolean {
     const waits = this.blockedBy !== undefined || (this.flags & HELD) !== 0;
     return !waits && this.reading === 0 && this.inEnd > this.inStart;
@@ -251,7 +265,7 @@ export class Client implements ClientApi {
     return this.hasRead ? Math.max(0, READ_SHARE - this.reading) : 0;
   }
 
-  /** Bytes have come. */
+  /** Called when a read of `length` bytes starts being processed. */
   beginReading(length: number): void {
     this.reading = length;
     this.hasRead = true;
@@ -261,7 +275,7 @@ export class Client implements ClientApi {
     this.reading = 0;
   }
 
-  /** Appends to the waiting bytes. */
+  /** Appends to the query buffer. */
   keepInput(buf: Buffer, start: number, end: number): void {
     const length = end - start;
     const total = this.inEnd - this.inStart + length;
@@ -273,9 +287,9 @@ export class Client implements ClientApi {
   }
 
   /**
-   * Makes room for `total` bytes from `inStart` on, and for the rest of the unfinished request.
-   * Receiving stays linear: a new buffer is at least twice what is copied into it, and bytes move within
-   * the buffer only if that frees half as many.
+   * Ensures capacity for `total` bytes from `inStart`, and for the rest of the incomplete request.
+   * The total cost stays linear: a new buffer is at least twice the size of the data copied into
+   * it, and data moves within the buffer only if that frees at least half as many bytes.
    */
   private makeInputRoom(total: number): void {
     const { inBuf, inEnd, inNeededBytes, inStart } = this;
@@ -287,7 +301,7 @@ export class Client implements ClientApi {
       const announced = inNeededBytes + (inNeededBytes > INPUT_KEEP_MAX / 2 ? INPUT_SLACK : 0);
       const wanted = inNeededBytes > total ? announced : Math.ceil(total * 1.5);
       const size = Math.max(wanted, 2 * have);
-      // Cut to size: clients that send the same are charged the same.
+      // Trim a pooled buffer, so that clients with equal input are charged equal memory.
       this.inBuf = SPARE_INPUT.take(size)?.subarray(0, size) ?? Buffer.allocUnsafeSlow(size);
       this.inBuf.set(inBuf.subarray(inStart, inEnd));
       this.host.inputGrew(size);
@@ -296,7 +310,7 @@ export class Client implements ClientApi {
     this.inEnd = have;
   }
 
-  /** The waiting bytes up to `at` have been run. */
+  /** Drops the processed input up to `at` from the query buffer. */
   consumeInput(at: number): void {
     this.inStart = at;
     if (at < this.inEnd) return;
@@ -309,13 +323,13 @@ export class Client implements ClientApi {
 
   dropsInputAfter(args: Args): boolean {
     const { inBuf } = this;
-    // A master's bytes are passed on to this server's replicas afterwards.
+    // The master's input is still needed: it is forwarded to this server's replicas.
     if (args.buf !== inBuf || (this.flags & ClientFlag.Master) !== 0) return false;
     const last = args.count - 1;
     return inBuf.length > SPARE_MAX_BYTES && args.off(last) + args.len(last) + 2 === this.inEnd;
   }
 
-  /** The cron's look at the input buffer: gives back what it has too much of. */
+  /** Shrinks an oversized query buffer, like Redis's clientsCronResizeQueryBuffer. */
   trimInput(nowMs: number): void {
     const used = this.inEnd - this.inStart;
     const size = this.inBuf.length;
@@ -323,7 +337,7 @@ export class Client implements ClientApi {
     if (isIdle) this.hasRead = false;
     const needed = Math.max(used, this.inPeak, this.inNeededBytes);
     if (size - used > INPUT_WASTE_MIN) {
-      // A long request that has stalled keeps its buffer: each pause would cost two copies of it.
+      // A stalled large request keeps its buffer; otherwise each pause would cost two copies.
       if (isIdle && used <= INPUT_KEEP_MAX) this.resizeInput(used);
       else if (size > INPUT_RESIZE_FROM && size / 2 > needed) this.resizeInput(needed);
     }
@@ -346,7 +360,7 @@ export class Client implements ClientApi {
     return this.ownOutputBytes + this.transport.buffered + shared;
   }
 
-  /** Replies and messages that wait here. */
+  /** Pending replies and messages held by this object. */
   get ownOutputBytes(): number {
     return this.output.bytes + this.segEnd - this.segStart;
   }
@@ -355,7 +369,9 @@ export class Client implements ClientApi {
     return this.segEnd - this.segStart;
   }
 
-  /** The error that it is about to get, with its code; undefined: it gets something else. */
+  /**
+   * The error reply, with its code, that starts this turn's segment; undefined if there is none.
+   */
   get freshError(): string | undefined {
     const { segBuf, segEnd, segStart } = this;
     if (segEnd === segStart || segBuf[segStart] !== MINUS) return undefined;
@@ -385,7 +401,7 @@ export class Client implements ClientApi {
   }
 
   get memoryBytes(): number {
-    // What is on its way to a slow replica must evict no keys: that would make more of it.
+    // Data in flight to a slow replica must not cause eviction, which would produce even more.
     const buffered = (this.flags & ClientFlag.Replica) === 0 ? this.transport.buffered : 0;
     return (
       CLIENT_BYTES +
@@ -401,7 +417,7 @@ export class Client implements ClientApi {
     );
   }
 
-  /** Takes over what was written to `reply` since its `open`. */
+  /** Takes ownership of everything written to `reply` since its `open`. */
   collect(reply: ReplyWriter): void {
     if (reply.overflow.length > 0) {
       this.queueReply(reply.take());
@@ -426,9 +442,9 @@ export class Client implements ClientApi {
   }
 
   /**
-   * Takes over a message that others get, too: buf[start..end), which must stay as it is until the
-   * turn's end. Messages that lie one behind the other are sent as one stretch.
-   * Allocates nothing then; guarded by `npm run bench`.
+   * Adds a message that is shared with other clients. buf[start..end) must stay unchanged until the
+   * end of the turn. Adjacent messages merge into one segment without allocating; guarded by `npm
+   * run bench`.
    */
   deliver(buf: Buffer, start: number, end: number): void {
     if ((this.flags & ClientFlag.CloseAsap) !== 0) return;
@@ -442,7 +458,7 @@ export class Client implements ClientApi {
 
   private beginMessage(buf: Buffer, start: number, end: number): void {
     this.queueSegment();
-    // Alone in its buffer and large: if it has to wait, then without a copy.
+    // A large message with its own buffer is queued without a copy.
     if (end - start === buf.length && buf.length > SMALL_BYTES) {
       this.output.add(buf);
       return;
@@ -452,7 +468,7 @@ export class Client implements ClientApi {
     this.segEnd = end;
   }
 
-  /** Takes over replies that were written elsewhere. */
+  /** Queues replies that are not in the shared reply buffer. */
   queueReply(chunks: readonly Buffer[]): void {
     if ((this.flags & ClientFlag.CloseAsap) !== 0) return;
     this.queueSegment();
@@ -462,9 +478,10 @@ export class Client implements ClientApi {
   }
 
   /**
-   * Sends what is due, as far as it is taken; called at the end of the turn.
-   * The common case is one small stretch that is taken whole; guarded by `npm run bench`.
-   * @returns how many bytes have been sent
+   * Writes as much pending output as the transport accepts, like Redis's writeToClient. Called at
+   * the end of the turn. The common case is one small segment that is written whole; guarded by
+   * `npm run bench`.
+   * @returns the number of bytes sent
    */
   flush(): number {
     this.due = Due.Nothing;
@@ -488,7 +505,7 @@ export class Client implements ClientApi {
     return sent;
   }
 
-  /** What is due has to wait for a later turn: it gives the turn's stretch free. */
+  /** Holds the output for a later turn, copying the segment out of the shared buffer. */
   keepBack(): void {
     if (this.closed) this.dropOutput();
     else this.queueSegment();
@@ -503,7 +520,7 @@ export class Client implements ClientApi {
     }
     if (this.output.bytes === 0) {
       if (fresh > 0) this.sendSegment();
-      // It may be held for one long reply that has never had to wait.
+      // Backpressure may have been applied for one large reply that was then sent without queuing.
       if (this.hasCaughtUp) this.host.outputShrank(this);
     } else {
       this.queueSegment();
@@ -516,7 +533,7 @@ export class Client implements ClientApi {
     if ((this.flags & ClientFlag.CloseAfterReply) !== 0) this.transport.end();
   }
 
-  /** Sends the turn's stretch; what is not taken waits. */
+  /** Writes this turn's segment and queues whatever the transport does not accept. */
   private sendSegment(): void {
     const at = this.transport.write(this.segBuf, this.segStart, this.segEnd);
     if (at === this.segEnd) {
@@ -528,13 +545,13 @@ export class Client implements ClientApi {
     if (this.output.bytes > UNLIMITED_BYTES) this.host.outputGrew(this);
   }
 
-  /** The transport may take more. */
+  /** Called when the transport is writable again. */
   drained(): void {
     this.onDrain?.();
     if (this.output.bytes > 0 && this.due === Due.Nothing) this.host.flushLater(this);
   }
 
-  /** Others go first: what it sends is left to the kernel until its next requests run. */
+  /** Yields to other clients. New input stays in the kernel until the client's next time slice. */
   endSlice(): void {
     if ((this.flags & ClientFlag.SliceOver) !== 0) return;
     this.flags |= ClientFlag.SliceOver;
@@ -542,32 +559,32 @@ export class Client implements ClientApi {
     this.host.resumeLater(this);
   }
 
-  /** Its bytes are read. */
+  /** Resumes reading, unless the client is waiting for its next time slice. */
   readOn(): void {
     if (this.closed || this.transport.isReading) return;
     if ((this.flags & ClientFlag.SliceOver) === 0) this.transport.resumeReading();
   }
 
-  /** Whether a client that was held has read nearly all that waited. */
+  /** Whether a client under backpressure has read nearly all its pending output. */
   get hasCaughtUp(): boolean {
     return (this.flags & ClientFlag.Behind) !== 0 && this.output.bytes <= FAIR_BYTES / 2;
   }
 
-  /** It has read enough: its requests run on, in turn with those of others who have. */
+  /** Lifts backpressure. The client's requests resume in its next time slice. */
   catchUp(): void {
     if ((this.flags & ClientFlag.Behind) === 0) return;
     this.flags &= ~ClientFlag.Behind;
     if (!this.closed) this.endSlice();
   }
 
-  /** Ends the connection at the end of the turn, and forgets what waits: it is too much. */
+  /** Drops all pending output and closes the connection at the end of the turn. */
   closeAsap(): void {
     this.flags |= ClientFlag.CloseAsap;
     this.dropOutput();
     if (this.due !== Due.Replies) this.host.flushLater(this);
   }
 
-  /** The cron's look at the peak of its replies. */
+  /** Called by the cron to reset the reply peak every PEAK_MS. */
   trimReplyPeak(nowMs: number): void {
     if (nowMs - this.replyPeakMs < PEAK_MS) return;
     this.replyPeakMs = nowMs;
@@ -586,7 +603,7 @@ export class Client implements ClientApi {
     }
   }
 
-  /** The connection is gone: forgets what can't be sent any more. */
+  /** Called once the connection is closed; drops the unsent output. */
   disconnected(): void {
     this.closed = true;
     this.prepared = undefined;
@@ -594,7 +611,7 @@ export class Client implements ClientApi {
     this.stopWaiting();
   }
 
-  /** What it was blocked by concerns it no more: the connection ends. */
+  /** Cancels the block without a reply, because the connection is closing. */
   private stopWaiting(): void {
     const by = this.blockedBy;
     if (by === undefined) return;
@@ -627,7 +644,7 @@ export class Client implements ClientApi {
     this.host.blockedChanged(this, by);
     if (this.closed) return;
     const failed = write !== undefined && this.host.reply(this, write);
-    // CLIENT REPLY SKIP and ASKING were for this reply; a command that was paused has yet to give it.
+    // CLIENT REPLY SKIP and ASKING end with this reply. A postponed command has not replied yet.
     if (by.kind !== 'pause' && by.kind !== 'script') {
       this.flags &= ~ClientFlag.ReplySkip;
       this.gate &= ~ClientGate.Asking;
@@ -661,5 +678,7 @@ export class Client implements ClientApi {
 
 const NO_BYTES = Buffer.alloc(0);
 const MINUS = 0x2d;
-/** What a client takes by itself, in bytes: this object, its socket, their maps (measured). */
+/**
+ * The fixed memory of a client in bytes: this object, its socket and their map entries (measured).
+ */
 const CLIENT_BYTES = 4096;

@@ -1,5 +1,14 @@
 /**
- * All clients of a server: their arrival, their bytes, their waiting and their end.
+ * The registry of a server's clients: accepts connections, dispatches their input, resumes them
+ * after blocking, and cleans up when they close. Covers Redis's readQueryFromClient,
+ * processUnblockedClients, clientsCron and freeClient.
+ *
+ *     transport ──read──> receiveOrGather ──> take ──> RequestRunner.run (execution/executor.ts)
+ *                               └─short reads─> GatheredReads ──> take
+ *
+ * Input that cannot run yet goes to the client's query buffer, limited by
+ * `client-query-buffer-limit`. An internal error while processing a client's input closes only that
+ * client.
  */
 
 import { Duplex } from 'node:stream';
@@ -31,18 +40,18 @@ export interface ClientsParts {
   readonly acl: Acl;
   readonly budget: OutputBudget<Client>;
   readonly clock: ServerClock;
-  /** Runs what clients send. */
+  /** Runs the clients' requests. */
   readonly executor: RequestRunner & { lookAhead(db: Database, buf: Buffer, end: number): void };
-  /** For replies outside of a client's own requests. */
+  /** The writer for replies made outside a client's own requests. */
   readonly outOfBandReply: ReplyWriter;
   readonly slices: TimeSlices<Client>;
   readonly turn: Turn;
   readonly stats: Stats;
   readonly log: Log;
-  /** A client's connection has ended: what is kept for it elsewhere is to be forgotten. */
+  /** Called when a client has disconnected, so that other components drop their state for it. */
   onGone(client: Client): void;
   firstDatabase(): Database;
-  /** The error for a connection that may not stay; undefined: it may. */
+  /** The error with which to reject a new connection, or undefined to accept it. */
   refusal(peer: Peer, descriptor: number): Buffer | undefined;
   /** `client-query-buffer-limit`, bytes. */
   queryBufferLimit(): number;
@@ -50,40 +59,41 @@ export interface ClientsParts {
   outputLimits(): OutputLimitValues;
   /** `repl-backlog-size`, bytes. */
   backlogBytes(): number;
-  /** Watches V8's heap, and has to know how much may be about to run. */
+  /** The heap guard, which needs to know how much input is about to run. */
   heap(): { noteInput(bytes: number): void; readonly hasGivenUp: boolean };
-  /** A client's buffer for a request that has not come whole has so many bytes now. */
+  /** Reports a new query buffer of this size, allocated for an incomplete request. */
   onInputGrew(bytes: number): void;
-  /** Memory that others keep for a client, in bytes. */
+  /** Memory that other components hold for a client, in bytes. */
   stateBytes(client: Client): number;
   watchedKeys(client: Client): number;
 }
 
 const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
-/** Why requests that have come are not run. */
+/** Flags that keep buffered requests from running. */
 const NOT_RUN = CLOSING | HELD;
-/** … or only later. */
+/** Flags that delay buffered requests. */
 const WAITING = ClientFlag.Blocked | HELD;
 /**
- * A read up to this size is small, in bytes: while memory is counted, it waits until the larger ones are
- * counted; when others have taken much time, it needn't wait.
+ * The size limit of a small read, in bytes. While `maxmemory-clients` is set, small reads wait
+ * until the larger ones have been counted. In a busy turn, they run without waiting for a time
+ * slice.
  */
 const SMALL_READ = 1024;
-/** The cron looks after so many clients at least. */
+/** The minimum number of clients that one cron run visits. */
 const TEND_MIN = 5;
 
 export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Client> {
-  /** Clients that wait, for whatever reason. */
+  /** The number of blocked clients, for any reason. */
   blockedCount = 0;
   private readonly clients = new Map<number, Client>();
   private nextId = 1;
-  /** Where the cron goes on looking after clients. */
+  /** The cron's position in the client list. */
   private cronCursor: Iterator<Client> = this.clients.values();
-  /** Clients whose waiting requests run at the end of the turn. */
+  /** Unblocked clients whose buffered requests run at the end of the turn. */
   private ready: Client[] = [];
-  /** Whether memory is counted, or small reads are left of when it was. */
+  /** Whether client memory is being counted, or deferred small reads remain from when it was. */
   private isCounting = false;
-  /** Small reads of this turn that are taken at its end. */
+  /** Small reads deferred to the end of this turn. */
   private smallReads = new Map<Client, Buffer>();
   private readonly gathered = new GatheredReads<Client>(this);
   private readonly deadlines: Deadlines;
@@ -115,7 +125,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return this.clients.size;
   }
 
-  /** Of those that wait, how many do so until a certain time. */
+  /** The number of blocked clients that have a timeout. */
   get deadlineCount(): number {
     return this.deadlines.size;
   }
@@ -132,14 +142,14 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return this.clients.values();
   }
 
-  /** Bytes of all clients' buffers. */
+  /** The memory of all clients, in bytes. */
   get memoryBytes(): number {
     let total = 0;
     for (const client of this.clients.values()) total += client.memoryBytes;
     return total;
   }
 
-  /** Welcomes a connection, or turns it away. @returns undefined: it may not stay */
+  /** Accepts or rejects a connection. @returns undefined if it was rejected */
   add(transport: Transport, peer: Peer): Client | undefined {
     const { clock, executor, stats, log } = this.parts;
     const refusal = this.parts.refusal(peer, transport.descriptor);
@@ -165,10 +175,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return client;
   }
 
-  /**
-   * Takes the connection to the server that this one follows: it is a client like others, whose
-   * requests are obeyed.
-   */
+  /** Registers the link to this server's master as a client whose commands are always applied. */
   addMaster(transport: Transport, peer: Peer, runner: RequestRunner): Client {
     const client = new Client(transport, this, {
       peer,
@@ -184,7 +191,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     return client;
   }
 
-  /** Takes what a master has sent. It is heard of with every byte, also while its commands wait. */
+  /** Handles input from the master. Every byte counts as activity, even while its commands wait. */
   receiveFromMaster(client: Client, buf: Buffer, length: number): void {
     client.lastInteractionMs = this.parts.clock.monotonicNow();
     this.received(client, buf, length);
@@ -203,7 +210,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     });
   }
 
-  /** A client without a connection, which runs commands for the server itself. */
+  /** Creates a client without a connection, for commands that the server runs itself. */
   makeInternal(): Client {
     const { clock, executor, firstDatabase } = this.parts;
     const nowhere = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
@@ -218,7 +225,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     });
   }
 
-  /** Ends all connections at once. */
+  /** Closes all connections immediately. */
   closeAll(): void {
     this.deadlines.stop();
     this.gathered.clear();
@@ -233,7 +240,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     });
   }
 
-  /** @param config says when clients are idle, and how often the cron runs */
+  /** @param config provides `timeout` and `hz` */
   schedule(cron: Cron, { values }: Config): void {
     cron.every(1000, () => this.closeIdle(values.timeout));
     cron.every(0, () => this.cron(values.hz));
@@ -244,7 +251,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.eviction.evicted = 0;
   }
 
-  /** Ends connections that have neither sent nor read anything for `timeoutSeconds`. */
+  /** Closes connections that have neither sent nor read anything for `timeoutSeconds`. */
   closeIdle(timeoutSeconds: number): void {
     if (timeoutSeconds === 0) return;
     const { clock, log } = this.parts;
@@ -257,7 +264,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     }
   }
 
-  /** Looks after some clients' buffers: after all of them about once a second. */
+  /** Maintains the buffers of some clients, so that each is visited about once a second. */
   cron(runsPerSecond: number): void {
     const { clock } = this.parts;
     const now = clock.monotonicNow();
@@ -285,7 +292,10 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.parts.turn.addListener(client);
   }
 
-  /** Not at once: another client's command may be what has ended this one's waiting. */
+  /**
+   * Deferred to the end of the turn, because the command that unblocked the client may still be
+   * running.
+   */
   resume(client: Client): void {
     if (client.inputBytes === 0 && !client.hasEnded) {
       this.output.followInput(client);
@@ -299,13 +309,13 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.parts.slices.add(client);
   }
 
-  /** Runs requests of a client that has let others go first. */
+  /** Gives a client that yielded its next time slice. */
   runSlice(client: Client): void {
     client.flags &= ~ClientFlag.SliceOver;
     this.runOn(client);
   }
 
-  /** Runs the requests of clients that wait no more; at the end of a turn. */
+  /** Runs the buffered requests of unblocked clients. Called at the end of a turn. */
   runReady(): void {
     if (this.isCounting) this.takeSmallReads();
     if (this.ready.length === 0) return;
@@ -314,7 +324,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     for (const client of ready) this.runOn(client);
   }
 
-  /** Runs requests that have waited, unless the client still has to wait, or again. */
+  /** Runs a client's buffered requests, unless it is blocked, held or closing. */
   private runOn(client: Client): void {
     if (client.closed) return;
     try {
@@ -328,7 +338,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     }
   }
 
-  /** Through a writer of its own: another client's command may be under way. */
+  /** Uses a separate writer, because another client's command may be writing its reply. */
   reply(client: Client, write: (reply: ReplyWriter) => void): boolean {
     const { outOfBandReply } = this.parts;
     const { errors } = outOfBandReply;
@@ -351,15 +361,15 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   blockedChanged(client: Client, before: BlockReason | undefined): void {
     const kind = (before ?? client.blockedBy)?.kind;
     const step = before === undefined ? 1 : -1;
-    if (kind === 'script') return; // it runs, to everyone else
+    if (kind === 'script') return; // a suspended script counts as running, not blocked
     this.blockedCount += step;
-    // Having waited is not having been idle.
+    // Time spent blocked does not count as idle time.
     if (before !== undefined) client.lastInteractionMs = this.parts.clock.monotonicNow();
   }
 
   // ---- input
 
-  /** The first read of a turn is run at once: it may well be the only one. */
+  /** Gathers short reads. The first read of a turn runs immediately, as it may be the only one. */
   private receiveOrGather(client: Client, buf: Buffer, length: number): void {
     const { turn } = this.parts;
     turn.reads++;
@@ -367,7 +377,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       this.gathered.add(client, buf, length);
       return;
     }
-    // A stream without a descriptor may bring its bytes in the middle of its writer's code.
+    // An in-process stream (no descriptor) may deliver data synchronously, inside its writer's
+    // call.
     const isAlone = length <= SMALL_READ && client.fd >= 0 && !this.isCounting && turn.beginAlone();
     this.received(client, buf, length);
     if (isAlone) turn.endReads();
@@ -398,7 +409,10 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     }
   }
 
-  /** Another read follows at once, unless others go first. A master is not held up: it would run ahead. */
+  /**
+   * After a full read, Node.js reads again at once unless the client yields. The master never
+   * yields, because the replica would fall behind.
+   */
   private takeFull(client: Client, buf: Buffer, length: number): void {
     const { clock, slices } = this.parts;
     const begin = clock.micros();
@@ -407,7 +421,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     if (slices.isFlooding(client.id, clock.micros() - begin)) client.endSlice();
   }
 
-  /** Whatever goes wrong with one client's bytes is the end of that client, not of the server. */
+  /** An internal error while handling a client's input closes that client, not the server. */
   failed(client: Client, error: unknown): void {
     const what = stackOf(error);
     this.parts.log.warning(`Internal error with client ${client.addr}, closing it: ${what}`);
@@ -415,8 +429,9 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /**
-   * While `maxmemory-clients` is set. In one turn the kernel may report a small request before the
-   * big one of another client that was sent earlier: it waits until that one is counted.
+   * Used while `maxmemory-clients` is set. Within a turn, the kernel may report a small request
+   * before another client's earlier large one, so small reads wait until the large ones are
+   * counted.
    */
   private receiveCounted(client: Client, buf: Buffer, length: number): void {
     this.takeSmallRead(client);
@@ -446,7 +461,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.takeCounted(client, bytes, bytes.length);
   }
 
-  /** What was done before must leave room for this client. */
+  /** Evicts clients over `maxmemory-clients` first, then processes the read. */
   private takeCounted(client: Client, buf: Buffer, length: number): void {
     this.eviction.evictClients();
     if (client.closed) return;
@@ -480,7 +495,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       const isHeld = client.blockedBy !== undefined || (client.flags & NOT_RUN) !== 0;
       if (!isHeld && client.inputBytes >= client.inNeeded) this.runWaiting(client);
     }
-    // Part of a request, or a replica's keepalive newline, is activity too. A command notes its own time.
+    // A partial request or a replica's keepalive newline is activity too. Commands record their
+    // own.
     if (client.totalRequests === totalRequests) client.lastInteractionMs = clock.monotonicNow();
     if (client.inEnd !== client.inStart) this.checkQueryBuffer(client);
     if ((client.flags & ClientFlag.Behind) !== 0) this.output.followInput(client);
@@ -495,7 +511,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   private checkQueryBuffer(client: Client): void {
     const { clock, queryBufferLimit, stats, log } = this.parts;
     if (client.inputBytes <= queryBufferLimit()) return;
-    // What a master sends is limited by the master; likewise the source of a slot migration.
+    // The master and the source of a slot migration enforce their own limits.
     if (isObeyed(client)) return;
     stats.queryBufferLimitDisconnections++;
     const input = client.inBuf.subarray(client.inStart, client.inEnd);
@@ -505,13 +521,13 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
 
   // ---- output
 
-  /** Has its memory counted at the end of the turn. */
+  /** Schedules a recount of the client's memory at the end of the turn. */
   private touch(client: Client): void {
     this.eviction.touch(client);
     this.parts.turn.schedule();
   }
 
-  /** `maxmemory-clients`, in bytes. @param bytes 0: no limit */
+  /** Applies `maxmemory-clients`. @param bytes 0 for no limit */
   limitMemory(bytes: number): void {
     const { eviction } = this;
     eviction.setLimit(bytes);
@@ -521,7 +537,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     turn.schedule();
   }
 
-  /** To be called at the end of a turn, when all is sent. */
+  /** Called at the end of a turn, after all output has been sent. */
   endTurn(): void {
     this.eviction.evictClients();
   }
@@ -535,9 +551,9 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /**
-   * The reply of a client's command has grown so much that it is moved out of the shared buffer.
-   * @param bytes of the reply so far
-   * @returns whether it is of any use to go on writing it
+   * Called when the reply being written has outgrown the shared reply buffer.
+   * @param bytes the size of the reply so far
+   * @returns false if the client is being closed, so the rest of the reply can be skipped
    */
   replyGrows({ id }: ClientApi, bytes: number): boolean {
     const client = this.clients.get(id);
@@ -553,7 +569,9 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.output.grew(client, 0);
   }
 
-  /** Reading a long reply is activity. Replication links time out by what they send, so not for them. */
+  /**
+   * Reading a large reply counts as activity, except on replication links, which time out on input.
+   */
   outputTaken(client: Client): void {
     if ((client.flags & (ClientFlag.Master | ClientFlag.Replica)) !== 0) return;
     client.lastInteractionMs = this.parts.clock.monotonicNow();
@@ -574,7 +592,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.closeEnded(client);
   }
 
-  /** Closes the connection of a client that will send no more, unless it is to be answered first. */
+  /** Closes a half-closed connection, unless the client still has requests to be answered. */
   private closeEnded(client: Client): void {
     if ((client.flags & HELD) !== 0) return;
     if (client.blockedBy !== undefined && this.isAnsweredFirst(client.blockedBy)) return;
@@ -582,8 +600,8 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   }
 
   /**
-   * Whether the command that a client waits for is one that Redis runs in one go: it learns only
-   * afterwards that the client has ended its side, when all that was sent before is answered.
+   * Whether the client is blocked on a command that Redis runs synchronously. Redis would notice
+   * the half-close only after replying to everything sent before it.
    */
   private isAnsweredFirst({ isAnsweredFirst, kind, onInput }: BlockReason): boolean {
     if (isAnsweredFirst !== undefined) return isAnsweredFirst;

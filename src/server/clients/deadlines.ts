@@ -1,23 +1,23 @@
 /**
- * Moments at which something is to happen, of which most never come: timeouts of clients that wait
- * and are mostly served in time.
+ * The timeouts of blocked clients (timeout.c in Redis). Most of them are cancelled before they
+ * fire.
  *
- * A binary heap with the earliest on top, where each entry knows its place, so that it can leave in
- * O(log n); and one timer of the clock for all of them. The timer is never moved back: when the
- * entry it was set for has left, it fires for nothing and is set again. So a client that waits again
- * and again with the same timeout sets a timer once, not each time.
+ * They are kept in a binary min-heap in which each entry stores its index, so removal is O(log n).
+ * One timer serves all entries. Removing an entry does not reset the timer; it fires with nothing
+ * to do and is then set again. A client that blocks repeatedly with the same timeout therefore does
+ * not set a timer each time.
  */
 import type { Clock, TimerHandle } from '../api/clock.js';
 
 const NOWHERE = -1;
 
 export class Deadline {
-  /** Place in the heap; NOWHERE when it is not there. */
+  /** The index in the heap, or NOWHERE. */
   place = NOWHERE;
-  /** Of two at the same moment, the one that was there first comes first. */
+  /** Insertion order, which breaks ties between equal times. */
   order = 0;
 
-  /** @param atMs by the monotonic clock */
+  /** @param atMs monotonic time */
   constructor(
     readonly atMs: number,
     readonly passed: () => void,
@@ -27,7 +27,7 @@ export class Deadline {
 export class Deadlines {
   private readonly heap: Deadline[] = [];
   private timer: TimerHandle | undefined = undefined;
-  /** What the timer is set to. */
+  /** The time for which the timer is set. */
   private timerMs = Number.POSITIVE_INFINITY;
   private nextOrder = 0;
   private readonly onTimer = () => this.fire();
@@ -46,7 +46,7 @@ export class Deadlines {
     this.arm();
   }
 
-  /** Takes a deadline back, if it has not passed. */
+  /** Cancels a timeout that has not fired. */
   remove(deadline: Deadline): void {
     const { heap } = this;
     const { place } = deadline;
@@ -58,7 +58,7 @@ export class Deadlines {
     else this.down(last, place);
   }
 
-  /** Nothing more will happen. */
+  /** Stops the timer. */
   stop(): void {
     this.clock.clearTimer(this.timer);
     this.timer = undefined;
@@ -88,7 +88,7 @@ export class Deadlines {
     this.timer = clock.setTimer(this.onTimer, atMs - clock.monotonicNow());
   }
 
-  /** Puts an entry in at a place or, as far as it is earlier than those there, above it. */
+  /** Inserts an entry at `place` and sifts it up. */
   private up(deadline: Deadline, place: number): void {
     const { heap } = this;
     while (place > 0) {
@@ -103,7 +103,7 @@ export class Deadlines {
     deadline.place = place;
   }
 
-  /** Puts an entry in at a place or, as far as it is later than those there, below it. */
+  /** Inserts an entry at `place` and sifts it down. */
   private down(deadline: Deadline, place: number): void {
     const { heap } = this;
     for (;;) {

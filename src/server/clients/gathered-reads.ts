@@ -1,30 +1,31 @@
 /**
- * Short reads of many clients, kept until the turn's reads are done and then run as one batch.
+ * Collects short reads from many clients during a turn and runs them as one batch.
  *
  *     bytes     GET a | SET b 1 | GET c  GET d |
  *     clients   7       9         4
  *
- * A request that comes alone waits for memory three times: bucket, entry, block. Those of a batch wait
- * together (execution/batch.ts). Nobody is answered later for it: replies leave at the turn's end anyway.
+ * A single request takes three cache misses in a row: bucket, entry, block. In a batch the misses
+ * overlap (execution/batch.ts). This adds no latency, because replies are only sent at the end of
+ * the turn.
  *
- * Invariant: what is gathered runs before anything else of any connection is taken, so the order of
- * arrival is kept. Allocates nothing; guarded by `npm run bench -- --pipeline 1`.
+ * Invariant: gathered reads run before any other event of any connection, so arrival order is
+ * preserved. Allocates nothing; guarded by `npm run bench -- --pipeline 1`.
  */
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 
-/** A longer read is not worth its copy, in bytes. */
+/** Reads longer than this many bytes are not worth copying. */
 export const GATHERED_READ_MAX = 192;
-/** More loads than these do not overlap any better. */
+/** Larger batches do not overlap their cache misses any better. */
 const READS_MAX = 32;
 
 export interface GatheredReadsHost<C> {
-  /** `buf[0..end)` are the reads that are about to be taken. */
+  /** Announces the reads that are about to run: `buf[0..end)`. */
   lookAhead(first: C, buf: Buffer, end: number): void;
-  /** Works off one of them. It does not throw. */
+  /** Processes one read. Must not throw. */
   takeGathered(client: C, buf: Buffer, start: number, end: number): void;
 }
 
-/** `C`: a client. */
+/** `C` is the client type. */
 export class GatheredReads<C> {
   private readonly bytes = Buffer.allocUnsafeSlow(READS_MAX * GATHERED_READ_MAX);
   /** Read i is `bytes[bounds[i]..bounds[i + 1])`. */
@@ -56,7 +57,7 @@ export class GatheredReads<C> {
     }
   }
 
-  /** Forgets what has not run, also in the middle of `run`. */
+  /** Drops the reads that have not run. Safe to call during `run`. */
   clear(): void {
     this.count = 0;
     this.clients.fill(undefined);

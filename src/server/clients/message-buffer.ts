@@ -1,20 +1,23 @@
 /**
- * Where messages to many clients lie until the turn's end, one behind the other, once for each
- * protocol:
+ * Holds messages for many recipients (Pub/Sub fan-out) until the end of the turn. Each message is
+ * encoded once per protocol and appended to that protocol's lane:
  *
  *     RESP2 lane:  [message][message][message]······
- *                  ^start            ^end               what a client is to be sent is a stretch
+ *                  ^start            ^end               a client's pending output is one segment
  *
- * A client that gets successive messages has one stretch that grows: no copy, no object, and one
- * write. Only who got one message and not the next has the first copied to its own queue (client.ts).
+ * A client that receives consecutive messages just extends its segment: no copy, no object, and one
+ * write. The segment is copied to the client's own queue only if the client skips a message
+ * (client.ts).
  *
- * The bytes of a lane stay as they are until everybody has been sent theirs: then the turn calls
- * `rewind`. A large message gets a buffer of its own, which the queues of those that are behind share.
+ * A lane's bytes stay unchanged until every client has been flushed; then the turn calls `rewind`.
+ * A large message gets its own buffer, which the output queues of slow clients share.
  */
 
-/** Size of a lane's buffer, in bytes: many turns' messages fit, and it stays in the L2 cache. */
+/**
+ * The size of a lane's buffer in bytes: enough for many turns, yet small enough for the L2 cache.
+ */
 const LANE_SIZE = 128 * 1024;
-/** A message beyond this has a buffer of its own, in bytes. */
+/** A message larger than this many bytes gets its own buffer. */
 const LANE_MESSAGE_MAX = 16 * 1024;
 const NO_BYTES = Buffer.alloc(0);
 
@@ -24,13 +27,13 @@ export class MessageLane {
   buf: Buffer = NO_BYTES;
   start = 0;
   end = 0;
-  /** Bytes of all messages since `rewind`. */
+  /** The total size of the messages since `rewind`. */
   bytes = 0;
-  /** The lane itself, made when it is first needed. */
+  /** The lane's buffer, allocated on first use. */
   private shared: Buffer = NO_BYTES;
   private pos = 0;
 
-  /** Makes `buf[start..end)` the place of a new message. */
+  /** Reserves `buf[start..end)` for a new message. */
   reserve(size: number): void {
     this.bytes += size;
     if (size > LANE_MESSAGE_MAX) {
@@ -39,7 +42,7 @@ export class MessageLane {
       this.end = size;
       return;
     }
-    // Who refers to the old buffer goes on doing so.
+    // Clients that reference the old buffer keep it alive.
     if (this.pos + size > this.shared.length) {
       this.shared = Buffer.allocUnsafeSlow(LANE_SIZE);
       this.pos = 0;
@@ -50,7 +53,7 @@ export class MessageLane {
     this.end = this.pos;
   }
 
-  /** Nobody refers to the messages any more. */
+  /** Reuses the lane. No client may reference its messages any more. */
   rewind(): void {
     this.buf = NO_BYTES;
     this.start = 0;
@@ -64,12 +67,12 @@ export class MessageBuffer {
   readonly resp2 = new MessageLane();
   readonly resp3 = new MessageLane();
 
-  /** Bytes of all messages since `rewind`: no client has more of them. */
+  /** The total size of the messages since `rewind`: an upper bound for any one client. */
   get bytes(): number {
     return this.resp2.bytes + this.resp3.bytes;
   }
 
-  /** All messages have been sent, or copied. */
+  /** Called once all messages have been sent or copied. */
   rewind(): void {
     this.resp2.rewind();
     this.resp3.rewind();

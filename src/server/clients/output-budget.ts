@@ -1,57 +1,59 @@
 /**
- * Backpressure: how much the replies that wait for all clients together may grow.
+ * Backpressure: a budget for the output buffers of all clients together.
  *
- * Redis buffers without end for a client that sends requests and does not read the replies, unless
- * a limit is set for its class (client-output-buffer-limit; none for normal clients), and then ends
- * it. respd has the same limits; but where they allow more, it does not answer faster than it is
- * listened to, either:
+ * Redis buffers without bound for a client that sends requests and does not read the replies,
+ * unless its class has a `client-output-buffer-limit` (normal clients have none), in which case it
+ * disconnects the client. respd has the same limits. Below them, it also stops producing replies
+ * faster than the client reads them:
  *
- *     replies that wait for all clients > holdBytes, and for this client > FAIR_BYTES
- *        -> this client is *behind*: its requests are not run
- *     it has read nearly all, or the others have -> its requests run on, where they stopped
+ *     pending output of all clients > holdBytes, and of this client > FAIR_BYTES
+ *        -> the client is held (ClientFlag.Behind): its requests do not run
+ *     it has read nearly everything, or the total has dropped -> its requests resume
  *
- * The budget is large, a share of the machine's memory, and one client alone may take all of it. While it
- * is behind, what it sends is left to the kernel, and in the end to the sender.
+ * The default budget is large, a share of the machine's memory, and a single client may use all of
+ * it. The input of a held client stays in the kernel, so TCP flow control eventually slows the
+ * sender.
  *
- * Where `maxmemory` is set, waiting replies may take a quarter of that (`limitBytes`). Clients are held
- * from half of it on, since not everything can be held back: a command that has begun writes its whole
- * reply, and MONITOR is never asked. What exceeds the limit all the same, and is not read, is ended: see
- * output-control.ts. That budget may be small; but a program may write a huge pipeline first and read
- * afterwards. So the requests of those who are behind are read and kept, another quarter at most.
+ * With `maxmemory` set, pending output may use a quarter of it (`limitBytes`). Clients are held
+ * from half of that, because not all output can be held back: a running command writes its whole
+ * reply, and MONITOR output is unsolicited. Clients that exceed the limit anyway and do not read
+ * are disconnected (output-control.ts). This budget may be small, and a program may write a huge
+ * pipeline before it reads any reply, so the input of held clients is still read and buffered, up
+ * to another quarter.
  *
- * And since a client that reads never needs more than FAIR_BYTES ahead, one that takes the whole budget
- * does not keep others from being served.
+ * A client that reads never needs more than FAIR_BYTES of pending output, so one client that uses
+ * the whole budget does not starve the others.
  *
- * Invariant: waiting replies <= holdBytes + clients x (FAIR_BYTES + the shared reply buffer's size + what
- * one command answers).
+ * Invariant: pending output <= holdBytes + clients x (FAIR_BYTES + the size of the shared reply
+ * buffer + the reply of one command).
  */
 import type { ReplyBlocks } from '../../resp/reply-blocks.js';
 import { machineMemory } from '../config/machine-memory.js';
 
-/** What may wait for each client, whatever waits for the others, in bytes. */
+/** The pending output that each client may have regardless of the total, in bytes. */
 export const FAIR_BYTES = 64 * 1024;
-/** The budget without `maxmemory`: this share of the memory that the process may use, … */
+/** Without `maxmemory`, the budget is the process's usable memory divided by this. */
 const MEMORY_SHARE = 8;
-/** … but no less than this, in bytes. */
+/** The smallest default budget, in bytes. */
 const BUDGET_MIN_BYTES = 256 * 1024 * 1024;
-/** What waits for clients may take this share of `maxmemory`. */
+/** Pending output may use `maxmemory` divided by this. */
 const MAXMEMORY_SHARE = 4;
-/** Below this part of the budget, all who are behind may go on. */
+/** Below this fraction of `holdBytes`, all held clients resume. */
 const RELIEVED = 0.75;
 
-/** `C`: what holds a client. */
+/** `C` is the client type. */
 export class OutputBudget<C> {
-  /** Bytes that wait for all clients. */
+  /** The pending output of all clients, in bytes. */
   used = 0;
-  /** From so many on, clients are held. */
+  /** The total above which clients are held. */
   holdBytes: number;
-  /** More may not stay. */
+  /** The total above which stalled clients are disconnected. */
   limitBytes = Number.POSITIVE_INFINITY;
-  /** Who is behind, and how many bytes of its requests wait for that. */
+  /** The held clients, each with the size of its buffered requests. */
   private readonly behind = new Map<C, number>();
   private requestBytes = 0;
 
-  /** @param blocks to which the memory of replies goes back when they are sent */
+  /** @param blocks the pool to which reply buffers return once they are sent */
   constructor(
     private readonly ownBytes = defaultBudget(),
     readonly blocks?: ReplyBlocks,
@@ -59,33 +61,34 @@ export class OutputBudget<C> {
     this.holdBytes = ownBytes;
   }
 
-  /** @param maxMemory `maxmemory` in bytes, 0: none */
+  /** @param maxMemory `maxmemory` in bytes, 0 for no limit */
   setMaxMemory(maxMemory: number): void {
     this.limitBytes = maxMemory === 0 ? Number.POSITIVE_INFINITY : maxMemory / MAXMEMORY_SHARE;
     this.holdBytes = Math.min(this.ownBytes, this.limitBytes / 2);
   }
 
   /**
-   * Whether a client must read some before it goes on.
-   * @param bytes that wait for it @param writing bytes of a reply to it that is being written
+   * Whether a client must be held until it has read some output.
+   * @param bytes its pending output
+   * @param writing the size so far of a reply being written for it
    */
   isExceededBy(bytes: number, writing: number): boolean {
     return bytes + writing > FAIR_BYTES && this.used + writing > this.holdBytes;
   }
 
-  /** The client has to read before it goes on. @param requestBytes that wait meanwhile */
+  /** Records a held client. @param requestBytes the size of its buffered requests */
   hold(client: C, requestBytes: number): void {
     this.requestBytes += requestBytes - (this.behind.get(client) ?? 0);
     this.behind.set(client, requestBytes);
   }
 
-  /** The client goes on, or is gone. */
+  /** Removes a client that has resumed or disconnected. */
   release(client: C): void {
     this.requestBytes -= this.behind.get(client) ?? 0;
     this.behind.delete(client);
   }
 
-  /** Whether requests of those who are behind take all the room there is for them. */
+  /** Whether no more input of held clients may be buffered. Always true without `maxmemory`. */
   get isFull(): boolean {
     return !this.isLimited || this.requestBytes >= this.limitBytes;
   }
@@ -95,12 +98,12 @@ export class OutputBudget<C> {
     return this.limitBytes !== Number.POSITIVE_INFINITY;
   }
 
-  /** Who is behind. */
+  /** The held clients. */
   held(): Iterable<C> {
     return this.behind.keys();
   }
 
-  /** Those who may go on because others have read. */
+  /** The held clients that may resume because the total has dropped. */
   resumable(): readonly C[] {
     if (this.behind.size === 0 || this.used > this.holdBytes * RELIEVED) return NOBODY;
     return [...this.behind.keys()];

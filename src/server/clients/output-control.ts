@@ -1,17 +1,17 @@
 /**
- * What happens when much waits for clients that do not read.
+ * Enforces the limits on the output buffers of clients that do not read.
  *
- *     more than the client's class may have      it is ended                  output-limits.ts
- *     more than all may have                     its requests wait            output-budget.ts
- *     … and what waits is over a quarter of      whoever has read nothing for STALLED_MS is ended,
- *       `maxmemory`, or no request fits in       the one with the most first
+ *     over the limit of the client's class        disconnect it               output-limits.ts
+ *     over the budget for all clients             hold its requests           output-budget.ts
+ *     … and the total output, or the input of     disconnect clients that have read nothing for
+ *       held clients, is over `maxmemory` / 4     STALLED_MS, largest first
  *
- * The last is rare: one client, however long its pipeline, is held long before. It takes very many
- * that read nothing, a single reply of that size, or MONITOR, which can't be held. Who reads, if ever so
- * slowly, stays; and so do subscribers and replicas, whose classes have limits of their own, and clients
- * with CLIENT NO-EVICT. A client that first sends more requests than there is room for, and only then
- * wants to read, would wait for ever: it, too, gets an end and a line in the log. Without `maxmemory`
- * nobody is ended for that.
+ * The last case is rare, because a single client is held long before, however long its pipeline. It
+ * takes very many clients that read nothing, a single reply of that size, or MONITOR, which cannot
+ * be held. Clients that read, however slowly, stay connected. So do subscribers and replicas, whose
+ * classes have their own limits, and clients with CLIENT NO-EVICT. A client that sends more
+ * requests than can be buffered before it starts reading would deadlock, so it too is disconnected,
+ * with a warning in the server log. Without `maxmemory`, the last case never applies.
  */
 import { ClientFlag } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
@@ -22,13 +22,13 @@ import type { Client } from './client.js';
 import { FAIR_BYTES, type OutputBudget } from './output-budget.js';
 import { type OutputLimitValues, outputLimitOf, UNLIMITED_BYTES } from './output-limits.js';
 
-/** Clients whose requests run however much waits for them, and those that are held already. */
+/** Clients that are exempt from backpressure, or already held. */
 const NEVER_HELD = ClientFlag.Master | ClientFlag.Replica | ClientFlag.Behind;
-/** Clients that are not ended for the good of all, unless they monitor. */
+/** Clients that are never disconnected for the shared budget, unless they are monitors. */
 const HAS_OWN_LIMIT = ClientFlag.Master | ClientFlag.Replica | ClientFlag.Pubsub;
-/** Who takes nothing for so long does not read. */
+/** A client that accepts no output for this long is considered stalled. */
 const STALLED_MS = 10_000;
-/** The most that one read brings, in bytes. */
+/** The maximum size of one read, in bytes. */
 export const READ_BYTES = 64 * 1024;
 
 export interface OutputControlParts {
@@ -44,14 +44,14 @@ export interface OutputControlParts {
   queryBufferLimit(): number;
 }
 
-/** When a client was last seen to take something. */
+/** When a client last accepted output. */
 interface Progress {
   sentBytes: number;
   sinceMs: number;
 }
 
 export class OutputControl {
-  /** Of those that take too much, while all together do. */
+  /** Tracked for clients with large output buffers while the total is over the limit. */
   private progress = new Map<Client, Progress>();
 
   constructor(
@@ -59,13 +59,16 @@ export class OutputControl {
     private readonly parts: OutputControlParts,
   ) {}
 
-  /** @param maxMemory `maxmemory` in bytes, 0: none */
+  /** @param maxMemory `maxmemory` in bytes, 0 for no limit */
   setMaxMemory(maxMemory: number): void {
     this.budget.setMaxMemory(maxMemory);
     this.enforceBudget();
   }
 
-  /** More waits for a client than goes without saying. @param writing bytes of a reply that is being written */
+  /**
+   * Checks the limits of a client whose output has grown beyond UNLIMITED_BYTES.
+   * @param writing the size so far of a reply being written for it
+   */
   grew(client: Client, writing: number): void {
     if ((client.flags & ClientFlag.CloseAsap) !== 0) return;
     if (this.exceedsLimit(client, writing)) {
@@ -79,13 +82,13 @@ export class OutputControl {
     this.followInput(client);
   }
 
-  /** The client has taken of what waited for it. */
+  /** Called when the client has accepted some of its pending output. */
   shrank(client: Client): void {
     if (client.hasCaughtUp) this.letGo(client);
     this.enforceBudget();
   }
 
-  /** The client is gone. */
+  /** Called when the client has disconnected. */
   forget(client: Client): void {
     this.letGo(client);
     this.progress.delete(client);
@@ -104,7 +107,7 @@ export class OutputControl {
     if (wasFull && !budget.isFull) for (const other of budget.held()) this.followInput(other);
   }
 
-  /** What a client has sent has been run, or waits: decides whether more of it is read. */
+  /** Pauses or resumes reading from a client after its input has been run or buffered. */
   followInput(client: Client): void {
     if (client.closed) return;
     if ((client.flags & ClientFlag.Behind) === 0) {
@@ -118,9 +121,9 @@ export class OutputControl {
     else client.transport.pauseReading();
   }
 
-  // ---- the limit of a client's class
+  // ---- client-output-buffer-limit
 
-  /** The cron's look at what waits for the client: it may do so for too long. */
+  /** Called by the cron, since the soft limit can be exceeded without any new output. */
   check(client: Client): void {
     if (client.outputBytes <= UNLIMITED_BYTES || !this.exceedsLimit(client, 0)) return;
     this.logLimit(client, 'closed');
@@ -147,9 +150,9 @@ export class OutputControl {
     log.warning(`Client ${clientInfo(client, clock.monotonicNow())} ${done}`);
   }
 
-  // ---- the limit of all
+  // ---- the shared budget
 
-  /** The cron's look at what waits for all. */
+  /** Called by the cron: disconnects stalled clients while the total is over the limit. */
   checkAll(): void {
     const { budget } = this;
     if (!budget.isLimited) return;

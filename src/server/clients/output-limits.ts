@@ -1,15 +1,16 @@
 /**
- * `client-output-buffer-limit`: when a client that does not read is ended, by its class.
+ * `client-output-buffer-limit`: decides, by client class, when a slow reader is disconnected.
+ * Corresponds to Redis's checkClientOutputBufferLimits.
  *
- * Above the hard limit at once; above the soft one when that has lasted for its seconds. What one
- * turn answers up to UNLIMITED_BYTES is never too much, however low a limit is: Redis has a buffer
- * of that size for each client, which it does not count either.
+ * The hard limit applies immediately, the soft limit once it has been exceeded for its number of
+ * seconds. Up to UNLIMITED_BYTES of output per turn is always allowed, however low the limit: Redis
+ * has a static buffer of that size per client, which it does not count either.
  *
  * Source: https://redis.io/docs/latest/develop/reference/clients/#output-buffer-limits
  */
 import { ClientFlag } from '../api/client.js';
 
-/** Replies up to this size go out whatever the limits, in bytes. */
+/** Output up to this many bytes is exempt from the limits. */
 export const UNLIMITED_BYTES = 16 * 1024;
 
 export interface OutputLimit {
@@ -18,14 +19,14 @@ export interface OutputLimit {
   readonly softSeconds: number;
 }
 
-/** The limits of each class; 0 is none. */
+/** The limits of each client class; 0 means no limit. */
 export interface OutputLimitValues {
   readonly normal: OutputLimit;
   readonly replica: OutputLimit;
   readonly pubsub: OutputLimit;
 }
 
-/** A client's class. Its master counts as a normal client here, and so does one that monitors. */
+/** The limit for a client's class. The master and monitors count as normal clients. */
 export function outputLimitOf(values: OutputLimitValues, flags: number): OutputLimit {
   const isReplica = (flags & (ClientFlag.Replica | ClientFlag.Monitor)) === ClientFlag.Replica;
   if ((flags & ClientFlag.Master) !== 0) return values.normal;
@@ -33,15 +34,17 @@ export function outputLimitOf(values: OutputLimitValues, flags: number): OutputL
   return (flags & ClientFlag.Pubsub) !== 0 ? values.pubsub : values.normal;
 }
 
-/** How a client stands to its limits. */
+/** Tracks how long one client has been over its soft limit. */
 export class OutputWatch {
-  /** Since when it is above the soft limit; 0: it is not. */
+  /** When the client exceeded the soft limit, or 0 if it is below it. */
   private softSinceMs = 0;
 
   /**
-   * Whether the client is to be ended.
-   * @param bytes that wait for it @param nowMs by the monotonic clock @param backlogBytes the replication backlog's size: a replica may
-   *   always have as much waiting, since that memory is the backlog's
+   * Whether the client must be disconnected.
+   * @param bytes its pending output
+   * @param nowMs monotonic time
+   * @param backlogBytes for a replica, the size of the replication backlog. The hard limit is never
+   *   lower than this, because the backlog holds that memory anyway.
    */
   isExceeded(limit: OutputLimit, bytes: number, nowMs: number, backlogBytes = 0): boolean {
     const { hardBytes, softBytes, softSeconds } = limit;

@@ -1,41 +1,41 @@
 /**
- * What one client has yet to be sent: replies and messages that its connection has not taken.
+ * A client's output buffer: the replies and messages that its connection has not accepted yet.
  *
  *     chunks:  [sent][sent, rest][chunk][block: small ones, copied···][chunk][block········]
  *                     ^head, headAt                                               ^blockEnd
  *
- * Small ones are copied behind each other into blocks, as a buffer object for each would cost more
- * than its bytes; a large chunk waits as it is, and may be shared by the queues of many clients.
+ * Small chunks are copied into blocks, because a Buffer object for each would cost more than its
+ * data. A large chunk is queued without a copy and may be shared by the queues of many clients.
  *
- * Invariant: `bytes` is what the chunks hold and has not been sent, and the budget of all clients
- * (output-budget.ts) counts the same bytes.
+ * Invariant: `bytes` is the unsent size of the chunks, and the shared budget (output-budget.ts)
+ * counts the same bytes.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { OutputBudget } from './output-budget.js';
 import type { Transport } from './transport.js';
 
-/** A chunk up to this size is small, in bytes. */
+/** Chunks up to this many bytes are copied into blocks. */
 export const SMALL_BYTES = 4096;
-/** A block has room for as much again as waits, within these bounds, in bytes. */
+/** A new block is twice the size of the pending output, within these bounds. */
 const BLOCK_MIN_BYTES = 1024;
 const BLOCK_MAX_BYTES = 16 * 1024;
-/** Small chunks are sent together, up to so many bytes at a time. */
+/** Small chunks are coalesced into writes of up to this many bytes. */
 const GATHER_BYTES = 64 * 1024;
-/** Sent chunks at the array's begin are removed when they are so many. */
+/** Sent chunks are removed from the front of the array once there are this many. */
 const SENT_CHUNKS_MAX = 1024;
 
 const NO_BYTES = Buffer.alloc(0);
-/** Holds what is sent together, during the call only. */
+/** Scratch space for a coalesced write, valid only during the call. */
 const GATHERED = Buffer.allocUnsafeSlow(GATHER_BYTES);
 
 export class OutputQueue {
-  /** Bytes that wait. */
+  /** The number of unsent bytes. */
   bytes = 0;
-  /** Bytes that have waited and were sent. */
+  /** The total number of bytes sent from this queue. */
   sentBytes = DOUBLE_FIELD;
   private chunks: Buffer[] = [];
-  /** The first chunk that is not sent, and the bytes of it that are. */
+  /** The index of the first unsent chunk, and the offset of its first unsent byte. */
   private head = 0;
   private headAt = 0;
   /** The last chunk, if it is a block; its first `blockEnd` bytes are used. */
@@ -46,12 +46,12 @@ export class OutputQueue {
     this.sentBytes = 0;
   }
 
-  /** How many chunks wait. */
+  /** The number of unsent chunks. */
   get count(): number {
     return this.chunks.length - this.head;
   }
 
-  /** @param chunk not to be changed any more; others may send it, too */
+  /** @param chunk must not be modified afterwards; it may be shared with other queues */
   add(chunk: Buffer): void {
     if (chunk.length <= SMALL_BYTES) {
       this.append(chunk, 0, chunk.length);
@@ -82,7 +82,7 @@ export class OutputQueue {
     this.budget.used += size;
   }
 
-  /** Nothing more is added to the last chunk. */
+  /** Closes the current block, so nothing more is appended to it. */
   private endBlock(): void {
     if (this.block === undefined) return;
     this.chunks[this.chunks.length - 1] = this.block.subarray(0, this.blockEnd);
@@ -90,12 +90,12 @@ export class OutputQueue {
     this.blockEnd = 0;
   }
 
-  /** Where the bytes of a chunk end. */
+  /** The end of the used part of a chunk. */
   private endOf(chunk: Buffer): number {
     return chunk === this.block ? this.blockEnd : chunk.length;
   }
 
-  /** Hands the transport as much as it takes. */
+  /** Writes as much as the transport accepts. */
   sendTo(transport: Transport): void {
     while (this.bytes > 0 && transport.hasRoom) {
       const first = this.chunks[this.head]!;
@@ -114,7 +114,7 @@ export class OutputQueue {
     }
   }
 
-  /** Forgets all that waits. */
+  /** Drops all pending output. */
   clear(): void {
     this.budget.used -= this.bytes;
     this.bytes = 0;
@@ -125,7 +125,7 @@ export class OutputQueue {
     this.blockEnd = 0;
   }
 
-  /** Copies the first chunks together. @returns how many bytes they are */
+  /** Copies the first chunks into GATHERED. @returns the number of bytes copied */
   private gather(): number {
     let size = 0;
     let from = this.headAt;
@@ -137,7 +137,7 @@ export class OutputQueue {
     return size;
   }
 
-  /** The first `n` bytes are on their way. */
+  /** Removes the first `n` bytes, which have been sent. */
   private drop(n: number): void {
     this.sentBytes += n;
     this.bytes -= n;

@@ -1,6 +1,7 @@
 /**
- * Who is at the other end of a connection, and whether that is this machine: protected mode and the
- * `local` of `enable-debug-command` and others hang on it. Who can't be told is not local.
+ * The addresses of a connection, and whether the peer is on this machine. Protected mode and the
+ * `local` setting of `enable-debug-command` and similar directives depend on that. An unknown peer
+ * is not local.
  */
 import { isIP, type Socket } from 'node:net';
 
@@ -12,7 +13,7 @@ export interface Peer {
   readonly isTls: boolean;
 }
 
-/** A stream of this process. */
+/** The peer of an in-process stream. */
 export const IN_PROCESS: Peer = {
   addr: 'stream:0',
   laddr: 'stream:0',
@@ -21,7 +22,7 @@ export const IN_PROCESS: Peer = {
   isTls: false,
 };
 
-/** The other side of a client that has none. */
+/** The peer of an internal client, which has no connection. */
 export const NOBODY: Peer = {
   addr: '',
   laddr: '',
@@ -30,7 +31,7 @@ export const NOBODY: Peer = {
   isTls: false,
 };
 
-/** @param path of the Unix socket by which it has come */
+/** @param path the path of the Unix socket that the client connected to */
 export function unixPeer(path = ''): Peer {
   const addr = `${path}:0`;
   return { addr, laddr: addr, isLocal: true, isUnixSocket: true, isTls: false };
@@ -40,7 +41,7 @@ type SocketEnds = {
   readonly [Name in `${'local' | 'remote'}${'Address' | 'Port'}`]?: Socket[Name] | undefined;
 };
 
-/** For a connection of a network. It has no address any more when the peer has reset it. */
+/** The peer of a TCP connection. The socket has no address if the peer has already reset it. */
 export function networkPeer(socket: SocketEnds, isTls = false): Peer {
   const { localAddress, localPort, remoteAddress, remotePort } = socket;
   return {
@@ -52,7 +53,7 @@ export function networkPeer(socket: SocketEnds, isTls = false): Peer {
   };
 }
 
-/** As Redis writes an address, also an unknown one. */
+/** Formats an address as Redis does, including `?:0` for an unknown one. */
 function hostPort(host = '?', port = 0): string {
   const plain = host.startsWith('::ffff:') ? host.slice(7) : host;
   return plain.includes(':') ? `[${plain}]:${port}` : `${plain}:${port}`;
@@ -62,7 +63,7 @@ export function isLoopback(address: string): boolean {
   return address.startsWith('127.') || address === '::1' || address.startsWith('::ffff:127.');
 }
 
-/** The address in `ip:port`, or '' where there is none. */
+/** The IP address in `ip:port`, or '' if there is none. */
 export function ipOf(address: string): string {
   const ip = address.slice(0, address.lastIndexOf(':')).replace(/^\[|\]$/g, '');
   return isIP(ip) === 0 ? '' : ip;

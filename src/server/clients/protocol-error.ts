@@ -1,13 +1,13 @@
-/** What the log says of a client that breaks the protocol or sends without end, as Redis does. */
+/** Server log messages, in Redis's format, for protocol errors and query buffer overflows. */
 import { quoteBytes } from '../../text/quote.js';
 import type { ClientApi } from '../api/client.js';
 import { clientInfo } from '../api/client-info.js';
 
-/** So much of what the client sent is shown, in bytes: of a longer piece, its head and tail. */
+/** The number of input bytes shown. Longer input is shown as its head and tail. */
 const SHOWN_BYTES = 128;
 const SHOWN_INITIAL_BYTES = 64;
 
-/** The log's word for an error, where it isn't the reply's. */
+/** The cause as it is logged, for errors whose reply is worded differently. */
 const CAUSES: Readonly<Record<string, string>> = {
   'invalid multibulk length': 'invalid mbulk count',
   'unauthenticated multibulk length': 'unauth mbulk count',
@@ -16,8 +16,8 @@ const CAUSES: Readonly<Record<string, string>> = {
 };
 
 /**
- * @param error the reader's, such as `Protocol error: invalid bulk length`
- * @param input what of the client's bytes has not been run
+ * @param error the reader's error, such as `Protocol error: invalid bulk length`
+ * @param input the client's unprocessed input
  */
 export function describeProtocolError(
   error: string,
@@ -47,7 +47,7 @@ function printable(bytes: Buffer): string {
   return bytes.toString('latin1').replace(/[^ -~]/g, '.');
 }
 
-/** @param input all bytes that wait to be run */
+/** @param input the client's unprocessed input */
 export function describeQueryBufferLimit(client: ClientApi, input: Buffer, nowMs: number): string {
   return (
     `Closing client that reached max query buffer length: ${clientInfo(client, nowMs)} ` +

@@ -1,22 +1,23 @@
 /**
- * Who listens to what, seen from both sides:
+ * Pub/Sub subscriptions, indexed in both directions. A topic is a channel, a pattern or a shard
+ * channel.
  *
- *     TopicTable:   name ──> topic ──> its subscribers, in the order in which they came
+ *     TopicTable:            name ──> topic ──> its subscribers, in subscription order
  *     client.subscriptions:  name ──> the same topic objects
  *
- * A topic is there as long as somebody listens to it. Both sides hold the name once, the topic's, so
- * one more subscriber costs an entry in a set and one in a map, and going costs as little as coming:
- * also for the 10,000th subscriber of a channel.
+ * A topic exists as long as it has a subscriber. Both sides share the topic's copy of the name, so
+ * each further subscriber costs one set entry and one map entry. Subscribing and unsubscribing are
+ * O(1), even for the 10,000th subscriber of a channel.
  */
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
 import type { ClientApi } from '../api/client.js';
 import type { TopicApi, TopicKind } from '../api/pubsub.js';
 import type { Subscriptions } from '../api/subscriptions.js';
 
-/** A client's own tables, and one entry in them and in the topic's set, in bytes (measured). */
+/** The memory of a client's tables, and of one subscription on both sides, in bytes (measured). */
 const TABLES_BYTES = 208;
 const ENTRY_BYTES = 72;
-/** A topic with its set and its entry in the table, apart from its name, in bytes (measured). */
+/** The memory of a topic, its set and its table entry, excluding the name, in bytes (measured). */
 const TOPIC_BYTES = 300;
 const NONE: ReadonlyMap<string, Topic> = new Map();
 
@@ -31,15 +32,17 @@ export class Topic implements TopicApi {
   ) {}
 }
 
-/** Topics that were found of late, by the hash of their names: so many. A power of two. */
+/**
+ * The size of the cache of recently found topics, indexed by a hash of the name. A power of two.
+ */
 const RECENT = 256;
 
-/** What anybody listens to, of one kind. */
+/** All topics of one kind that have subscribers. */
 export class TopicTable {
-  /** What the topics take, beyond what their subscribers are charged. */
+  /** The memory of the topics, excluding what is charged to their subscribers. */
   bytes = 0;
   private readonly topics = new Map<string, Topic>();
-  /** Spares a name that is published to again and again from being made a string. */
+  /** A lookup cache that avoids converting a frequently published name to a string. */
   private readonly recent = new Array<Topic | undefined>(RECENT).fill(undefined);
 
   constructor(private readonly kind: TopicKind) {}
@@ -48,7 +51,7 @@ export class TopicTable {
     return this.topics;
   }
 
-  /** The topic whose name is buf[off..off+len). Allocates nothing for one found of late. */
+  /** Finds the topic named buf[off..off+len). Allocates nothing on a cache hit. */
   find(buf: Buffer, off: number, len: number): Topic | undefined {
     if (this.topics.size === 0) return undefined;
     const at = recentPlace(buf, off, len);
@@ -65,7 +68,7 @@ export class TopicTable {
     return topic;
   }
 
-  /** The topic of this name, new if there is none. */
+  /** Finds or creates the topic with this name. */
   open(name: Buffer): Topic {
     const key = name.toString('latin1');
     let topic = this.topics.get(key);
@@ -77,7 +80,7 @@ export class TopicTable {
     return topic;
   }
 
-  /** A client listens to the topic no more. */
+  /** Removes a subscriber, and the topic if that was the last one. */
   leave(topic: Topic, client: ClientApi): void {
     topic.subscribers.delete(client);
     if (topic.subscribers.size > 0) return;
@@ -87,7 +90,7 @@ export class TopicTable {
   }
 }
 
-/** What one client listens to. Most have topics of one kind only: each map is made when needed. */
+/** One client's subscriptions. Most clients use only one kind, so each map is created lazily. */
 export class ClientSubscriptions implements Subscriptions {
   bytes = TABLES_BYTES;
   private ofChannels: Map<string, Topic> | undefined = undefined;
@@ -123,7 +126,7 @@ export class ClientSubscriptions implements Subscriptions {
     this.bytes += bytesOf(topic);
   }
 
-  /** @returns whether it was there */
+  /** @returns whether the client was subscribed */
   remove(topic: Topic): boolean {
     if (!this.mapOf(topic.kind).delete(topic.key)) return false;
     this.bytes -= bytesOf(topic);
@@ -145,7 +148,7 @@ export class ClientSubscriptions implements Subscriptions {
   }
 }
 
-/** A place among the recent topics, by the last bytes of the name: those in which most differ. */
+/** The cache index for a name, hashed from its last bytes, where most names differ. */
 function recentPlace(name: Buffer, off: number, len: number): number {
   let hash = len;
   for (let i = Math.max(0, len - 6); i < len; i++) hash = (hash * 31 + name[off + i]!) | 0;
@@ -153,8 +156,8 @@ function recentPlace(name: Buffer, off: number, len: number): number {
 }
 
 /**
- * What a topic adds to what its subscriber takes. The name is counted for each of several
- * subscribers: a client that listens to long names must not look small for sharing them.
+ * The memory charged to a client for one subscription. Every subscriber is charged for the name, so
+ * that a client with long names does not look small because it shares them.
  */
 function bytesOf(topic: Topic): number {
   return ENTRY_BYTES + topic.name.length;

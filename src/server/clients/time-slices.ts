@@ -1,45 +1,47 @@
 /**
- * Fairness: who sends many long commands at once does not keep the others waiting.
+ * Fairness: a client that pipelines many slow commands must not starve the others.
  *
- *     LRANGE LRANGE LRANGE … of client 7     after some milliseconds its *slice* is over
- *     GET of client 8                        is read and answered
- *     LRANGE LRANGE …                        of client 7 run on, for another slice
+ *     client 7: LRANGE LRANGE LRANGE …     its time slice ends after a few milliseconds
+ *     client 8: GET                        is read and answered
+ *     client 7: LRANGE LRANGE …            continues for another slice
  *
- * A command is never interrupted, only the next one waits. Clients whose slice is over take turns. What
- * they send meanwhile is left to the kernel.
+ * A command is never interrupted; only the next one is delayed. Clients whose slice has ended are
+ * served round-robin, and their new input stays in the kernel meanwhile.
  *
- * Only time in which the process worked counts: on a busy machine it may wait for the processor in the
- * middle of a GET, and letting others go first would not help them.
+ * Only CPU time counts. On a busy machine the process may be descheduled in the middle of a GET,
+ * and yielding would not help the other clients.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { ServerClock } from '../clock.js';
 
-/** When a turn of the event loop takes longer than this, the processor's time is looked at … */
+/** Once a turn has lasted this long, CPU time starts being measured. */
 const NOTED_US = 5000;
-/** … and when as much of that has passed, slices end. */
+/** Slices end once the turn has used this much more CPU time. */
 const WORK_US = 5000;
-/** A client that sends without a break is read for so long in one turn. Node.js would read 2 MiB. */
+/** The time per turn given to a client that sends continuously. Node.js alone would read 2 MiB. */
 const FLOOD_US = 1000;
 
 export interface TimeSlicesParts<C> {
   readonly clock: ServerClock;
-  /** Runs requests of a client whose slice was over. */
+  /** Gives a waiting client its next slice. */
   run(client: C): void;
-  /** Calls back in this turn or the next, when clients have been heard. */
+  /** Schedules a callback in this turn or the next, after pending input has been read. */
   defer(go: () => void): void;
 }
 
-/** `C`: a client. */
+/** `C` is the client type. */
 export class TimeSlices<C> {
-  /** Whether a slice has ended while this turn's reads are worked off: more long ones should wait. */
+  /**
+   * Whether a slice has ended during this turn's reads. If so, further large reads are deferred.
+   */
   isCrowded = false;
   private waiting: C[] = [];
   private isScheduled = false;
-  /** The turn in which the processor's time was first looked at, and what it was. */
+  /** The turn in which CPU time was last sampled, and that sample. */
   private notedTurnUs = DOUBLE_FIELD;
   private notedCpuUs = DOUBLE_FIELD;
-  /** The client and the turn of the last full read, and what such reads in a row have taken. */
+  /** The client and turn of the last full read, and the time used by its consecutive full reads. */
   private floodId = 0;
   private floodTurnUs = DOUBLE_FIELD;
   private floodUs = DOUBLE_FIELD;
@@ -54,8 +56,8 @@ export class TimeSlices<C> {
   }
 
   /**
-   * Whether a client should let others go first.
-   * @param since when its commands began, in microseconds of the monotonic clock, as `now`
+   * Whether a client should yield.
+   * @param since when its commands started, in monotonic microseconds like `now`
    */
   isOver(since: number, now: number): boolean {
     if (now - since < SLICE_US.pipelineMin || now - this.parts.clock.turnUs < NOTED_US)
@@ -63,7 +65,10 @@ export class TimeSlices<C> {
     return this.hasWorked();
   }
 
-  /** A read that filled the buffer has taken so long to run. @returns whether the next should wait */
+  /**
+   * Records the time used by a read that filled the buffer. @returns whether the client should
+   * yield
+   */
   isFlooding(clientId: number, usec: number): boolean {
     const { turnUs } = this.parts.clock;
     if (clientId !== this.floodId || turnUs !== this.floodTurnUs) this.floodUs = 0;
@@ -87,7 +92,7 @@ export class TimeSlices<C> {
     return cpuUs - this.notedCpuUs > WORK_US;
   }
 
-  /** Has the client's next requests run in a later turn. */
+  /** Queues the client for a slice in a later turn. */
   add(client: C): void {
     this.waiting.push(client);
     this.isCrowded = true;
@@ -100,7 +105,7 @@ export class TimeSlices<C> {
     this.parts.defer(this.resume);
   }
 
-  /** Runs clients one after the other until the time is up. */
+  /** Runs waiting clients in order until the time is up. */
   private runSome(): void {
     const { clock, run } = this.parts;
     const { waiting } = this;

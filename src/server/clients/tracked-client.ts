@@ -1,18 +1,18 @@
-/** What CLIENT TRACKING has set for one client, until it is switched off. */
+/** One client's CLIENT TRACKING state, kept until tracking is turned off. */
 
 import type { Prefix } from '../../datastructs/prefix-table.js';
 import type { BlockReason } from '../api/client.js';
 import type { CachingMode, ClientTracking } from '../api/client-tracking.js';
 import type { TrackingOptions } from '../api/tracking.js';
 
-/** What is asked of the client itself. */
+/** The part of the client that this file needs. */
 interface Waiting {
   readonly blockedBy: BlockReason | undefined;
 }
 
 export type TrackedPrefix<C extends Waiting> = Prefix<TrackedClient<C>, C>;
 
-/** What a prefix of a client takes besides its bytes: its places in the tables, about. */
+/** The approximate memory of a prefix's table entries, excluding the prefix itself. */
 const PREFIX_BYTES = 880;
 
 export class TrackedClient<C extends Waiting> implements ClientTracking {
@@ -20,11 +20,11 @@ export class TrackedClient<C extends Waiting> implements ClientTracking {
   isBcast = false;
   mode: CachingMode = 'all';
   noLoop = false;
-  /** Those that it listens to, in the order of their bytes. */
+  /** The client's BCAST prefixes, in byte order. */
   joined: TrackedPrefix<C>[] = [];
   bytes = 0;
   private chosen = false;
-  /** CLIENT CACHING was for the command that this is the waiting of. */
+  /** The block of the command to which CLIENT CACHING applies, if that command is blocked. */
   private chosenFor: BlockReason | undefined = undefined;
 
   constructor(readonly client: C) {}
@@ -57,20 +57,20 @@ export class TrackedClient<C extends Waiting> implements ClientTracking {
     return this.chosen;
   }
 
-  /** CLIENT CACHING: the next command is the exception. */
+  /** CLIENT CACHING: opts the next command in or out. */
   chooseNext(): void {
     this.chosen = true;
     this.chosenFor = undefined;
   }
 
-  /** That command is done; but while it waits, it may run again. */
+  /** Ends the effect of CLIENT CACHING, unless the command is blocked and may run again. */
   endChoice(): void {
     if (!this.chosen) return;
     this.chosenFor = this.client.blockedBy;
     if (this.chosenFor === undefined) this.chosen = false;
   }
 
-  /** Whether the keys that a command reads now are to be remembered. */
+  /** Whether the keys read by the current command must be tracked. */
   get remembers(): boolean {
     if (this.isBcast) return false;
     if (this.mode === 'all') return true;

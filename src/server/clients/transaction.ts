@@ -1,9 +1,12 @@
-/** The commands that one client has queued since MULTI. */
+/** The commands that one client has queued since MULTI (`multiState` in Redis). */
 import type { Args } from '../../resp/args.js';
 import type { ArgsStore } from '../../resp/args-store.js';
 import type { RegisteredCommand } from '../command-table/command-table.js';
 
-/** What a queued command takes beside its request's bytes, at most: with arrays of its own (measured: 870). */
+/**
+ * An upper bound on a queued command's memory beyond its request bytes (measured: 870 with its own
+ * arrays).
+ */
 const QUEUED_BYTES = 896;
 
 interface Queued {
@@ -11,31 +14,30 @@ interface Queued {
   readonly args: Args;
 }
 
-/** What one client has queued. */
 export class Transaction {
   readonly queue: Queued[] = [];
-  /** Whether a command was refused. */
+  /** Whether a command was rejected, which makes EXEC fail with EXECABORT. */
   isRefused = false;
-  /** Bits of all commands in the queue. */
+  /** The union of the queued commands' bits. */
   bits = 0;
-  /** Bits that all commands in the queue have. */
+  /** The intersection of the queued commands' bits. */
   commonBits = -1;
-  /** The database of the last SELECT in the queue. Kept for users whose rights are limited. */
+  /** The database of the last queued SELECT. Tracked only for restricted ACL users. */
   selected: number | undefined = undefined;
 
   constructor(readonly store: ArgsStore) {}
 
-  /** Of the requests' copies. */
+  /** The size of the copied requests. */
   get bytes(): number {
     return this.store.bytes;
   }
 
-  /** All memory that the queue takes, in bytes. */
+  /** The total memory of the queue, in bytes. */
   get memoryBytes(): number {
     return this.bytes + this.queue.length * QUEUED_BYTES;
   }
 
-  /** @param bits of the command, as its script makes them if it runs one */
+  /** @param bits the command's bits, adjusted for its script's flags if it runs a script */
   add(command: RegisteredCommand, args: Args, bits: number): void {
     this.queue.push({ command, args: this.store.keep(args) });
     this.bits |= bits;

@@ -1,18 +1,19 @@
 /**
- * Sockets, as the server wants them: bytes in without a copy, bytes out with one system call.
+ * The connection layer (connection.c in Redis): reads without a copy, writes with one system call.
  *
- * In: Node can read into one static buffer (`onread`) that all connections share, since each read is
- * worked off before the next. It offers that for sockets made with `new net.Socket`, not for those a
- * net.Server hands out, so an accepted connection's handle is moved to a socket made with it.
+ * Input: Node.js can read into one static buffer (`onread`). All connections share it, since each
+ * read is processed before the next. The option exists only for `new net.Socket`, not for sockets
+ * from a net.Server, so the handle of an accepted connection is moved to a new socket.
  *
- * Out: replies are written straight to the descriptor, which says at once how many bytes the kernel
- * took, and needs neither a request object nor a callback. When the kernel takes no more, one piece
- * goes through the stream, only to learn from it when there is room again; the rest stays with the
- * client (output-queue.ts), which so knows at any time how much it has waiting.
+ * Output: replies are written synchronously to the descriptor, which returns the number of bytes
+ * that the kernel accepted and needs no request object or callback. When the kernel's buffer is
+ * full, one small piece is written through the stream, only to get a callback when the socket is
+ * writable again. The rest stays in the client's output buffer (output-queue.ts), so its size is
+ * always known.
  *
- * Both save about half a microsecond per request each (`npm run bench -- --pipeline 1`). Where the
- * handle or its descriptor can't be had (Windows, Bun, Deno, TLS, a Duplex in a test) the public events and
- * `write` do the same work.
+ * Each technique saves about half a microsecond per request (`npm run bench -- --pipeline 1`).
+ * Where the handle or descriptor is unavailable (Windows, Bun, Deno, TLS, a Duplex in a test), the
+ * public stream events and `write` are used instead.
  */
 import { writeSync } from 'node:fs';
 import { Socket } from 'node:net';
@@ -20,57 +21,57 @@ import type { Duplex } from 'node:stream';
 import { IS_NODE } from '../../platform/runtime.js';
 import { nextTick } from '../../platform/timers.js';
 
-/** Bytes that one read may bring (Node's own choice for sockets). */
+/** The maximum size of one read (Node's own default for sockets). */
 const READ_SIZE = 64 * 1024;
-/** Bytes that a stream without a descriptor is given at a time. */
+/** The size of each write to a stream without a descriptor. */
 const PIECE_BYTES = 128 * 1024;
-/** … and one that is only to tell when there is room: so few that Node has a buffer for them. */
+/** The size of the write that only waits for writability: small enough for Node's buffer pool. */
 const PROBE_PIECE_BYTES = 2048;
 /** Node refuses a single write of 2 GiB or more. */
 const WRITE_MAX_BYTES = 1 << 29;
-/** A stream without a descriptor is given more while it holds less than this, in bytes. */
+/** A stream without a descriptor accepts writes while it buffers no more than this many bytes. */
 const STREAM_HIGH_WATER_BYTES = 64 * 1024;
 
 export interface TransportEvents {
-  /** Bytes have come: `buf[0..length)`, valid during the call. */
+  /** Input has arrived in `buf[0..length)`, which is valid only during the call. */
   onData(buf: Buffer, length: number): void;
-  /** The peer has ended its side. */
+  /** The peer has half-closed the connection. */
   onEnd(): void;
-  /** What `write` has not taken may be offered again. */
+  /** The transport is writable again. */
   onDrain(): void;
-  /** The connection is gone, whoever ended it. */
+  /** The connection is closed, by either side. */
   onClose(): void;
 }
 
-/** A connection: a stream of this thread, or a socket that another one has (../io). */
+/** A connection: a stream on this thread, or a socket owned by an I/O thread (../io-threads). */
 export interface Transport {
-  /** The number of its socket, for reports; -1: unknown. */
+  /** The socket's file descriptor, for reporting only; -1 if unknown. */
   readonly descriptor: number;
   /**
-   * From now on, `events` are told; bytes that came before wait in the socket. Called again, others are
-   * told instead.
+   * Starts delivering events; earlier input waits in the socket until then. A second call replaces
+   * the listener.
    */
   listen(events: TransportEvents): void;
-  /** Bytes that it holds and the kernel has not taken. */
+  /** Bytes accepted by `write` but not yet by the kernel. */
   readonly buffered: number;
-  /** Whether the peer's bytes are read. */
+  /** False while reading is paused. */
   readonly isReading: boolean;
-  /** Has the peer's bytes wait in the kernel, and then in the peer, until `resumeReading`. */
+  /** Stops reading until `resumeReading`. Input backs up in the kernel, and then in the peer. */
   pauseReading(): void;
   resumeReading(): void;
-  /** Whether `write` may take anything. */
+  /** Whether `write` can accept any data. */
   readonly hasRoom: boolean;
   /**
-   * Writes of `buf[start..end)` as much as there is room for; those bytes may be overwritten
-   * afterwards. `onDrain` tells when to offer the rest.
-   * @returns where the bytes begin that it has not taken
+   * Writes as much of `buf[start..end)` as possible. The caller may reuse the accepted bytes at
+   * once, and retries the rest after `onDrain`.
+   * @returns the offset of the first byte that was not accepted
    */
   write(buf: Buffer, start: number, end: number): number;
-  /** Writes a last word: all of it is kept until it can be sent. */
+  /** Writes a final message, buffering all of it until it can be sent. */
   writeOwned(chunk: Buffer): void;
-  /** Lets TCP wait for more before it sends a packet that isn't full. */
+  /** Enables Nagle's algorithm (turns TCP_NODELAY off). */
   delayPackets(): void;
-  /** Ends the connection once all is written. */
+  /** Closes the connection once all data is written. */
   end(): void;
   destroy(): void;
 }
@@ -83,15 +84,17 @@ export class StreamTransport implements Transport {
   private readonly stream: Duplex;
   private readonly fd: number;
   private events: TransportEvents | undefined = undefined;
-  /** While the stream holds more than this, `write` takes nothing: bytes must not overtake others. */
+  /**
+   * `write` accepts nothing while the stream buffers more than this, which keeps bytes in order.
+   */
   private readonly highWaterMark: number;
   private readonly onWritten = () => this.events?.onDrain();
-  /** Whether the stream gathers what it is given until this turn's end. */
+  /** Whether the stream is corked until the next tick. */
   private gathers = false;
 
   /**
-   * @param fd to write to directly, -1: by the stream
-   * @param descriptor its number, for reports
+   * @param fd the descriptor for direct writes, or -1 to write through the stream
+   * @param descriptor the descriptor for reporting
    */
   private constructor(
     stream: Duplex,
@@ -125,7 +128,7 @@ export class StreamTransport implements Transport {
     return StreamTransport.ofHandle(handle, fd, readBuffer);
   }
 
-  /** As `accept`, for a connection that no socket has. */
+  /** Like `accept`, for a bare handle without a socket. */
   static ofHandle(handle: Handle, fd: number, readBuffer: Buffer): Transport {
     let transport: StreamTransport | undefined;
     const options = {
@@ -144,7 +147,9 @@ export class StreamTransport implements Transport {
     return transport;
   }
 
-  /** Any stream, by its public events. @param descriptor of the socket below it, -1: unknown */
+  /**
+   * Wraps any stream, using only its public API. @param descriptor of the underlying socket, or -1
+   */
   static over(stream: Duplex, descriptor = -1): Transport {
     return new StreamTransport(stream, -1, descriptor);
   }
@@ -154,7 +159,7 @@ export class StreamTransport implements Transport {
     this.events = events;
     if (this.fd >= 0 || !isFirst) return;
     this.stream.on('data', (chunk: Buffer) => this.events?.onData(chunk, chunk.length));
-    // A net.Server with pauseOnConnect hands out sockets that don't read of themselves.
+    // Sockets from a net.Server with pauseOnConnect start out paused.
     this.stream.resume();
   }
 
@@ -178,9 +183,9 @@ export class StreamTransport implements Transport {
     return this.stream.writableLength <= this.highWaterMark;
   }
 
-  /** Allocates nothing while the kernel takes all; guarded by `npm run bench`. */
+  /** Allocates nothing while the kernel accepts everything; guarded by `npm run bench`. */
   write(buf: Buffer, start: number, end: number): number {
-    // The descriptor of a socket that is gone may be another's by now.
+    // The descriptor of a closed socket may already have been reused.
     if (this.stream.destroyed) return end;
     if (this.stream.writableLength > this.highWaterMark) return start;
     const from = this.fd < 0 ? start : this.writeNow(buf, start, end);
@@ -196,7 +201,10 @@ export class StreamTransport implements Transport {
     if (from < chunk.length) this.stream.write(chunk.subarray(from));
   }
 
-  /** Has the stream send all that this turn brings at once: over TLS, in one record if it fits. */
+  /**
+   * Corks the stream so that this turn's output is sent together: over TLS, in one record if it
+   * fits.
+   */
   private gather(): void {
     if (this.gathers) return;
     this.gathers = true;
@@ -208,11 +216,14 @@ export class StreamTransport implements Transport {
   }
 
   delayPackets(): void {
-    // A socket passes on changes only, and does not know how its handle was set.
+    // net.Socket forwards only changes of the option, and does not know the handle's current
+    // setting.
     if (this.stream instanceof Socket) this.stream.setNoDelay(true).setNoDelay(false);
   }
 
-  /** Offers bytes to the kernel. @returns where the bytes begin that it has not taken */
+  /**
+   * Writes directly to the descriptor. @returns the offset of the first byte that was not accepted
+   */
   private writeNow(buf: Buffer, start: number, end: number): number {
     try {
       return start + writeSync(this.fd, buf, start, Math.min(end - start, WRITE_MAX_BYTES));
@@ -228,13 +239,13 @@ export class StreamTransport implements Transport {
   }
 
   destroy(): void {
-    // Over TLS, an end that isn't announced looks like an attack to the peer.
+    // Closing TLS without close_notify looks like a truncation attack to the peer.
     if ('encrypted' in this.stream && !this.stream.destroyed) this.stream.end();
     this.stream.destroy();
   }
 }
 
-/** The number of a socket's descriptor, -1 where there is none. */
+/** A socket's file descriptor, or -1 if it has none. */
 export function descriptorOf(socket: Socket): number {
   return (socket as unknown as { _handle: Handle | null })._handle?.fd ?? -1;
 }

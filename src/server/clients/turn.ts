@@ -1,19 +1,23 @@
 /**
- * A turn of the event loop, and what it owes to clients.
+ * A turn (one event-loop iteration) and the output that is flushed at its end. Corresponds to
+ * Redis's handleClientsWithPendingWrites.
  *
- * Whatever runs during a turn (requests, timers) marks clients as due; once the turn's reads are
- * done, everything due is sent, one write per connection. What has to be done before and after that is
- * in app/before-sleep.ts. So what a client reads is already where it was promised to be; if it can't be
- * yet (the file is being synced), the replies of those who have written wait for a later turn.
+ * Requests and timers only mark clients as having pending output. Once the turn's reads are done,
+ * each client is flushed with one write. The steps before and after that are in app/before-sleep.ts
+ * (Redis's beforeSleep). They write the AOF first, so a reply never acknowledges a write that is
+ * less durable than promised. While an fsync is still running, the replies of clients that wrote
+ * are held for a later turn.
  *
- * To have Node call back after the reads costs more than a GET. So where turn after turn has brought one
- * read, the next few end right behind theirs (`beginAlone`); then a usual one shows whether it is still so.
+ * Having Node.js call back after the reads costs more than a GET. So when many consecutive turns
+ * have had a single read, the next few end directly after their read (`beginAlone`). A normal turn
+ * then checks whether the pattern still holds.
  *
- * Replies go before messages to subscribers: who has published doesn't wait for thousands of writes
- * (Redis sends to those first who became due last, which comes to the same). Nor do others: after
- * SLICE_US.messages the rest of the messages is left to the next turn, whose requests are read before.
- * They may be left only while they are few bytes, so that nobody's output limit is exceeded by it,
- * and publishers can't outrun the sending.
+ * Replies are sent before Pub/Sub messages, so a publisher does not wait for thousands of writes.
+ * (Redis flushes the most recently marked clients first, with the same effect.) Other clients do
+ * not wait either: after SLICE_US.messages, the remaining messages are left for the next turn,
+ * which reads requests first. Messages are deferred only while they are small in total, so
+ * deferring cannot push a client over its output buffer limit, and publishers cannot outrun
+ * delivery.
  */
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
@@ -24,31 +28,34 @@ import { type Client, Due } from './client.js';
 import type { MessageBuffer } from './message-buffer.js';
 import { UNLIMITED_BYTES } from './output-limits.js';
 
-/** Fill of the shared reply buffer beyond which the turn's output goes out early, in bytes. */
+/** Output is flushed early once the shared reply buffer holds more than this many bytes. */
 const EARLY_BYTES = 192 * 1024;
-/** … and so many of messages that go to many clients. */
+/** The same threshold for the shared message buffer. */
 const EARLY_MESSAGE_BYTES = 96 * 1024;
-/** While messages are sent, the clock is read after this many clients. */
+/** While sending messages, the clock is read once per this many clients. */
 const MESSAGES_AT_ONCE = 64;
-/** After so many turns of one read each … */
+/** The number of consecutive single-read turns after which `beginAlone` applies. */
 const LONE_TURNS = 64;
-/** … so many are ended without a look for more. */
+/** The number of turns that then end without waiting for further reads. */
 const UNCHECKED_TURNS = 16;
 
-/** From no write on: nobody's replies have to wait. */
+/** The `heldFrom` value that holds back no client's replies. */
 export const NOBODY = Number.POSITIVE_INFINITY;
 
 export class Turn {
-  /** Due clients: the first `dueCount`; the array keeps its length, to keep its memory. */
+  /**
+   * Clients with pending replies: the first `dueCount` entries. Never truncated, to avoid
+   * reallocation.
+   */
   private due: (Client | undefined)[] = [];
   private dueCount = 0;
   private spare: (Client | undefined)[] = [];
-  /** Clients that are due messages only, and may have been sent them since. */
+  /** Clients with only messages pending. Some may have been flushed since they were added. */
   private listeners: Client[] = [];
   private scheduled = false;
   private loneTurns = 0;
   private uncheckedTurns = 0;
-  /** Reads of this turn so far. */
+  /** The number of reads in this turn so far. */
   reads = 0;
   private readonly atEnd = () => {
     this.afterReads();
@@ -60,11 +67,11 @@ export class Turn {
 
   /** Called when the turn's reads are done, before its end. */
   afterReads: () => void = () => {};
-  /** All that the end of a turn has to do, in its order, `send` among it: app/before-sleep.ts. */
+  /** The end-of-turn steps, including `send`. Set to the function from app/before-sleep.ts. */
   beforeSleep: () => void = () => this.send(NOBODY);
-  /** Told of each client that was sent something, if anybody wants to know. */
+  /** Optional listener, called for each flushed client. */
   onSent: ((client: Client) => void) | undefined = undefined;
-  /** Clients whose replies had to wait, this time. */
+  /** The number of clients whose replies the last `send` held back. */
   private kept = 0;
 
   constructor(
@@ -74,33 +81,39 @@ export class Turn {
     private readonly messages: MessageBuffer,
   ) {}
 
-  /** Has the client's replies sent at the end of this turn. */
+  /** Schedules the client's replies for the end of this turn. */
   add(client: Client): void {
     client.due = Due.Replies;
     this.due[this.dueCount++] = client;
     this.schedule();
   }
 
-  /** Has the messages to a client that is due nothing sent, at the end of this turn or soon after. */
+  /**
+   * Schedules messages for a client with no other pending output, at the end of this turn or soon
+   * after.
+   */
   addListener(client: Client): void {
     client.due = Due.Messages;
     this.listeners.push(client);
     this.schedule();
   }
 
-  /** Whether the turn's end is sure to come. */
+  /** Whether the end of the turn is already scheduled. */
   get isScheduled(): boolean {
     return this.scheduled;
   }
 
-  /** Has the turn's end come, if nothing else is due. */
+  /** Schedules the end of the turn, even if no output is pending. */
   schedule(): void {
     if (this.scheduled) return;
     this.scheduled = true;
     this.clock.defer(this.atEnd);
   }
 
-  /** Whether the read that has come is taken for the turn's only one: `endReads` has to follow it then. */
+  /**
+   * Whether to treat the current read as the turn's only one. If so, the caller must call
+   * `endReads`.
+   */
   beginAlone(): boolean {
     if (this.scheduled || this.uncheckedTurns === 0) return false;
     this.uncheckedTurns--;
@@ -108,31 +121,32 @@ export class Turn {
     return true;
   }
 
-  /** No more reads belong to this turn: ends it. */
+  /** Ends the turn after its last read. */
   endReads(): void {
     this.reads = 0;
     this.scheduled = false;
     this.end();
   }
 
-  /** Sends early when much has been gathered; to be called between two clients' requests. */
+  /**
+   * Flushes early if much output has accumulated. Call only between the requests of two clients.
+   */
   flushIfLarge(): void {
     if (this.reply.pos > EARLY_BYTES || this.messages.bytes > EARLY_MESSAGE_BYTES) this.end();
   }
 
-  /** Ends the turn: all that is due is done, and sent. */
+  /** Runs the end-of-turn steps and flushes the output. */
   end(): void {
     this.beforeSleep();
-    // Without a tick nothing has run but what was to be sent.
+    // A stale clock means that no command ran in this turn.
     this.stats.countTurn(this.clock.stale ? 0 : this.clock.micros() - this.clock.turnUs);
     if (this.dueCount === this.kept) this.reply.rewind();
     this.clock.stale = true;
   }
 
   /**
-   * Sends clients their replies, and then the messages.
-   * @param heldFrom clients have to wait for their replies from this write on (their `lastWrite` is
-   *   greater)
+   * Flushes replies, then messages.
+   * @param heldFrom replies are held back for clients whose `lastWrite` is greater than this
    */
   send(heldFrom: number): void {
     const { due, dueCount, onSent, stats } = this;
@@ -158,19 +172,19 @@ export class Turn {
     if (this.messages.bytes > 0 || this.listeners.length > 0) this.sendMessages();
   }
 
-  /** The client's replies have to wait for a later turn. */
+  /** Holds the client's replies for a later turn. */
   private keepBack(client: Client): void {
     client.keepBack();
     this.due[this.dueCount++] = client;
   }
 
-  /** As `end`, with all messages, however long that takes: the server stops. */
+  /** Like `end`, but sends all messages however long that takes. Used at shutdown. */
   finish(): void {
     do this.end();
     while (this.listeners.length > 0);
   }
 
-  /** Sends what is due to listeners, for a while. */
+  /** Sends pending messages, for up to one time slice. */
   private sendMessages(): void {
     const { listeners, onSent, stats, clock, messages } = this;
     const isPatient = messages.bytes <= UNLIMITED_BYTES && listeners.length > MESSAGES_AT_ONCE;

@@ -1,30 +1,31 @@
 /**
- * How far an unfinished request has come, for CLIENT LIST: Redis takes whole arguments out of the
- * query buffer as they come (`argv-mem`), and the head of the argument that is under way, so that
- * `qbuf` is what has come of that one. respd leaves all bytes where they are and runs a request from
- * there, so the difference is worked out when it is asked for.
+ * Computes `qbuf` and `argv-mem` in CLIENT LIST for an incomplete request.
+ *
+ * Redis moves each complete argument out of the query buffer (into `argv-mem`) and consumes the
+ * length line of the current one, so `qbuf` is the received part of that argument. respd leaves all
+ * bytes in place and runs the request from there, so it computes the split on demand.
  *
  *     *3\r\n $3\r\nSET\r\n $1\r\nk\r\n $1000000\r\n vvvvvv…
- *            |____arguments: 4 bytes_|            |______ bytes under way
+ *            |____arguments: 4 bytes_|            |______ the rest
  */
 
 const CR = 13;
 const LF = 10;
 const STAR = 42;
 const DOLLAR = 36;
-/** A longer line is none of a length. */
+/** A longer line cannot be a length line. */
 const LINE_MAX = 32;
-/** A client list shall not take long, however many arguments a request has. */
+/** Bounds the time of CLIENT LIST, however many arguments a request has. */
 const ARGUMENTS_MAX = 10_000;
 
 export interface Unfinished {
-  /** Bytes of whole arguments. */
+  /** The size of the complete arguments. */
   readonly argumentBytes: number;
-  /** Bytes behind them, but for the line with the length of the argument under way. */
+  /** The bytes after them, excluding the length line of the current argument. */
   readonly restBytes: number;
 }
 
-/** @param buf holds at [start, end) the beginning of a request and nothing else */
+/** @param buf [start, end) must hold exactly the beginning of one request */
 export function unfinishedRequest(buf: Uint8Array, start: number, end: number): Unfinished {
   let at = buf[start] === STAR ? lineEnd(buf, start, end) : -1;
   if (at < 0) return { argumentBytes: 0, restBytes: end - start };
@@ -41,7 +42,7 @@ export function unfinishedRequest(buf: Uint8Array, start: number, end: number): 
   return { argumentBytes, restBytes: end - at };
 }
 
-/** @returns the offset behind the line that begins at `at`, -1 if it is not whole */
+/** @returns the offset after the line that starts at `at`, or -1 if it is incomplete */
 function lineEnd(buf: Uint8Array, at: number, end: number): number {
   const limit = Math.min(end, at + LINE_MAX);
   for (let i = at + 1; i < limit; i++) if (buf[i] === LF && buf[i - 1] === CR) return i + 1;

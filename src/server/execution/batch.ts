@@ -1,15 +1,16 @@
 /**
- * Requests that were parsed together, of clients or from a log, and the commands they name.
+ * A batch: requests that were parsed together, from clients or from the AOF, and their commands.
  *
- *     buf      *3 $3 SET $1 k $1 v   *2 $3 GET $1 k      what has come, as it came
- *     reader   first 0, argc 3       first 3, argc 2     where the arguments stand
- *     commands SET                   GET                 looked up all at once
- *     args     a window on the arguments of the request that runs
+ *     buf      *3 $3 SET $1 k $1 v   *2 $3 GET $1 k      the raw input, not copied
+ *     reader   first 0, argc 3       first 3, argc 2     the positions of the arguments
+ *     commands SET                   GET                 looked up in one pass
+ *     args     a view of the arguments of the current request
  *
- * Before the first of them runs, the keys of all are hashed, and the memory that holds them is touched:
- * each of these loads misses the caches, but not one after the other. The hashes stay with the arguments.
+ * Before the first request runs, all keys of the batch are hashed and their memory is prefetched.
+ * Each load still misses the CPU caches, but the misses overlap. The hashes are stored with the
+ * arguments for the handlers to reuse. Valkey's memory_prefetch.c has the same purpose.
  *
- * There is one batch for all clients: the next requests overwrite it. Nothing here allocates; guarded by
+ * All clients share one batch, so the next parse overwrites it. Nothing here allocates; guarded by
  * `npm run bench`.
  */
 import { PREFETCH_MAX } from '../../datastructs/dict.js';
@@ -22,9 +23,9 @@ import type { CommandTable, RegisteredCommand } from '../command-table/command-t
 import { MemberPrefetcher } from './member-prefetcher.js';
 
 export class Batch<Reader extends ParsedRequests = RequestReader> {
-  /** The arguments of the request that runs. */
+  /** The arguments of the current request. */
   readonly args: Args;
-  /** By request; undefined for an unknown name. */
+  /** Indexed by request; undefined for an unknown command. */
   readonly commands: (RegisteredCommand | undefined)[] = [];
 
   private readonly members = new MemberPrefetcher();
@@ -37,7 +38,7 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
     this.args = new Args(reader.buf, reader.offs, reader.lens, reader.hashes);
   }
 
-  /** Looks up the commands of what the reader has parsed. */
+  /** Looks up the command of each parsed request. */
   open(): void {
     const { args, commands, reader, table } = this;
     const { buf, count, first, lens, offs } = reader;
@@ -45,7 +46,7 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
     args.offs = offs;
     args.lens = lens;
     args.hashes = reader.hashes;
-    // Pipelines often send one command again and again, which need not be looked up each time.
+    // Pipelines often repeat one command, so the previous lookup is reused.
     let command: RegisteredCommand | undefined;
     let name = 0;
     let nameLen = 0;
@@ -62,8 +63,8 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
   }
 
   /**
-   * The subcommand that request `i` names of a container, which it takes the place of; the container
-   * itself if it names none. To be called when `args` are that request's.
+   * Resolves the subcommand of request `i` and stores it in place of its container command. Returns
+   * the container if the request has no subcommand. `args` must point at request `i`.
    */
   subcommand(i: number, container: RegisteredCommand): RegisteredCommand | undefined {
     const { args } = this;
@@ -73,14 +74,14 @@ export class Batch<Reader extends ParsedRequests = RequestReader> {
     return command;
   }
 
-  /** Hashes the keys of the commands, and touches their memory. */
+  /** Hashes the keys of all requests and prefetches their memory. */
   prefetch(db: Database): void {
     const { commands, reader, prefetchHashes } = this;
     const { hasher } = db;
     const { argc, buf, count, first, hashes, lens, offs } = reader;
     let prefetched = 0;
     let hasMembers = false;
-    // The key before: pipelines often name the same one again, which need not be hashed twice.
+    // The previous key. Pipelines often repeat a key, which then is hashed only once.
     let before = 0;
     let beforeLen = -1;
     for (let i = 0; i < count; i++) {

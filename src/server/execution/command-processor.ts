@@ -1,16 +1,18 @@
 /**
- * The long way of a request: a name that is no command, or one that must pass the gate, since the server
- * or its client has a reason to look at it (gate.ts).
+ * The slow path of a request, corresponding to Redis's processCommand. It handles unknown commands,
+ * arity errors, and every request for which a gate bit of the server or the client is set
+ * (gate.ts).
  *
  *     name, arity ──> passGate ──> queued by MULTI
- *                        │    └──> runs, and whoever wants to know is told: hot keys, monitors, clients that track
- *                        ├──rejected──> an error; a transaction is spoilt
- *                        ├──not prepared──> a slice of its work, or of the snapshot's, is done; it comes again next turn
- *                        └──postponed──> waits, and comes again from the beginning
- *     … then CLIENT REPLY takes its reply back, messages follow it, and clients that wait for keys
- *     which it has brought are served, before the next command.
+ *                        │    └──> runs; then HOTKEYS, MONITOR and client tracking are notified
+ *                        ├──rejected──> error reply; an open transaction is marked as failed
+ *                        ├──preparing──> one slice of preparation or snapshot work; retried next turn
+ *                        └──postponed──> the client is blocked; the request is retried from the start
  *
- * While nothing sets a bit of the gate, none of this runs.
+ * Afterwards CLIENT REPLY may discard the reply, pending push messages are appended, and clients
+ * blocked on keys that the command made ready are served before the next command runs.
+ *
+ * A valid request bypasses this file while no gate bit is set (executor.ts).
  */
 
 import type { Args } from '../../resp/args.js';
@@ -44,7 +46,7 @@ import {
 import type { Pushes } from './pushes.js';
 import { anyWaitsForSnapshot, waitsForSnapshot } from './snapshot-wait.js';
 
-/** How a command came to run: by a request, again after it has waited, or by a script. */
+/** Why a command runs: a new request, a retry after blocking, or a call from a script. */
 export type Origin = 'request' | 'again' | 'script';
 
 export interface CommandProcessorParts {
@@ -58,44 +60,53 @@ export interface CommandProcessorParts {
   readonly runner: CommandRunner;
   readonly listeners: CommandListeners;
   readonly pushes: Pushes;
-  /** Where clients are replied to. */
+  /** The shared writer for client replies. */
   readonly reply: ReplyWriter;
   readonly stats: Stats;
 }
 
-/** Who is asked and told of commands that pass the gate. */
+/** Callbacks for commands on the slow path. */
 export interface CommandListeners {
-  /** The client's command has to wait until the pause ends. */
+  /** The client's command is postponed until the pause ends. */
   onPaused(client: Client): void;
-  /** The client speaks HTTP: its connection is to be ended. */
+  /** The client sent an HTTP request and must be disconnected. */
   onHttp(client: Client): void;
-  /** EXEC was refused before it ran: the transaction is to be forgotten. */
+  /** EXEC was rejected before it ran; the transaction must be discarded. */
   onExecRefused(client: Client): void;
-  /** Clients that wait for keys, and may be served between two commands. */
+  /** Clients blocked on keys, which may be served between two commands. */
   waiting(): { readonly hasReady: boolean; serve(): void };
-  /** A command has run (or waits, and will not be told of again) while ServerGate.Monitored is set. */
+  /**
+   * Called while ServerGate.Monitored is set, after a command has run or blocked (not on its
+   * retry).
+   */
   onMonitored(client: Client, command: RegisteredCommand, args: Args, isInScript: boolean): void;
-  /** A command of a client with ClientGate.Tracking has run. */
+  /** Called after a command of a client with ClientGate.Tracking has run. */
   onTracked(client: Client, command: RegisteredCommand, args: Args): void;
-  /** A request of such a client has been answered; what was pushed to it meanwhile is to follow. */
+  /**
+   * Called once the reply to a tracking client is complete, so that pending invalidations can
+   * follow.
+   */
   onTrackedDone(client: Client, command: RegisteredCommand | undefined): void;
-  /** A command is about to run while ServerGate.TrackingFull is set. */
+  /** Called before a command runs while ServerGate.TrackingFull is set. */
   onTrackingFull(): void;
-  /** Told while ServerGate.Measured is set. */
+  /** Used while ServerGate.Measured is set. */
   readonly meter: CommandMeter;
-  /** Asked and told while ServerGate.HotKeys is set. */
+  /** Used while ServerGate.HotKeys is set. */
   readonly hotKeys: {
     takes(): boolean;
     note(command: RegisteredCommand, args: Args, micros: number, replyBytes: number): void;
-    /** The command's time is known later, with that of its run: `CommandStats.onRun`. */
+    /** Like `note`, for a command whose duration is reported later by `CommandStats.onRun`. */
     noteLater(command: RegisteredCommand, args: Args, replyBytes: number, isTaken: boolean): void;
   };
 }
 
 export interface CommandMeter {
-  /** If not, the clock is not read, and `usec` is 0. */
+  /** If false, the clock is not read and `usec` is 0. */
   readonly needsTime: boolean;
-  /** @param isFirstRun false: the command has waited, and its request was told before */
+  /**
+   * @param isFirstRun false if the command was blocked or suspended and its request is already
+   *   counted
+   */
   note(
     client: Client,
     command: RegisteredCommand,
@@ -106,13 +117,13 @@ export interface CommandMeter {
   ): void;
 }
 
-/** Bits of the gate that may stay set for long, and forbid nothing. */
+/** Gate bits that only observe commands and may stay set for a long time. */
 const OBSERVING = ServerGate.HotKeys | ServerGate.Measured;
 
 /**
- * Decides on a request before the gate does.
- * @param pass lets it go its usual way
- * @returns what has become of it; or an error, which is to be its reply
+ * A test hook that sees a request before the gate does.
+ * @param pass processes the request normally
+ * @returns the verdict, or an error to reply with
  */
 export type Interceptor = (
   client: Client,
@@ -127,7 +138,7 @@ export class CommandProcessor {
 
   constructor(private readonly parts: CommandProcessorParts) {}
 
-  /** Runs a request on `call.args`. @returns false: it has to wait, and is to be run again */
+  /** Runs the request in `call.args`. @returns false if it must wait and be retried */
   execute(client: Client, command: RegisteredCommand | undefined): boolean {
     const { call, commandStats, pushes, reply, stats } = this.parts;
     if (command !== undefined && this.isOnlyQueued(client, command, call.args)) {
@@ -144,7 +155,7 @@ export class CommandProcessor {
     }
     pushes.begin(client);
     if (command === undefined) {
-      stats.commandsProcessed--; // it has not run
+      stats.commandsProcessed--; // the command did not run
       this.refuseUnknown(client);
       this.refused(client, command);
     } else if (!checkArity(command, call.args, reply)) {
@@ -194,14 +205,14 @@ export class CommandProcessor {
     return verdict;
   }
 
-  /** Whether nothing is set but bits of OBSERVING. */
+  /** Whether the only gate bits set are those of OBSERVING. */
   private isOpen(client: Client, command: RegisteredCommand, args: Args): boolean {
     const { bits } = this.parts.gate;
     if (bits === 0 || ((bits & ~OBSERVING) | client.gate) !== 0) return false;
     return this.isServed(client, command, args);
   }
 
-  /** Whether a transaction takes the command, and there is no other reason to look at it. */
+  /** Whether the command only needs to be queued by MULTI, with no other check. */
   private isOnlyQueued(client: Client, command: RegisteredCommand, args: Args): boolean {
     if (client.gate !== ClientGate.Multi || this.parts.gate.bits !== 0) return false;
     if (!command.isQueued || (command.bits & CommandBit.NoMulti) !== 0) return false;
@@ -213,7 +224,7 @@ export class CommandProcessor {
     return this.parts.gateParts.router?.isServed(client, command, args) ?? true;
   }
 
-  /** Answers a request that names no command. */
+  /** Replies to an unknown command or subcommand. */
   private refuseUnknown(client: Client): void {
     const { args } = this.parts.call;
     if (isHttp(args)) {
@@ -228,18 +239,18 @@ export class CommandProcessor {
     );
   }
 
-  /** A request was not run: it spoils the transaction; an EXEC takes it along, and what is watched. */
+  /** Marks the open transaction as failed. A rejected EXEC discards it and unwatches all keys. */
   private refused(client: Client, command: RegisteredCommand | undefined): void {
     if (command?.fullName === 'exec') {
       this.parts.listeners.onExecRefused(client);
-      // Those who have seen MULTI shall see that it is over.
+      // Monitors have seen MULTI, so they must also see the end of the transaction.
       if (this.parts.gate.has(ServerGate.Monitored)) {
         this.parts.listeners.onMonitored(client, command, this.parts.call.args, false);
       }
     } else if (client.transaction !== undefined) client.transaction.isRefused = true;
   }
 
-  /** Has a command pass the gate, and runs it on `call.args` if it may. */
+  /** Applies the gate's checks and, if they pass, runs or queues the command in `call.args`. */
   pass(client: Client, command: RegisteredCommand, origin: Origin): Verdict {
     const { call, commandStats, gate, gateParts, listeners, pushes, reply } = this.parts;
     const verdict = passGate(gateParts, gate.bits, client, command, call.args, reply);
@@ -254,19 +265,19 @@ export class CommandProcessor {
     return verdict;
   }
 
-  /** Does a slice of what the command does ahead of its run. @returns whether it can run now */
+  /** Does one slice of the work that precedes the command. @returns whether it can run now */
   private prepare(client: Client, command: RegisteredCommand): boolean {
     const { call, clock, gate } = this.parts;
     if (gate.has(ServerGate.Saving) && this.waitsForSnapshot(client, command)) return false;
     const { prepare } = command;
     if (prepare === undefined || !call.canBlock || client.transaction !== undefined) return true;
-    // An interceptor is to see each request once.
+    // An interceptor must see each request only once.
     if (this.interceptor !== undefined && client.prepared === undefined) return true;
     const begin = clock.micros();
     try {
       if (prepare(call)) return true;
     } catch {
-      // No memory, for example: the handler tries by itself, and its failure is answered.
+      // Out of memory, for example. The handler repeats the work and replies with any error.
       client.prepared = undefined;
       return true;
     }
@@ -286,7 +297,10 @@ export class CommandProcessor {
     return mayChange && waitsForSnapshot(db, command, call.args);
   }
 
-  /** Runs what another node has run: as there, no key is due unless that node says so. */
+  /**
+   * Runs a command from the source of a slot migration. Keys expire only when the source deletes
+   * them.
+   */
   private obey(client: Client, command: RegisteredCommand): void {
     const { call } = this.parts;
     call.nested(() => {
@@ -295,7 +309,7 @@ export class CommandProcessor {
     });
   }
 
-  /** Keeps a command of a transaction for EXEC. */
+  /** Queues a command for EXEC. */
   private enqueue(client: Client, command: RegisteredCommand): void {
     const { call, commandStats, gateParts, reply } = this.parts;
     commandStats.skipped(command);
@@ -303,7 +317,7 @@ export class CommandProcessor {
     reply.status('QUEUED');
   }
 
-  /** Runs a command that somebody may want to know of. */
+  /** Runs a command and notifies its observers: the meter, HOTKEYS, MONITOR and client tracking. */
   invoke(client: Client, command: RegisteredCommand, args: Args, origin: Origin): void {
     const { call, gate, runner } = this.parts;
     if (gate.has(OBSERVING) && origin !== 'script') {
@@ -330,13 +344,17 @@ export class CommandProcessor {
     this.measure(client, command, args, beginUs, mark, origin);
   }
 
-  /** The time, if the meter needs it; else 0. */
+  /** The current time if the meter needs it, otherwise 0. */
   meterMicros(): number {
     const { clock, listeners } = this.parts;
     return listeners.meter.needsTime ? clock.micros() : 0;
   }
 
-  /** Tells the meter of a run. @param beginUs `meterMicros` before it @param mark where its reply begins */
+  /**
+   * Reports one execution to the meter.
+   * @param beginUs the result of `meterMicros` before the command
+   * @param mark the offset at which its reply starts
+   */
   measure(
     client: Client,
     command: RegisteredCommand,
@@ -358,7 +376,7 @@ export class CommandProcessor {
     );
   }
 
-  /** Runs a command and tells how much it was, if it is one of those that are looked at. */
+  /** Runs a command and, if HOTKEYS samples it, records its duration and reply size. */
   private invokeNoted(client: Client, command: RegisteredCommand, args: Args): void {
     const { batch, call, commandStats, clock, runner, listeners } = this.parts;
     const { hotKeys } = listeners;
@@ -380,8 +398,9 @@ export class CommandProcessor {
   }
 
   /**
-   * A client's command is answered, left or made to wait.
-   * @param mark where its replies begin @param command undefined: the rest of an earlier one
+   * Finishes a request after its command has replied, blocked or been suspended.
+   * @param command undefined when an earlier command was resumed
+   * @param mark the offset at which its reply starts
    */
   end(client: Client, command: RegisteredCommand | undefined, mark: number): void {
     const { pushes } = this.parts;
@@ -399,13 +418,13 @@ export class CommandProcessor {
     pushes.end();
   }
 
-  /** CLIENT REPLY OFF and SKIP: takes back what was written since the mark. */
+  /** Implements CLIENT REPLY OFF and SKIP by discarding everything written since `mark`. */
   private applyReplyMode(client: Client, mark: number): void {
     const { flags } = client;
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) {
       this.parts.reply.truncate(mark);
     }
-    // A reply that is to come later is still to be skipped.
+    // A blocked command replies later, so SKIP stays in effect.
     if ((flags & ClientFlag.Blocked) !== 0) return;
     client.flags &= ~ClientFlag.ReplySkip;
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkipNext)) === 0) {
@@ -413,7 +432,10 @@ export class CommandProcessor {
     }
   }
 
-  /** Serves clients that wait for what this client's command has brought, before its next. */
+  /**
+   * Serves the clients blocked on keys that this client's command made ready, before its next
+   * command.
+   */
   private serveOthers(client: Client): void {
     const { commandStats, clock, reply } = this.parts;
     const begin = clock.micros();
@@ -424,7 +446,7 @@ export class CommandProcessor {
   }
 }
 
-/** ASKING holds for the next command until that is answered, and for all of a transaction. */
+/** ASKING lasts until the next command has replied, or for a whole transaction. */
 function keepsAsking(client: Client, command: RegisteredCommand | undefined): boolean {
   if (client.transaction !== undefined || client.blockedBy !== undefined) return true;
   return command?.fullName === 'asking';

@@ -1,10 +1,10 @@
 /**
- * One run of a command's handler: what it throws becomes the reply, what it has changed is passed on,
- * and it is counted.
+ * Calls a command's handler, like Redis's call(): an exception becomes an error reply, changes are
+ * propagated, and the call is counted.
  *
- * A handler throws before it has changed anything, a ReplyError if the client is to blame. Whatever it
- * has written by then is taken back. A Refusal says that the command should not have run at all: it is
- * counted as rejected, and not as a call.
+ * A handler may throw only before it has changed anything, and throws a ReplyError for a client's
+ * mistake. Any partial reply is discarded. A Refusal means that the command should not have run at
+ * all; it counts as a rejected call instead of a call.
  *
  * On every request's path: allocates nothing, guarded by `npm run bench`.
  */
@@ -28,7 +28,7 @@ export interface CommandRunnerParts {
 export class CommandRunner {
   constructor(private readonly parts: CommandRunnerParts) {}
 
-  /** Runs a command on `call.args`. @param reply where it replies to; `call.reply` as well */
+  /** Runs a command on `call.args`. @param reply must be the same writer as `call.reply` */
   run(client: Client, command: RegisteredCommand, call: Call, reply: ReplyWriter): void {
     call.db = client.db;
     call.command = command;
@@ -50,8 +50,8 @@ export class CommandRunner {
   }
 
   /**
-   * The rest of a command that was counted when it began.
-   * @param rest what is left to do, and the reply
+   * Completes a suspended command, which was counted when it started.
+   * @param rest does the remaining work and writes the reply
    */
   finish(client: Client, command: RegisteredCommand, call: Call, rest: () => void): void {
     const { reply } = call;
@@ -68,7 +68,7 @@ export class CommandRunner {
     if (call.propagating) this.parts.propagation.afterCommand(call, command);
   }
 
-  /** Answers with what a command has thrown. */
+  /** Turns an exception from a handler into an error reply. */
   failed(error: unknown, command: RegisteredCommand, reply: ReplyWriter): void {
     const { log } = this.parts;
     if (error instanceof ReplyError) {
@@ -85,7 +85,7 @@ export class CommandRunner {
   }
 }
 
-/** Whether an allocation failed: V8's words for a buffer, or the arena's own. */
+/** Whether an allocation failed, either in the arena or for a buffer (detected by V8's message). */
 function isOutOfMemory(error: unknown): boolean {
   if (error instanceof ArenaFullError) return true;
   return error instanceof RangeError && error.message.includes('allocation failed');

@@ -1,21 +1,21 @@
 /**
- * What commands are charged with: how often they ran, and for how long.
+ * Per-command call counts and durations, for INFO commandstats and latencystats.
  *
- * Two readings of the clock cost as much as a GET. So a run of consecutive constant-time commands (flag
- * `fast`, and a SET of a short value) of a batch is timed as one, each charged its equal share; of such commands that come one at a
- * time and are small, one in SAMPLE_EVERY is timed and the next ones are charged the same. Every other
- * command is timed by itself:
+ * Two clock reads cost as much as a GET, so constant-time commands (flag `fast`, and SET with a
+ * short value) are not timed individually. In a batch, each consecutive run of them is timed as a
+ * whole and the time is split evenly. Of small ones that arrive alone, one in SAMPLE_EVERY is timed
+ * and the following ones are charged the same. Every other command is timed by itself:
  *
  *     batch     GET GET SET | KEYS | GET INCR
- *     clock   ^             ^      ^          ^       four readings for six commands
+ *     clock   ^             ^      ^          ^       four clock reads for six commands
  *
- * Call counts are always exact, and a command that was refused or queued is charged nothing.
+ * Call counts are always exact, and a rejected or queued command is charged no time.
  *
- * What takes `slowerThanUsec` or longer is told to `onSlow` (slow log, latency monitoring). Of commands
- * that are timed together it can't be said which one was slow: of such a run none is told of, unless
- * the mean is as long as that, or it is a run of one. That is right for the usual thresholds of some
- * milliseconds, as constant-time commands don't take that long. Who wants to know of each sets
- * `timesEach` (slow-commands.ts).
+ * A command that takes `slowerThanUsec` or longer is reported to `onSlow` (slow log, latency
+ * monitor). The commands of a run are reported only if their mean reaches the threshold, because
+ * the slow one cannot be identified. That suits the usual thresholds of several milliseconds, which
+ * constant-time commands do not reach. Setting `timesEach` times every command individually
+ * (slow-commands.ts).
  *
  * On every request's path: allocates nothing, guarded by `npm run bench`.
  */
@@ -28,14 +28,14 @@ import type { RegisteredCommand } from '../command-table/command-table.js';
 import type { Stats } from '../stats.js';
 import type { Batch } from './batch.js';
 
-/** Which commands are timed together: those with Fast alone of these bits. */
+/** A command is timed as part of a run if Fast is the only one of these bits that it has. */
 const TIMING_BITS = CommandBit.Fast | CommandBit.Blocking;
-/** Of constant-time commands that come one at a time, so many are charged what one took. */
+/** The sampling interval for constant-time commands that arrive alone. */
 const SAMPLE_EVERY = 16;
-/** A request longer than this is timed by itself, whatever its flags say, in bytes. */
+/** A request longer than this many bytes is neither sampled nor treated as a short SET. */
 const SAMPLE_MAX_BYTES = 4096;
 
-/** Told of commands that have taken `slowerThanUsec` or longer. */
+/** Called for each command that took `slowerThanUsec` or longer. */
 export type SlowListener = (
   client: Client,
   command: RegisteredCommand,
@@ -53,14 +53,14 @@ export interface ChargesParts {
 export class CommandStats {
   /** Whether `latency-tracking` is on. */
   trackLatency = true;
-  /** Commands that take so long, or longer, are told to `onSlow`, in microseconds. */
+  /** The threshold for `onSlow`, in microseconds. */
   slowerThanUsec = Number.POSITIVE_INFINITY;
-  /** Whether constant-time commands are timed one by one, too: somebody wants to know of each. */
+  /** Whether constant-time commands are also timed individually. */
   timesEach = false;
-  /** Told how long a run of the batch's commands has taken, if anybody wants to know. */
+  /** Optional listener for the duration of each run of batched commands. */
   onRun: ((args: Args, usec: number) => void) | undefined = undefined;
 
-  /** Microseconds since the batch was last timed that were not its own. */
+  /** Microseconds spent on other clients since the batch was last timed. */
   private othersUsec = DOUBLE_FIELD;
 
   constructor(private readonly parts: ChargesParts) {
@@ -73,11 +73,11 @@ export class CommandStats {
     return !command.isFastIfShort || args.span > SAMPLE_MAX_BYTES;
   }
 
-  // ---- commands that are not timed
+  // ---- sampled commands
 
   /**
-   * Whether a request that runs by itself is a small constant-time command that need not be timed this
-   * time: it is charged by `estimate`.
+   * Whether this standalone request is a small constant-time command that can skip timing this
+   * time. If so, the caller charges it with `estimate`.
    */
   isSampled(command: RegisteredCommand, args: Args): boolean {
     if (command.sampleUsec < 0 || !this.isBrief(command, args)) return false;
@@ -91,30 +91,30 @@ export class CommandStats {
     return !this.isTimedAlone(command, args);
   }
 
-  /** Charges a command what one like it has taken. */
+  /** Charges a command the duration of its last sample. */
   estimate(command: RegisteredCommand): void {
     command.usec += command.sampleUsec;
     if (this.trackLatency) command.unrecorded++;
   }
 
-  /** A command was timed: those like it that are not are charged the same. */
+  /** Stores a measured duration as the estimate for later untimed calls. */
   sample(command: RegisteredCommand, args: Args, usec: number): void {
     if (this.isBrief(command, args)) command.setSample(usec);
   }
 
   // ---- commands of a batch
 
-  /** A batch is about to run. */
+  /** Called before a batch runs. */
   begin(): void {
     this.othersUsec = 0;
   }
 
-  /** Of the batch's time so much was not its own. */
+  /** Excludes time spent on other work from the batch's time. */
   exclude(usec: number): void {
     this.othersUsec += usec;
   }
 
-  /** Charges the batch's commands [from, to) their share of the time since `since`. @returns now */
+  /** Splits the time since `since` evenly among requests [from, to). @returns the current time */
   run(client: Client, from: number, to: number, since: number): number {
     const { batch, clock } = this.parts;
     const now = clock.micros();
@@ -141,7 +141,7 @@ export class CommandStats {
     return now;
   }
 
-  /** Charges the batch's command that has run last with the time since `since`. @returns now */
+  /** Charges the batch's latest command the time since `since`. @returns the current time */
   single(client: Client, command: RegisteredCommand, since: number): number {
     const { batch, clock } = this.parts;
     const now = clock.micros();
@@ -150,8 +150,8 @@ export class CommandStats {
   }
 
   /**
-   * Tells of the batch's commands [from, to), which took so long each. Which calls of a command were
-   * refused is not known by now, so that its other calls in the run are left out with them.
+   * Reports requests [from, to) to `onSlow`, with `usec` each. It is no longer known which calls of
+   * a command were rejected, so if any was, all its calls in the run are omitted.
    */
   private tellOfRun(client: Client, from: number, to: number, usec: number): void {
     const { batch, onSlow } = this.parts;
@@ -168,7 +168,7 @@ export class CommandStats {
     args.count = count;
   }
 
-  /** What of the time that has passed belongs to the batch's own commands. */
+  /** The part of the elapsed time that belongs to the batch's own commands. */
   private ownTime(passedUsec: number): number {
     const usec = passedUsec - this.othersUsec;
     this.othersUsec = 0;
@@ -178,7 +178,10 @@ export class CommandStats {
 
   // ---- any command
 
-  /** Charges a command with the time that it took, unless it did not run, or waits. */
+  /**
+   * Charges a command its duration, unless it did not run. A blocked command accumulates it
+   * instead.
+   */
   charge(client: Client, command: RegisteredCommand, args: Args, usec: number): void {
     const waiting = client.blockedBy;
     if (command.notRun !== 0) command.notRun = 0;
@@ -186,20 +189,20 @@ export class CommandStats {
     else this.done(client, command, args, usec);
   }
 
-  /** Charges a command that is done with the time that it took. */
+  /** Charges a completed command its duration. */
   done(client: Client, command: RegisteredCommand, args: Args, usec: number): void {
     command.usec += usec;
     if (this.trackLatency) command.recordLatency(usec, 1);
     if (usec >= this.slowerThanUsec) this.parts.onSlow(client, command, args, usec);
   }
 
-  /** A command is refused. */
+  /** Counts a rejected call. */
   rejected(command: RegisteredCommand): void {
     command.rejected++;
     this.skipped(command);
   }
 
-  /** A command does not run, and so is not counted, nor charged with time. */
+  /** Records that a command did not run, so it is neither counted nor charged time. */
   skipped(command: RegisteredCommand): void {
     command.notRun++;
     this.parts.stats.commandsProcessed--;

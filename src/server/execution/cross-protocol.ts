@@ -1,8 +1,10 @@
 /**
- * A guard against cross-protocol scripting: a web page can have a browser send a request to any port
- * of the machine it runs on, and since a Redis server passes over lines that it doesn't know, the
- * lines of such a request's body would be run as commands. Every such request has a line that begins
- * with `POST` (or has `Host:` before its body), so a client that sends one of these is cut off.
+ * Protection against cross-protocol scripting, like Redis's securityWarningCommand.
+ *
+ * A web page can make a browser send an HTTP request to any local port. A Redis server continues
+ * after an unknown command, so the lines of the request body would run as commands. Every such
+ * request starts with `POST` or has a `Host:` header before its body, so a client that sends either
+ * is disconnected.
  */
 import type { Args } from '../../resp/args.js';
 import { type ClientApi, ClientFlag } from '../api/client.js';
@@ -10,17 +12,17 @@ import type { Clock } from '../api/clock.js';
 import type { Log } from '../api/log.js';
 import { LogThrottle } from '../log-throttle.js';
 
-/** First words of the lines that no client of ours sends. */
+/** Command names that only an HTTP client sends. */
 const HTTP_WORDS = ['post', 'host:'];
 
-/** Whether a request, which names no command, is a line of HTTP. */
+/** Whether an unknown command is a line of an HTTP request. */
 export function isHttp(args: Args): boolean {
   const length = args.len(0);
   return (length === 4 || length === 5) && HTTP_WORDS.includes(args.text(0).toLowerCase());
 }
 
 export class CrossProtocolGuard {
-  /** Else the attack would be one on the disk. */
+  /** Keeps an attacker from filling the disk with warnings. */
   private readonly throttle: LogThrottle;
 
   constructor(
@@ -30,7 +32,7 @@ export class CrossProtocolGuard {
     this.throttle = new LogThrottle(() => clock.monotonicNow());
   }
 
-  /** Ends the connection at the end of this turn, without a word. */
+  /** Closes the connection at the end of this turn, without a reply. */
   refuse(client: ClientApi): void {
     if (this.throttle.allows('HTTP')) {
       const isUnix = (client.flags & ClientFlag.UnixSocket) !== 0;

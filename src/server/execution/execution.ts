@@ -1,13 +1,13 @@
 /**
- * What runs commands, put together.
+ * Assembles the objects that execute commands.
  *
- *     bytes of a client ──> Executor ────────┬─────────────────────────────> CommandRunner ──> the handler
+ *     client input ───────> Executor ────────┬─────────────────────────────> CommandRunner ──> handler
  *     EXEC, scripts ──────> NestedCommands ──┤                                    ^
- *     a later turn ───────> ResumedCommands ─┴── a bit of the gate ──> CommandProcessor
+ *     blocked, suspended ─> ResumedCommands ─┴── a gate bit is set ──> CommandProcessor
  *
- *     Batch           the requests that were parsed together        (Executor's)
- *     CommandStats    counts and times all of them
- *     Pushes          messages to clients, never into the middle of a reply
+ *     Batch           the requests that the Executor parsed together
+ *     CommandStats    counts and times all commands
+ *     Pushes          keeps push messages out of the middle of a reply
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { RequestReader } from '../../resp/request-reader.js';
@@ -42,7 +42,7 @@ export interface ExecutionParts {
   readonly log: Log;
   readonly propagation: Propagation;
   readonly onSlow: SlowListener;
-  /** Where clients are replied to. */
+  /** The shared writer for client replies. */
   readonly reply: ReplyWriter;
   readonly slices: TimeSlices<Client>;
   readonly stats: Stats;
@@ -121,7 +121,7 @@ export class Execution {
     });
   }
 
-  /** Keeps what hot code has in its fields at what the configuration says. */
+  /** Keeps the hot path's cached copies of directives up to date. */
   applyConfig(config: Config): void {
     config.follow(['proto-max-bulk-len', 'latency-tracking'], (values) => {
       this.batch.reader.maxBulkLength = values['proto-max-bulk-len'];

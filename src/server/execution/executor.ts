@@ -1,18 +1,19 @@
 /**
- * From bytes to replies: parses a client's requests batch by batch, warms the memory they will touch
- * (batch.ts), and runs them in order.
+ * The request loop, corresponding to Redis's processInputBuffer. It parses a client's pipeline one
+ * batch at a time, prefetches the memory that the batch will use (batch.ts), and runs the commands
+ * in order.
  *
- *     run ──parse──> runBatch ──> execute ──> CommandRunner.run          the common path
- *                │                   └─────> CommandProcessor.execute    a bit of the gate is set
- *                └──> runSingle ──> execute                              one small request by itself
+ *     run ──parse──> runBatch ──> execute ──> CommandRunner.run          the fast path
+ *                │                   └─────> CommandProcessor.execute    a gate bit is set
+ *                └──> runSingle ──> execute                              a single small request
  *
- * Short reads of many clients are parsed and warmed as one batch (`lookAhead`); `run` then finds its
- * client's requests in that.
+ * Short reads from many clients are parsed and prefetched as one batch (`lookAhead`); `run` then
+ * finds each client's requests in that batch.
  *
- * What they are charged with, and how they are timed: command-stats.ts. Commands that come from elsewhere
- * than a client's bytes: nested-commands.ts, resumed-commands.ts.
+ * Timing and statistics are in command-stats.ts. Commands that do not come straight from a client's
+ * input are run by nested-commands.ts and resumed-commands.ts.
  *
- * All of this is the common path of the server: it allocates nothing; guarded by `npm run bench`.
+ * This is the server's hot path: it allocates nothing; guarded by `npm run bench`.
  */
 
 import type { Database } from '../../keyspace/database.js';
@@ -34,9 +35,9 @@ import type { CommandStats } from './command-stats.js';
 import type { Gate } from './gate.js';
 import type { SlotRouter } from './slot-router.js';
 
-/** A client's requests end with these: what it has sent beyond is never run. */
+/** Once one of these flags is set, the rest of the client's input is discarded. */
 const CLOSING = ClientFlag.CloseAfterReply | ClientFlag.CloseAsap;
-/** Commands that end the run of a client's batch before the next is looked at. */
+/** Client flags that stop a batch before its next request. */
 const STOP = CLOSING | ClientFlag.Blocked | HELD;
 
 export interface ExecutorParts {
@@ -55,14 +56,14 @@ export interface ExecutorParts {
 }
 
 export class Executor {
-  // What each request needs, one load nearer than in `parts`.
+  // Copied from `parts` to save one load per request.
   private readonly args: Args;
   private readonly call: Call;
   private readonly gate: Gate;
   private readonly runner: CommandRunner;
   private readonly router: SlotRouter | undefined;
   private readonly reply: ReplyWriter;
-  /** The bytes that the batch was made of by `lookAhead`, and its first request that has not run. */
+  /** The buffer that `lookAhead` parsed, and the index of its first request that has not run. */
   private ahead: Buffer | undefined = undefined;
   private aheadFrom = 0;
 
@@ -76,7 +77,10 @@ export class Executor {
     this.call.args = this.args;
   }
 
-  /** Parses and warms what several clients have sent, `buf[0..end)`, before each one's part is `run`. */
+  /**
+   * Parses and prefetches the input of several clients, `buf[0..end)`, before `run` is called for
+   * each.
+   */
   lookAhead(db: Database, buf: Buffer, end: number): void {
     const { batch } = this.parts;
     batch.reader.parse(buf, 0, end, true);
@@ -92,9 +96,10 @@ export class Executor {
   }
 
   /**
-   * Looks for `buf[at..end)` among the requests of `lookAhead`. They count only if they begin and end
-   * just there: an unfinished request of one client must not take in another's bytes.
-   * @returns the number behind the last of them; 0: the bytes have to be parsed by themselves
+   * Finds `buf[at..end)` among the requests parsed by `lookAhead`. The range must start and end
+   * exactly on request boundaries: one client's incomplete request must not absorb another client's
+   * bytes.
+   * @returns the index after the last matching request, or 0 if the range must be parsed separately
    */
   private findAhead(client: Client, buf: Buffer, at: number, end: number): number {
     const { reader } = this.parts.batch;
@@ -106,9 +111,9 @@ export class Executor {
   }
 
   /**
-   * Runs the complete requests in `buf[at..end)`, until one makes the client wait or close, or others
-   * have waited long enough.
-   * @returns the offset behind the last one that was run
+   * Runs the complete requests in `buf[at..end)`, until the client blocks, closes or uses up its
+   * time slice.
+   * @returns the offset after the last request that ran
    */
   run(client: Client, buf: Buffer, at: number, end: number): number {
     const { reply } = this;
@@ -147,8 +152,9 @@ export class Executor {
   }
 
   /**
-   * The source of a slot migration is exempt from `proto-max-bulk-len`: a module value comes as one RESTORE.
-   * @returns whether a request that the limit has stopped is complete
+   * The source of a slot migration is exempt from `proto-max-bulk-len`, because a module value
+   * arrives as a single RESTORE.
+   * @returns whether parsing without the limit produced a complete request
    */
   private parseUnlimited(client: Client, buf: Buffer, at: number, end: number): boolean {
     const { reader } = this.parts.batch;
@@ -163,7 +169,7 @@ export class Executor {
     return reader.count > 0;
   }
 
-  /** What is left of a client's bytes is unfinished, or broken. @returns as `run` */
+  /** Handles remaining input that is incomplete or malformed. @returns the same as `run` */
   private stopAtRest(client: Client, buf: Buffer, end: number): number {
     const { reader } = this.parts.batch;
     if (reader.error !== undefined) {
@@ -175,13 +181,13 @@ export class Executor {
     return reader.consumed;
   }
 
-  /** Whether the requests [from, to) are one, which need not be timed. `args` are that one's then. */
+  /** Whether [from, to) is a single request that can skip timing. If so, `args` points at it. */
   private isSingle(from: number, to: number): boolean {
     if (to - from !== 1) return false;
     const { args } = this;
     const { batch, commandStats } = this.parts;
     const command = batch.commands[from];
-    // Hot keys learn the time of a batch's commands from their run.
+    // HOTKEYS gets the duration of batched commands from `onRun`, which only `runBatch` triggers.
     if (command === undefined || (commandStats.onRun !== undefined && batch.reader.count > 1))
       return false;
     args.base = batch.reader.first[from]!;
@@ -189,7 +195,7 @@ export class Executor {
     return commandStats.isSampled(command, args);
   }
 
-  /** Runs the reader's requests [from, to). @returns the first that was not run */
+  /** Runs the reader's requests [from, to). @returns the index of the first one that did not run */
   private runBatch(client: Client, from: number, to: number): number {
     const { args, call } = this;
     const { batch, commandStats, clock, slices, stats } = this.parts;
@@ -232,7 +238,7 @@ export class Executor {
     return i;
   }
 
-  /** Runs one such request by the turn's time. @returns as `runBatch` */
+  /** Runs one untimed request, using the turn's cached time. @returns the same as `runBatch` */
   private runSingle(client: Client, i: number): number {
     const { call } = this;
     const { batch, commandStats, clock, stats } = this.parts;
@@ -252,7 +258,10 @@ export class Executor {
     return i + 1;
   }
 
-  /** Runs one request, of a known command or not. @returns false: it has to wait, and comes again */
+  /**
+   * Runs one request; `command` is undefined if unknown. @returns false if it must wait and be
+   * retried
+   */
   private execute(client: Client, command: RegisteredCommand | undefined): boolean {
     const { count } = this.args;
     if (

@@ -1,9 +1,11 @@
 /**
- * The gate: what a command must pass before it runs, in Redis's order.
+ * The gate: the checks that a command must pass before it runs, in the order of Redis's
+ * processCommand (authentication, ACL, cluster redirection, maxmemory, disk errors, replica state,
+ * loading, busy script, CLIENT PAUSE).
  *
- * On the common path the server's and the client's gate bits are all zero, and the executor only
- * checks that the command is known and has the right number of arguments. Every feature that may
- * refuse or delay commands sets a bit while it has reason to, and adds one named check here.
+ * On the fast path the gate bits of both the server and the client are zero, and the executor only
+ * checks that the command exists and has the right arity. Each feature that can reject or postpone
+ * commands sets a bit while it is active, and adds one named check here.
  */
 
 import type { Args } from '../../resp/args.js';
@@ -15,47 +17,47 @@ import { type Command, CommandBit } from '../api/command-table.js';
 import type { Client } from '../clients/client.js';
 import { SLOT_HELD, type SlotRouter } from './slot-router.js';
 
-/** Why commands of any client must pass the checks: bits of the server's gate. */
+/** The server's gate bits: conditions that send every client's commands through the checks. */
 export const ServerGate = {
-  /** Some commands have to wait, or all (blocking/pauses.ts). */
+  /** Writes, or all commands, are paused (blocking/pauses.ts). */
   Paused: 1 << 0,
-  /** Clients wait for keys: each command may make some ready. */
+  /** Clients are blocked on keys, and any command may make a key ready. */
   KeysAwaited: 1 << 1,
-  /** Clients are told of each command (MONITOR). */
+  /** At least one client is in MONITOR mode. */
   Monitored: 1 << 2,
-  /** Too many keys are remembered for clients that track: some must go first. */
+  /** The client tracking table is over its limit; some keys must be invalidated first. */
   TrackingFull: 1 << 3,
-  /** There is a memory limit: keys may have to be evicted first (eviction.ts). */
+  /** `maxmemory` is set, so keys may have to be evicted first (eviction.ts). */
   MemoryLimited: 1 << 4,
-  /** Data are being loaded: most commands are refused. */
+  /** The dataset is loading; most commands are rejected. */
   Loading: 1 << 5,
-  /** What is written can't be kept on disk: writes are refused (disk-errors.ts). */
+  /** Persistence is failing; writes are rejected (disk-errors.ts). */
   DiskFailing: 1 << 6,
-  /** A script runs long: nothing else may run but what can end it. */
+  /** A long script is running; only commands that can stop it may run. */
   Scripting: 1 << 7,
-  /** A snapshot is running: writers of large values wait for it (snapshot-wait.ts). */
+  /** A snapshot is running; writes to large values wait for it (snapshot-wait.ts). */
   Saving: 1 << 8,
-  /** A session of HOTKEYS is on: what commands take is noted by key (hot-keys.ts). */
+  /** A HOTKEYS session is recording the cost of commands per key (hot-keys.ts). */
   HotKeys: 1 << 9,
-  /** Fewer replicas are there than writes need (`min-replicas-to-write`). */
+  /** There are fewer good replicas than `min-replicas-to-write`. */
   FewReplicas: 1 << 10,
-  /** Data are loaded that are to take the place of those that are served: nothing may disturb that. */
+  /** Async loading: the old dataset is served while its replacement loads. */
   LoadingBeside: 1 << 11,
-  /** The server is a replica whose data are old, or not there yet: most commands may be refused. */
+  /** The server is a replica with stale data or none yet; most commands may be rejected. */
   Stale: 1 << 12,
-  /** A test records requests, or has them fail or hang (`CommandProcessor.interceptor`). */
+  /** A test records requests, or makes them fail or hang (`CommandProcessor.interceptor`). */
   Intercepted: 1 << 13,
-  /** The sizes of requests and replies are noted (observability/traffic.ts). */
+  /** Request and reply sizes are being recorded (observability/traffic.ts). */
   Measured: 1 << 14,
   /** V8's heap may be near its limit (memory/heap-guard.ts). */
   HeapLimited: 1 << 15,
 } as const;
 
-/** The server's gate: which of these bits are set. */
+/** The ServerGate bits that are currently set. */
 export class Gate {
   bits = 0;
 
-  /** @param bit of ServerGate */
+  /** @param bit a ServerGate bit */
   has(bit: number): boolean {
     return (this.bits & bit) !== 0;
   }
@@ -68,10 +70,10 @@ export class Gate {
 
 export type Verdict = 'run' | 'rejected' | 'postponed' | 'preparing';
 
-/** Whom the checks ask. */
+/** The components that the checks consult. */
 export interface GateParts {
   readonly acl: PermissionGate;
-  /** Undefined: the server is no node of a cluster. */
+  /** Undefined outside cluster mode. */
   readonly router: SlotRouter | undefined;
   readonly memory: MemoryGate;
   readonly heap: HeapGate;
@@ -81,67 +83,72 @@ export interface GateParts {
   readonly replica: ReplicaGate;
 }
 
-/** What clients of a replica may do. */
+/** Restrictions on the clients of a replica. */
 export interface ReplicaGate {
-  /** Whether they may only read. Commands that write are guarded then (CommandTable.guard). */
+  /**
+   * Whether the replica is read-only. If so, write commands take the slow path
+   * (CommandTable.guard).
+   */
   readonly isReadonly: boolean;
-  /** The error that sends a client to the master; undefined: it is not yet sure who that is. */
+  /**
+   * The error that redirects a client to the master; undefined while the master is not yet certain.
+   */
   readonly redirection: string | undefined;
   /**
-   * While ServerGate.Stale is set: the error for a command with these bits that is not flagged to run all the
-   * same; undefined: it may run.
+   * Called while ServerGate.Stale is set, for a command without the `stale` flag.
+   * @returns the error for a command with these bits, or undefined if it may run
    */
   staleRefusal(bits: number): string | undefined;
 }
 
-/** Asked while ServerGate.Paused is set. */
+/** Consulted while ServerGate.Paused is set. */
 export interface PauseGate {
-  /** Whether a command with these bits has to wait. */
+  /** Whether a command with these bits must be postponed. */
   holds(bits: number): boolean;
 }
 
-/** Scripts that run long, and what a script says of itself. */
+/** The state of a long-running script, and the flags that scripts declare. */
 export interface ScriptGate {
-  /** Whether a script was left to be gone on with. */
+  /** Whether a script is suspended between time slices. */
   readonly isSuspended: boolean;
-  /** Whether it runs for so long that others are answered with an error, and wait no more. */
+  /** Whether the script has run so long that other clients get a BUSY error instead of waiting. */
   readonly isAnswering: boolean;
-  /** That error. */
+  /** The BUSY error. */
   readonly busyError: string | undefined;
-  /** Bits of a command of RUNS_SCRIPT, as its script makes them. */
+  /** The bits of a RUNS_SCRIPT command, adjusted for the flags of its script. */
   bitsOf(command: Command, args: Args): number;
 }
 
-/** Asked before each write (and PING). */
+/** Consulted before each write and PING. */
 export interface DiskGate {
-  /** The error, while what is written can't be kept. */
+  /** The error to reply with while persistence is failing. */
   readonly refusal: string | undefined;
 }
 
-/** Asked before each command while there is a limit: whether there is memory for it. */
+/** Consulted before each command while `maxmemory` is set. */
 export interface MemoryGate {
-  /** Makes room, as far as that is possible. */
+  /** Evicts keys to get below the limit, if possible. */
   evictIfNeeded(): void;
   readonly isOutOfMemory: boolean;
 }
 
-/** Asked while ServerGate.HeapLimited is set. Each answers with the error, or undefined. */
+/** Consulted while ServerGate.HeapLimited is set. Each member gives an error, or undefined. */
 export interface HeapGate {
-  /** Makes room first, as far as that is possible. @param needsMemory as for `maxmemory` */
+  /** Tries to free memory first. @param needsMemory whether `maxmemory` would reject the command */
   refusal(command: Command, args: Args, needsMemory: boolean): string | undefined;
-  /** For a command of a script or transaction that is under way. */
+  /** For a command inside a running script or transaction. */
   nestedRefusal(command: Command): string | undefined;
   /** For the first write of a script. */
   readonly writeRefusal: string | undefined;
 }
 
-/** Asked only of clients whose user may not do everything. */
+/** Consulted only for clients whose ACL user is restricted. */
 export interface PermissionGate {
-  /** @returns the error; undefined if the client may run this */
+  /** @returns the error, or undefined if the client may run the command */
   refusal(client: Client, command: Command, args: Args): string | undefined;
 }
 
-/** Commands that a client may use that listens to something, in RESP2. */
+/** Commands allowed for a RESP2 client in subscriber mode. */
 const WHILE_SUBSCRIBED = new Set([
   'ping',
   'subscribe',
@@ -154,23 +161,23 @@ const WHILE_SUBSCRIBED = new Set([
   'reset',
 ]);
 
-/** What these do is up to their scripts. */
+/** Commands whose flags depend on the script that they run. */
 const RUNS_SCRIPT = new Set(['eval', 'evalsha', 'eval_ro', 'evalsha_ro', 'fcall', 'fcall_ro']);
 
 const NOT_FOR_REPLICAS = "ERR Replica can't interact with the keyspace";
 const TOUCHES_DATA = CommandBit.Write | CommandBit.Readonly | CommandBit.MayReplicate;
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction';
 export const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
-/** What writes are refused with while there are too few replicas. */
+/** The error for writes while there are too few good replicas. */
 export const NO_REPLICAS = 'NOREPLICAS Not enough good replicas to write.';
-/** What writes are refused with on a replica. */
+/** The error for writes on a read-only replica. */
 export const READ_ONLY = "READONLY You can't write against a read only replica.";
 const ENDS_TRANSACTION = new Set(['exec', 'discard', 'quit', 'reset']);
 const NO_AUTH = 'NOAUTH Authentication required.';
-/** Redis shows so much of the arguments of an unknown command. */
+/** The number of argument bytes that Redis quotes in the unknown-command error. */
 const UNKNOWN_ARGS_SHOWN = 128;
 
-/** The error for a name that is no command. */
+/** Builds the unknown-command error. */
 export function unknownCommand(args: Args): string {
   let shown = '';
   for (let i = 1; i < args.count && shown.length < UNKNOWN_ARGS_SHOWN; i++) {
@@ -180,13 +187,13 @@ export function unknownCommand(args: Args): string {
   return `ERR unknown command '${name}', with args beginning with: ${shown}`;
 }
 
-/** The error for a command that is refused: EXEC says that its transaction is gone with it. */
+/** The error for a rejected command. For EXEC it is wrapped in EXECABORT. */
 function refusal(command: Command, error: string): string {
   if (command.fullName !== 'exec') return error;
   return `EXECABORT Transaction discarded because of: ${error.replace(/^ERR /, '')}`;
 }
 
-/** Whether the number of arguments is right; writes the error if not. */
+/** Checks the number of arguments, and writes the error if it is wrong. */
 export function checkArity(command: Command, args: Args, reply: ReplyWriter): boolean {
   if (args.count >= command.minArgs && args.count <= command.maxArgs) return true;
   const { fullName, spec } = command;
@@ -196,8 +203,9 @@ export function checkArity(command: Command, args: Args, reply: ReplyWriter): bo
 }
 
 /**
- * All checks beyond name and arity that the gate's bits ask for. Writes the error if rejected.
- * @param gate the server's bits
+ * Runs every check, other than name and arity, that the gate bits call for. Writes the error if the
+ * command is rejected.
+ * @param gate the server's gate bits
  */
 export function passGate(
   parts: GateParts,
@@ -250,7 +258,7 @@ export function passGate(
   return 'run';
 }
 
-/** Until a script is said to run long, others' commands wait for it, but for what may end it. */
+/** Until a script counts as busy, other commands wait for it, except those flagged `allow_busy`. */
 function waitsForScript({ scripts }: GateParts, command: Command): boolean {
   if (!scripts.isSuspended || scripts.isAnswering) return false;
   return (command.bits & CommandBit.AllowBusy) === 0;
@@ -263,14 +271,14 @@ function checkAuthenticated(client: Client, command: Command, reply: ReplyWriter
   return false;
 }
 
-/** Some commands make no sense inside of a transaction. */
+/** Rejects `no_multi` commands inside a transaction. */
 function checkMulti(client: Client, command: Command, reply: ReplyWriter): boolean {
   if (client.transaction === undefined || (command.bits & CommandBit.NoMulti) === 0) return true;
   reply.error(NOT_IN_TRANSACTION);
   return false;
 }
 
-/** ACL: its user may run the command, and use the keys and channels among the arguments. */
+/** ACL: the user must have access to the command and to the keys and channels in its arguments. */
 function checkPermitted(
   { acl }: GateParts,
   client: Client,
@@ -285,7 +293,10 @@ function checkPermitted(
   return false;
 }
 
-/** Cluster: its keys are here. EXEC answers with the redirection itself, so that clients follow it. */
+/**
+ * Cluster: this node must serve the keys. EXEC gets the bare redirection, so that clients follow
+ * it.
+ */
 function checkSlot(
   { router }: GateParts,
   client: Client,
@@ -296,13 +307,15 @@ function checkSlot(
 ): Verdict {
   const error = router?.route(client, command, args, bits);
   if (error === undefined) return 'run';
-  // Who waits for keys can't wait for something else as well.
+  // A client that is already blocked on keys cannot also be postponed.
   if (error === SLOT_HELD && client.blockedBy === undefined) return 'postponed';
   reply.error(error);
   return 'rejected';
 }
 
-/** CLIENT CAPA redirect: a replica sends writers to its master, and readers who have not said READONLY. */
+/**
+ * CLIENT CAPA redirect: a replica redirects writes to its master, and also reads without READONLY.
+ */
 function checkRedirect(
   { replica }: GateParts,
   client: Client,
@@ -317,7 +330,7 @@ function checkRedirect(
   return 'rejected';
 }
 
-/** Memory: what may need more of it is refused while there is none left, and nothing to evict. */
+/** Evicts if needed; if still over `maxmemory`, rejects commands that may allocate. */
 function checkMemory(
   { memory }: GateParts,
   client: Client,
@@ -346,12 +359,12 @@ function checkHeap(
 }
 
 function needsMemory(client: Client, command: Command, bits: number): boolean {
-  // What is queued takes memory, too.
+  // Queuing a command in a transaction also takes memory.
   const isQueued = client.transaction !== undefined && !ENDS_TRANSACTION.has(command.fullName);
   return isQueued || (bits & CommandBit.DenyOom) !== 0;
 }
 
-/** Disk: nothing is changed that can't be kept; PING tells whoever watches over the server. */
+/** Rejects writes while persistence is failing, and PING too, so that health checks notice. */
 function checkDisk(
   { disk }: GateParts,
   command: Command,
@@ -371,7 +384,7 @@ function checkReplicas(command: Command, bits: number, reply: ReplyWriter): bool
   return false;
 }
 
-/** A replica has its data from its master alone. */
+/** A read-only replica accepts writes only from its master. */
 function checkWritable(
   { replica }: GateParts,
   command: Command,
@@ -383,7 +396,7 @@ function checkWritable(
   return false;
 }
 
-/** A replica may have no data, or some that are too old to be served. */
+/** A replica may have no data yet, or data too stale to serve. */
 function checkFresh(
   { replica }: GateParts,
   client: Client,
@@ -398,7 +411,7 @@ function checkFresh(
   return false;
 }
 
-/** In RESP2, a client that listens could not tell a message from a reply: most have to wait. */
+/** A RESP2 subscriber cannot distinguish messages from replies, so most commands are rejected. */
 function checkSubscribed(client: Client, command: Command, reply: ReplyWriter): boolean {
   if ((client.gate & ClientGate.Subscribed) === 0 || client.resp !== 2) return true;
   if (WHILE_SUBSCRIBED.has(command.fullName)) return true;
@@ -409,14 +422,14 @@ function checkSubscribed(client: Client, command: Command, reply: ReplyWriter): 
   return false;
 }
 
-/** While data are loaded, only commands run that need none. */
+/** While the dataset loads, only commands flagged `loading` run. */
 function checkLoaded(client: Client, command: Command, reply: ReplyWriter): boolean {
   if (hasThroughout(client, command, CommandBit.Loading, command.bits)) return true;
   reply.error(refusal(command, LOADING));
   return false;
 }
 
-/** Whether a command with these bits has this one; EXEC has it if all that it would run has it, too. */
+/** Whether `bits` contains `bit`. For EXEC, every queued command must have the bit too. */
 function hasThroughout(
   { transaction }: Client,
   command: Command,
@@ -427,7 +440,7 @@ function hasThroughout(
   return ((isExec ? command.bits & transaction.commonBits : bits) & bit) !== 0;
 }
 
-/** While other data are loaded beside those that are served, all but a few commands run. */
+/** During async loading, only commands flagged `no_async_loading` are rejected. */
 function checkUndisturbed(client: Client, command: Command, reply: ReplyWriter): boolean {
   let { bits } = command;
   if (command.fullName === 'exec') bits |= client.transaction?.bits ?? 0;
@@ -436,7 +449,7 @@ function checkUndisturbed(client: Client, command: Command, reply: ReplyWriter):
   return false;
 }
 
-/** While a script runs long, only what may end it. */
+/** While a script is busy, only commands flagged `allow_busy` run. */
 function checkNotBusy({ scripts }: GateParts, command: Command, reply: ReplyWriter): boolean {
   const error = scripts.busyError;
   if (error === undefined || (command.bits & CommandBit.AllowBusy) !== 0) return true;
@@ -444,7 +457,7 @@ function checkNotBusy({ scripts }: GateParts, command: Command, reply: ReplyWrit
   return false;
 }
 
-/** Replicas, and monitors, which are a kind of them, have no business with the data. */
+/** Replica connections, which include monitors, may not access the keyspace. */
 function checkNotReplica(
   client: Client,
   command: Command,
@@ -457,7 +470,7 @@ function checkNotReplica(
   return false;
 }
 
-/** A command's bits; EXEC's are those of all that it runs. */
+/** A command's bits. For EXEC they include the bits of all queued commands. */
 function bitsOf(parts: GateParts, { transaction }: Client, command: Command, args: Args): number {
   if (transaction === undefined || command.fullName !== 'exec') {
     return ownBitsOf(parts, command, args);
@@ -465,12 +478,12 @@ function bitsOf(parts: GateParts, { transaction }: Client, command: Command, arg
   return command.bits | transaction.bits;
 }
 
-/** A command's bits, or those that its script has. */
+/** A command's bits, adjusted for its script's flags if it runs a script. */
 export function ownBitsOf({ scripts }: GateParts, command: Command, args: Args): number {
   return runsScript(command) ? scripts.bitsOf(command, args) : command.bits;
 }
 
-/** Whether it writes, or may, for it runs a script. */
+/** Whether the command writes, or runs a script that might. */
 export function mayWrite(command: Command): boolean {
   return (command.bits & CommandBit.Write) !== 0 || runsScript(command);
 }

@@ -1,13 +1,13 @@
 /**
- * Has a batch's loads of big collections overlap, as Batch.warm does for keys.
+ * Prefetches the members of large collections for a batch, as `Batch.prefetch` does for keys.
  *
- * A member of a set, hash or sorted set that is a hash table is three cache misses away: bucket,
- * entry, block. Pipelined requests on one such collection name many members, whose misses do not
- * depend on each other; they are hashed and touched together before the first request runs. The
- * hashes stay with the arguments, so that the handlers need not work them out again. A sorted set then
- * does the same for the places in its order that the requests will look for.
+ * Finding a member of a set, hash or sorted set in a hash table takes three cache misses: bucket,
+ * entry, block. Pipelined requests on one collection name many members whose misses are
+ * independent, so the members are hashed and prefetched together before the first request runs. The
+ * hashes are stored with the arguments for the handlers to reuse. A sorted set also prefetches the
+ * skip list positions that the requests will search for.
  *
- * To be called when the keys are warm; allocates nothing, guarded by `npm run bench -- sets`.
+ * Call it after the keys are prefetched. Allocates nothing; guarded by `npm run bench -- sets`.
  */
 import { type Dict, PREFETCH_MAX, PREFETCH_SIZE } from '../../datastructs/dict.js';
 import type { Database } from '../../keyspace/database.js';
@@ -16,26 +16,26 @@ import type { ParsedRequests } from '../../resp/parsed-requests.js';
 import { parseDouble } from '../../text/double.js';
 import type { Command } from '../api/command-table.js';
 
-/** Where members stand that have nothing before them but the key. */
+/** The index of the argument right after the key. */
 const FIRST_BEHIND_KEY = 2;
 
-/** A collection that is a hash table. */
+/** A collection encoded as a hash table. */
 interface HashedCollection {
   readonly dict: Dict;
-  /** Touches the places of these members in its order; a score that is not known is NaN. */
+  /** Prefetches the skip list positions of these members. An unknown score is NaN. */
   prefetch?(entries: Int32Array, scores: Float64Array, count: number): void;
 }
 
 export class MemberPrefetcher {
   private readonly memberHashes = new Int32Array(PREFETCH_MAX);
-  /** Numbers of the members' arguments in the reader's tables. */
+  /** The members' argument indexes in the reader's tables. */
   private readonly memberArgs = new Int32Array(PREFETCH_MAX);
   private readonly entries = new Int32Array(PREFETCH_MAX);
-  /** What stands before a member that is not the first argument behind the key: its new score. */
+  /** The new score of each member: the argument before it, unless that is the key. */
   private readonly scores = new Float64Array(PREFETCH_MAX);
   private count = 0;
 
-  /** @param batch the commands of the reader's requests */
+  /** @param batch the command of each of the reader's requests */
   prefetch(reader: ParsedRequests, batch: readonly (Command | undefined)[], db: Database): void {
     const { argc, first, hashes, offs, lens, buf } = reader;
     let found: HashedCollection | undefined;

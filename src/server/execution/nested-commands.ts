@@ -1,8 +1,9 @@
 /**
- * Commands that a client's command runs: EXEC those of its transaction, a script what it calls.
+ * Runs commands from inside another command: the queued commands of EXEC, and a script's
+ * redis.call.
  *
- * Their arguments are not the batch's, and their time is theirs and not the outer command's. Who calls
- * has `call` as it was when they are done.
+ * Their arguments are not part of the batch, and they are counted and timed as commands of their
+ * own. The caller must restore `call` afterwards.
  */
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -33,11 +34,11 @@ export interface NestedCommandsParts {
 export class NestedCommands {
   constructor(private readonly parts: NestedCommandsParts) {}
 
-  /** Runs a command that was queued. To be called by EXEC only. */
+  /** Runs a queued command. Only EXEC calls this. */
   runQueued(client: Client, command: RegisteredCommand, args: Args): void {
     const { acl, call, commandStats, processor, clock, stats } = this.parts;
     const { reply } = call;
-    // Its user's rights may have changed since the command was queued.
+    // The user's ACL permissions may have changed since the command was queued.
     if ((client.gate & ClientGate.Restricted) !== 0) {
       const error = acl.refusalInExec(client, command, args);
       if (error !== undefined) {
@@ -54,7 +55,7 @@ export class NestedCommands {
     const begin = isTimed ? clock.micros() : 0;
     call.args = args;
     processor.invoke(client, command, args, 'request');
-    reply.errors = errors; // EXEC has not failed because of it
+    reply.errors = errors; // an inner error does not make EXEC a failed call
     stats.commandsProcessed++;
     const usec = isTimed ? clock.micros() - begin : command.sampleUsec;
     if (isTimed) commandStats.sample(command, args, usec);
@@ -63,10 +64,10 @@ export class NestedCommands {
   }
 
   /**
-   * Runs a command of a client's script, which may run it.
+   * Runs a command for a script. The caller has already checked that the script may run it.
    * Allocates nothing; guarded by `npm run bench`.
-   * @param reply where it replies to; `call.reply` as well
-   * @returns what it took, in microseconds, if it is not known to be short; else 0
+   * @param reply must be the same writer as `call.reply`
+   * @returns the duration in microseconds, or 0 for a short command that was not timed
    */
   runInScript(client: Client, command: RegisteredCommand, args: Args, reply: ReplyWriter): number {
     const { call, commandStats, processor, clock, gate, runner, stats } = this.parts;
@@ -88,8 +89,9 @@ export class NestedCommands {
   }
 
   /**
-   * `maxmemory` lets a script or transaction finish once it has begun, but V8 would not. Writes the error.
-   * What a master or the AOF says is not refused: the heap guard ends that load or replica instead.
+   * Rejects the command and writes the error if V8's heap is nearly full. `maxmemory` lets a
+   * started script or transaction finish, but V8 would abort. Commands from the master or the AOF
+   * are never rejected; the heap guard stops that load or replica instead.
    */
   private lacksHeap(client: Client, command: RegisteredCommand, reply: ReplyWriter): boolean {
     const { commandStats, gate, gateParts } = this.parts;

@@ -1,68 +1,71 @@
 /**
- * Messages that are no replies: invalidations, what channels bring, the lines of MONITOR.
+ * Orders push messages (invalidations, Pub/Sub messages, MONITOR lines) relative to replies. A push
+ * must never land in the middle of a reply. Redis uses `pending_push_messages` for the same
+ * purpose.
  *
- *     GET k of client 7            begin(7)
- *       … keys are evicted for it    to 7: in front of the reply
- *       … it runs                    beginReply()
- *       … its reply is written       to 7: it waits; to any other client: it goes out
- *       the reply is whole         replied()
- *       … what belongs to it         to 7: right behind the reply
- *     the next request of 7        end(): what has waited follows the reply
+ *     client 7 sends GET k         begin(7)
+ *       … keys are evicted           a push to 7 goes before the reply
+ *       … the command runs         beginReply()
+ *       … its reply is written       a push to 7 is deferred; pushes to other clients are not
+ *       the reply is complete      replied()
+ *       … follow-up messages         a push to 7 goes right after the reply
+ *     before 7's next request      end(): the deferred pushes are appended
  *
- * For a reply can't be interrupted. All of that is only for a client whose command passes the gate: the
- * others get no messages.
+ * This applies only to commands on the slow path. A client on the fast path receives no pushes from
+ * its own command.
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { ClientGate } from '../api/client.js';
 import type { Client } from '../clients/client.js';
 
 export class Pushes {
-  /** The client whose command runs now, if it passes the gate. */
+  /** The client whose command is running on the slow path. */
   private client: Client | undefined = undefined;
-  /** Whether its reply may be under way, so that messages to it have to wait. */
+  /** Whether that client's reply may be partly written, so that pushes to it must be deferred. */
   isReplying = false;
-  /** Those. */
+  /** The deferred pushes. */
   private waiting: Buffer[] = [];
-  /** As `waiting`, for a client whose command was left, to be gone on with. */
+  /** The deferred pushes of a client whose script is suspended. */
   private held: Buffer[] = [];
 
   constructor(private readonly reply: ReplyWriter) {}
 
-  /** The client whose command is running, if it passes the gate. */
+  /** The client whose command is running on the slow path. */
   get current(): Client | undefined {
     return this.client;
   }
 
   /**
-   * Sends a message. To the client whose command is running it goes behind the reply.
-   * @param message encoded for this client's protocol; shared by all who get it, so not to be changed
+   * Sends a push message. If the client's own command is running, the message follows the reply.
+   * @param message encoded for the client's protocol; shared between recipients, so it must not be
+   *   modified
    */
   push(client: Client, message: Buffer): void {
     this.pushBytes(client, message, 0, message.length);
   }
 
-  /** Sends buf[start..end) as `push` does; it must stay as it is until the turn's end. */
+  /** Like `push`, for buf[start..end). The bytes must stay unchanged until the end of the turn. */
   pushBytes(client: Client, buf: Buffer, start: number, end: number): void {
     if (client !== this.client) client.deliver(buf, start, end);
     else if (this.isReplying) this.waiting.push(buf.subarray(start, end));
     else this.reply.raw(buf, start, end - start);
   }
 
-  // ---- the client whose command runs
+  // ---- the current client
 
-  /** A command of this client's is looked at: what that brings about is told before its reply. */
+  /** Called before the gate's checks. Pushes that they cause go before the reply. */
   begin(client: Client): void {
     this.client = client;
-    // A reply that may be taken back would take along what stands before it.
+    // CLIENT REPLY may discard the reply, and would discard pushes written before it too.
     this.isReplying = (client.gate & ClientGate.Reply) !== 0;
   }
 
-  /** The command runs. */
+  /** Called when the command starts to run. */
   beginReply(): void {
     this.isReplying = true;
   }
 
-  /** A command that was left goes on. */
+  /** Called when a suspended command resumes. */
   resume(client: Client): void {
     this.client = client;
     this.isReplying = true;
@@ -70,19 +73,19 @@ export class Pushes {
     this.held = [];
   }
 
-  /** Its reply is whole. */
+  /** Called when the reply is complete. */
   replied(): void {
     this.isReplying = false;
   }
 
-  /** The command is left, to be gone on with. */
+  /** Called when the command is suspended. */
   hold(): void {
     this.client = undefined;
     this.held = this.waiting;
     this.waiting = [];
   }
 
-  /** The command is done: what has waited for that follows. */
+  /** Called when the command is finished; appends the deferred pushes. */
   end(): void {
     this.client = undefined;
     if (this.waiting.length === 0) return;

@@ -1,13 +1,13 @@
 /**
- * Commands of an earlier turn: what came of them is known only later, or they found nothing then.
+ * Continues commands that started in an earlier turn and were blocked or suspended.
  *
- *     BLPOP    nothing there, the client waits ──a key comes──> reprocess: from its beginning
- *     EVAL     runs for long, is left ──the next turn──> resume: another slice … conclude: the reply
- *     MIGRATE  what is sent is under way ──the target has answered──> resume, conclude
+ *     BLPOP    no data, the client blocks ──a key is ready──> reprocess: runs again from the start
+ *     EVAL     runs long, is suspended ──next turn──> resume: another slice … conclude: the reply
+ *     MIGRATE  the transfer is in flight ──the target replies──> resume, conclude
  *
- * Their client's connection sees no difference: the reply comes, CLIENT REPLY and messages are heeded, and
- * the time of all their parts is theirs. All of this is to be called when no client's replies are open:
- * between two commands, or in a turn of its own.
+ * The client sees no difference: CLIENT REPLY and the order of push messages are respected, and the
+ * command is charged the time of all its parts. Call these methods only while no reply is being
+ * written: between two commands, or in a separate turn.
  */
 import type { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -21,13 +21,13 @@ import type { CommandRunner } from './command-runner.js';
 import type { CommandStats } from './command-stats.js';
 import type { Pushes } from './pushes.js';
 
-/** A command that has begun, was counted, and has not replied yet. */
+/** A command that has started and been counted, but has not replied yet. */
 export interface ResumedCommand {
   readonly client: Client;
   readonly command: RegisteredCommand;
   /** A copy of its arguments. */
   readonly request: Args;
-  /** What it has taken so far, in microseconds. */
+  /** Its execution time so far, in microseconds. */
   readonly usec: number;
 }
 
@@ -46,8 +46,8 @@ export class ResumedCommands {
   constructor(private readonly parts: ResumedCommandsParts) {}
 
   /**
-   * Runs the command again of a client that has waited.
-   * @returns the time it took, in microseconds; -1 if it was refused
+   * Runs a blocked client's command again.
+   * @returns its duration in microseconds, or -1 if it was rejected
    */
   reprocess({ client, command, request }: ResumedCommand): number {
     const { call, processor, clock, pushes, reply, stats } = this.parts;
@@ -73,8 +73,8 @@ export class ResumedCommands {
   }
 
   /**
-   * Goes on with a command that was left: `work` finds `call` as the command had it.
-   * @param now its time, Unix ms
+   * Resumes a suspended command: calls `work` with `call` restored to the command's state.
+   * @param now the command's time, Unix ms
    */
   resume({ client, command, request }: ResumedCommand, now: number, work: () => void): void {
     const { call, processor, pushes, reply } = this.parts;
@@ -95,10 +95,10 @@ export class ResumedCommands {
   }
 
   /**
-   * Ends a command that was left, within `resume`: it replies, what it has changed is passed on, and it is
-   * charged with the time of all its parts.
-   * @param sinceUs when the last part began, in microseconds
-   * @param finish what is left to do, and the reply; may throw as a handler may
+   * Completes a suspended command from within `resume`: it replies, its changes are propagated, and
+   * it is charged the time of all its parts.
+   * @param sinceUs when the last part started, in microseconds
+   * @param finish does the remaining work and writes the reply; may throw like a handler
    */
   conclude(resumed: ResumedCommand, sinceUs: number, finish: () => void): void {
     const { call, commandStats, clock, runner } = this.parts;

@@ -1,10 +1,12 @@
 /**
- * On a node of a cluster: whether a request is served here, or its client is sent elsewhere.
+ * Decides whether a cluster node serves a request or replies with MOVED, ASK or another cluster
+ * error. Corresponds to Redis's getNodeByQuery.
  *
- *     isServed   the common path: all keys are in one slot, and that is plainly this node's
- *     route      everything else, as a check of the gate: redirections, transactions, slots on their way
+ *     isServed   the fast path: all keys are in one slot, which this node owns and is not migrating
+ *     route      the gate's check for the rest: redirections, transactions, migrating slots
  *
- * Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#redirection-and-resharding
+ * Source:
+ * https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#redirection-and-resharding
  */
 import { keySlot } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
@@ -16,9 +18,9 @@ import type { Config } from '../api/config.js';
 import { slotArguments } from '../api/keys.js';
 import type { Client } from '../clients/client.js';
 
-/** Of a request without keys. */
+/** The slot of a request without keys. */
 export const NO_SLOT = -1;
-/** Instead of an error: the request has to wait a moment. */
+/** Returned by `route` when the request must be postponed briefly. */
 export const SLOT_HELD = 'TRYAGAIN The slot is moving to another node';
 export const CLUSTER_DOWN = 'CLUSTERDOWN The cluster is down';
 export const ONLY_READS = 'CLUSTERDOWN The cluster is down and only accepts read commands';
@@ -43,8 +45,8 @@ export class SlotRouter {
   }
 
   /**
-   * Whether a request of the right length may run without `route`.
-   * Allocates nothing; guarded by `npm run bench -- cluster`.
+   * Whether a request with valid arity may run without calling `route`. Allocates nothing; guarded
+   * by `npm run bench -- cluster`.
    */
   isServed(client: Client, command: Command, args: Args): boolean {
     const { keyFirst, keyLast, keyStep } = command;
@@ -63,8 +65,8 @@ export class SlotRouter {
   }
 
   /**
-   * @param bits of the command, as its script or transaction makes them
-   * @returns the error, or SLOT_HELD; undefined: it is served here
+   * @param bits the command's bits, including those of its script or transaction
+   * @returns an error or SLOT_HELD; undefined if this node serves the request
    */
   route(client: Client, command: Command, args: Args, bits: number): string | undefined {
     if ((client.gate & ClientGate.SlotSource) !== 0) return undefined;
@@ -74,7 +76,7 @@ export class SlotRouter {
     const requests = queue ?? [{ command, args }];
     let slot = NO_SLOT;
     for (const request of requests) {
-      // Any node answers the first call.
+      // Any node can serve cursor 0.
       if (hasCursor(request.command) && request.args.is(1, '0')) continue;
       for (const i of slotArguments(request.command, request.args)) {
         const next = slotAt(request.args, i);
@@ -88,7 +90,7 @@ export class SlotRouter {
     return this.whileDown(command, bits) ?? this.routeSlot(client, command, requests, slot, bits);
   }
 
-  /** The same for a client that waits for keys: those of a slot on its way may still come. */
+  /** Like `route`, for a client blocked on keys. Keys of an importing slot may still arrive. */
   routeWaiting(client: Client, command: Command, args: Args): string | undefined {
     const { routes } = this;
     if (!routes.isUp) return CLUSTER_DOWN;
@@ -136,7 +138,7 @@ export class SlotRouter {
     return suitsReplica && routes.isMasters(slot) ? undefined : this.moved(slot, client);
   }
 
-  /** How many different keys there are, and how many of them are not here. Touches nothing. */
+  /** Counts the distinct keys and how many of them are missing, without side effects. */
   private countKeys({ db }: Client, requests: readonly Request[]) {
     const now = this.clock.now();
     const all = new Set<string>();
@@ -164,7 +166,10 @@ export function firstSlot(command: Command, args: Args): number {
   return first === undefined ? NO_SLOT : slotAt(args, first);
 }
 
-/** A write that names no key can change any: FLUSHALL, FT.DROPINDEX DD, a script without KEYS. */
+/**
+ * A write without key arguments can change any slot: FLUSHALL, FT.DROPINDEX DD, a script without
+ * KEYS.
+ */
 function mayWriteAnySlot({ command, args }: Request): boolean {
   if ((command.bits & MAY_CHANGE) === 0 || isOfChannels(command)) return false;
   return firstSlot(command, args) === NO_SLOT;
@@ -178,7 +183,7 @@ function readsAtReplica(client: Client, bits: number): boolean {
   return (client.flags & ClientFlag.Readonly) !== 0 && (bits & CommandBit.Write) === 0;
 }
 
-/** Whether its slot is that of a cursor, which is no key. */
+/** Whether the command's slot comes from a cursor instead of a key. */
 function hasCursor(command: Command): boolean {
   return command.fullName === 'clusterscan';
 }

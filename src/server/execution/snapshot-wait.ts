@@ -1,11 +1,12 @@
 /**
  * Keeps the first write to a large value during a snapshot from stalling the server.
  *
- * The snapshot needs the old value before it changes. So a command that names such a key is not run yet: each
- * time it comes up, one slice of the value is encoded, and other clients are served in between.
+ * The snapshot needs the old value before it changes, so a command that writes such a key is
+ * delayed. Each retry serializes one slice of the value, and other clients are served in between.
  *
- * The keys are predicted from the command's declaration, and the prediction only affects latency. A key that it
- * misses (one that a script does not declare) is encoded at once when the handler looks it up for writing.
+ * The keys are predicted from the command's declaration, and the prediction only affects latency. A
+ * missed key (one that a script does not declare) is serialized in one step when the handler looks
+ * it up for writing.
  */
 import type { Database } from '../../keyspace/database.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -24,7 +25,10 @@ export interface Request {
   readonly args: Args;
 }
 
-/** Whether the command should run later. If so, a slice of a value that it waits for has been encoded. */
+/**
+ * Whether the command must be retried later. If so, one slice of a pending value has been
+ * serialized.
+ */
 export function waitsForSnapshot(db: Database, command: Command, args: Args): boolean {
   const { cut } = db;
   if (cut === undefined || (command.bits & MAY_CHANGE) === 0) return false;
@@ -32,7 +36,9 @@ export function waitsForSnapshot(db: Database, command: Command, args: Args): bo
   return entriesChangedInPlace(db, command, args).some((e) => !cut.encodeAhead(e));
 }
 
-/** The same for requests that will run in a row. @param db the database of the first */
+/**
+ * Like `waitsForSnapshot`, for a transaction's requests. @param db the database of the first one
+ */
 export function anyWaitsForSnapshot(
   { databases }: Keyspace,
   db: Database,
