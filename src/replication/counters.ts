@@ -1,14 +1,14 @@
-/** What INFO stats tells of replication, since the start or CONFIG RESETSTAT. */
+/** The replication counters of INFO stats. CONFIG RESETSTAT resets them. */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import { RateSampler } from '../server/rate-sampler.js';
 
 export class ReplicationCounters {
-  /** Replicas that were to get all data. */
+  /** `sync_full` */
   fullSyncs = 0;
-  /** Those that could go on where they were, and those that had hoped for it in vain. */
+  /** `sync_partial_ok` and `sync_partial_err`. */
   partialSyncs = 0;
   refusedPartialSyncs = 0;
-  /** Bytes from a master, and to replicas, snapshots included. */
+  /** Bytes received from the master and sent to replicas, including snapshots. */
   inputBytes = DOUBLE_FIELD;
   outputBytes = DOUBLE_FIELD;
   /** In bytes per second. */
@@ -19,7 +19,7 @@ export class ReplicationCounters {
     this.reset();
   }
 
-  /** Takes a sample for the rates. @param micros of a clock that never goes back */
+  /** Takes a sample for the rates. @param micros monotonic time */
   sample(micros: number): void {
     const seconds = micros / 1e6;
     this.inputRate.sample(this.inputBytes, seconds);

@@ -1,16 +1,15 @@
 /**
- * FAILOVER: a replica takes this master's place, and nothing is lost.
+ * The FAILOVER command: this master and one of its replicas swap roles without losing writes.
  *
- *     no-failover ──FAILOVER──> waiting-for-sync ──a replica has all──> failover-in-progress ──┐
- *          ^                          │ nothing is written        this server is its replica    │
- *          ├──ABORT, or no one in time┘                           and asks it to take over      │
- *          ├──────────────it refuses: this server is a master again─────────────────────────────┤
- *          └──────────────it has taken over; who has waited to write is told where to do so ────┘
+ *     no-failover ──FAILOVER──> waiting-for-sync ──replica caught up──> failover-in-progress ──┐
+ *          ^                          │ writes are paused         this server is a replica,    │
+ *          ├──── ABORT, or timeout ───┘                           and sends PSYNC … FAILOVER   │
+ *          ├──── the target refuses: this server becomes a master again ───────────────────────┤
+ *          └──── the target accepts: paused writers are redirected or get READONLY ────────────┘
  *
- * The replica takes over with this server's own request for the stream (PSYNC … FAILOVER): so there is never
- * a moment with two masters.
- *
- * Source: failoverCommand and updateFailoverStatus in Redis 7.2's replication.c.
+ * The target is promoted by the PSYNC of this server, which is already a replica by then. So there
+ * are never two masters at once.
+ * Source: `failoverCommand` and `updateFailoverStatus` in Redis 7.2's replication.c.
  */
 import { ReplyError } from '../resp/reply-error.js';
 import type { Clock } from '../server/api/clock.js';
@@ -39,7 +38,7 @@ export interface FailoverParts {
   readonly pauses: PausesApi;
   readonly replicas: Replicas;
   isReplica(): boolean;
-  /** Makes this server a replica of that one; and a master again. */
+  /** `follow` makes this server a replica of `master`; `lead` makes it a master again. */
   follow(master: MasterAddress): void;
   lead(): void;
 }
@@ -48,9 +47,9 @@ export class Failover implements FailoverApi {
   state: FailoverState = 'no-failover';
   private target: MasterAddress | undefined = undefined;
   private isForced = false;
-  /** By the monotonic clock. */
+  /** The timeout, in monotonic time. */
   private untilMs = Number.POSITIVE_INFINITY;
-  /** Up to where a replica must have the stream. */
+  /** The replication offset that the target must reach. */
   private wanted = 0;
 
   constructor(private readonly parts: FailoverParts) {}
@@ -104,7 +103,10 @@ export class Failover implements FailoverApi {
     this.parts.pauses.end('failover');
   }
 
-  /** Looks whether a replica has all, or time is over. To be called often while it waits for that. */
+  /**
+   * Checks whether a replica has caught up or the timeout has passed. Must be called often in
+   * `waiting-for-sync`.
+   */
   check(): void {
     if (this.state !== 'waiting-for-sync') return;
     const { clock, log } = this.parts;
@@ -124,7 +126,7 @@ export class Failover implements FailoverApi {
     this.handOver(target);
   }
 
-  /** The target, or without one the first replica, if it has all. */
+  /** The target if it has caught up; without a target, the first replica that has. */
   private findReady(): MasterAddress | undefined {
     const { replicas } = this.parts;
     const candidates = this.target === undefined ? replicas.all() : [this.find(this.target)];
@@ -142,7 +144,7 @@ export class Failover implements FailoverApi {
     this.parts.follow(target);
   }
 
-  /** The target has answered: it has taken over, or won't. */
+  /** Handles the target's reply to PSYNC … FAILOVER. */
   answered(isAccepted: boolean): void {
     if (this.state !== 'failover-in-progress') return;
     if (isAccepted) this.end();

@@ -1,56 +1,56 @@
 /**
- * Which history a server's data belong to, and how far they have come in it.
+ * The replication IDs and offset: which history the data set belongs to, and its position in that
+ * history.
  *
- *     id    7c1e…  ──────────────────────────────> offset
- *     id2   b04d…  ─────────────┤ end2              what id was before, up to and without this byte
+ *     id    7c1e…  ──────────────────────────────> offset    master_replid, master_repl_offset
+ *     id2   b04d…  ─────────────┤ end2                       master_replid2, second_repl_offset
  *
- * Two servers with the same id and offset have the same data. When a replica is promoted, it goes on
- * with its master's history under a new id, for the old master may go on as well. The old id stays
- * valid for what both have: whoever asks for it by that name gets the rest.
- *
- * Source: changeReplicationId, shiftReplicationId and their comments in Redis 7.2's replication.c.
+ * Two servers with the same replication ID and offset have the same data. A promoted replica
+ * continues under a new ID, because the old master may still be accepting writes. The old ID stays
+ * valid for the shared part of the history, so the other replicas can still do a partial resync.
+ * Source: `changeReplicationId` and `shiftReplicationId` in Redis 7.2's replication.c.
  */
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 
-/** Where there is no second id. */
+/** The values of `id2` and `end2` when there is no secondary ID. */
 export const NO_ID = '0'.repeat(40);
 export const NO_END = -1;
 
 export class History {
-  /** 40 hexadecimal digits. */
+  /** The replication ID: 40 hex digits. */
   id: string;
   id2 = NO_ID;
-  /** The first byte that is not in id2's history. */
+  /** The first offset that is not part of `id2`'s history. */
   end2 = DOUBLE_FIELD;
-  /** How many bytes of the stream the data contain. */
+  /** The replication offset: bytes of the stream that the data set reflects. */
   offset = DOUBLE_FIELD;
 
-  /** @param makeId 40 new hexadecimal digits */
+  /** @param makeId generates a random replication ID */
   constructor(private readonly makeId: () => string) {
     this.id = makeId();
     this.end2 = NO_END;
     this.offset = 0;
   }
 
-  /** The data go on by themselves: nobody else knows them. */
+  /** Starts an unrelated history, so that no replica can do a partial resync. */
   renew(): void {
     this.id = this.makeId();
     this.forgetSecond();
   }
 
-  /** A replica becomes a master, with its master's history. */
+  /** On promotion: continues the master's history under a new ID. */
   shift(): void {
     this.rename(this.makeId());
   }
 
-  /** The master goes on with the same history under another id. */
+  /** Continues the same history under `id`. The current ID becomes the secondary one. */
   rename(id: string): void {
     this.id2 = this.id;
     this.end2 = this.offset + 1;
     this.id = id;
   }
 
-  /** The data are a master's: those it had at this offset. */
+  /** Takes over the ID and offset of a loaded snapshot. */
   adopt(id: string, offset: number): void {
     this.id = id;
     this.offset = offset;

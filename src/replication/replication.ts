@@ -1,8 +1,9 @@
 /**
- * Replication, put together: who follows this server, and whom it follows.
+ * Replication: wires up the master side (master/), the replica side (replica/) and the stream that
+ * both share (stream/).
  *
- *     commands ──> Propagation ──> the stream ──> the backlog ──> replicas       as a master
- *     a master ──> the link ──> its commands ──> the same bytes ──> the backlog  as a replica
+ *     commands ──> Propagation ──> the stream ──> the backlog ──> replicas         as a master
+ *     master ──> the link ──> apply commands ──> the same bytes ──> the backlog    as a replica
  */
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Args } from '../resp/args.js';
@@ -71,17 +72,17 @@ export interface ReplicationParts {
   readonly stats: Stats;
   readonly persistence: Persistence;
   readonly turn: Turn;
-  /** So many random bytes, as hexadecimal digits. */
+  /** Random bytes, hex-encoded. */
   randomHex(bytes: number): string;
   /** In [0, 1). */
   random(): number;
-  /** The port that clients are to use. @param isTls whether one for TLS is wanted, if there is one */
+  /** The client port to announce. @param isTls prefer the TLS port, if there is one */
   listeningPort(isTls: boolean): number;
   memory(): MemoryGate;
   scripts(): Scripting;
-  /** Ends the server: it has come to something that must not be. */
+  /** Aborts the server after a fatal error. */
   panic(message: string): void;
-  /** It has become a master or a replica. */
+  /** Called after a role change. */
   onRole(): void;
 }
 
@@ -140,7 +141,9 @@ export class Replication implements ReplicationApi, ServerPart {
     if (replicaof !== null) this.startAsReplica(replicaof);
   }
 
-  /** Before the data are loaded: they are this master's, and it is asked for the rest once the cron runs. */
+  /**
+   * Configures the master at startup, before the data set is loaded. The cron connects afterwards.
+   */
   startAsReplica(master: MasterAddress): void {
     this.parts.config.force('replicaof', master);
     this.role.start();
@@ -241,19 +244,19 @@ export class Replication implements ReplicationApi, ServerPart {
     });
   }
 
-  /** Why nobody can begin to follow this server now; undefined: somebody can. */
+  /** The error for SYNC and PSYNC, or undefined if a new replica can be accepted. */
   private whyNoReplicas(): ReplyError | undefined {
     if (this.failover.state !== 'no-failover') return FAILING_OVER;
     if (this.applier.divergence.isActive) return DIVERGED;
     return this.isReplica && this.link.state !== 'connected' ? NO_MASTER_LINK : undefined;
   }
 
-  /** Whether there are replicas that the turn's end has to send to. */
+  /** Whether any replicas are connected. */
   get hasReplicas(): boolean {
     return this.replicas.count > 0;
   }
 
-  /** A client's connection has ended. */
+  /** Called when a client's connection has closed. */
   forget(client: Client): void {
     if ((client.flags & ClientFlag.Replica) !== 0) this.replicas.forget(client);
   }
@@ -271,7 +274,7 @@ export class Replication implements ReplicationApi, ServerPart {
     this.pace.waitedMs = 0;
   }
 
-  /** Has done what is to be done now and then. */
+  /** Registers the periodic tasks. */
   schedule(cron: Cron): void {
     const { clock } = this.parts;
     cron.every(SAMPLE_PERIOD_MS, () => this.counters.sample(clock.micros()));
@@ -283,12 +286,12 @@ export class Replication implements ReplicationApi, ServerPart {
     cron.every(0, () => this.failover.check());
   }
 
-  /** The server stops. */
+  /** Called at shutdown. */
   stop(): void {
     this.link.leave();
   }
 
-  // ---- whom it follows
+  // ---- role
 
   get isReplica(): boolean {
     return this.role.isReplica;
@@ -318,7 +321,7 @@ export class Replication implements ReplicationApi, ServerPart {
     this.link.leave();
     this.role.lead();
     this.parts.onRole();
-    // It is off since a synchronization that has failed.
+    // Resume the AOF in case a failed full sync has left it suspended.
     persistence.appendOnly.file.resume();
   }
 
@@ -338,21 +341,21 @@ export class Replication implements ReplicationApi, ServerPart {
     );
   }
 
-  /** Where the data are in the history that they share with others; undefined: in none. */
+  /** The replication ID and offset of the data set, or undefined if it has no valid ones. */
   get position(): StreamPosition | undefined {
     if (this.isReplica) return this.applier.position;
     return this.stream.isOpen ? this.stream.position : undefined;
   }
 
   /**
-   * The turn's end, after the append-only file was written: sends replicas the stream.
-   * @param heldFrom commands from this one on (`Propagation.sequence`) are not on disk yet, and must be
-   *   (`appendfsync always`): replicas don't get what a crash of this server may take back
+   * Sends the stream to replicas. Called at the end of a turn, after the AOF has been written.
+   * @param heldFrom the first command (`Propagation.sequence`) that still awaits its fsync. With
+   *   `appendfsync always`, replicas must not get a write that a crash of this server could undo.
    */
   send(heldFrom: number): void {
     if (heldFrom !== NOBODY && this.parts.config.values.appendfsync === 'always') return;
     this.replicas.send();
-    // What a replica writes comes from its master.
+    // Only a master has writers to throttle.
     if (!this.isReplica) this.pace.check();
     this.failover.check();
   }

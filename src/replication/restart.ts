@@ -1,15 +1,14 @@
 /**
- * What a file says of the place of its data in a history, taken up at the start: so that a restart costs
- * nobody a full synchronization.
+ * Restores the replication ID and offset from the RDB file or AOF at startup, so that a restart
+ * does not force a full sync.
  *
- *     a replica   goes on from there: it asks its master for the rest
- *     a master    may have lost what came after the file was written, and it will write other things: its
- *                 history goes on under a new id. Its replicas find the old one as the second, valid up to
- *                 the file's place
+ *     replica   requests a partial resync from that position
+ *     master    may have lost writes after that position, so it takes a new replication ID. The loaded ID
+ *               becomes the secondary one, with which its replicas can do a partial resync.
  *
- * Keys that a master finds expired are not loaded. Its replicas have them: they are told to delete them.
- *
- * Source: loadDataFromDisk in Redis 7.2's server.c.
+ * A master skips expired keys while loading. Its replicas still have them, so a DEL for each goes
+ * into the backlog.
+ * Source: `loadDataFromDisk` in Redis 7.2's server.c.
  */
 import { Args } from '../resp/args.js';
 import type { LoadedHistory, StreamPosition } from '../server/api/replication.js';

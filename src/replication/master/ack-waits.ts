@@ -1,13 +1,14 @@
 /**
- * Clients that wait until replicas have what they have written (WAIT), or until it is on disks (WAITAOF).
+ * WAIT and WAITAOF: blocks clients until replicas have acknowledged their writes, or have fsynced
+ * them.
  *
- *     SET k v       the client's last write is in the stream up to offset 1234
- *     WAIT 1 0      replicas are asked how far they are; the first ACK of 1234 or more is the answer
+ *     SET k v       the client's last write ends at offset 1234
+ *     WAIT 1 0      sends REPLCONF GETACK; the first ACK of 1234 or more unblocks the client
  *
- * Replicas say how far they are once a second anyway; they are asked so that nobody waits for that.
- * Clients are answered at the turn's end, when all that has come is known.
- *
- * Source: the functions about WAIT in Redis 7.2's replication.c.
+ * Replicas send an ACK every second anyway; GETACK only avoids that delay. Clients are unblocked at
+ * the end of the turn, after all ACKs of that turn have been read.
+ * Source: `waitCommand`, `waitaofCommand` and `processClientsWaitingReplicas` in Redis 7.2's
+ * replication.c.
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { AckWaitsApi, AwaitedSync } from '../../server/api/ack-waits.js';
@@ -17,10 +18,10 @@ import type { Replica } from './replica.js';
 const SWITCHED_OFF = 'ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.';
 
 export interface AckWaitsParts {
-  /** The append-only file of this server. */
+  /** The local AOF. */
   readonly aof: { readonly isOn: boolean; syncedLocally(client: ClientApi): number };
   replicas(): Iterable<Replica>;
-  /** Has replicas asked how far they are. */
+  /** Schedules a REPLCONF GETACK. */
   requestAcks(): void;
   scheduleTurn(): void;
 }
@@ -30,7 +31,7 @@ export class AckWaits implements AckWaitsApi {
 
   constructor(private readonly parts: AckWaitsParts) {}
 
-  /** How many clients wait. */
+  /** Number of blocked clients. */
   get count(): number {
     return this.waiting.size;
   }
@@ -65,7 +66,7 @@ export class AckWaits implements AckWaitsApi {
   awaitSync(client: ClientApi, { local, replicas, deadlineMs }: AwaitedSync): void {
     this.wait(client, deadlineMs, {
       isDone: () => this.syncedHere(client) >= local && this.synced(client) >= replicas,
-      // What it waits for can't come any more.
+      // The AOF may be turned off while the client waits.
       error: () => (local > 0 && !this.parts.aof.isOn ? SWITCHED_OFF : undefined),
       report: (reply) => {
         reply.array(2);
@@ -83,7 +84,10 @@ export class AckWaits implements AckWaitsApi {
     this.parts.scheduleTurn();
   }
 
-  /** The turn's end: answers those who have waited long enough. */
+  /**
+   * Called at the end of a turn: unblocks the clients whose condition is met or has become
+   * impossible.
+   */
   answer(): void {
     for (const [client, { wanted }] of [...this.waiting]) {
       const error = wanted.error?.();
@@ -95,7 +99,7 @@ export class AckWaits implements AckWaitsApi {
 
 interface Wanted {
   isDone(): boolean;
-  /** Why it can't be had; undefined: it can. */
+  /** An error reply if the condition can no longer be met. */
   error?(): string | undefined;
   report(reply: ReplyWriter): void;
 }

@@ -1,12 +1,11 @@
 /**
- * What a master does about its replicas once a second.
+ * The master's periodic replication tasks, run once a second:
+ * - Sends PING every `repl-ping-replica-period`, so that replicas can detect a dead link.
+ * - Disconnects replicas that have been silent for `repl-timeout`.
+ * - Refuses writes while fewer than `min-replicas-to-write` replicas are good.
+ * - Frees the backlog after `repl-backlog-ttl` without replicas.
  *
- *     PING                   every `repl-ping-replica-period`, so that they know the link is whole
- *     silence                who has said nothing for `repl-timeout` is let go
- *     `min-replicas-*`       whether enough are in time; if not, writes are refused
- *     nobody                 after `repl-backlog-ttl` the backlog's memory is given back
- *
- * Source: replicationCron in Redis 7.2's replication.c.
+ * Source: `replicationCron` in Redis 7.2's replication.c.
  */
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
@@ -15,7 +14,7 @@ import { type Gate, ServerGate } from '../../server/execution/gate.js';
 import type { ReplicationStream } from '../stream/stream.js';
 import type { Replicas } from './replicas.js';
 
-/** In small letters, as Redis sends it. */
+/** Lower case, as Redis sends it. */
 const PING = encodeRequest('ping');
 
 export interface ReplicationCronParts {
@@ -24,9 +23,14 @@ export interface ReplicationCronParts {
   readonly log: Log;
   readonly replicas: Replicas;
   readonly stream: ReplicationStream;
-  /** Whether this server follows another one: that one pings, and says how long the backlog stays. */
+  /**
+   * A replica relays its master's PINGs instead of sending its own, and never frees its backlog.
+   */
   isReplica(): boolean;
-  /** Whether a replica is to be as far as this server: nothing may be added to the stream. */
+  /**
+   * Whether a shutdown or failover is waiting for replicas to catch up. The offset must not advance
+   * then.
+   */
   isHandingOver(): boolean;
   scheduleTurn(): void;
 }
@@ -36,7 +40,7 @@ export class ReplicationCron {
 
   constructor(private readonly parts: ReplicationCronParts) {}
 
-  /** To be called once a second. */
+  /** Called once a second. */
   run(): void {
     const { config, isReplica, replicas } = this.parts;
     const { values } = config;
@@ -57,8 +61,8 @@ export class ReplicationCron {
   }
 
   /**
-   * The offset stands still without a backlog, whatever is written. So what comes after is another
-   * history: else someone who knows this one would take both for the same.
+   * Frees the backlog and changes the replication ID. Without a backlog the offset no longer tracks
+   * the stream, so a PSYNC with the old ID could otherwise match different data.
    */
   private closeUnused(ttlSeconds: number): void {
     const { log, replicas, stream } = this.parts;
@@ -68,7 +72,7 @@ export class ReplicationCron {
     log.notice(`Replication backlog freed after ${ttlSeconds} seconds without connected replicas.`);
   }
 
-  /** How many replicas are in time; undefined: nobody wants to know. */
+  /** Number of replicas within `min-replicas-max-lag`, or undefined if the check is disabled. */
   get inTime(): number | undefined {
     const { values } = this.parts.config;
     const lag = values['min-replicas-max-lag'];
@@ -76,7 +80,7 @@ export class ReplicationCron {
     return this.parts.replicas.countInTime(lag);
   }
 
-  /** Has writes refused while too few replicas are in time. */
+  /** Refuses writes while there are too few good replicas. */
   checkEnough(): void {
     const { config, gate, isReplica } = this.parts;
     const { inTime } = this;

@@ -1,24 +1,23 @@
 /**
- * A saved snapshot on its way to one replica: its length first, then the file, piece by piece as the
- * replica takes it. Each has its own place in the file, so a slow one holds nobody up.
- *
- * The file stays open: the next save may put another one in its place.
+ * Sends an RDB file to one replica: its length, then the content in chunks, with backpressure. Each
+ * transfer has its own file position, so a slow replica delays no other. The file is held open,
+ * because the next save may replace it. Redis: `sendBulkToSlave`.
  */
 import type { Disk } from '../../persistence/disk.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Replica } from './replica.js';
 
-/** Read at a time, and offered to the connection. It is in the system's cache: the file is new. */
+/** Bytes per read. Reads are synchronous: the file was just written and is in the page cache. */
 const PIECE_BYTES = 128 * 1024;
-/** In one turn it is sent no more than this, so that others have their part of it. */
+/** Maximum bytes per turn, so that other clients are served too. */
 const TURN_BYTES = 512 * 1024;
 
 export interface FileTransferEvents {
-  /** Calls after others were served. */
+  /** Runs the callback in a later turn. */
   defer(go: () => void): void;
   onSent(): void;
   onBytes(count: number): void;
-  /** @param why in the system's words */
+  /** @param why the system error text */
   onFailed(why: string): void;
 }
 
@@ -26,14 +25,14 @@ export class FileTransfer {
   private readonly fd: number;
   private readonly length: number;
   private readonly piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
-  /** What of the piece has not been sent. */
+  /** The unsent part of `piece`. */
   private start = 0;
   private end = 0;
-  /** How much of the file was read. */
+  /** File offset of the next read. */
   private position = 0;
   private isOver = false;
 
-  /** @throws what Node throws, if the file can't be opened */
+  /** @throws the file system's error if the file cannot be opened */
   constructor(
     path: string,
     private readonly disk: Disk,
@@ -47,7 +46,7 @@ export class FileTransfer {
     events.defer(() => this.send());
   }
 
-  /** The replica has left, or has all. */
+  /** Ends the transfer, when it is complete or the replica has disconnected. */
   close(): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -79,7 +78,7 @@ export class FileTransfer {
     }
   }
 
-  /** Reads the next piece. @returns false: it has failed */
+  /** Reads the next chunk. @returns false on failure */
   private read(): boolean {
     const { disk, fd, length, piece, position } = this;
     let why = 'premature EOF';

@@ -1,10 +1,11 @@
 /**
- * Full synchronization by way of dump.rdb: for replicas that have to know the length first, and where
- * `repl-diskless-sync` is off. Whoever comes while the file is being written may share it, if the stream is
- * kept from its moment on for another replica.
+ * Disk-based full sync, through dump.rdb. It is used with `repl-diskless-sync no`, and for replicas
+ * without the `eof` capability, which need the length in advance. A replica that connects during
+ * the save can share the file, provided that the stream since the cut is being retained for another
+ * replica.
  *
- * A file that lacks data, or is not of the configured `rdb-version`, never replaces dump.rdb. It keeps its temporary
- * name, and is removed once the transfers have opened it.
+ * A file that lacks data, or is not of the configured `rdb-version`, never replaces dump.rdb. It
+ * keeps its temporary name, and is unlinked once the transfers have opened it.
  */
 import { join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
@@ -26,13 +27,13 @@ export interface FullSyncFileParts {
   readonly disk: Disk;
   readonly log: Log;
   readonly rdbSaves: RdbSaves;
-  /** A replica has been sent all. */
+  /** The whole file has been sent to the replica. */
   onSent(replica: Replica): void;
   /** The file could not be written. */
   onBroken(replicas: Iterable<Replica>): void;
 }
 
-/** A file that is being written, and who is to get it. */
+/** A save in progress, and the replicas that wait for it. */
 interface Saving {
   readonly replicas: Set<Replica>;
   readonly position: StreamPosition;
@@ -43,17 +44,17 @@ interface Saving {
 export class FullSyncFile {
   private saving: Saving | undefined = undefined;
   private readonly transfers = new Map<Replica, FileTransfer>();
-  /** Whether the file that is there was made for replicas. */
+  /** Whether the current dump.rdb was written for a full sync. */
   private isForReplicas = false;
 
   constructor(private readonly parts: FullSyncFileParts) {}
 
-  /** Those whose file is being written. */
+  /** Replicas that wait for the running save. */
   get waiting(): Iterable<Replica> {
     return this.saving?.replicas ?? [];
   }
 
-  /** @returns false: no file can be written */
+  /** @returns false if the save could not be started */
   begin(replicas: readonly Replica[], format: SyncFormat, position: StreamPosition): boolean {
     const { config, disk, onBroken, rdbSaves } = this.parts;
     const named = config.values['rdb-version'];
@@ -74,8 +75,8 @@ export class FullSyncFile {
   }
 
   /**
-   * Has another replica share the file that is being written, if it may.
-   * @returns the file's place in the stream
+   * Attaches a replica to the running save, if it is compatible.
+   * @returns the snapshot's position in the stream, or undefined if it is not
    */
   join(replica: Replica, suits: (format: SyncFormat) => boolean): StreamPosition | undefined {
     const { saving } = this;
@@ -88,7 +89,10 @@ export class FullSyncFile {
     return saving.position;
   }
 
-  /** The replica is gone. A file that nobody else waits for is written on only if it is of use here. */
+  /**
+   * Handles a disconnected replica. If no other waits for the save, it is aborted unless it also
+   * serves as a regular save.
+   */
   forget(replica: Replica): void {
     this.transfers.get(replica)?.close();
     this.transfers.delete(replica);
@@ -99,7 +103,10 @@ export class FullSyncFile {
     if (saving.replicas.size === 0 && !isOfUse) rdbSaves.kill();
   }
 
-  /** Once a second: with `rdb-del-sync-files`, a server that keeps no data leaves none in its folder. */
+  /**
+   * Called once a second. With `rdb-del-sync-files`, deletes the RDB file if persistence is
+   * disabled.
+   */
   cron(): void {
     const { config, disk, log } = this.parts;
     const { appendonly, dbfilename, dir, save } = config.values;

@@ -1,4 +1,7 @@
-/** Full synchronization without a file: the snapshot goes to all replicas at once, as it is made. */
+/**
+ * Diskless full sync: the snapshot is streamed to all waiting replicas while it is produced. Redis:
+ * `rdbSaveToSlavesSockets`.
+ */
 import { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { Clock } from '../../server/api/clock.js';
 import type { Config } from '../../server/api/config.js';
@@ -9,7 +12,7 @@ import type { ReplicationCounters } from '../counters.js';
 import type { Replica } from './replica.js';
 import { SocketTransfer } from './socket-transfer.js';
 
-/** Random bytes of the mark that tells of a snapshot's end. */
+/** Random bytes in the EOF marker. */
 const MARK_BYTES = 20;
 
 export interface FullSyncSocketsParts {
@@ -19,29 +22,30 @@ export interface FullSyncSocketsParts {
   readonly log: Log;
   readonly rdb: RdbSettingsParts;
   readonly snapshots: Snapshots;
-  /** So many random bytes, as hexadecimal digits. */
+  /** Random bytes, hex-encoded. */
   randomHex(bytes: number): string;
-  /** A replica has been sent all. */
+  /** The whole snapshot has been sent to the replica. */
   onSent(replica: Replica): void;
-  /** The snapshot was ended before its time: these have got a part of it. */
+  /** The snapshot was aborted, and these replicas have received only a part of it. */
   onBroken(replicas: Iterable<Replica>): void;
 }
 
-/** A snapshot on its way; without `copy`, all of it is made. */
+/** A transfer in progress. `copy` is undefined once the snapshot has been fully produced. */
 interface Sending {
   readonly transfer: SocketTransfer;
   copy: Copy | undefined;
 }
 
 export class FullSyncSockets {
-  /** The one that is made, and those whose last bytes wait for a slow replica. */
+  /** The transfer being produced, and earlier ones whose last bytes wait for a slow replica. */
   private readonly sendings = new Set<Sending>();
 
   constructor(private readonly parts: FullSyncSocketsParts) {}
 
   /**
-   * Begins with a snapshot for replicas that want the same.
-   * @param version of RDB that they read @param filter undefined: they want all
+   * Starts a snapshot for a group of replicas.
+   * @param version the RDB version
+   * @param filter their REPLCONF RDB-FILTER-ONLY; undefined for the whole data set
    */
   begin(replicas: readonly Replica[], version: number, filter: Replica['filter']): void {
     const { log, rdb, snapshots } = this.parts;
@@ -57,7 +61,7 @@ export class FullSyncSockets {
       sending.copy = snapshots.copy({ kind: 'sync', format, sink: transfer, onEnd });
       return;
     }
-    // Without keys there is nothing to walk through.
+    // A filtered snapshot has no keys, so it is written in one step.
     const out = new ChunkWriter(false);
     format.begin(out);
     format.end(out);
@@ -65,7 +69,7 @@ export class FullSyncSockets {
     transfer.end();
   }
 
-  /** The replica is gone. */
+  /** Handles a disconnected replica. */
   forget(replica: Replica): void {
     for (const sending of this.sendings) {
       const { copy, transfer } = sending;
@@ -78,7 +82,10 @@ export class FullSyncSockets {
     }
   }
 
-  /** Once a second: lets go who takes nothing, for all others wait for it. */
+  /**
+   * Called once a second. Disconnects replicas that have stopped reading, because they stall the
+   * others.
+   */
   cron(): void {
     const { config, log } = this.parts;
     for (const { transfer } of this.sendings) {

@@ -1,17 +1,18 @@
 /**
- * Full synchronization: replicas that can't go on where they were get all data, and then the stream from
- * that moment on.
+ * Full sync, on the master's side. A replica that cannot do a partial resync gets a snapshot, and
+ * then the replication stream from the snapshot's cut onwards.
  *
- *     PSYNC ──> waits ──> the cut: +FULLRESYNC id offset ──> the snapshot ──> online
- *               \n \n      the stream is kept from here on                     the stream flows
+ *     PSYNC ──> wait ──> the cut: +FULLRESYNC id offset ──> the snapshot ──> online
+ *               \n \n    the stream is retained from here                    the stream is sent
  *
- * One snapshot serves all who wait for the same, and waits `repl-diskless-sync-delay` for more to come.
- * It goes straight to their sockets (full-sync-sockets.ts), or into dump.rdb and from there to each
- * (full-sync-file.ts). There is one snapshot at a time, whatever it is for; those who come too late wait
- * for the next.
+ * One snapshot serves all waiting replicas that need the same format. It is streamed directly to
+ * their sockets after `repl-diskless-sync-delay` (full-sync-sockets.ts), or saved to dump.rdb and
+ * sent from there (full-sync-file.ts). Only one snapshot of any kind runs at a time, so a replica
+ * that comes too late waits for the next.
  *
- * Source: syncCommand, startBgsaveForReplication, updateSlavesWaitingBgsave and replicationCron in Redis
- * 7.2's replication.c; the words of its log, where tools look for them.
+ * Source: `syncCommand`, `startBgsaveForReplication`, `updateSlavesWaitingBgsave` and
+ * `replicationCron` in Redis 7.2's replication.c. Log messages match Redis's where tools depend on
+ * them.
  */
 import type { StreamPosition } from '../../server/api/replication.js';
 import type { ReplicationStream } from '../stream/stream.js';
@@ -26,14 +27,14 @@ const NO_SAVE = "-ERR BGSAVE failed, replication can't continue\r\n";
 export interface FullSyncsParts
   extends Omit<FullSyncFileParts & FullSyncSocketsParts, 'onSent' | 'onBroken'> {
   readonly stream: ReplicationStream;
-  /** Has all that has changed so far passed on, so that the cut is behind it. */
+  /** Propagates all pending changes, so that they precede the cut. */
   propagatePending(): void;
-  /** Whether the data may be saved as they are: nothing was left in the middle. */
+  /** Whether the data set is consistent and may be saved: no operation is suspended halfway. */
   isWhole(): boolean;
 }
 
 export class FullSyncs {
-  /** Who waits for a snapshot to begin, and since when, by the monotonic clock in ms. */
+  /** Replicas that wait for a snapshot to start, with the monotonic time of their request in ms. */
   private readonly waiting = new Map<Replica, number>();
   private readonly sockets: FullSyncSockets;
   private readonly file: FullSyncFile;
@@ -49,7 +50,7 @@ export class FullSyncs {
     this.file = new FullSyncFile({ ...parts, ...events });
   }
 
-  /** The replica is to get all data. */
+  /** Queues a full sync for the replica, and starts it if possible. */
   request(replica: Replica): void {
     const { clock, log, snapshots } = this.parts;
     const position = this.file.join(replica, (format) => this.versions.suits(replica, format));
@@ -79,7 +80,7 @@ export class FullSyncs {
     }
   }
 
-  /** The replica is gone, whatever it has got. */
+  /** Handles a disconnected replica, at any stage. */
   forget(replica: Replica): void {
     this.waiting.delete(replica);
     this.sockets.forget(replica);
@@ -87,13 +88,16 @@ export class FullSyncs {
     this.versions.forget(replica);
   }
 
-  /** Begins with a snapshot if one is due and can be taken. To be called often. */
+  /** Starts a snapshot if replicas are waiting and one can be taken. Must be called often. */
   startIfReady(): void {
     const { isWhole, snapshots } = this.parts;
     if (this.isDelayOver && snapshots.active === undefined && isWhole()) this.begin();
   }
 
-  /** Once a second: those who wait hear that this server is there, and who takes nothing is let go. */
+  /**
+   * Called once a second: sends keepalive newlines to waiting replicas, and times out stalled
+   * transfers.
+   */
   cron(): void {
     for (const replica of this.waiting.keys()) replica.write(KEEPALIVE);
     for (const replica of this.file.waiting) replica.write(KEEPALIVE);
@@ -101,7 +105,7 @@ export class FullSyncs {
     this.file.cron();
   }
 
-  /** Whether there is somebody who has waited long enough for others. */
+  /** Whether replicas are waiting, and there is no reason to wait for more. */
   private get isDelayOver(): boolean {
     if (this.waiting.size === 0) return false;
     const { clock, config } = this.parts;
@@ -113,13 +117,13 @@ export class FullSyncs {
     return clock.monotonicNow() - since >= values['repl-diskless-sync-delay'] * 1000;
   }
 
-  /** Who has waited longest, and all who want the same. */
+  /** The replica that has waited longest, and all others with the same filter. */
   private nextGroup(): readonly Replica[] {
     const all = [...this.waiting.keys()];
     return all.filter(({ filter }) => filter === all[0]!.filter);
   }
 
-  /** A part of the data never becomes dump.rdb, whatever is configured. */
+  /** A filtered snapshot is always diskless, since it must never become dump.rdb. */
   private canUseSockets(group: readonly Replica[]): boolean {
     const isWanted = this.parts.config.values['repl-diskless-sync'];
     const isPart = group[0]!.filter !== undefined;
@@ -143,7 +147,7 @@ export class FullSyncs {
     } else this.refuse(group);
   }
 
-  /** The replica gets what is there at this position, and then the stream. */
+  /** Sends +FULLRESYNC, and retains the stream from the snapshot's position. */
   private welcome(replica: Replica, { id, offset }: StreamPosition): void {
     this.waiting.delete(replica);
     if (!replica.rdbOnly) replica.waitFor(offset);

@@ -1,7 +1,7 @@
 /**
- * Whether replicas have all there is, when the server is about to end: writes are paused then, and
- * replicas are asked how far they are. What asks them is in the stream, too, but changes nothing: who has
- * what came before has all.
+ * Checks at shutdown whether the replicas have caught up. Writes are paused, and REPLCONF GETACK is
+ * sent. The GETACK advances the offset but changes no data, so replicas need to acknowledge only
+ * the offset before it.
  */
 import type { Log } from '../../server/api/log.js';
 import type { ShutdownReplicas } from '../../server/lifecycle.js';
@@ -16,7 +16,7 @@ export interface LastAcksParts {
 }
 
 export class LastAcks implements ShutdownReplicas {
-  /** Up to where they are to have the stream; undefined: to its end. */
+  /** The offset that replicas must acknowledge. Undefined means the current offset. */
   private wanted: number | undefined = undefined;
 
   constructor(private readonly parts: LastAcksParts) {}

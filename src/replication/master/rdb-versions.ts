@@ -1,12 +1,13 @@
 /**
- * Which RDB version a replica gets. It refuses one that is too new, and only Valkey and respd say what they read.
+ * Chooses the RDB version of a full sync. A replica rejects a version that is too new for it, and
+ * only Valkey and respd announce what they can read.
  *
  *     sent REPLCONF version    the newest that it reads
- *     wants only the snapshot  the oldest that holds all data: it is a backup
- *     anonymous                the oldest that holds all data, but streams raise it to 10 at most, which Redis 7.0
- *                              reads. One that fails twice to load that is taken for Redis 6.2, and gets 9.
+ *     wants only the snapshot  the oldest that holds all data, since it is a backup
+ *     any other replica        the oldest that holds all data, but streams raise it to 10 at most, which Redis 7.0
+ *                              reads. After two failed attempts it is assumed to be Redis 6.2, and gets 9.
  *
- * `rdb-version` replaces the last two rules. Whatever a replica does not get is logged.
+ * `rdb-version` overrides the last two rules. Any data that a replica does not get is logged.
  */
 import { RDB_VERSION_MIN, RdbVersion } from '../../persistence/rdb/format.js';
 import {
@@ -18,26 +19,27 @@ import type { RdbSettingsParts } from '../../server/persistence/rdb/settings.js'
 import type { Replica } from './replica.js';
 
 const ATTEMPTS = 2;
-/** Addresses whose attempts are remembered. */
+/** Maximum number of addresses in `failures`. */
 const REMEMBERED_MAX = 1000;
 
 /** The format of one snapshot. */
 export interface SyncFormat {
   readonly version: number;
-  /** Whether it drops fields of streams. */
+  /** Whether this version drops stream metadata. */
   readonly isLossy: boolean;
 }
 
 export class RdbVersions {
-  /** By replica address: full syncs in a row at version 10 that were never acknowledged. */
+  /** By replica address: consecutive full syncs at version 10 that were never acknowledged. */
   private readonly failures = new Map<string, number>();
   private readonly onTrial = new WeakSet<Replica>();
 
   constructor(private readonly rdb: RdbSettingsParts) {}
 
   /**
-   * Chooses the format for the first of these replicas. To be called at the cut.
-   * @returns also who shares it: not those who would lose data that they can read, or could not read it
+   * Chooses the format for the first waiting replica. Must be called at the cut.
+   * @returns the format, and the replicas that can share it: those that can read it, and lose
+   *   nothing that they could have read
    */
   choose(waiting: readonly Replica[]): { format: SyncFormat; group: Replica[] } {
     const { databases } = this.rdb.keyspace;
@@ -57,7 +59,7 @@ export class RdbVersions {
     return { format, group };
   }
 
-  /** Whether a replica may share a snapshot that was begun for others. */
+  /** Whether a replica may share a snapshot that was started for others. */
   suits(replica: Replica, { isLossy, version }: SyncFormat): boolean {
     return !isLossy && version <= Math.max(this.readBy(replica), this.triedOn(replica));
   }
@@ -92,7 +94,7 @@ export class RdbVersions {
     );
   }
 
-  /** The newest version that it is known to read. */
+  /** The newest version that the replica is known to read. */
   private readBy({ version }: Replica): number {
     if (version === '') return this.configured ?? RDB_VERSION_MIN;
     const [major = 0, minor = 0] = version.split('.').map(Number);
@@ -100,7 +102,10 @@ export class RdbVersions {
     return major === 7 ? RdbVersion.Listpacks : RDB_VERSION_MIN;
   }
 
-  /** The newest version that it is sent for the sake of streams, without knowing whether it reads that. */
+  /**
+   * The newest version to try for the sake of stream metadata, without knowing that the replica
+   * reads it.
+   */
   private triedOn({ acknowledges, name, rdbOnly, version }: Replica): number {
     if (version !== '' || this.configured !== undefined) return RDB_VERSION_MIN;
     if (rdbOnly || !acknowledges) return RdbVersion.SetListpacks;

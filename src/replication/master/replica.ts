@@ -1,55 +1,59 @@
 /**
- * A server that follows this one, as its master sees it.
+ * A connected replica, as seen by its master.
  *
- *     wait_bgsave ──> send_bulk ──> online       it begins with all data: full-sync.ts
- *     online                                      it has missed a part of the stream only: resync.ts
+ *     wait_bgsave ──> send_bulk ──> online       after a full sync (full-sync.ts)
+ *     online                                     after a partial resync (resync.ts)
  *
- * Its part of the stream is no copy: it reads from the backlog, which keeps what it still needs.
+ * A replica has no output buffer of its own for the stream. It reads from the shared backlog, which
+ * retains everything that the replica still needs.
  */
 import type { ReplicaFacts, ReplicaOptions, ReplicaState } from '../../server/api/replicas.js';
 import type { Client } from '../../server/clients/client.js';
 import type { Backlog, BacklogReader } from '../stream/backlog.js';
 
-/** Nobody has told it anything before the stream's first byte, either. */
+/** No ACK yet. This is below 0, which is a valid offset. */
 const NOT_SAID = -1;
 
-/** A replica is sent so much in one turn. */
+/** Maximum bytes sent to a replica per turn. */
 const TURN_BYTES = 1024 * 1024;
 
-/** A replica for which no more than this waits has caught up. */
+/** A replica with fewer pending bytes than this has caught up. */
 const CAUGHT_UP_BYTES = 1024 * 1024;
 
 export interface ReplicaParts {
   readonly backlog: Backlog;
-  /** By the monotonic clock, in ms. */
+  /** Monotonic time in ms. */
   now(): number;
-  /** There may be something to be sent to it. */
+  /** Schedules a turn, at whose end pending data is sent. */
   scheduleTurn(): void;
-  /** It has come to follow the stream. */
+  /** The replica has reached the `online` state. */
   onOnline(replica: Replica): void;
 }
 
 export class Replica {
   state: ReplicaState = 'wait_bgsave';
-  /** Up to where it has said to have the stream, and to have it on disk. */
+  /** The offsets of its last REPLCONF ACK and FACK. */
   ackedOffset = NOT_SAID;
   syncedOffset = NOT_SAID;
-  /** When it has last said so. */
+  /** Time of its last ACK. */
   ackedMs: number;
-  /** Whether it says so at all: who has asked with SYNC does not. */
+  /** False for a replica that used SYNC, which never sends ACKs. */
   acknowledges = true;
 
-  /** Whether it has had, since it came, as good as all of the stream. */
+  /** Whether it has been within CAUGHT_UP_BYTES of the master at some point. */
   hasCaughtUp = false;
 
   private reader: BacklogReader | undefined = undefined;
-  /** Whether the stream flows: behind a snapshot without a length only once the replica has its end. */
+  /**
+   * Whether the stream is being sent. After a diskless sync, that starts only with the replica's
+   * first ACK.
+   */
   private isFlowing = false;
-  /** How fast it takes the stream: bytes since `measuredMs`, and the last outcome. */
+  /** Throughput: bytes sent since `measuredMs`, and the last measured rate. */
   private sentBytes = 0;
   private measuredMs = 0;
   private bytesPerSecond = 0;
-  /** Whether it has said a word since its snapshot began. */
+  /** Whether it has sent an ACK since its snapshot began. */
   private hasSpoken = false;
 
   constructor(
@@ -80,7 +84,7 @@ export class Replica {
     return this.ackedOffset >= 0;
   }
 
-  /** For the log. */
+  /** `ip:port`, for the server log. */
   get name(): string {
     const { port } = this.options;
     return `${this.ip}:${port === 0 ? '<unknown-replica-port>' : port}`;
@@ -98,31 +102,34 @@ export class Replica {
     return { ip, port: options.port, state, ackedOffset, lagSeconds: Math.floor(lagMs / 1000) };
   }
 
-  /** Since it has last said how far it is, or but a line break, which it does while it loads. */
+  /** Time since its last ACK, or since the last newline, which it sends while loading. */
   get lagMs(): number {
     return this.parts.now() - Math.max(this.ackedMs, this.client.lastInteractionMs);
   }
 
-  /** How much of the stream waits for it. */
+  /** Bytes of the stream not yet sent to it. */
   get pendingBytes(): number {
     return this.reader?.pendingBytes ?? 0;
   }
 
-  /** Whether it is known to have the stream up to this offset. */
+  /** Whether it is known to have received the stream up to `offset`. */
   has(offset: number): boolean {
     if (this.acknowledges || this.state !== 'online') {
       return Math.max(0, this.ackedOffset) >= offset;
     }
-    // It will never say so: that all was sent has to do.
+    // A SYNC replica never acknowledges, so it is enough that everything has been sent.
     return this.pendingBytes === 0;
   }
 
-  /** Sends what belongs to no stream: an answer, a snapshot's frame. All of it is kept until it can go. */
+  /**
+   * Sends bytes outside the stream, such as a PSYNC reply or a snapshot header. They are buffered
+   * as needed.
+   */
   write(text: string): void {
     this.client.transport.writeOwned(Buffer.from(text, 'latin1'));
   }
 
-  /** Has the stream kept for it from behind this offset on: that of its snapshot. */
+  /** Retains the stream after `offset`, the cut of the replica's snapshot. */
   waitFor(offset: number): void {
     this.readFrom(offset + 1);
     this.hasSpoken = false;
@@ -134,20 +141,23 @@ export class Replica {
     this.client.sharedOutput = this.reader;
   }
 
-  /** It has missed the stream from this byte on, and nothing else. */
+  /** Partial resync: continues the stream at `offset`. */
   resume(offset: number): void {
     this.readFrom(offset);
     this.state = 'online';
     this.flow();
   }
 
-  /** It has all that came before the stream, which flows from now on. */
+  /** The snapshot has been sent: goes online and starts the stream. */
   goOnline(): void {
     this.beOnline();
     this.flow();
   }
 
-  /** As `goOnline`, but the stream waits for its first word: it may still look for the snapshot's end. */
+  /**
+   * Like `goOnline`, but delays the stream until the first ACK, so that no data follows the EOF
+   * marker while the replica is looking for it.
+   */
   goOnlineOnAck(): void {
     this.beOnline();
     if (this.hasSpoken) this.flow();
@@ -177,9 +187,9 @@ export class Replica {
   }
 
   /**
-   * Sends of the stream as much as its connection takes, or a turn's part of that: behind a snapshot so
-   * much may wait that others would have to.
-   * @returns how many bytes
+   * Sends pending stream data until the connection is full, or up to TURN_BYTES: the amount queued
+   * during a full sync could otherwise stall other clients.
+   * @returns bytes sent
    */
   send(): number {
     if (!this.isFlowing || this.reader === undefined) return 0;
@@ -190,8 +200,9 @@ export class Replica {
   }
 
   /**
-   * How much of the stream it takes, in bytes per second.
-   * @param overMs it is measured over at least so long; until then the answer is the last one
+   * The rate at which the replica reads the stream, in bytes per second.
+   * @param overMs the minimum measurement window. Until it has passed, the previous rate is
+   *   returned.
    */
   takesPerSecond(overMs: number): number {
     const now = this.parts.now();
@@ -203,7 +214,7 @@ export class Replica {
     return this.bytesPerSecond;
   }
 
-  /** It needs nothing more: what the backlog has kept for it alone is free. */
+  /** Stops the stream, and releases the backlog blocks that were retained for this replica. */
   release(): void {
     this.isFlowing = false;
     this.reader?.release();

@@ -1,14 +1,15 @@
 /**
- * All servers that follow this one: how they come, what they are sent at each turn's end, how they go.
+ * The master's set of replicas: accepts them, sends them the stream at the end of each turn, and
+ * disconnects them.
  *
- *     REPLCONF …          what it can do, where it listens        kept until it asks for the stream
- *     PSYNC id offset ──> it goes on where it was                 resync.ts
- *                     └─> it begins with all data                 full-sync.ts
+ *     REPLCONF …          capabilities and address, stored until PSYNC
+ *     PSYNC id offset ──> partial resync      resync.ts
+ *                     └─> full sync           full-sync.ts
  *
- * The first one has the stream begin, with a history that nobody knows yet.
+ * The first replica creates the backlog, under a new replication ID.
  *
- * A replica never gets a reply once it is one, for it would take that for a part of the stream. Who asks
- * for one is no replica and is let go.
+ * A replica must never receive a command reply, because it would parse it as part of the stream. A
+ * replica whose command produces one is disconnected.
  */
 import { encodeRequest } from '../../resp/encode-request.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -38,18 +39,18 @@ export interface ReplicasParts {
   readonly counters: ReplicationCounters;
   readonly log: Log;
   readonly stream: ReplicationStream;
-  /** A replica is to get all data; and is gone before it had them. */
+  /** Queue a full sync for a replica, and cancel it when the replica disconnects. */
   requestFullSync(replica: Replica): void;
   forgetFullSync(replica: Replica): void;
-  /** Why there can't be another replica now. */
+  /** The error for SYNC and PSYNC if no new replica can be accepted now. */
   refusal(): ReplyError | undefined;
   /** `repl-disable-tcp-nodelay` */
   delaysPackets(): boolean;
-  /** Whether the stream has to stand still: writes are paused. */
+  /** Whether the offset must not advance, because writes are paused. */
   isStreamPaused(): boolean;
-  /** One has come to follow the stream, or no longer does. */
+  /** A replica has come online or has disconnected. */
   onChanged(): void;
-  /** More waits for the client than before: is it too much? */
+  /** Checks the client's output buffer limits. */
   outputGrew(client: Client): void;
   scheduleTurn(): void;
 }
@@ -57,9 +58,9 @@ export interface ReplicasParts {
 export class Replicas implements ReplicasApi {
   private readonly replicas = new Map<ClientApi, Replica>();
   private readonly options = new WeakMap<ClientApi, ReplicaOptions>();
-  /** Whether replicas are to be asked how far they are. */
+  /** Whether a REPLCONF GETACK is pending. */
   private asksForAcks = false;
-  /** Since when there has been none, by the monotonic clock. */
+  /** Monotonic time since which there have been no replicas. */
   private noneSinceMs: number;
 
   constructor(private readonly parts: ReplicasParts) {
@@ -78,7 +79,7 @@ export class Replicas implements ReplicasApi {
     return [...this.replicas.values()].map((replica) => replica.facts);
   }
 
-  // ---- how they come
+  // ---- SYNC and PSYNC
 
   optionsOf(client: ClientApi): ReplicaOptions {
     const known = this.options.get(client);
@@ -157,7 +158,7 @@ export class Replicas implements ReplicasApi {
     requestFullSync(replica);
   }
 
-  /** Before the first replica came nothing was kept: nobody can go on from there. */
+  /** Creates the backlog. Earlier writes were not recorded, so the replication ID changes. */
   private beginHistory(): void {
     const { log, stream } = this.parts;
     const { history } = stream;
@@ -174,18 +175,18 @@ export class Replicas implements ReplicasApi {
     this.replicas.set(replica.client, replica);
   }
 
-  // ---- what they say and are sent
+  // ---- ACKs and sending
 
   acknowledge(client: ClientApi, offset: number, syncedOffset: number | undefined): void {
     this.replicas.get(client)?.acknowledge(offset, syncedOffset);
   }
 
-  /** Has replicas asked how far they are: a client waits for that. */
+  /** Schedules a REPLCONF GETACK for the end of the turn, on behalf of a blocked client. */
   requestAcks(): void {
     this.asksForAcks = true;
   }
 
-  /** Asks them at once, with what this turn brings; unless the stream is a master's. */
+  /** Appends REPLCONF GETACK now, unless this server only relays its master's stream. */
   askForAcks(): void {
     const { scheduleTurn, stream } = this.parts;
     this.asksForAcks = false;
@@ -194,7 +195,7 @@ export class Replicas implements ReplicasApi {
     scheduleTurn();
   }
 
-  /** The turn's end: each replica gets what its connection takes. */
+  /** Called at the end of a turn: sends each replica as much as its connection accepts. */
   send(): void {
     const { counters, isStreamPaused, outputGrew } = this.parts;
     if (this.asksForAcks && !isStreamPaused()) this.askForAcks();
@@ -228,7 +229,7 @@ export class Replicas implements ReplicasApi {
     client.close(false);
   }
 
-  /** How many have said within so many seconds that they follow the stream. */
+  /** Number of online replicas whose lag is at most `maxLagSeconds`. */
   countInTime(maxLagSeconds: number): number {
     let count = 0;
     for (const { state, lagMs } of this.replicas.values()) {
@@ -237,14 +238,16 @@ export class Replicas implements ReplicasApi {
     return count;
   }
 
-  /** For how long there has been none, in ms. */
+  /** Milliseconds since the last replica disconnected; 0 while there is one. */
   get absentMs(): number {
     return this.count > 0 ? 0 : this.parts.clock.monotonicNow() - this.noneSinceMs;
   }
 
-  // ---- how they go
+  // ---- disconnecting
 
-  /** Lets go who has said nothing for so long. Who has asked with SYNC never says anything. */
+  /**
+   * Disconnects replicas that have timed out. SYNC replicas are exempt, since they send no ACKs.
+   */
   closeSilent(timeoutMs: number): void {
     for (const replica of this.replicas.values()) {
       if (replica.state !== 'online' || !replica.acknowledges) continue;
@@ -254,14 +257,15 @@ export class Replicas implements ReplicasApi {
     }
   }
 
-  /** Has all come again: they are to learn of another history. */
+  /** Disconnects all replicas, so that they reconnect and learn the new replication ID. */
   dropAll(): void {
     for (const { client } of [...this.replicas.values()]) client.close(false);
-    // They have time to come back from now on, also to a server that was a replica for long.
+    // Restart `repl-backlog-ttl`, also on a just-promoted server that has had no replicas for a
+    // long time.
     this.noneSinceMs = this.parts.clock.monotonicNow();
   }
 
-  /** The client's connection has ended. */
+  /** Called when a client's connection has closed. */
   forget(client: ClientApi): void {
     const replica = this.replicas.get(client);
     if (replica === undefined) return;

@@ -1,21 +1,23 @@
 /**
- * Whether a replica that comes back can go on where it was, or has to begin with all data.
+ * Decides between a partial resync and a full sync. `PSYNC id offset` is accepted if both of these
+ * hold:
+ * - `id` is the current replication ID, or is the secondary ID and `offset` is not past its end.
+ * - `offset` is in the backlog.
  *
- *     PSYNC id p      id is this history's, or id2 and p is not behind its end; p is in the backlog
- *
- * Then both have the same data up to p, and the stream from p on is all that it lacks.
- * Source: masterTryPartialResynchronization in Redis 7.2's replication.c.
+ * Both servers then have the same data up to `offset`, and the replica lacks only the stream from
+ * there on.
+ * Source: `masterTryPartialResynchronization` in Redis 7.2's replication.c.
  */
 import { type History, NO_ID } from '../history.js';
 import type { ReplicationStream } from '../stream/stream.js';
 
-/** Says that a replica has no history. */
+/** The ID in `PSYNC ? -1`, sent by a replica that has no replication history. */
 const ASKS_FOR_ALL = '?';
 
-/** Why a replica has to begin with all data. */
+/** Why a replica needs a full sync. */
 export type FullSyncReason = 'it asks for all' | 'another history' | 'left the history' | 'too old';
 
-/** @returns undefined: the stream can go on with the byte `offset` */
+/** @returns undefined if a partial resync from `offset` is possible */
 export function whyFullSync(
   stream: ReplicationStream,
   askedId: string,
@@ -31,7 +33,10 @@ export function whyFullSync(
   return stream.isOpen && stream.backlog.has(offset) ? undefined : 'too old';
 }
 
-/** The reason in the words of Redis's log, where tools look for them. @param name the replica's */
+/**
+ * The log message for `reason`. It matches Redis's, which tools depend on. @param name the
+ * replica's address
+ */
 export function describeFullSync(
   reason: FullSyncReason,
   history: History,

@@ -1,51 +1,51 @@
 /**
- * A snapshot on its way to the replicas that have waited for it: written to their sockets as it is made.
+ * Streams one snapshot to the sockets of a group of replicas while it is produced (diskless sync).
  *
- *     the walk ──> pipe: one copy, 1 to 3 MB ──> a replica that reads as fast as it comes
- *         ^                                  └──> a slow one, up to FULL_BYTES behind
- *         └──────── waits for the slowest ────────┘
+ *     snapshot ──> pipe: one copy, 1 to 3 MB ──> a fast replica
+ *         ^                                  └──> a slow replica, up to FULL_BYTES behind
+ *         └──── backpressure from the slowest ────┘
  *
- * They get the same bytes, and so the slowest sets the pace; a replica that takes nothing for
- * `repl-timeout` is let go. Its length is not known beforehand, so a mark of 40 random digits tells of it,
- * before and behind. A replica that leaves is left out.
+ * All replicas get the same bytes, so the slowest sets the pace. A replica that reads nothing for
+ * `repl-timeout` is disconnected, and the transfer continues for the others. The length is not
+ * known in advance, so the snapshot is framed by an EOF marker of 40 random hex digits.
  *
- * A transfer owns its callbacks: the next one may begin while the last bytes of this one wait for a
- * replica that is slow.
+ * Each transfer has its own callbacks, because the next one may start while the last bytes of this
+ * one still wait for a slow replica.
  */
 import type { ChunkWriter } from '../../persistence/rdb/chunk-writer.js';
 import type { SnapshotSink } from '../../persistence/snapshot/sink.js';
 import { Backlog, type BacklogReader } from '../stream/backlog.js';
 import type { Replica } from './replica.js';
 
-/** The walk waits while a replica is more than this behind, and goes on below the other. */
+/** The snapshot pauses when a replica is more than FULL_BYTES behind, and resumes at LOW_BYTES. */
 const FULL_BYTES = 512 * 1024;
 const LOW_BYTES = FULL_BYTES / 2;
-/** The pipe keeps so much, whoever has it. */
+/** The pipe retains this much even after all replicas have read it. */
 const PIPE_BYTES = 1024 * 1024;
 
 export interface SocketTransferEvents {
-  /** By the monotonic clock, in ms. */
+  /** Monotonic time in ms. */
   now(): number;
-  /** The sink was full, and is no longer. */
+  /** Backpressure has ended: the snapshot can resume. */
   onRoom(): void;
-  /** All of it was made; some may have yet to be sent. */
+  /** The snapshot has been fully produced. Some of it may still be unsent. */
   onWhole(): void;
-  /** A replica has been sent all of it. */
+  /** The whole snapshot has been sent to the replica. */
   onSent(replica: Replica): void;
-  /** So many bytes went out. */
+  /** Reports bytes sent, for statistics. */
   onBytes(count: number): void;
 }
 
 export class SocketTransfer implements SnapshotSink {
   private readonly pipe = new Backlog(PIPE_BYTES);
   private readonly receivers = new Map<Replica, Receiver>();
-  /** How far the slowest is behind. */
+  /** How far the slowest replica is behind. */
   private behindBytes = 0;
   private isWaitedFor = false;
-  /** Whether all is in the pipe. */
+  /** Whether the whole snapshot has been written to the pipe. */
   private isWhole = false;
 
-  /** @param mark 40 hexadecimal digits that are not in the snapshot */
+  /** @param mark the EOF marker: 40 hex digits that do not occur in the snapshot */
   constructor(
     replicas: Iterable<Replica>,
     private readonly mark: string,
@@ -59,12 +59,12 @@ export class SocketTransfer implements SnapshotSink {
     this.append(`$EOF:${mark}\r\n`);
   }
 
-  /** Those that have not left, and not all of it. */
+  /** The replicas that are still receiving. */
   get replicas(): ReadonlySet<Replica> {
     return new Set(this.receivers.keys());
   }
 
-  /** Those that have taken nothing for so long, though there is something for them. */
+  /** Replicas that have pending data but have read nothing for `ms`. */
   *stuck(ms: number): Generator<Replica> {
     const since = this.events.now() - ms;
     for (const [replica, { movedMs, reader }] of this.receivers) {
@@ -72,14 +72,14 @@ export class SocketTransfer implements SnapshotSink {
     }
   }
 
-  /** The replica has left. @returns whether it was among them */
+  /** Removes a disconnected replica. @returns whether it was part of this transfer */
   remove(replica: Replica): boolean {
     const wasThere = this.release(replica);
     if (wasThere) this.look();
     return wasThere;
   }
 
-  // ---- the snapshot's sink
+  // ---- SnapshotSink
 
   get isFull(): boolean {
     if (this.behindBytes <= FULL_BYTES) return false;
@@ -100,7 +100,7 @@ export class SocketTransfer implements SnapshotSink {
     this.send();
   }
 
-  // ----
+  // ---- sending
 
   private append(text: string): void {
     this.pipe.append(Buffer.from(text, 'latin1'), 0, text.length);
@@ -139,7 +139,7 @@ export class SocketTransfer implements SnapshotSink {
     return true;
   }
 
-  /** Sees who is the slowest, and whether the walk may go on. */
+  /** Updates `behindBytes`, and resumes the snapshot if the slowest replica has caught up. */
   private look(): void {
     let behind = 0;
     for (const { reader } of this.receivers.values())
@@ -152,8 +152,8 @@ export class SocketTransfer implements SnapshotSink {
 }
 
 interface Receiver {
-  /** What it has yet to be sent. */
+  /** The replica's position in the pipe. */
   readonly reader: BacklogReader;
-  /** When it has last taken something. */
+  /** When the replica last accepted data. */
   movedMs: number;
 }

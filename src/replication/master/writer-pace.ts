@@ -1,20 +1,20 @@
 /**
- * Slows writers down before a replica has to be given up.
+ * Throttles writing clients so that a replica does not exceed `client-output-buffer-limit replica`.
  *
- * What is written while a replica gets all data, or is slow, waits for it, and `client-output-buffer-limit`
- * says how much may. In Redis a replica that exceeds it is cut off, comes back, needs all data once more,
- * and exceeds it again: for ever, if writes go on as they do. Here the stream may grow, from half of the
- * limit on, only by so much a second:
+ * Writes are buffered for a replica that is in a full sync or is slow. Redis disconnects a replica
+ * that exceeds the limit. It then needs another full sync and exceeds the limit again, for as long
+ * as the write load lasts. respd instead limits the stream's growth rate once the buffer reaches
+ * half of the limit:
  *
- *     it gets the data       what is left of the limit, spread over the time that this will still take
- *     it follows             what it takes itself; less, the less is left, so that it catches up
+ *     during a full sync     the remaining buffer space, spread over the estimated remaining time
+ *     online, caught up      the replica's own read rate, reduced as the buffer fills, so that it catches up
  *
- * The soft limit may be exceeded for its seconds. A replica that will have caught up long before gets its
- * data, loads them and takes what has gathered, while writers go on as far as the hard limit lets them.
+ * The soft limit may be exceeded for its configured seconds. If the replica is expected to catch up
+ * well within that time, only the hard limit counts.
  *
- * So the limit is come near and not reached. Who writes waits for a moment after each turn that has brought
- * more. A single huge write may still exceed the limit, and then it cuts. For a replica that says nothing
- * nobody waits.
+ * The throttle is a short write pause after each turn that has added to the stream. A single huge
+ * write can still exceed the limit and disconnect the replica. Writers are not throttled for a
+ * replica that has gone silent.
  */
 import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
@@ -24,21 +24,23 @@ import { LogThrottle } from '../../server/log-throttle.js';
 import type { History } from '../history.js';
 import type { Replica } from './replica.js';
 
-/** Writers are slowed from this part of the limit on. */
+/** Throttling starts at this fraction of the limit. */
 const SLOW_FROM = 0.5;
-/** Who follows the stream is alive if it has said so within this time. */
+/** An online replica is ignored if it has been silent for longer than this. */
 const SILENT_MS = 5000;
-/** How fast a replica takes the stream is measured over at least so long. */
+/** Minimum window for measuring a replica's read rate. */
 const MEASURED_MS = 200;
-/** Writers wait no longer than this at a time, whatever they owe; and less isn't worth a pause. */
+/**
+ * Bounds of a single pause. A longer delay is split, and a shorter one is not worth pausing for.
+ */
 const PAUSE_MAX_MS = 250;
 const PAUSE_MIN_MS = 1;
 const DEBT_MAX_MS = 5000;
-/** A replica that takes nothing yet is thought to load its data for so long. */
+/** Assumed time that a replica needs to load its snapshot. */
 const LOADS_MS = 10_000;
-/** Of the time for which the soft limit may be exceeded, so much is counted on. */
+/** The fraction of the soft limit's seconds that may be planned with. */
 const SOFT_SHARE = 0.5;
-/** The slowest pace, in bytes per second: nobody waits for ever. */
+/** Minimum rate in bytes per second, so that writers always make progress. */
 const PACE_MIN = 16 * 1024;
 
 export interface WriterPaceParts {
@@ -47,22 +49,25 @@ export interface WriterPaceParts {
   readonly log: Log;
   readonly pauses: PausesApi;
   replicas(): Iterable<Replica>;
-  /** `client-output-buffer-limit replica`, and the backlog's size: a replica may always have as much. */
+  /**
+   * `client-output-buffer-limit replica`, and the backlog size, which is a lower bound for the hard
+   * limit.
+   */
   limit(): OutputLimit;
   backlogBytes(): number;
-  /** How long the snapshot for replicas will still take, in ms. */
+  /** Estimated remaining time of the full sync's snapshot, in ms. */
   syncMs(): number;
 }
 
 export class WriterPace {
-  /** Whether writers are slowed down; and for how long they have waited in all, in ms. */
+  /** Whether writers are being throttled, and their total pause time in ms. */
   isSlowing = false;
   waitedMs = 0;
-  /** What writers have yet to wait for what they have written. */
+  /** Pause time still owed for past writes. */
   private debtMs = 0;
   private checkedMs = 0;
   private checkedOffset = 0;
-  /** Since when the soft limit has been exceeded, by the monotonic clock; undefined: it isn't. */
+  /** Monotonic time since which the soft limit has been exceeded, if it is. */
   private softSinceMs: number | undefined = undefined;
 
   private readonly told: LogThrottle;
@@ -71,7 +76,7 @@ export class WriterPace {
     this.told = new LogThrottle(() => parts.clock.monotonicNow());
   }
 
-  /** To be called at each turn's end that sends to replicas. */
+  /** Called at the end of each turn that sends to replicas. */
   check(): void {
     const now = this.parts.clock.monotonicNow();
     const replica = this.furthestBehind();
@@ -91,7 +96,7 @@ export class WriterPace {
     this.pause(now);
   }
 
-  /** The limit that would cut the replica off, in bytes. */
+  /** The limit in bytes that would disconnect the replica: the hard or the soft one. */
   private limitFor(replica: Replica, pending: number, now: number): number {
     const { hardBytes, softBytes, softSeconds } = this.parts.limit();
     const soft = softBytes === 0 ? Number.POSITIVE_INFINITY : softBytes;
@@ -104,7 +109,7 @@ export class WriterPace {
     return exceededMs < softSeconds * 1000 * SOFT_SHARE ? hard : Math.min(hard, soft);
   }
 
-  /** How long a replica will probably take until it has all that waits for it. */
+  /** Estimated time until the replica has read all pending data. */
   private catchUpMs(replica: Replica, pending: number): number {
     if (replica.state !== 'online') return this.parts.syncMs() + LOADS_MS;
     const taken = replica.takesPerSecond(MEASURED_MS);
@@ -120,13 +125,15 @@ export class WriterPace {
     return furthest;
   }
 
-  /** By how much the stream may grow, in bytes per second. @param left of the limit */
+  /**
+   * The allowed growth of the stream, in bytes per second. @param left bytes left until the limit
+   */
   private paceFor(replica: Replica, left: number, limitBytes: number): number {
     if (!replica.hasCaughtUp) {
       const ms = replica.state === 'online' ? LOADS_MS : this.parts.syncMs() + LOADS_MS;
       return Math.max(PACE_MIN, replica.takesPerSecond(MEASURED_MS) + left / (ms / 1000));
     }
-    // From one and a half times what it takes, at half of the limit, to half of that at its end.
+    // From 1.5 times the replica's read rate at half of the limit, down to 0.5 times at the limit.
     const share = left / (limitBytes * (1 - SLOW_FROM));
     return Math.max(PACE_MIN, replica.takesPerSecond(MEASURED_MS) * (SLOW_FROM + share));
   }

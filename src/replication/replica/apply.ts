@@ -1,19 +1,18 @@
 /**
- * A replica that has its master's data: carries out the stream that keeps them the same.
+ * Applies the master's replication stream on a synced replica.
  *
- *     the link ──begin, resume──> a client whose requests are obeyed ──> data
+ *     the link ──begin, resume──> the master client ──> data set
  *                                  │ REPLCONF ACK <offset>, every second
- *                                  └──> the same bytes, once they are applied ──> this server's replicas
+ *                                  └──> the same bytes, once applied ──> sub-replicas
  *
- * The offset counts bytes that are applied: a command's when it is done, those of a transaction at its
- * EXEC. So the place is always one between two changes, and when the connection breaks, what had not
- * come whole is dropped and asked for again. Only a stream that can't be right, or a command that
- * fails here (divergence.ts), makes the place worthless.
+ * The replication offset counts applied bytes: a command's when it completes, and a transaction's
+ * at its EXEC. The offset therefore always lies between two changes. When the connection breaks,
+ * incomplete input is dropped and requested again with PSYNC. Only a protocol error, or a command
+ * that fails here (divergence.ts), invalidates the offset.
  *
- * The stream waits while clients are paused, a script runs long, or a snapshot encodes a large value that the
- * next commands will change.
- *
- * Source: commandProcessed, replicationSendAck and replicationCacheMaster in Redis 7.2.
+ * The stream is held back while clients are paused, a script is busy, or a snapshot is encoding a
+ * large value that the next commands will change.
+ * Source: `commandProcessed`, `replicationSendAck` and `replicationCacheMaster` in Redis 7.2.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -45,39 +44,42 @@ export interface StreamApplierParts {
   readonly gate: Gate;
   readonly log: Log;
   readonly pauses: Pauses;
-  /** The one that `commands` runs requests from. */
+  /** The reader from which `commands` takes its requests. */
   readonly reader: RequestReader;
   readonly slices: Pick<TimeSlices<Client>, 'isOver'>;
-  /** What this server's own replicas get: the same bytes. */
+  /** Receives the applied bytes, for sub-replicas. */
   readonly stream: ReplicationStream;
   readonly databases: readonly Client['db'][];
-  /** Has all replicas of this server come anew: what they know of its history is no longer so. */
+  /** Disconnects all sub-replicas, because the replication ID has changed. */
   dropReplicas(): void;
-  /** So many bytes have come from the master. */
+  /** Counts bytes received from the master. */
   countRead(bytes: number): void;
   readonly synced: SyncedOffset;
-  /** Whether there is an append-only file that has all data. */
+  /** Whether the AOF is enabled and holds the whole data set. */
   isAofOn(): boolean;
 }
 
 const STAR = 42;
 
 export class StreamApplier implements RequestRunner {
-  /** The connection to the master is gone: another one is needed. */
+  /** Called when the connection to the master is lost. */
   onLost: (why: string) => void = () => {};
-  /** There is a connection to the master, or no longer; or the data are of no place any more. */
+  /** Called when the master connects or disconnects, and when the position becomes invalid. */
   onSwitched: () => void = () => {};
 
   private client: Client | undefined = undefined;
-  /** Whether the data are those of a place in a history, from where a master may go on. */
+  /**
+   * Whether the replication ID and offset describe the data set, so that PSYNC can use them
+   * (Redis's "cached master").
+   */
   private isPlaced = false;
-  /** The database that the stream is at, while there is no connection. */
+  /** The stream's selected database, kept while there is no connection. */
   private selected = 0;
   private lookahead: StreamExecLookahead | undefined = undefined;
-  /** What was acknowledged last while the disk was well, and whether it isn't. */
+  /** The last offset acknowledged while the disk was healthy, and whether it is failing now. */
   private safe = DOUBLE_FIELD;
   private isUnsafe = false;
-  /** Within the buffer that `run` was given: up to where it is applied. */
+  /** The end of the applied bytes in the buffer passed to `run`. */
   private appliedTo = 0;
 
   constructor(private readonly parts: StreamApplierParts) {
@@ -86,7 +88,7 @@ export class StreamApplier implements RequestRunner {
 
   // ---- the connection
 
-  /** What to ask a master for: the data are those of this place. Undefined: they are of none. */
+  /** The position to send with PSYNC. Undefined if a full sync is needed. */
   get position(): StreamPosition | undefined {
     const { id, offset } = this.parts.stream.history;
     return this.isPlaced ? { id, offset, db: this.streamDb } : undefined;
@@ -101,54 +103,54 @@ export class StreamApplier implements RequestRunner {
     return this.parts.divergence;
   }
 
-  /** A command of the master was not applied. */
+  /** Records that a command from the master could not be applied. */
   diverge(command: string): void {
     if (this.divergence.isActive) return;
     this.divergence.begin(command);
     this.forgetPlace();
   }
 
-  /** Whether the connection is to be replaced by one that asks for all data. */
+  /** Whether it is time to reconnect for a full sync after a divergence. */
   get needsResync(): boolean {
     const { divergence } = this;
     return divergence.isActive && divergence.resyncInMs === 0;
   }
 
   /**
-   * The data are of the place that the history says, though no master has sent them: this server was one,
-   * or has loaded them.
-   * @param db which the stream's next command is for, unless it says another
+   * Declares the current ID and offset valid for PSYNC without a sync: this server was a master, or
+   * has loaded them from disk.
+   * @param db the stream's selected database
    */
   keepPlace(db: number): void {
     this.isPlaced = true;
     this.selected = db;
   }
 
-  /** The data are of no place that a master could know. */
+  /** Invalidates the position, so that the next sync is a full one. */
   forgetPlace(): void {
     this.isPlaced = false;
     this.onSwitched();
   }
 
-  /** The connection to the master, once there is one. */
+  /** The master client, while connected. */
   get master(): Client | undefined {
     return this.client;
   }
 
-  /** For how long the master has said nothing, in ms. */
+  /** Milliseconds since the last data from the master. */
   get silentMs(): number {
     const { client } = this;
     return client === undefined ? 0 : this.parts.clock.monotonicNow() - client.lastInteractionMs;
   }
 
-  /** Bytes of the stream that have come, applied or not: slave_read_repl_offset. */
+  /** The offset of received bytes, applied or not (`slave_read_repl_offset`). */
   get readOffset(): number {
     return this.parts.stream.history.offset + (this.client?.inputBytes ?? 0);
   }
 
   /**
-   * After a full sync: the data are loaded.
-   * @param rest bytes of the stream that have come with the last of them
+   * Starts the stream after a full sync has been loaded.
+   * @param rest stream bytes that arrived together with the end of the snapshot
    */
   begin(transport: Transport, rest: Buffer, at: StreamPosition, peer?: Peer): void {
     const { dropReplicas, stream } = this.parts;
@@ -164,8 +166,8 @@ export class StreamApplier implements RequestRunner {
   }
 
   /**
-   * The master goes on where the last connection ended.
-   * @param id what it calls the history that both share; undefined: as before
+   * Continues the stream after a partial resync.
+   * @param id the replication ID in +CONTINUE, if any
    */
   resume(transport: Transport, rest: Buffer, id: string | undefined, peer?: Peer): void {
     const { history } = this.parts.stream;
@@ -177,7 +179,7 @@ export class StreamApplier implements RequestRunner {
     this.connect(transport, rest, peer);
   }
 
-  /** Ends the connection: the link knows why. */
+  /** Closes the connection without calling `onLost`. */
   leave(): void {
     const { client } = this;
     if (client === undefined) return;
@@ -214,7 +216,7 @@ export class StreamApplier implements RequestRunner {
     this.onLost('Connection with master lost.');
   }
 
-  /** Tells the master how far the data have come; to be called every second. */
+  /** Sends REPLCONF ACK. Called every second, and for GETACK. */
   acknowledge(): void {
     const { client } = this;
     if (client === undefined) return;
@@ -225,8 +227,9 @@ export class StreamApplier implements RequestRunner {
   }
 
   /**
-   * What can be acknowledged: while this server can't write to its disk, no more than before. Redis ends
-   * itself then; but who reads from this server is better off with it, and who counts on its copy is told.
+   * The offset to acknowledge. It does not advance while this server cannot write to its disk.
+   * Redis exits in that case. respd keeps serving reads, and the missing ACKs show the master that
+   * this copy is not safe.
    */
   private safeOffset(): number {
     const { config, disk, gate, log, stream } = this.parts;
@@ -258,7 +261,7 @@ export class StreamApplier implements RequestRunner {
       return at;
     }
     if (this.lookahead?.isWaiting && !this.isWhole(client, buf, at, end)) return at;
-    // The reader is the clients', too: their limit must be back whatever happens.
+    // The reader is shared with normal clients, so its limit must always be restored.
     const { maxBulkLength } = reader;
     reader.maxBulkLength = Number.POSITIVE_INFINITY;
     try {
@@ -296,7 +299,10 @@ export class StreamApplier implements RequestRunner {
     return client.closed ? end : at;
   }
 
-  /** Runs what the reader has found. @returns the offset behind it, or of a MULTI that is not whole */
+  /**
+   * Runs the parsed requests. @returns the buffer position after them, or of a MULTI whose EXEC has
+   * not arrived
+   */
   private runBatch(client: Client, buf: Buffer, end: number): number {
     const { commands, reader } = this.parts;
     const { begin, count } = reader;
@@ -311,7 +317,7 @@ export class StreamApplier implements RequestRunner {
       const at = begin[i]!;
       if (!commands.isInUnit) this.applied(buf, at);
       if (commands.isForLink(i)) {
-        // What is asked for is how far the data had come before the question.
+        // GETACK: the acknowledged offset excludes the GETACK itself.
         this.acknowledge();
       } else {
         if (!commands.hasExecBehind(i) && !this.isWhole(client, buf, at, end)) return at;
@@ -323,13 +329,13 @@ export class StreamApplier implements RequestRunner {
     return reader.consumed;
   }
 
-  /** All up to `at` is applied: it counts, and goes to this server's own replicas. */
+  /** Advances the offset over the bytes up to `at`, and relays them to sub-replicas. */
   private applied(buf: Buffer, at: number): void {
     if (at > this.appliedTo) this.parts.stream.raw(buf, this.appliedTo, at);
     this.appliedTo = at;
   }
 
-  /** Whether the transaction that begins at `at` has come whole. */
+  /** Whether the transaction that starts at `at` has arrived completely. */
   private isWhole(client: Client, buf: Buffer, at: number, end: number): boolean {
     this.lookahead ??= new StreamExecLookahead();
     if (this.lookahead.finds(buf, at, end)) return true;
@@ -338,7 +344,10 @@ export class StreamApplier implements RequestRunner {
     return false;
   }
 
-  /** What has come is no stream of commands: nothing that follows can be trusted, nor the place. */
+  /**
+   * Handles a protocol error. Neither the rest of the stream nor the offset can be trusted any
+   * more.
+   */
   private refuse(client: Client, error: string): void {
     this.parts.log.warning(
       `Protocol error (${error}) from master ${client.addr}: closing the connection, and asking for ` +

@@ -1,17 +1,19 @@
 /**
- * Whether this replica has failed to apply a command of its master, and when it is to resynchronize.
+ * Tracks whether this replica has failed to apply a command from its master, and when it should
+ * resynchronize.
  *
- * From the failure until a full sync has completed, the replica has no replication offset: it acknowledges nothing
- * new, serves no replicas of its own, and ranks last for promotion. The first full sync starts at once. If the
- * replica diverges again soon, the delay doubles, since each full sync costs the master a snapshot. Meanwhile the
- * stream is applied as far as possible, so that the other keys stay current.
+ * From the failure until a full sync has completed, the replica has no valid replication offset: it
+ * acknowledges nothing new, accepts no sub-replicas, and ranks last for promotion. The first full
+ * sync starts at once. If the replica diverges again soon, the delay doubles, since each full sync
+ * costs the master a snapshot. Meanwhile the stream is applied as far as possible, so that the
+ * other keys stay current.
  */
 import type { Clock } from '../../server/api/clock.js';
 import type { Log } from '../../server/api/log.js';
 
 const FIRST_DELAY_MS = 1000;
 const MAX_DELAY_MS = 300_000;
-/** After so long without a failure, the next one counts as the first. */
+/** The backoff is reset after this long without a failure. */
 const RESET_MS = 2 * MAX_DELAY_MS;
 
 export interface DivergenceParts {
@@ -22,14 +24,16 @@ export interface DivergenceParts {
 }
 
 export class Divergence {
-  /** The command that failed first; undefined: the replica has not diverged. */
+  /** The first command that failed. Undefined if the replica has not diverged. */
   command: string | undefined = undefined;
-  /** Whether the diverged data are still there: no full sync has begun to replace them. */
+  /**
+   * Whether the diverged data set is still there, because no full sync has started to replace it.
+   */
   hasData = false;
-  /** Divergences since the start. */
+  /** Number of divergences since startup. */
   count = 0;
   private inARow = 0;
-  /** By the monotonic clock. */
+  /** When to start the full sync, in monotonic time. */
   private resyncMs = 0;
   private endedMs = 0;
 
@@ -39,7 +43,7 @@ export class Divergence {
     return this.command !== undefined;
   }
 
-  /** Milliseconds until the full sync is due; 0: it is. */
+  /** Milliseconds until the full sync should start; 0 if it should start now. */
   get resyncInMs(): number {
     return Math.max(0, this.resyncMs - this.parts.clock.monotonicNow());
   }

@@ -1,33 +1,36 @@
 /**
- * Looks ahead in a master's stream, whether a transaction has come whole.
+ * Scans ahead in the replication stream to see whether a transaction has arrived completely.
  *
- *     … | MULTI | SET a 1 | SET b 2 | EX        the rest is on its way: nothing of it is run yet
+ *     … | MULTI | SET a 1 | SET b 2 | EX        the rest is in transit, so nothing runs yet
  *         ^ the next command to run
  *
- * So half of a transaction is never seen, and one that the connection breaks off in was never begun.
- * What has been looked through is not looked at again when more bytes come.
+ * Clients thus never see half of a transaction, and a broken connection leaves none half applied.
+ * The scan is incremental: it resumes where it stopped when more bytes arrive.
  */
 import { RequestProgress, RequestReader } from '../../resp/request-reader.js';
 
 export class StreamExecLookahead {
-  /** What is wrong with the bytes behind the MULTI, if anything is. */
+  /** The protocol error after the MULTI, if any. */
   error: string | undefined = undefined;
 
   private readonly reader = new RequestReader();
   private readonly progress = new RequestProgress();
-  /** Bytes from the MULTI on that have been looked through. */
+  /** Bytes scanned so far, counted from the MULTI. */
   private passed = 0;
 
   constructor() {
     this.reader.maxBulkLength = Number.POSITIVE_INFINITY;
   }
 
-  /** Whether it was looked for before, and is still missing. */
+  /** Whether an earlier scan has not found the EXEC. */
   get isWaiting(): boolean {
     return this.passed > 0;
   }
 
-  /** Whether the EXEC is there. @param at where the MULTI begins in `buf`, the same one until it is */
+  /**
+   * Whether the EXEC has arrived. @param at the start of the MULTI, which must be the same one
+   * until this returns true
+   */
   finds(buf: Buffer, at: number, end: number): boolean {
     const { progress, reader } = this;
     this.error = undefined;
@@ -46,7 +49,7 @@ export class StreamExecLookahead {
     }
   }
 
-  /** The bytes that come next are others. */
+  /** Forgets the scan state, for another transaction or connection. */
   reset(): void {
     this.passed = 0;
     this.progress.left = 0;

@@ -1,56 +1,64 @@
 /**
- * What a replica and its master say to each other before data come. Each step has a name, and each waits
- * for one line:
+ * The replica's side of the replication handshake (Redis: `syncWithMaster`). Each step waits for
+ * one reply:
  *
- *     ping          PING                                        +PONG, or: log in first
- *     auth          AUTH [user] password        sent together   +OK, or the end
- *     port          REPLCONF listening-port …        │          +OK, or an old master's error
- *     address       REPLCONF ip-address …            │          the same
- *     version       REPLCONF version … capa respd    │          the same: only Valkey and respd know it
- *     capabilities  REPLCONF capa eof capa psync2 ───┘          the same
- *     identity      CLUSTER MYID, in a cluster only             the master's node id; an error: ask the bus
+ *     ping          PING                                        +PONG, or an authentication error
+ *     auth          AUTH [user] password        pipelined       +OK; an error is fatal
+ *     port          REPLCONF listening-port …        │          +OK, or an error from an old master
+ *     address       REPLCONF ip-address …            │          likewise
+ *     version       REPLCONF version … capa respd    │          likewise; only Valkey and respd know it
+ *     capabilities  REPLCONF capa eof capa psync2 ───┘          likewise
+ *     identity      CLUSTER MYID, in cluster mode only          the node ID; on error, confirm over the bus
  *     psync         PSYNC id offset                             +FULLRESYNC id offset | +CONTINUE [id]
  *
- * It knows no connection: lines go in, requests come out, and the last line gives the outcome.
- *
- * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/replication/ and what Redis 7.2
- * sends and takes.
+ * The class does no I/O: it takes reply lines, emits requests, and returns the outcome for the last
+ * line.
+ * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/replication/ and the
+ * behavior of Redis 7.2.
  */
 import { encodeRequest } from '../../resp/encode-request.js';
 import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication.js';
 
-/** What to ask a master for: the data are those of this place in a history. */
+/** A replication ID and offset, as used by PSYNC. */
 export type HistoryPlace = Pick<StreamPosition, 'id' | 'offset'>;
 
-/** The cluster node that is to be replicated. Another node may have taken over its address. */
+/**
+ * The cluster node to replicate. It is verified, because another node may have taken over its
+ * address.
+ */
 export interface MasterIdentity {
   readonly nodeId: string;
-  /** Calls back once that node has shown on the cluster bus that it is still at this address; else never. */
+  /** Calls back only if that node shows on the cluster bus that it is still at this address. */
   confirm(onConfirmed: () => void): void;
 }
 
-/** What this replica tells of itself. */
+/** The values that this replica sends in the handshake. */
 export interface ReplicaFacts {
-  /** For AUTH; empty: the default user, and no password at all. */
+  /**
+   * Credentials for AUTH. An empty user means the default user; with an empty password, AUTH is
+   * skipped.
+   */
   readonly user: Uint8Array;
   readonly password: Uint8Array;
-  /** Where clients reach it. An empty address: the one that it connects from. */
+  /** The announced port and IP. If `address` is empty, the master uses the connection's. */
   readonly port: number;
   readonly address: string;
-  /** How far its data have come; undefined: they are of no history. */
+  /** The position for PSYNC. Undefined to request a full sync. */
   readonly position: HistoryPlace | undefined;
-  /** Whether the master is to become one only by this request (FAILOVER). */
+  /** Whether to send PSYNC … FAILOVER, which promotes the other server. */
   readonly isFailover: boolean;
 }
 
 export type HandshakeEnd =
-  /** A snapshot comes, and then the stream from there on. No id: from a master without PSYNC. */
+  /**
+   * A snapshot follows, then the stream from `from`. That is undefined after a fallback to SYNC.
+   */
   | { readonly kind: 'full'; readonly from: HistoryPlace | undefined }
-  /** The stream goes on where it was left; the history may have another name from there on. */
+  /** The stream continues, possibly under a new replication ID. */
   | { readonly kind: 'partial'; readonly id: string | undefined }
   | { readonly kind: 'failed' }
-  /** The replica that was to be the master won't. */
+  /** The target of a FAILOVER has refused to become the master. */
   | { readonly kind: 'rejected' };
 
 type Step =
@@ -72,9 +80,9 @@ const FAILED: HandshakeEnd = { kind: 'failed' };
 const REJECTED: HandshakeEnd = { kind: 'rejected' };
 const FULL_RESYNC = /^\+FULLRESYNC ([0-9a-zA-Z]{40}) (\d+)$/;
 const CONTINUE = /^\+CONTINUE(?:\s+([0-9a-zA-Z]{40}))?\s*$/;
-/** Before a master has answered it wants a password: it is one. */
+/** Replies to PING that only mean that AUTH is needed. The handshake continues. */
 const WANTS_LOGIN = /^-(NOAUTH|NOPERM|ERR operation not permitted)/;
-/** It will be able to later. */
+/** Temporary errors of PSYNC: retry later, rather than fall back to SYNC. */
 const NOT_YET = /^-(NOMASTERLINK|LOADING|MASTERDOWN)\b/;
 
 export class Handshake {
@@ -91,7 +99,9 @@ export class Handshake {
     this.send(encodeRequest('PING'));
   }
 
-  /** Takes the master's next line. @returns how it has ended; undefined: it goes on */
+  /**
+   * Processes the master's next line. @returns the outcome, or undefined if the handshake continues
+   */
   line(line: string): HandshakeEnd | undefined {
     switch (this.step) {
       case 'ping':
@@ -137,7 +147,7 @@ export class Handshake {
     return undefined;
   }
 
-  /** A master may not know what it is told; that is no obstacle. */
+  /** Logs a REPLCONF option that the master does not support, which is not fatal. */
   private tellUnknown(option: string, line: string): void {
     if (!line.startsWith('-')) return;
     this.log.notice(`(Non critical) Master does not understand REPLCONF ${option}: ${line}`);
@@ -149,7 +159,7 @@ export class Handshake {
     else this.send(encodeRequest('CLUSTER', 'MYID'));
   }
 
-  /** The id is a bulk string: two lines. */
+  /** The node ID is a bulk string, so the reply has two lines. */
   private identified(line: string, { confirm, nodeId }: MasterIdentity): HandshakeEnd | undefined {
     const { log } = this;
     if (line === nodeId) this.sendPsync();
@@ -181,7 +191,7 @@ export class Handshake {
 
   private answered(line: string): HandshakeEnd | undefined {
     const { facts, log } = this;
-    // It is busy, and says so to keep the connection.
+    // An empty line is a keepalive while the master prepares the sync.
     if (line === '') return undefined;
     const full = FULL_RESYNC.exec(line);
     if (full !== null) {
@@ -202,7 +212,7 @@ export class Handshake {
     return this.refused(line);
   }
 
-  /** A master that has no PSYNC, or none for this user, may have SYNC. */
+  /** Falls back to SYNC, for a master that does not support PSYNC or denies it to this user. */
   private refused(line: string): HandshakeEnd {
     const { log } = this;
     if (!line.startsWith('-')) {
@@ -216,7 +226,7 @@ export class Handshake {
   }
 }
 
-/** All that needs no answer before the next is sent. */
+/** The pipelined requests: AUTH and the REPLCONFs. */
 function introduction({ address, password, port, user }: ReplicaFacts): Buffer[] {
   const requests: Buffer[] = [];
   if (password.length > 0) {

@@ -1,9 +1,9 @@
 /**
- * Lines from a master, one at a time. Behind one of them a snapshot follows in the same stream, so that
- * what comes after the last line asked for must stay untouched: `rest`.
+ * Reads the master's replies line by line. A snapshot may follow in the same byte stream, so the
+ * bytes after the last requested line stay untouched, for `takeRest`.
  */
 
-/** No answer of a handshake is longer, in bytes: what sends more is no master. */
+/** Maximum line length in bytes. No handshake reply of a real master is longer. */
 const LINE_MAX = 1024;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
@@ -15,7 +15,7 @@ export class LineReader {
     this.buf = this.buf.length === 0 ? chunk : Buffer.concat([this.buf, chunk]);
   }
 
-  /** The next line without its end, one character per byte; undefined: it has not come whole. */
+  /** The next line as Latin-1, without its terminator. Undefined if it is incomplete. */
   next(): string | undefined {
     const end = this.buf.indexOf(LINE_FEED);
     if (end < 0) return undefined;
@@ -25,12 +25,12 @@ export class LineReader {
     return line;
   }
 
-  /** Whether what has come of a line is more than a line can be. */
+  /** Whether the incomplete line already exceeds LINE_MAX. */
   get isTooLong(): boolean {
     return this.buf.length > LINE_MAX && this.buf.indexOf(LINE_FEED) < 0;
   }
 
-  /** All that no line was made of. */
+  /** Removes and returns the unconsumed bytes. */
   takeRest(): Buffer {
     const rest = this.buf;
     this.buf = Buffer.alloc(0);

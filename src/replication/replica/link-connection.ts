@@ -1,11 +1,12 @@
 /**
- * One connection to a master, from dialing until the master's commands can be carried out:
+ * One attempt to connect and sync with the master, up to the point where the replication stream
+ * starts:
  *
- *     connecting ──> handshake ──+CONTINUE──────────────────────────> the stream goes on
+ *     connecting ──> handshake ──+CONTINUE──────────────────────────> the stream
  *                        └──+FULLRESYNC──> sync: the snapshot ──loaded──┘
  *
- * Another attempt is another connection, so that a late answer can't be taken for a new one. What goes wrong
- * is in the log.
+ * Each attempt is a new object, so a late reply cannot affect the next attempt. Errors are logged
+ * here.
  */
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../server/api/clock.js';
@@ -27,43 +28,45 @@ export interface ConnectionParts {
   readonly dial: Dial;
   readonly log: Log;
   readonly fullSync: FullSyncParts;
-  /** What the master is told, as it is when it is asked. */
+  /** The current values for the handshake. */
   facts(): ReplicaFacts;
-  /** So many bytes have come for a full synchronization. */
+  /** Counts bytes received during a full sync. */
   onRead(bytes: number): void;
-  /** Whether the master gives data, and so is one. */
+  /** Reports whether the master has accepted the PSYNC. FAILOVER waits for this. */
   onAnswer(isAccepted: boolean): void;
 }
 
 export type ConnectionState = 'connecting' | 'handshake' | 'sync';
 
 export type ConnectionEnd =
-  /** The data are there. @param rest what has come of the master's commands */
+  /** A full sync has been loaded. `rest` holds the stream bytes that have already arrived. */
   | {
       readonly kind: 'synced';
       readonly stream: Duplex;
       readonly rest: Buffer;
-      /** Where the stream begins, with no id if the master has none; and the database that it is at. */
+      /** The stream's start position, undefined after SYNC, and its selected database. */
       readonly from: HistoryPlace | undefined;
       readonly db: number;
     }
-  /** The data were there already. @param id what the master calls the history; undefined: as before */
+  /** A partial resync. `id` is the replication ID in +CONTINUE, if any. */
   | {
       readonly kind: 'continued';
       readonly stream: Duplex;
       readonly rest: Buffer;
       readonly id: string | undefined;
     }
-  /** It is worth another try, and soon. */
+  /** A transient failure: retry soon. */
   | { readonly kind: 'lost' }
-  /** The master's data can't be taken. */
+  /** The snapshot could not be stored or loaded: retry with backoff. */
   | { readonly kind: 'refused' };
 
 export class MasterConnection {
   state: ConnectionState = 'connecting';
   fullSync: FullSync | undefined = undefined;
   private lastReadMs: number;
-  /** Whether the master could be heard: not while what it has sent is still to be worked off. */
+  /**
+   * False while reading is paused for backpressure or loading. That time does not count as silence.
+   */
   private isReading = true;
   private readonly stream: Duplex;
   private readonly lines = new LineReader();
@@ -91,24 +94,24 @@ export class MasterConnection {
     stream.on('close', this.closed);
   }
 
-  /** For how long the master has been silent, in ms. */
+  /** Milliseconds since the last data from the master. */
   get silentMs(): number {
     return this.isReading ? this.parts.clock.monotonicNow() - this.lastReadMs : 0;
   }
 
-  /** Says something that means nothing, so that the master knows that this replica is alive. */
+  /** Sends a newline while loading, so that the master does not time out this replica. */
   keepAlive(): void {
     if (this.fullSync?.isLoading === true && !this.stream.destroyed) this.stream.write('\n');
   }
 
-  /** Nobody is interested in it any more. */
+  /** Abandons the attempt without calling `onEnd`. */
   drop(): void {
     this.hasEnded = true;
     this.fullSync?.cancel();
     this.stream.destroy();
   }
 
-  /** It has been silent for too long. */
+  /** Closes the connection after a timeout. The close handler reports the outcome. */
   timeOut(): void {
     this.stream.destroy();
   }
@@ -211,7 +214,7 @@ export class MasterConnection {
     this.onEnd({ kind: 'synced', stream: this.stream, rest, from, db });
   }
 
-  /** The stream is somebody else's from now on. */
+  /** Detaches from the socket, which the stream applier takes over. */
   private handOver(): void {
     this.hasEnded = true;
     this.stream.pause();

@@ -1,16 +1,16 @@
 /**
- * A replica's link to its master:
+ * The replica's link to its master: connects, reconnects and detects timeouts.
  *
  *     none ──follow──> connect ──> connecting ──> handshake ──> sync ──> connected
  *                         ^            └─────────────┴───────────┴───────────┘
- *                         └── lost: at once, or when the pause is over
+ *                         └── lost: retry at once, or after a delay
  *
- * A connection that was in use is replaced at once, since the backlog of a master doesn't last. One that
- * came to nothing is tried again within a second, not by all replicas in the same moment. Only when the
- * master's data can't be taken, so that the next attempt would hardly be better, do the pauses grow: each of
- * them costs the master a snapshot.
- *
- * Source of the behaviour: https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
+ * An established link is reconnected immediately, while the master's backlog still allows a partial
+ * resync. A failed attempt is retried within a second, with jitter. The delay grows exponentially
+ * only if the snapshot could not be loaded: the next attempt will probably fail too, and each one
+ * costs the master a snapshot.
+ * Source of the behavior:
+ * https://redis.io/docs/latest/operate/oss_and_stack/management/replication/
  */
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -22,11 +22,11 @@ import { descriptorOf, StreamTransport, type Transport } from '../../server/clie
 import type { MasterIdentity } from './handshake.js';
 import { type ConnectionEnd, type ConnectionParts, MasterConnection } from './link-connection.js';
 
-/** Who carries out the master's commands, once the data are there. */
+/** Applies the replication stream after the sync. Implemented by StreamApplier. */
 export interface CommandStream {
-  /** Told by it when the connection is gone. */
+  /** Set by the link; called when the connection is lost. */
   onLost: (why: string) => void;
-  /** The connection, while there is one; by the monotonic clock. */
+  /** The master client, while connected. The time is monotonic. */
   readonly master: { readonly lastInteractionMs: number } | undefined;
   begin(transport: Transport, rest: Buffer, at: StreamPosition, peer: Peer): void;
   resume(transport: Transport, rest: Buffer, id: string | undefined, peer: Peer): void;
@@ -40,33 +40,33 @@ export interface MasterLinkParts extends ConnectionParts {
   readonly commands: CommandStream;
   /** In [0, 1). */
   random(): number;
-  /** 40 new hexadecimal digits. */
+  /** Generates a random replication ID. */
   makeId(): string;
 }
 
-/** Between two attempts, in ms; and the longest pause after the master's data could not be taken. */
+/** The retry delay, and its maximum after snapshots that could not be loaded. */
 const RETRY_MS = 1000;
 const RETRY_MAX_MS = 60_000;
 const KEEPALIVE_MS = 1000;
 
 export class MasterLink {
   master: MasterAddress | undefined = undefined;
-  /** In a cluster: who has to answer at that address. */
+  /** In cluster mode: the node that must answer at the master's address. */
   identity: MasterIdentity | undefined = undefined;
-  /** When the last connection ended that was in use, by the monotonic clock; undefined: there was none. */
+  /** Monotonic time at which the link last went down. Undefined if it has never been up. */
   downSinceMs: number | undefined = undefined;
-  /** When the one in use began, and how long there was none between those before. */
+  /** When the link last came up, and the total duration of earlier outages. */
   upSinceMs = 0;
   pastDownMs = 0;
-  /** Tries to connect: since the last connection ended, and since the master was named. */
+  /** Connection attempts since the link went down, and since the master was configured. */
   currentAttempts = 0;
   totalAttempts = 0;
   private connection: MasterConnection | undefined = undefined;
   private isConnected = false;
-  /** When to try again, by the monotonic clock. */
+  /** Monotonic time of the next attempt. */
   private retryMs = DOUBLE_FIELD;
   private keptAliveMs = DOUBLE_FIELD;
-  /** How often in a row the master's data could not be taken. */
+  /** Number of consecutive snapshots that could not be loaded. */
   private refusals = 0;
 
   constructor(private readonly parts: MasterLinkParts) {
@@ -75,7 +75,7 @@ export class MasterLink {
     parts.commands.onLost = () => this.lost();
   }
 
-  // ---- facts
+  // ---- status
 
   get state(): LinkState | 'none' {
     if (this.master === undefined) return 'none';
@@ -83,12 +83,12 @@ export class MasterLink {
     return this.connection?.state ?? 'connect';
   }
 
-  /** The full synchronization under way, if there is one. */
+  /** The full sync in progress, if any. */
   get fullSync(): MasterConnection['fullSync'] {
     return this.connection?.fullSync;
   }
 
-  /** For how long the master has been silent, in ms; undefined: there is no connection in use. */
+  /** Milliseconds since the last data from the master. Undefined without a connection. */
   get silentMs(): number | undefined {
     const { clock, commands } = this.parts;
     if (!this.isConnected) return this.connection?.silentMs;
@@ -96,23 +96,26 @@ export class MasterLink {
     return master === undefined ? undefined : clock.monotonicNow() - master.lastInteractionMs;
   }
 
-  // ---- whom to follow
+  // ---- choosing the master
 
-  /** From now on this is the master. */
+  /** Switches to `master` and connects at once. */
   follow(master: MasterAddress): void {
     this.drop();
     this.expect(master);
     this.connect('Connecting to');
   }
 
-  /** This will be the master, once the cron runs: the server's own data are still to be loaded. */
+  /**
+   * Sets the master but leaves connecting to the cron, since at startup the local data must be
+   * loaded first.
+   */
   expect(master: MasterAddress): void {
     this.master = master;
     this.currentAttempts = this.totalAttempts = 0;
     this.refusals = 0;
   }
 
-  /** There is no master any more. */
+  /** Disconnects and forgets the master. */
   leave(): void {
     this.master = undefined;
     this.drop();
@@ -127,7 +130,7 @@ export class MasterLink {
     this.parts.commands.leave();
   }
 
-  /** Each run of the cron. */
+  /** Called on each run of the server cron. */
   cron(): void {
     if (this.master === undefined) return;
     const now = this.parts.clock.monotonicNow();
@@ -205,7 +208,7 @@ export class MasterLink {
         );
         return;
       case 'synced': {
-        // A master that knows no history can't go on with one: its name is nobody else's.
+        // After SYNC there is no replication ID. A random one ensures that no later PSYNC matches.
         const { id, offset } = end.from ?? { id: this.parts.makeId(), offset: 0 };
         const at = { id, offset, db: end.db };
         this.use(end.stream, (transport, peer) =>
@@ -216,7 +219,7 @@ export class MasterLink {
     }
   }
 
-  /** The master's commands are carried out from now on. */
+  /** Marks the link as up, and passes the connection to the stream applier. */
   private use(stream: Duplex, begin: (transport: Transport, peer: Peer) => void): void {
     this.refusals = 0;
     this.isConnected = true;
@@ -224,7 +227,7 @@ export class MasterLink {
     this.pastDownMs += this.upSinceMs - (this.downSinceMs ?? this.upSinceMs);
     const descriptor = stream instanceof Socket ? descriptorOf(stream) : -1;
     begin(StreamTransport.over(stream, descriptor), this.peerOf(stream));
-    // It may have ended while its data were loaded: nobody would be told.
+    // The socket may have closed during loading, and no further close event will come.
     if (stream.destroyed) {
       this.parts.commands.leave();
       this.lost();
@@ -237,7 +240,7 @@ export class MasterLink {
     return { ...IN_PROCESS, addr: `${host}:${port}` };
   }
 
-  /** The connection that was in use is gone. */
+  /** Handles the loss of an established link. */
   private lost(): void {
     if (!this.isConnected) return;
     this.isConnected = false;
@@ -246,7 +249,10 @@ export class MasterLink {
     if (this.master !== undefined) this.connect('Reconnecting to');
   }
 
-  /** @param longestMs at least half of it passes, so that not all come in the same moment */
+  /**
+   * Schedules a retry after 50 to 100% of `longestMs`, so that replicas do not all reconnect at
+   * once.
+   */
   private retryLater(longestMs: number): void {
     const { clock, random } = this.parts;
     this.retryMs = clock.monotonicNow() + longestMs * (0.5 + random() / 2);

@@ -1,4 +1,7 @@
-/** What carries out a master's stream, put together from the parts of a server. */
+/**
+ * Builds the StreamApplier from the server's components, and decides which errors count as
+ * divergence.
+ */
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Call } from '../../server/api/call.js';
 import type { Log } from '../../server/api/log.js';
@@ -21,7 +24,7 @@ import { Divergence } from './divergence.js';
 import { StreamCommands, type UnhurriedScripts } from './stream-commands.js';
 import { SyncedOffset } from './synced-offset.js';
 
-/** What it needs of a server. */
+/** The server components that the applier needs. */
 export interface ApplierHost {
   readonly blocking: Blocking;
   readonly call: Call;
@@ -42,11 +45,11 @@ export interface ApplierHost {
   random(): number;
   memory(): MemoryGate;
   scripts(): UnhurriedScripts;
-  /** Ends the server: it has come to something that must not be. */
+  /** Aborts the server after a fatal error. */
   panic(message: string): void;
 }
 
-/** Of an error, so much is logged. */
+/** Maximum logged length of an error. */
 const ERROR_SHOWN = 4096;
 
 export function makeApplier(
@@ -91,16 +94,17 @@ export function makeApplier(
   return applier;
 }
 
-/** Whether an error shows that this replica has not done what its master has. */
+/** Whether an error shows that this replica's data now differs from its master's. */
 function isDivergence({ config }: ApplierHost, error: string, command: string): boolean {
-  // Redis before 7 replicates a script also when it has failed after a write.
+  // Redis before 7 also replicates a script that failed after a write.
   if (command === 'eval' || command === 'evalsha') return /^(NOSCRIPT|OOM)/.test(error);
   if (config.values['replica-read-only']) return true;
-  // The clients of a writable replica may have changed the key. A full sync would delete what they wrote.
+  // On a writable replica, local clients may have changed the key. A full sync would delete their
+  // writes.
   return command === 'select' || command === '<unknown>' || error.startsWith('OOM');
 }
 
-/** A master's command has failed here: the data may differ from now on. */
+/** Logs a failed command from the master, and applies `propagation-error-behavior`. */
 function tellError({ config, log, panic, stats }: ApplierHost, error: string, command: string) {
   stats.unexpectedErrorReplies++;
   log.warning(

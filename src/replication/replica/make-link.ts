@@ -1,4 +1,4 @@
-/** A replica's link to its master, put together from the parts of a server. */
+/** Builds the MasterLink from the server's components. */
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Call } from '../../server/api/call.js';
 import type { FailoverState } from '../../server/api/failover.js';
@@ -14,7 +14,7 @@ import type { ReplicaFacts } from './handshake.js';
 import { MasterLink } from './link.js';
 import { Takeover } from './receive-load.js';
 
-/** What it needs of a server. */
+/** The server components that the link needs. */
 export interface LinkHost {
   readonly call: Call;
   readonly clients: Clients;
@@ -26,14 +26,14 @@ export interface LinkHost {
   readonly dial: Dial;
   random(): number;
   randomHex(bytes: number): string;
-  /** The port that clients are to use. @param isTls whether one for TLS is wanted, if there is one */
+  /** The client port to announce. @param isTls prefer the TLS port, if there is one */
   listeningPort(isTls: boolean): number;
 }
 
 /**
- * @param dropReplicas has this server's own replicas come anew: what they know of its data is no longer so
- * @param onRead told how many bytes have come for a full synchronization
- * @param failover whether this server's master is to become one by its request, and told whether it has
+ * @param dropReplicas disconnects sub-replicas when the data set is replaced
+ * @param onRead counts bytes received during a full sync
+ * @param failover decides whether PSYNC carries FAILOVER, and receives the result
  */
 export function makeLink(
   host: LinkHost,

@@ -1,26 +1,27 @@
 /**
- * Where a snapshot ends in what a master sends. The line before it says so:
+ * Finds the end of the snapshot in the bytes from the master. The preceding line selects one of two
+ * framings:
  *
- *     $<bytes>                    so many bytes, and behind them the stream follows at once
- *     $EOF:<40 characters>        until these characters come: the master didn't know the length
+ *     $<bytes>                    a known length; the replication stream follows directly
+ *     $EOF:<40 characters>        diskless sync: the snapshot ends with these characters
  *
- * The characters are drawn at random for each snapshot, so that no data hold them.
+ * The EOF marker is random for each snapshot, so it does not occur in the data.
  */
 
 const LENGTH = /^\$(\d+)$/;
 const MARK = /^\$EOF:(.{40})$/s;
 
 export interface SnapshotBounds {
-  /** Bytes of the snapshot; 0: not known. */
+  /** Snapshot size, or 0 if unknown. */
   readonly totalBytes: number;
   /**
-   * Hands on what is the snapshot's.
-   * @returns what stands behind the snapshot; undefined: more of it is to come
+   * Passes the snapshot's part of `chunk` to `give`.
+   * @returns the bytes after the snapshot, or undefined if it has not ended yet
    */
   take(chunk: Buffer, give: (bytes: Buffer) => void): Buffer | undefined;
 }
 
-/** @returns undefined if the line announces no snapshot */
+/** @returns undefined if the line is not a snapshot header */
 export function boundsOf(line: string): SnapshotBounds | undefined {
   const length = LENGTH.exec(line)?.[1];
   if (length !== undefined) return new KnownLength(Number(length));
@@ -45,7 +46,7 @@ class KnownLength implements SnapshotBounds {
 
 class EndMark implements SnapshotBounds {
   readonly totalBytes = 0;
-  /** The last bytes that have come: the mark may begin with them. */
+  /** The last bytes received, held back because they may be the start of the marker. */
   private tail: Buffer = Buffer.alloc(0);
 
   constructor(private readonly mark: Buffer) {}

@@ -1,20 +1,20 @@
 /**
- * A master's snapshot on its way into a file. Only once it is whole and on the disk does it take the place
- * of `dbfilename`:
+ * Writes the master's snapshot to a temporary file, which replaces `dbfilename` only when it is
+ * complete and fsynced:
  *
- *     temp-<ms>.<pid>.rdb ── all has come, synced ──> dump.rdb
+ *     temp-<ms>.<pid>.rdb ── complete, fsynced ──> dump.rdb
  *
- * Its header is read first: of a version that can't be read, nothing more is received.
+ * The RDB header is checked first, so the transfer of an unsupported version is aborted early.
  */
 import { dirname, join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
 import { parseRdbHeader, RDB_HEADER_BYTES, RDB_VERSION_MAX } from '../../persistence/rdb/format.js';
 import { systemErrorText } from '../../text/system-error.js';
 
-/** So much is written between two syncs: the last one then doesn't take long. */
+/** Bytes between incremental fsyncs, which keep the final one short. */
 const SYNC_BYTES = 8 * 1024 * 1024;
 
-/** Why a snapshot can't be taken, in a sentence for the log. */
+/** A snapshot cannot be stored or loaded. The message is for the server log. */
 export class SnapshotRefusal extends Error {}
 
 export class ReceivedFile {
@@ -58,7 +58,7 @@ export class ReceivedFile {
     if (this.header.length === RDB_HEADER_BYTES) checkVersion(this.header);
   }
 
-  /** Has what was written so far on the disk, by and by. What goes wrong shows at the end. */
+  /** Starts a background fsync unless one is running. Errors are left to the final fsync. */
   private syncSome(): void {
     if (this.syncs > 0) return;
     this.unsynced = 0;
@@ -74,12 +74,12 @@ export class ReceivedFile {
     });
   }
 
-  /** That was all: has it on the disk. @param done told why it is not, in a sentence; undefined: it is */
+  /** Runs the final fsync. @param done receives an error message, or undefined on success */
   finish(done: (failure: string | undefined) => void): void {
     this.sync((error) => done(error ? this.failed(error) : undefined));
   }
 
-  /** Has it take its place. @returns why it can't, in a sentence; undefined: it has */
+  /** Renames the file to `dbfilename`. @returns an error message, or undefined on success */
   install(): string | undefined {
     const { disk, path, temporary } = this;
     if (!this.isOpen) return 'The DB received from the master is not wanted any more';
@@ -89,7 +89,8 @@ export class ReceivedFile {
       return this.failed(error);
     }
     this.close();
-    // Until then a power failure may bring the old file back, which says where it is in the stream.
+    // Until the directory is fsynced, a power failure may restore the old file. That is safe: it
+    // records its own offset.
     disk.syncFolderLater(dirname(path), () => {});
     return undefined;
   }
@@ -99,7 +100,7 @@ export class ReceivedFile {
     return `Failed trying to put the DB received from the master in place: ${systemErrorText(error)}`;
   }
 
-  /** It is not wanted any more. */
+  /** Closes and deletes the temporary file. */
   drop(): void {
     if (!this.isOpen) return;
     this.close();
@@ -108,12 +109,12 @@ export class ReceivedFile {
 
   private close(): void {
     this.isOpen = false;
-    // A sync that is under way needs the file: it closes it.
+    // A running fsync still needs the descriptor, and closes it when it completes.
     if (this.syncs === 0) this.disk.close(this.fd);
   }
 }
 
-/** Opens the file that a snapshot is received into. @throws SnapshotRefusal */
+/** Creates the temporary file for a snapshot. @throws SnapshotRefusal */
 export function receiveFile(
   disk: Disk,
   { dir, dbfilename }: { readonly dir: string; readonly dbfilename: string },

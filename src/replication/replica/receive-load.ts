@@ -1,16 +1,19 @@
 /**
- * Puts a master's data in the place of this server's own. There are three ways (`repl-diskless-load`):
+ * Replaces this replica's data set with the master's snapshot. `repl-diskless-load` selects one of
+ * three ways:
  *
- *     file     it has come whole: the old keys go, and it is loaded             -LOADING meanwhile
- *     stream   there are no old keys: it is loaded as it comes (on-empty-db)    -LOADING meanwhile
- *     beside   loaded as it comes, into other databases, which then take the    the old keys are served, if
- *              place of the old ones (swapdb)                                   they are of the same history
+ *     file     receive the whole RDB file, flush, load it          -LOADING meanwhile
+ *     stream   there are no keys: load directly from the socket    -LOADING meanwhile
+ *              (on-empty-db, flushdb)
+ *     beside   load from the socket into spare databases, then     the old keys are served meanwhile,
+ *              swap them in (swapdb)                               if the replication ID is the same
  *
- * So the old keys go only when the new have come whole. What was loaded of data that turn out to be damaged
- * is thrown away: nobody is to see half a data set.
+ * In each case the old keys are deleted only after the snapshot has arrived completely. If the
+ * snapshot turns out to be corrupt, the loaded part is discarded, so that clients never see half a
+ * data set.
  *
- * The append-only file is another story's from then on. While the data change it is off; then it begins
- * anew, with a copy of the master's file where there is one.
+ * The old AOF does not match the new data set. It is suspended during the replacement, and then
+ * starts anew, with a copy of the master's RDB file as its base if there is one.
  */
 
 import type { Database } from '../../keyspace/database.js';
@@ -37,32 +40,34 @@ export interface TakeoverParts {
   readonly keyspace: Keyspace;
   readonly log: Log;
   readonly persistence: Persistence;
-  /** The data are about to go, and with them the place in a history that they stood at. */
+  /**
+   * Called just before the data set is replaced, which invalidates its replication ID and offset.
+   */
   onReplacing(): void;
 }
 
 export type LoadWay = 'file' | 'stream' | 'beside';
 
-/** What has become of a master's data. */
+/** The outcome of loading a snapshot. */
 export type TakeoverEnd =
-  /** They are this server's. @param db which database the master's commands go on in */
+  /** `db` is the selected database of the stream that follows. */
   | { readonly kind: 'loaded'; readonly db: number }
-  /** They are damaged, or did not come whole. */
+  /** The snapshot was corrupt, incomplete or refused. */
   | { readonly kind: 'failed' }
-  /** The server stops. */
+  /** The server is shutting down. */
   | { readonly kind: 'stopped' };
 
-/** What becomes of data that are loaded as they come. */
+/** The steps of a diskless load that differ between 'stream' and 'beside'. */
 interface StreamedData {
   begin(): void;
-  /** All is loaded: whether it is not wanted, and has it used. */
+  /** After loading: `isRefused` may reject the new data, and otherwise `adopt` activates it. */
   isRefused(): boolean;
   adopt(): void;
-  /** It can't be loaded, or is not wanted. */
+  /** Discards what was loaded, after a failure or refusal. */
   drop(): void;
 }
 
-/** How often it is looked whether the present data are still needed. */
+/** Polling interval of `idle`. */
 const IDLE_POLL_MS = 10;
 const PIECE_BYTES = 32 * 1024;
 
@@ -87,14 +92,15 @@ export class Takeover {
   }
 
   /**
-   * Whether the own keys are worth more than a master's data, which are none.
-   * @param path of the master's file
+   * Whether to refuse the snapshot because it is empty and this replica is not
+   * (`replica-refuse-empty-master`).
+   * @param path the received RDB file
    */
   refusesFile(path: string): boolean {
     return this.keepsKeys && !this.holdsKeys(path) && this.refuse();
   }
 
-  /** `replica-refuse-empty-master`, as long as there are keys to lose. */
+  /** Whether `replica-refuse-empty-master` is set and there are keys to lose. */
   private get keepsKeys(): boolean {
     return this.parts.config.values['replica-refuse-empty-master'] && this.hasKeys;
   }
@@ -107,7 +113,10 @@ export class Takeover {
     return true;
   }
 
-  /** Reads a file up to its first key. What is wrong with it shows when it is loaded. */
+  /**
+   * Reads an RDB file up to its first key. A corrupt file counts as non-empty, so that the real
+   * load reports the error.
+   */
   private holdsKeys(path: string): boolean {
     const { clock, keyspace, persistence } = this.parts;
     const { disk, moduleLoaders } = persistence.rdbLoading;
@@ -134,12 +143,12 @@ export class Takeover {
     return reader.fault !== undefined || reader.types.some((count) => count > 0);
   }
 
-  /** Has the master's file become `dbfilename`, and loads it. */
+  /** Installs the received file as `dbfilename`, and loads it. */
   async file(received: ReceivedFile): Promise<TakeoverEnd> {
     const { log, persistence } = this.parts;
     const { path } = received;
     await this.idle();
-    // From here until the file is open is one step: a save of the old data would take its name.
+    // No await from here until the file is open: a save of the old data could replace it.
     this.endSaving();
     const failure = received.install();
     if (failure !== undefined) {
@@ -164,8 +173,8 @@ export class Takeover {
   }
 
   /**
-   * Loads a snapshot as it comes, in place of no data or beside others.
-   * @returns where its bytes go, and what becomes of it
+   * Starts a diskless load.
+   * @returns the sink for the snapshot's bytes, and the outcome
    */
   stream(
     way: 'stream' | 'beside',
@@ -233,13 +242,13 @@ export class Takeover {
       return { kind: 'failed' };
     }
     data.adopt();
-    // No file has these data yet.
+    // The new data set is not on disk yet.
     call.dirty++;
     persistence.appendOnly.file.resume();
     return { kind: 'loaded', db: source.intake.position.db };
   }
 
-  /** What should never be wrong is the end of this load, not of the server. */
+  /** Runs the load. An unexpected exception fails this load instead of crashing the server. */
   private async run(source: LoadSource): Promise<LoadOutcome | undefined> {
     try {
       return await this.parts.persistence.dataLoading.run(source);
@@ -254,7 +263,9 @@ export class Takeover {
     this.parts.log.notice('MASTER <-> REPLICA sync: Loading DB in memory');
   }
 
-  /** @param outcome undefined: the server stops @param drop throws away what was loaded */
+  /**
+   * @param outcome undefined if the server is shutting down @param drop discards what was loaded
+   */
   private failed(outcome: LoadOutcome | undefined, from: string, drop: () => void): TakeoverEnd {
     if (outcome === undefined) return { kind: 'stopped' };
     const what = `Failed trying to load the MASTER synchronization DB from ${from}`;
@@ -263,9 +274,9 @@ export class Takeover {
     return { kind: 'failed' };
   }
 
-  // ---- the old data
+  // ---- the old data set
 
-  /** What is under way with the old data has no future: they are about to go. */
+  /** Stops the AOF and any backup of the old data set, which is about to be replaced. */
   private replacing(): void {
     this.parts.persistence.appendOnly.file.suspend();
     this.parts.persistence.endBackup('the data of a master replace those of this server');
@@ -296,7 +307,7 @@ export class Takeover {
     persistence.moduleKeep.flushed();
   }
 
-  /** Clients stay with the number of their database, and so get the new one. */
+  /** Swaps in the loaded databases. Clients keep their selected database number. */
   private exchange(databases: readonly Database[]): void {
     const { clients, keyspace } = this.parts;
     if (keyspace.observed) {
@@ -311,8 +322,8 @@ export class Takeover {
   }
 
   /**
-   * Waits until nobody else needs the data as they are: a script that was left in the middle goes on with
-   * those that it has begun with, and one load is enough at a time.
+   * Waits until the data set may be replaced: a suspended script must finish on the data that it
+   * started with, and only one load runs at a time.
    */
   private async idle(): Promise<void> {
     const { clock, persistence } = this.parts;
@@ -321,7 +332,7 @@ export class Takeover {
     }
   }
 
-  /** Who keeps nothing on the disk may want the master's file to go as well (`rdb-del-sync-files`). */
+  /** With `rdb-del-sync-files` and persistence disabled, deletes the received RDB file. */
   private removeIfUnwanted(path: string): void {
     const { config, log, persistence } = this.parts;
     const { appendonly, save, 'rdb-del-sync-files': isUnwanted } = config.values;

@@ -1,6 +1,6 @@
 /**
- * A master's snapshot that is loaded as it comes in, without a file: a source for `Loading`, which waits
- * for it where a file would have more.
+ * Diskless load: a `LoadSource` that parses the master's snapshot as it arrives from the socket.
+ * The loader waits whenever the received bytes are used up.
  */
 import type { LoadOutcome, LoadSource } from '../../server/persistence/loading/loading.js';
 import {
@@ -10,15 +10,15 @@ import {
 } from '../../server/persistence/loading/rdb-source.js';
 
 export interface StreamedSnapshotOptions {
-  /** 0: not known. */
+  /** Snapshot size, or 0 if unknown. */
   readonly totalBytes: number;
-  /** Whether clients are served from other data meanwhile. */
+  /** Whether clients are served from the old data set meanwhile. */
   readonly isBeside: boolean;
-  /** Told when so little waits to be loaded that more may come, and when it is too much. */
+  /** Backpressure: called with false when the buffer is full, and with true when it has drained. */
   onRoom(hasRoom: boolean): void;
 }
 
-/** So many bytes may wait to be loaded; then the master has to. */
+/** Buffered bytes above which reading from the master pauses. */
 const WAITING_MAX = 1024 * 1024;
 
 export class StreamedSnapshot implements LoadSource {
@@ -44,7 +44,7 @@ export class StreamedSnapshot implements LoadSource {
     });
   }
 
-  // ---- what comes
+  // ---- input
 
   push(bytes: Buffer): void {
     this.chunks.push(bytes);
@@ -53,13 +53,13 @@ export class StreamedSnapshot implements LoadSource {
     this.onBytes();
   }
 
-  /** That was all. */
+  /** The snapshot has arrived completely. */
   end(): void {
     this.hasEnded = true;
     this.onBytes();
   }
 
-  /** No more will come, though that was not all. */
+  /** The connection ended before the snapshot was complete. */
   cut(): void {
     if (this.hasEnded) return;
     this.isCut = true;
@@ -99,7 +99,7 @@ export class StreamedSnapshot implements LoadSource {
     if (piece !== undefined) reader.read(piece);
     else if (this.hasEnded) reader.end();
     if (reader.fault !== undefined) return this.failed(describeFault(reader.fault));
-    // The end may be missing though no key is: the master may have had more to say.
+    // A truncated transfer fails even if all keys were read, since more data may have followed.
     if (this.isCut) return this.failed(`offset ${this.bytesRead} -> the connection has ended`);
     if (piece !== undefined || !this.hasEnded) return undefined;
     this.intake.done();

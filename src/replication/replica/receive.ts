@@ -1,12 +1,12 @@
 /**
- * A full synchronization, from the line that announces the snapshot to data that are loaded:
+ * Full sync, on the replica's side: from the snapshot's header line until it is loaded (Redis:
+ * `readSyncBulkPayload`).
  *
- *     waiting    until the master has made it: empty lines keep the connection
- *     receiving  into a file, or straight into databases
+ *     waiting    the master prepares the snapshot, and sends empty lines as keepalives
+ *     receiving  into a temporary file, or directly into databases
  *     loading    the file
  *
- * Whatever goes wrong is in the log. The connection is somebody else's: bytes go in, and the outcome comes
- * out.
+ * The caller owns the connection: it passes bytes in and gets the outcome. Errors are logged here.
  */
 
 import type { Disk } from '../../persistence/disk.js';
@@ -30,17 +30,17 @@ export interface FullSyncParts {
 
 export type FullSyncEnd =
   /**
-   * The master's data are this server's.
-   * @param db which database its commands go on in @param rest what has come of them
+   * The snapshot is loaded. `db` is the stream's selected database, and `rest` holds the stream
+   * bytes that have already arrived.
    */
   | { readonly kind: 'loaded'; readonly db: number; readonly rest: Buffer }
-  /** The connection was lost, or the master had to give up: it may work at once. */
+  /** The connection was lost, or the master aborted. An immediate retry may succeed. */
   | { readonly kind: 'broken' }
-  /** The data can't be taken. It will hardly be otherwise the next time. */
+  /** The snapshot could not be stored or loaded. A retry will probably fail too. */
   | { readonly kind: 'refused' };
 
 export interface FullSyncHost {
-  /** Whether the connection is to be read: bytes wait in it meanwhile. */
+  /** Pauses or resumes reading from the connection. */
   setReading(isReading: boolean): void;
   onEnd(end: FullSyncEnd): void;
 }
@@ -48,17 +48,17 @@ export interface FullSyncHost {
 /** Where the snapshot's bytes go. */
 interface Destination {
   take(bytes: Buffer): void;
-  /** All has come. @param rest what stands behind it */
+  /** The snapshot is complete. @param rest the bytes after it */
   end(rest: Buffer): void;
-  /** Forgets what has come, unless it was all. */
+  /** Discards the snapshot, unless its load has already taken it over. */
   drop(): void;
 }
 
 export class FullSync {
-  /** Bytes of the snapshot; 0: not known, or none has come yet. */
+  /** Snapshot size, or 0 if unknown or not announced yet. */
   totalBytes = 0;
   readBytes = 0;
-  /** Whether all has come, and the connection has nothing to say for a while. */
+  /** Whether the snapshot has arrived completely. Reading is paused until it is loaded. */
   isLoading = false;
   private readonly lines = new LineReader();
   private bounds: SnapshotBounds | undefined = undefined;
@@ -66,14 +66,14 @@ export class FullSync {
   private isStreamed = false;
   private hasEnded = false;
 
-  /** @param hasSameHistory whether the data are those of an earlier place in the master's history */
+  /** @param hasSameHistory whether the current data set has the master's replication ID */
   constructor(
     private readonly parts: FullSyncParts,
     private readonly hasSameHistory: boolean,
     private readonly host: FullSyncHost,
   ) {}
 
-  /** Takes what the master sends. */
+  /** Processes bytes from the master. */
   take(chunk: Buffer): void {
     if (this.hasEnded) return;
     try {
@@ -84,15 +84,15 @@ export class FullSync {
     }
   }
 
-  /** The connection has ended. That is no matter once all has come. */
+  /** The connection has closed. That is ignored if the snapshot is already complete. */
   lost(): void {
     if (this.isLoading) return;
     this.destination?.drop();
-    // What is loaded as it comes ends by itself, for the old data must be served again first.
+    // A diskless load reports its own end, once it has cleaned up and clients can be served again.
     if (!this.isStreamed) this.end({ kind: 'broken' });
   }
 
-  /** Nobody wants the data any more: `onEnd` is not called. */
+  /** Aborts the sync without calling `onEnd`. */
   cancel(): void {
     this.hasEnded = true;
     this.destination?.drop();
@@ -204,13 +204,13 @@ export class FullSync {
     };
   }
 
-  // ---- the end
+  // ---- completion
 
   private await(end: Promise<TakeoverEnd>, then: (end: TakeoverEnd) => void): void {
     void end.then(then).catch((error: unknown) => this.failed(error));
   }
 
-  /** Whatever goes wrong with a master's bytes is the end of its connection, not of the server. */
+  /** Any error while processing the master's bytes ends the sync, not the server. */
   private failed(error: unknown): void {
     const isExpected = error instanceof SnapshotRefusal;
     this.refuse(isExpected ? error.message : `Internal error: ${stackOf(error)}`);

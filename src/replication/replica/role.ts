@@ -1,16 +1,14 @@
 /**
- * Whether this server is a master or a replica, and what follows from that.
+ * Switches the server between master and replica, and applies the consequences.
  *
- *     follow    the data belong to a master from now on: clients may only read, keys expire when it says
- *               so, and this server's own replicas get its stream. Nothing is dropped yet: the old master
- *               of a new one goes on from where both were the same
- *     lead      promotion: the data go on by themselves, under a new id; the old one stays valid for what
- *               both have. Replicas come anew, to learn it
+ *     follow    demotion: clients become read-only, keys expire only when the master deletes them, and
+ *               sub-replicas get the master's stream. The data is kept, so a partial resync is possible.
+ *     lead      promotion: continues under a new replication ID, and keeps the old one as the secondary.
+ *               Replicas are disconnected so that they learn the new ID.
  *
- * A replica without connection serves what it has, however old, unless `replica-serve-stale-data` is no.
- * But one that has had no data yet doesn't pretend that there are none (Redis does).
- *
- * Source: replicationSetMaster, replicationUnsetMaster and processCommand in Redis 7.2.
+ * A disconnected replica serves stale data unless `replica-serve-stale-data` is no. Unlike in
+ * Redis, a replica that has never had data refuses reads, instead of appearing empty.
+ * Source: `replicationSetMaster`, `replicationUnsetMaster` and `processCommand` in Redis 7.2.
  */
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { OwnExpiries } from '../../keyspace/own-expiries.js';
@@ -37,23 +35,23 @@ export interface RoleParts {
   readonly stream: ReplicationStream;
   clients(): Iterable<Client>;
   dropReplicas(): void;
-  /** Whether there is no key. */
+  /** Whether all databases are empty. */
   isEmpty(): boolean;
 }
 
 const LINK_DOWN =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
-/** Clients know what to do about the code: try again. */
+/** Uses the LOADING code, because clients already retry on it. */
 const NO_DATA = 'LOADING This replica has no data yet: it waits for those of its master';
 const UNBLOCKED = new ReplyError(
   'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)',
 );
-/** What clients wait for that a replica can't give them. */
+/** Kinds of blocked clients that are unblocked on demotion. */
 const ENDED: ReadonlySet<BlockReason['kind']> = new Set(['keys', 'wait']);
 
 export class Role implements ReplicaGate {
   isReplica = false;
-  /** Whether the data are a master's, or were, however many there are. */
+  /** Whether the data set came from a master, even if it is stale or empty. */
   private hasData = false;
 
   constructor(private readonly parts: RoleParts) {
@@ -64,7 +62,7 @@ export class Role implements ReplicaGate {
     config.follow(['replica-read-only', 'replica-serve-stale-data'], () => this.update());
   }
 
-  /** The server is a replica from its start on: so far it has no data that a master could know. */
+  /** Enters the replica role without a position for PSYNC, as at startup. */
   start(): void {
     const { pauses, stream } = this.parts;
     this.isReplica = true;
@@ -74,7 +72,7 @@ export class Role implements ReplicaGate {
     this.update();
   }
 
-  /** The server is a replica from now on. */
+  /** Demotes a master to a replica. */
   follow(): void {
     if (this.isReplica) return;
     const { applier, log } = this.parts;
@@ -88,7 +86,7 @@ export class Role implements ReplicaGate {
     this.endWaiting();
   }
 
-  /** The server is a master from now on. */
+  /** Promotes a replica to a master. */
   lead(): void {
     if (!this.isReplica) return;
     const { applier, dropReplicas, log, pauses, stream } = this.parts;
@@ -108,7 +106,7 @@ export class Role implements ReplicaGate {
     this.update();
   }
 
-  /** The data were loaded from a file that says of which place in a history they are. */
+  /** The data set was loaded from a file that records its replication ID and offset. */
   restored(): void {
     this.hasData = true;
     this.update();
@@ -116,7 +114,7 @@ export class Role implements ReplicaGate {
 
   private switched(): void {
     if (this.isConnected) this.hasData = true;
-    // They are about to be replaced: should that fail, there are none.
+    // The data set is about to be replaced. If that fails, there is none.
     else if (this.parts.applier.position === undefined) this.hasData = false;
     this.update();
   }
@@ -125,7 +123,7 @@ export class Role implements ReplicaGate {
     return this.parts.applier.master !== undefined;
   }
 
-  /** Puts what holds where it is asked for. */
+  /** Applies the role to the gate, the read-only guard and expiry. */
   private update(): void {
     const { commands, config, gate, keyspace } = this.parts;
     const servesOld = config.values['replica-serve-stale-data'];
@@ -148,7 +146,7 @@ export class Role implements ReplicaGate {
     }
   }
 
-  /** Clients that wait for keys or replicas would wait in vain. */
+  /** Unblocks clients that wait for keys or replicas, which a replica would never satisfy. */
   private endWaiting(): void {
     for (const client of [...this.parts.clients()]) {
       const { blockedBy } = client;
@@ -181,7 +179,7 @@ export class Role implements ReplicaGate {
     return (bits & CommandBit.Readonly) !== 0 && isEmpty() ? NO_DATA : undefined;
   }
 
-  /** `replica-ignore-maxmemory`: whether the master alone says what has to go. */
+  /** `replica-ignore-maxmemory`: whether eviction is left to the master. */
   get ignoresMemoryLimit(): boolean {
     return this.isReplica && this.parts.config.values['replica-ignore-maxmemory'];
   }

@@ -1,14 +1,16 @@
 /**
- * Carries out a master's commands, batch by batch, as fast as clients' own are.
+ * Executes the master's commands in batches, as fast as those of normal clients.
  *
- * They were allowed once, and have to be obeyed: they pass no gate. Replies are dropped; one that is an
- * error means that the data differ from the master's, and is told. No key is found expired, for the
- * master's clock alone decides, and nothing waits: what a waiting client got is in the stream, too.
- * Otherwise they are commands like others: counted and timed, told to whoever listens, passed on to the
- * append-only file. After a SELECT that has failed, commands are skipped until one succeeds.
+ * The master has already accepted them, so they bypass the gate. Replies are discarded, but an
+ * error reply suggests diverged data and is reported. Keys never count as expired, because only the
+ * master's clock decides that. Commands never block, because the stream already contains what
+ * blocked clients received.
  *
- *     SET a 1 | MULTI | INCR a | SET b 2 | EXEC | REPLCONF GETACK *
- *     begins and ends by itself | a unit        | the caller's business
+ * Otherwise they are normal commands: counted, timed, notified and appended to the AOF. After a
+ * failed SELECT, commands are skipped until a SELECT succeeds.
+ *
+ *     SET a 1        | MULTI | INCR a | SET b 2 | EXEC | REPLCONF GETACK *
+ *     stands alone   | one unit                        | left to the caller
  *
  * Allocates nothing; guarded by `npm run bench`.
  */
@@ -33,7 +35,7 @@ import { anyWaitsForSnapshot, type Request } from '../../server/execution/snapsh
 import type { Propagation } from '../../server/propagation/propagation.js';
 import type { Stats } from '../../server/stats.js';
 
-/** Scripts that take their time are left in the middle. */
+/** Resumes a replayed script that was suspended for running too long. */
 export interface UnhurriedScripts {
   readonly isReplayLeft: boolean;
   resumeReplay(call: Call): void;
@@ -49,9 +51,11 @@ export interface StreamCommandsParts {
   readonly stats: Stats;
   memory(): MemoryGate;
   scripts(): UnhurriedScripts;
-  /** Clients that wait for keys, and may be served between two commands. */
+  /** Clients blocked on keys, which may be served between two commands. */
   waiting(): { readonly hasReady: boolean; serve(): void };
-  /** A command has answered with an error. @param command its name; undefined: there is none such */
+  /**
+   * A command replied with an error. @param command its name, or undefined for an unknown command
+   */
   onError(error: string, command: string | undefined): void;
   /** A write was skipped, because the stream is in a database that this server lacks. */
   onSkipped(command: string): void;
@@ -60,7 +64,7 @@ export interface StreamCommandsParts {
 const NESTED = 'ERR MULTI calls can not be nested';
 
 export class StreamCommands {
-  /** Whether a transaction is under way. */
+  /** Whether a transaction is open. */
   isInUnit = false;
   /** Whether the stream is in a database that this server lacks. */
   lacksDatabase = false;
@@ -82,7 +86,7 @@ export class StreamCommands {
     this.select = commands.byOriginalName('select');
   }
 
-  /** Looks up what the batch's reader has parsed. */
+  /** Looks up the commands of the parsed batch, and prefetches their keys. */
   open(client: Client): void {
     const { batch } = this.parts.execution;
     batch.open();
@@ -125,9 +129,9 @@ export class StreamCommands {
   }
 
   /**
-   * Runs the requests of the batch from number `from` on, up to the next REPLCONF, or MULTI outside of a
-   * unit.
-   * @returns the number of the first that was not run
+   * Runs the batch from request `from` up to the next REPLCONF, or the next MULTI outside a
+   * transaction.
+   * @returns the index of the first request that was not run
    */
   run(client: Client, from: number): number {
     const { clock, execution, stats } = this.parts;
@@ -165,7 +169,7 @@ export class StreamCommands {
     return i;
   }
 
-  /** Request `i`, a MULTI, is carried out: all up to its EXEC is one unit. */
+  /** Handles MULTI: all commands up to the EXEC are propagated as one unit. */
   beginUnit(): void {
     this.isInUnit = true;
     this.parts.propagation.begin();
@@ -182,7 +186,7 @@ export class StreamCommands {
     if (call.propagating) propagation.afterCommand(call, this.exec!);
   }
 
-  /** `call` is the master's. */
+  /** Sets up the shared `call` for the master client. */
   private enter(client: Client): void {
     const { call, clock } = this.parts;
     call.client = client;
@@ -223,7 +227,10 @@ export class StreamCommands {
     if (gate.has(ServerGate.KeysAwaited) && !this.isInUnit) this.serveOthers();
   }
 
-  /** Runs a command that somebody may want to know of. */
+  /**
+   * The slow path, taken when any gate bit is set: with eviction, and the notifications of a normal
+   * command.
+   */
   private executeNoted(client: Client, command: RegisteredCommand): void {
     const { execution, gate } = this.parts;
     if (gate.has(ServerGate.MemoryLimited)) {
@@ -238,7 +245,10 @@ export class StreamCommands {
     execution.processor.invoke(client, command, this.args, 'request');
   }
 
-  /** Only masters before Redis 7 send scripts: whatever follows needs what they do. */
+  /**
+   * Runs a suspended script to its end, since later commands depend on it. Only masters before
+   * Redis 7 send scripts.
+   */
   private finishScript(client: Client, command: RegisteredCommand): void {
     const { call, execution } = this.parts;
     const scripts = this.parts.scripts();
@@ -254,7 +264,7 @@ export class StreamCommands {
     this.parts.onError(this.reply.firstErrorFrom(0), command?.fullName);
   }
 
-  /** Serves clients that wait for what a command has brought. */
+  /** Serves blocked clients whose keys a command has made ready. */
   private serveOthers(): void {
     const { clock, execution } = this.parts;
     const waiting = this.parts.waiting();

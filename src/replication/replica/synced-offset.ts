@@ -1,16 +1,18 @@
 /**
- * Up to which offset of its master's stream a replica has all on its disk, for the master's WAITAOF.
+ * The replication offset up to which this replica has fsynced its AOF, reported as FACK for the
+ * master's WAITAOF.
  *
- * The append-only file knows of commands, not of bytes of the stream. So a place is noted, in both
- * counts, and once its commands are synced, so are its bytes; then the next one is noted. When nothing is
- * left to be synced, the answer is where the stream is: PINGs are in no file.
+ * The AOF counts commands, not stream bytes. This class records a checkpoint in both units. When
+ * the checkpoint's commands are fsynced, its offset is reported and the next checkpoint is taken.
+ * If nothing is left to fsync, the current offset is reported, since PINGs advance it without being
+ * written.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 
 export interface SyncedOffsetParts {
-  /** Bytes of the stream that are applied. */
+  /** The applied replication offset. */
   offset(): number;
-  /** Commands passed on so far, and how many of them are synced. */
+  /** Number of commands propagated so far, and how many of them are fsynced. */
   sequence(): number;
   syncedSequence(): number;
 }
@@ -38,7 +40,7 @@ export class SyncedOffset {
     return this.synced;
   }
 
-  /** The data are others, of another stream. */
+  /** Called after a full sync, which starts another stream. */
   reset(): void {
     this.synced = 0;
     this.noted = this.parts.offset();

@@ -1,52 +1,56 @@
 /**
- * The last bytes of the replication stream: one copy for all replicas, those that come back included.
+ * The replication backlog: the most recent bytes of the stream, in one copy that serves both
+ * connected replicas and partial resyncs.
  *
- *     first                                              tail
- *     [····block····] ─> [····block····] ─> [····block····] ─> [··used··|  room  ]
- *          ^ a slow replica's reader             ^ another's          ^ endOffset
+ *     first                                                    tail
+ *     [····block····] ─> [····block····] ─> [····block····] ─> [··used··|  free  ]
+ *          ^ a slow replica's reader             ^ another's            ^ endOffset
  *
- * Bytes are appended to the last block. Blocks are dropped from the front while more than `limitBytes`
- * would be left, and no reader is in them: what a slow replica still needs stays, and whoever comes
- * back may ask for it, too. So a lost link is cheap as long as any replica is behind.
+ * Bytes are appended to the last block. The first block is dropped if at least `limitBytes` would
+ * remain and no reader is in it. Data retained for a slow replica is thus also available for a
+ * partial resync.
  *
- * An offset is the number of a byte in the stream, from 1 on. `firstOffset` is that of the first byte
- * held, `endOffset` that of the next one to come: an empty backlog has both the same.
+ * Offsets number the stream's bytes from 1. `firstOffset` is the first byte held and `endOffset`
+ * the next to be appended, so they are equal in an empty backlog.
  *
- * Appending allocates nothing as long as there are dropped blocks to be used again. A replica may be behind
- * for a moment many times a second, and buffers that come and go have the collector mark all of the heap.
- *
+ * Dropped blocks are reused, so appending normally allocates nothing. A replica may fall behind
+ * briefly many times a second, and allocating buffers at that rate would trigger full garbage
+ * collections.
  * Source: the comment on replication buffers in Redis 7.2's server.h, and redis/redis#9166.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 
-/** A block's size is this part of the limit, within these bounds, in bytes. */
+/** The block size is the limit / LIMIT_SHARE, within these bounds. */
 const LIMIT_SHARE = 16;
 const BLOCK_MIN_BYTES = 16 * 1024;
 const BLOCK_MAX_BYTES = 1024 * 1024;
-/** What is written in one piece leaves the end of a block unused: it may be this part of one. */
+/**
+ * A contiguous write may waste the end of a block, so it is limited to the block size /
+ * PIECE_SHARE.
+ */
 const PIECE_SHARE = 8;
-/** Dropped blocks of so many bytes are kept to be used again. */
+/** Maximum total size of the dropped blocks that are kept for reuse. */
 const SPARE_BYTES = 8 * 1024 * 1024;
 
-/** What bytes are sent through: see Transport. */
+/** The part of Transport that a reader writes to. */
 export interface ByteSink {
   readonly hasRoom: boolean;
-  /** @returns where the bytes begin that it has not taken */
+  /** @returns the position of the first byte that was not accepted */
   write(buf: Buffer, start: number, end: number): number;
 }
 
 export class Backlog {
   private firstBlock: Block;
   private tail: Block;
-  /** Dropped blocks, to be used again: up to SPARE_BYTES of them. */
+  /** Dropped blocks kept for reuse, up to SPARE_BYTES. */
   private spares: Buffer[] = [];
   private end = DOUBLE_FIELD;
   private limit = 0;
-  /** Size of the next blocks, in bytes. */
+  /** Size of new blocks, in bytes. */
   private blockSize = 0;
   private memory = 0;
-  /** How many read from it. */
+  /** Number of active readers. */
   readers = 0;
 
   /** @param limitBytes `repl-backlog-size` */
@@ -57,27 +61,27 @@ export class Backlog {
     this.firstBlock = this.tail;
   }
 
-  /** The number of the first byte that it holds. */
+  /** The offset of the first byte held. */
   get firstOffset(): number {
     return this.firstBlock.start;
   }
 
-  /** The number of the next byte to come. */
+  /** The offset of the next byte to be appended. */
   get endOffset(): number {
     return this.end;
   }
 
-  /** How many bytes of the stream it holds: repl_backlog_histlen. */
+  /** Bytes of the stream held (`repl_backlog_histlen`). */
   get length(): number {
     return this.end - this.firstBlock.start;
   }
 
-  /** Memory of all blocks. */
+  /** Allocated size of all blocks. */
   get memoryBytes(): number {
     return this.memory;
   }
 
-  /** What of it is kept for replicas that are slow, beyond what it is to be anyway. */
+  /** Memory beyond `limitBytes` that is retained for slow replicas. */
   get excessBytes(): number {
     return this.readers === 0 ? 0 : Math.max(0, this.memory - this.limit);
   }
@@ -95,12 +99,12 @@ export class Backlog {
     this.spares = [];
   }
 
-  /** What is no longer than this may be written in one piece. */
+  /** The maximum size for `reserve`. */
   get pieceBytes(): number {
     return this.blockSize / PIECE_SHARE;
   }
 
-  /** Drops all, and its memory. The next byte has this number. All readers must be released before. */
+  /** Frees all blocks, and restarts at `offset`. All readers must have been released. */
   reset(offset: number): void {
     this.end = offset;
     this.memory = 0;
@@ -126,8 +130,9 @@ export class Backlog {
   }
 
   /**
-   * Where the next bytes can be written in one piece; `commit` has them count.
-   * @param size up to `pieceBytes` @returns a block: its bytes from `used` on
+   * Reserves contiguous space. The caller writes into it and then calls `commit`.
+   * @param size at most `pieceBytes`
+   * @returns the block to write to, starting at its `used`
    */
   reserve(size: number): Block {
     const { tail } = this;
@@ -140,7 +145,7 @@ export class Backlog {
     this.end += size;
   }
 
-  /** Drops what is too much and not needed. */
+  /** Drops leading blocks that exceed the limit and have no reader. */
   trim(): void {
     while (this.firstBlock !== this.tail) {
       const { firstBlock } = this;
@@ -157,14 +162,14 @@ export class Backlog {
     spares.push(bytes);
   }
 
-  /** Whether the stream can be read from this byte on. The next one to come is valid, too. */
+  /** Whether a reader can start at `offset`. That includes `endOffset`. */
   has(offset: number): boolean {
-    // Blocks go when another begins: by now there may be one too many.
+    // Appending trims only when it starts a new block, so there may be one too many.
     this.trim();
     return offset >= this.firstOffset && offset <= this.end;
   }
 
-  /** @param offset one that it `has` */
+  /** @param offset must satisfy `has` */
   readFrom(offset: number): BacklogReader {
     let block = this.firstBlock;
     while (block.next !== undefined && offset >= block.next.start) block = block.next;
@@ -185,13 +190,13 @@ export class Backlog {
   }
 }
 
-/** A stretch of the stream: the first `used` bytes. */
+/** A segment of the stream, in the first `used` bytes of a buffer. */
 class Block {
   used = 0;
-  /** How many readers have come to it and not yet beyond. */
+  /** Number of readers positioned in this block. */
   readers = 0;
   next: Block | undefined = undefined;
-  /** The number of its first byte. */
+  /** The offset of its first byte. */
   readonly start: number = DOUBLE_FIELD;
 
   constructor(
@@ -202,11 +207,11 @@ class Block {
   }
 }
 
-/** How far one replica has come. It keeps the blocks from there on. */
+/** One replica's position in the backlog. It retains all blocks from that position on. */
 export class BacklogReader {
   private isReleased = false;
 
-  /** @param at the bytes of the block that it has no need of */
+  /** @param at the start position within `block` */
   constructor(
     private readonly backlog: Backlog,
     private block: Block,
@@ -216,17 +221,20 @@ export class BacklogReader {
     backlog.readers++;
   }
 
-  /** The number of the next byte that it reads. */
+  /** The offset of the next byte to read. */
   get offset(): number {
     return this.block.start + this.at;
   }
 
-  /** How much there is to be read. */
+  /** Bytes left to read. */
   get pendingBytes(): number {
     return this.isReleased ? 0 : this.backlog.endOffset - this.offset;
   }
 
-  /** Hands over as much as is taken, and no block more once that is `enough`. @returns how many bytes */
+  /**
+   * Writes until the sink is full. No further block is started after `enough` bytes. @returns bytes
+   * written
+   */
   writeTo(sink: ByteSink, enough = Number.POSITIVE_INFINITY): number {
     let written = 0;
     while (!this.isReleased && written < enough && sink.hasRoom) {
@@ -242,7 +250,7 @@ export class BacklogReader {
     return written;
   }
 
-  /** It needs nothing more. */
+  /** Stops retaining blocks. */
   release(): void {
     if (this.isReleased) return;
     this.isReleased = true;

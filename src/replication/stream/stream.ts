@@ -1,13 +1,15 @@
 /**
- * The replication stream: every change, as the commands that make it again elsewhere.
+ * The replication stream: every change to the data set, encoded as commands (Redis:
+ * `replicationFeedSlaves`).
  *
- *     master    Propagation ──command──> encoded once ─┐
- *     replica   its master's bytes, once applied ──raw─┴─> backlog ──> replicas
+ *     master    Propagation ──command──> encoded once ──────┐
+ *     replica   its master's bytes, once applied ──raw──────┴─> backlog ──> replicas
  *
- * It runs from the first replica's coming until none has been there for `repl-backlog-ttl`. Before and
- * after nothing is encoded: a server without replicas pays nothing for them.
+ * On a master, the stream is open from the first replica's connection until there has been none for
+ * `repl-backlog-ttl`. While it is closed nothing is encoded, so a server without replicas pays
+ * nothing.
  *
- * Invariant: `history.offset` is the number of the last byte in the backlog.
+ * Invariant: while it is open, `history.offset` is the offset of the last byte in the backlog.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { NO_DATABASE } from '../../persistence/aof/command-buffer.js';
@@ -33,11 +35,14 @@ export class ReplicationStream implements PropagationSink {
   /** Whether there is a backlog. */
   isOpen = false;
 
-  /** Whether the stream is the server's master's, and what the server itself changes no part of it. */
+  /** Whether the stream relays a master's bytes. Local changes are then not part of it. */
   private isRelay = false;
-  /** The database that the stream is at. */
+  /** The stream's selected database. */
   private selected = NO_DATABASE;
-  /** How many commands were passed on when the offset was last looked at without a backlog. */
+  /**
+   * While there is no backlog: the propagation sequence number that the offset already accounts
+   * for.
+   */
   private counted = DOUBLE_FIELD;
 
   constructor(private readonly parts: StreamParts) {
@@ -46,7 +51,7 @@ export class ReplicationStream implements PropagationSink {
     this.backlog = parts.backlog;
   }
 
-  /** From now on all is kept for replicas. */
+  /** Creates the backlog and starts recording. */
   open(): void {
     if (this.isOpen) return;
     this.countUnseen();
@@ -55,7 +60,7 @@ export class ReplicationStream implements PropagationSink {
     this.follow();
   }
 
-  /** Nobody wants it any more: frees the backlog. */
+  /** Stops recording and frees the backlog. */
   close(): void {
     this.isOpen = false;
     this.follow();
@@ -64,8 +69,8 @@ export class ReplicationStream implements PropagationSink {
   }
 
   /**
-   * Without a backlog nothing is encoded for replicas. If there is an append-only file, each command
-   * counts for one byte then, as in Redis: so the offset shows that the data have changed.
+   * Updates the offset while there is no backlog. If the AOF is enabled, each command then counts
+   * as one byte, as in Redis, so that the offset still shows that the data has changed.
    */
   countUnseen(): void {
     if (this.isOpen) return;
@@ -74,20 +79,20 @@ export class ReplicationStream implements PropagationSink {
     this.counted = sequence;
   }
 
-  /** Drops the backlog: the data are others, from `history.offset` on. */
+  /** Empties the backlog, and restarts it at `history.offset`. */
   reset(): void {
     this.backlog.reset(this.history.offset + 1);
     this.forgetDatabase();
   }
 
-  /** @param isRelay true: the server is a replica, and the stream is what `raw` is given */
+  /** @param isRelay true on a replica, whose stream consists only of the bytes passed to `raw` */
   setRelay(isRelay: boolean): void {
     this.isRelay = isRelay;
     this.forgetDatabase();
     this.follow();
   }
 
-  /** Whether this server decides what is in the stream. */
+  /** Whether the stream is open and produced by this server rather than relayed. */
   get isOwn(): boolean {
     return this.isOpen && !this.isRelay;
   }
@@ -96,18 +101,18 @@ export class ReplicationStream implements PropagationSink {
     this.parts.propagation.feed(this, this.isOwn);
   }
 
-  /** Has the next command name its database. */
+  /** Forces a SELECT before the next command. */
   forgetDatabase(): void {
     this.selected = NO_DATABASE;
   }
 
-  /** Where the data are in it. */
+  /** The current replication ID, offset and selected database. */
   get position(): StreamPosition {
     const { id, offset } = this.history;
     return { id, offset, db: Math.max(0, this.selected) };
   }
 
-  // ---- what is appended
+  // ---- appending
 
   /** Allocates nothing for small commands; guarded by `npm run bench`. */
   command(db: number, args: Args): void {
@@ -115,7 +120,7 @@ export class ReplicationStream implements PropagationSink {
     this.request(args);
   }
 
-  /** A command as it is, whatever database the stream is at. */
+  /** Appends a command without a SELECT. */
   request(args: Args): void {
     const { backlog } = this;
     const capacity = encodedBytesMax(args);
@@ -137,12 +142,12 @@ export class ReplicationStream implements PropagationSink {
     this.append(EXEC);
   }
 
-  /** A request that works on no database: PING, REPLCONF GETACK. */
+  /** Appends an encoded command that needs no database, such as PING or REPLCONF GETACK. */
   append(request: Uint8Array): void {
     this.raw(request, 0, request.length);
   }
 
-  /** On a replica: its master's bytes, as they came. */
+  /** Appends bytes unchanged. A replica relays its master's stream with this. */
   raw(buf: Uint8Array, start: number, end: number): void {
     this.history.offset += end - start;
     if (this.isOpen) this.backlog.append(buf, start, end);
@@ -153,7 +158,7 @@ export class ReplicationStream implements PropagationSink {
     this.append(encodeRequest('SELECT', String(db)));
   }
 
-  /** Without a copy of all of it in one piece. */
+  /** Appends a large command piece by piece, without encoding it into one buffer. */
   private longCommand(args: Args): void {
     const { buf, count } = args;
     this.append(Buffer.from(`*${count}\r\n`));
