@@ -1,6 +1,6 @@
 /**
- * A hash table of byte strings outside of the JavaScript heap: the keyspace, and the big hashes,
- * sets and sorted sets.
+ * A chained hash table of byte strings, stored outside the JavaScript heap. It backs the keyspace
+ * and large hashes, sets and sorted sets. Redis: dict.c.
  *
  *     buckets   [ 0 | 7 | 0 | 3 | … ]            one entry number per bucket (0: none)
  *                    |
@@ -8,27 +8,25 @@
  *                                  |
  *     arena     [ key length | value length | key | value ]
  *
- * A lookup costs one cache miss at each of the three. They depend on each other, but not on those
- * of another key: `prefetch` takes a batch of hashes and touches all buckets, then all entries, then all
- * blocks, so that the processor overlaps the misses of the whole batch. That, not the arithmetic, is
- * what makes a pipelined server fast.
+ * Prefetching. A lookup costs one cache miss at each of the three levels. These misses depend on
+ * each other, but not on those of another key. `prefetch` takes a batch of hashes and touches all
+ * their buckets, then all entries, then all blocks, so that the processor overlaps the misses of
+ * the whole batch. This matters more for pipelined throughput than the arithmetic does.
  *
- * Entry numbers are stable for an entry's life: growing the table moves no entry, only relinks it.
+ * Incremental rehashing. At a load factor of 1 the dict allocates a second bucket table, and every
+ * operation moves one bucket to it (`rehashStep`), so no single request pays for the whole resize.
+ * `rehashAt` determines which table holds a hash, also for new entries. The second table is
+ * therefore written in order, and the system commits its memory one page at a time. Rehashing only
+ * relinks entries: it never moves one or changes its entry number.
  *
- * Growth is incremental: a second table of buckets is made, and every operation moves one bucket
- * over (`rehashStep`), so no single request pays for all. `rehashAt` says which of the two tables
- * holds a hash, also a new one. So the second table is written in order, and the system gives it
- * memory a page at a time.
+ * SCAN. The cursor counts in reverse binary, incrementing the bucket index from its highest bit. A
+ * bucket in a table of size 2^n holds the entries of those buckets in a table of size 2^(n+1) that
+ * share its low n bits, and reverse counting visits those buckets consecutively. A cursor thus
+ * stays valid when the table grows or shrinks between calls: every entry that exists for the whole
+ * scan is returned at least once. Pieter Noordhuis designed this for Redis's dictScan.
  *
- * SCAN's cursor counts in reverse binary: it increments from the highest bit of the bucket number
- * downwards. A bucket of a table of size 2^n holds what lies in the buckets of a table of size
- * 2^(n+1) that share its low n bits; counting the high bits first visits those one after the other,
- * so a cursor stays right when the table grows or shrinks between two calls: every entry that is
- * there throughout is returned at least once. (The idea is Pieter Noordhuis's, for Redis's dict.)
- *
- * `meta` belongs to the owner (type, flags, access clock). Values are bytes inside the block, at
- * `valOff` after `locate`; what they mean is the owner's business. A set needs no `meta`: its
- * entries are 12 bytes.
+ * The dict's owner defines the meaning of `meta` (type, flags, access clock) and of the value
+ * bytes, which are at `valOff` after `locate`. A set needs no `meta`, so its entries take 12 bytes.
  */
 
 import { blockSize, lengthBytes, readLength, writeLength } from './block-lengths.js';
@@ -41,57 +39,60 @@ import { type BigArray, release } from './memory/release.js';
 import { beginsSlab, lengthened, segmentAfter, zeroWords } from './memory/slab.js';
 import { nextCursor } from './scan-cursor.js';
 
-/** Entries of a segment, as a shift: 2^18 entries of 16 bytes are 4 MiB. */
+/** log2 of the entries per segment: 2^18 entries of 16 bytes are 4 MiB. */
 const ENTRY_SHIFT = 18;
 const ENTRY_MASK = (1 << ENTRY_SHIFT) - 1;
-/** Few, for there may be many small collections. */
+/** The initial entry capacity. It is low because there may be many small collections. */
 const FIRST_ENTRIES = 8;
 const MIN_BUCKETS = 4;
 const MAX_BUCKETS = 1 << 29;
-/** Empty buckets that one rehash step may pass. */
+/** The maximum number of empty buckets that one rehash step visits. */
 const EMPTY_VISITS = 10;
-/** By how much a table shrinks at most in one go. */
+/** The maximum factor by which one resize shrinks the table. */
 const MAX_SHRINK = 1024;
-/** Buckets whose entries are fetched together, ahead of their move. */
+/** The number of buckets whose entries are prefetched together during rehashing. */
 const REHASH_AHEAD = 64;
-/** From this load on it grows though resizing is paused (Redis: dict_force_resize_ratio). */
+/** The load factor that forces growth while resizing is paused (Redis: dict_force_resize_ratio). */
 const PAUSED_LOAD = 5;
-/** Draws for a random entry before another way is tried. */
+/** Attempts to sample a random entry before falling back to another method. */
 const RANDOM_TRIES = 100;
-/** Hashes that `prefetch` takes at a time. */
+/** The maximum batch size of `prefetch`. */
 export const PREFETCH_MAX = 4096;
-/** A collection of fewer members is in the processor's cache anyway. */
+/** A smaller collection fits in the CPU cache and needs no prefetching. */
 export const PREFETCH_SIZE = 1 << 14;
-/** Members that are warmed ahead of a run of pops. */
+/** The number of members prefetched ahead of consecutive pops. */
 export const POPS_AHEAD = 32;
 
-/** The words of an entry. */
+/** Word offsets within an entry. */
 const HASH = 0;
 const NEXT = 1;
 const BLOCK = 2;
 const META = 3;
-/** How many of them it has. */
+/** The number of 32-bit words per entry. */
 export const EntryWords = { WithMeta: 4, WithoutMeta: 3 } as const;
 
 const BUCKET_BYTES = 4;
-/** Entries per bucket from which on a table grows, whatever that costs (Redis: the same). */
+/** The load factor above which a table grows even beyond the memory limit, as in Redis. */
 const CROWDED_LOAD = 1.618;
-/** Above all entry numbers. */
+/** Greater than any entry number. */
 const MAX_ENTRY = 0x7fffffff;
 
 const NO_TABLE = new Int32Array(0);
 const NO_BYTES = new Uint8Array(0);
 
-/** Who counts the memory that a dict's tables take. */
+/** The object that accounts for the memory of a dict's tables. */
 export interface TableOwner {
-  /** Buckets were given back, maybe by a mere lookup: `tableBytes` is another. */
+  /** Called when a rehash has ended and changed `tableBytes`. Even a lookup can cause this. */
   tablesChanged(): void;
 }
 
-/** Keeps something of its own for each entry, by its number. Not for dicts that use `removeDense` or `copy`. */
+/**
+ * A secondary index with its own data for each entry number. Not supported for dicts that use
+ * `removeDense` or `copy`.
+ */
 export interface EntryIndex {
   readonly bytes: number;
-  /** Has room for the numbers below `top`, and no more. @returns whether `bytes` has changed */
+  /** Resizes the index to hold the entry numbers below `top`. @returns whether `bytes` changed */
   fit(top: number): boolean;
   add(e: number, key: Uint8Array, off: number, len: number): void;
   remove(e: number, key: Uint8Array, off: number, len: number): void;
@@ -102,12 +103,12 @@ export class Dict {
   size = 0;
   /** Next bucket of `table` to be moved to `table1`; -1 when not rehashing. */
   rehashAt = -1;
-  /** Whether growing, up to a point, and shrinking wait: while a snapshot is taken, as in Redis. */
+  /** Pauses shrinking, and growth up to PAUSED_LOAD. Set during a snapshot, as in Redis. */
   resizePaused = false;
-  /** Entries that a walk by number, under way, is to leave out; undefined: there is no walk. */
+  /** The entries that the current `beginWalk` iteration must skip; undefined if there is none. */
   private marks: EntryMarks | undefined = undefined;
 
-  // What `locate` found: the block's bytes, and where key and value lie in them.
+  // The result of `locate`: the block's buffer, and the ranges of the key and value in it.
   buf: Uint8Array = NO_BYTES;
   keyOff = 0;
   keyLen = 0;
@@ -115,39 +116,39 @@ export class Dict {
   valLen = 0;
 
   /**
-   * Counts the tables along with others', and knows whether there is room for a bigger one: if not, it
-   * waits until the dict is crowded. Only databases' have one: collections tell their size themselves.
+   * Accounts for the tables. If a larger table would exceed the meter's limit, growth waits until
+   * CROWDED_LOAD. Only the dicts of databases have a meter; collections report their own size.
    */
   private meter: MemoryMeter | undefined = undefined;
-  /** What it was told of `tableBytes`. */
+  /** The `tableBytes` last reported to the meter. */
   private meteredBytes = DOUBLE_FIELD;
 
-  /** Told when a rehash has ended; undefined: nobody. */
+  /** Notified when a rehash ends. */
   owner: TableOwner | undefined = undefined;
 
   private table: Int32Array;
   private table1 = NO_TABLE;
   private mask: number;
   private mask1 = 0;
-  /** Up to this bucket of `table` the entries were fetched for their move. */
+  /** During rehashing, the buckets of `table` below this index have been prefetched. */
   private fetchedTo = 0;
   private readonly entries: Int32Array[];
   private entryBytes: number;
-  /** First never used entry number (0 is "none"). */
+  /** The lowest entry number never used. Entry 0 means "none". */
   private top = 1;
-  /** Chain of freed entries. */
+  /** Head of the free list of entries. */
   private freed = 0;
-  /** Numbers from here on don't go there: they are about to be closed up. */
+  /** During compaction, freed entries with at least this number stay off the free list. */
   private reusedBelow = MAX_ENTRY;
 
   constructor(
-    /** Where the blocks are. */
+    /** The arena that holds the blocks. */
     public arena: Arena,
-    /** Buckets never fall below this; a power of two. */
+    /** The minimum number of buckets; a power of two. */
     private readonly minBuckets = MIN_BUCKETS,
-    /** Told of every entry that comes, goes, or gets another number. */
+    /** Notified of every entry that is added, removed or renumbered. */
     readonly index: EntryIndex | undefined = undefined,
-    /** Of EntryWords. */
+    /** Words per entry: one of EntryWords. */
     private readonly stride: number = EntryWords.WithMeta,
   ) {
     this.table = new Int32Array(minBuckets);
@@ -157,7 +158,7 @@ export class Dict {
     this.meteredBytes = 0;
   }
 
-  /** The entry of this key, or 0. Allocates nothing; guarded by `npm run bench`. */
+  /** Returns the key's entry number, or 0. Allocates nothing; guarded by `npm run bench`. */
   find(key: Uint8Array, off: number, len: number, hash: number): number {
     let e: number;
     if (this.rehashAt >= 0) {
@@ -176,7 +177,7 @@ export class Dict {
   }
 
   /**
-   * Touches buckets, entries and blocks of these hashes (see above).
+   * Prefetches the buckets, entries and blocks of these hashes (see the header).
    * @param count at most PREFETCH_MAX
    */
   prefetch(hashes: Int32Array, count: number): void {
@@ -189,14 +190,13 @@ export class Dict {
       const { table, mask } = this;
       for (let i = 0; i < count; i++) scratch[i] = table[hashes[i]! & mask]!;
     }
-    // Entries: a hash that the first of its chain doesn't have goes on to the next, in a round of
-    // its own, so that these misses overlap as well.
+    // Follow all chains one entry per round, so that the misses of later entries overlap too.
     const { stride } = this;
     let sum = 0;
     let blocks = 0;
     let left = count;
     for (let round = 0; left > 0; round++) {
-      // First only loads: the shorter a loop is, the more of them the processor has under way.
+      // Only load in this loop: the shorter it is, the more loads the processor keeps in flight.
       for (let i = 0; i < left; i++) {
         const e = scratch[i]!;
         sum ^= entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * stride]!;
@@ -221,18 +221,18 @@ export class Dict {
       const block = scratch[BLOCKS + i]!;
       sum ^= bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
     }
-    // A block of a key and a short value lies in one or two cache lines.
+    // A block with a key and a short value spans one or two cache lines.
     for (let i = 0; i < blocks; i++) {
       const block = scratch[BLOCKS + i]!;
       const segment = bytes[block >>> SEGMENT_SHIFT]!;
       const at = ((block & SEGMENT_MASK) << 3) + LINE_REACH;
       if (at < segment.length) sum ^= segment[at]!;
     }
-    scratch[SUM] = sum & 0xffff; // keeps the loads alive
+    scratch[SUM] = sum & 0xffff; // keeps the loads from being optimized away
   }
 
   /**
-   * As `prefetch`, for entries that are about to be removed.
+   * Like `prefetch`, for entries that are about to be removed.
    * @param count at most PREFETCH_MAX
    */
   prefetchEntries(numbers: Int32Array, count: number): void {
@@ -241,7 +241,7 @@ export class Dict {
   }
 
   /**
-   * Touches entries and their blocks, whose keys are about to be read.
+   * Prefetches the entries and blocks of keys that are about to be read.
    * @param count at most PREFETCH_MAX
    */
   prefetchKeys(numbers: Int32Array, count: number): void {
@@ -252,10 +252,10 @@ export class Dict {
       const block = PREFETCH_SCRATCH[i]!;
       sum ^= bytes[block >>> SEGMENT_SHIFT]![(block & SEGMENT_MASK) << 3]!;
     }
-    PREFETCH_SCRATCH[SUM] = sum; // keeps the loads alive
+    PREFETCH_SCRATCH[SUM] = sum; // keeps the loads from being optimized away
   }
 
-  /** Sets `buf`, `keyOff`, `keyLen`, `valOff`, `valLen` to the entry's. */
+  /** Points `buf`, `keyOff`, `keyLen`, `valOff` and `valLen` at the entry's key and value. */
   locate(e: number): void {
     const block = this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK]!;
     const bytes = this.arena.bytes[block >>> SEGMENT_SHIFT]!;
@@ -281,8 +281,8 @@ export class Dict {
   }
 
   /**
-   * Adds a key that is not there, with room for `valLen` bytes of value; the caller writes them at
-   * `buf[valOff..]` before it calls anything else.
+   * Adds a key that does not exist yet, and reserves `valLen` bytes for its value. The caller must
+   * write them at `buf[valOff..]` before any other call.
    * @returns the entry's number
    */
   insert(
@@ -315,10 +315,7 @@ export class Dict {
     return e;
   }
 
-  /**
-   * Makes the entry's value `valLen` bytes long, keeping its first bytes as far as they fit, and
-   * locates it.
-   */
+  /** Resizes the entry's value to `valLen` bytes, keeping its prefix, and locates it. */
   resizeValue(e: number, valLen: number): void {
     this.locate(e);
     const oldVal = this.valLen;
@@ -345,7 +342,6 @@ export class Dict {
     this.arena.free(oldBlock, oldSize);
   }
 
-  /** Removes the entry. */
   remove(e: number): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
     const at = (e & ENTRY_MASK) * this.stride;
@@ -366,9 +362,9 @@ export class Dict {
   }
 
   /**
-   * As `remove`, and gives the entry with the highest number the number of the one that goes. A dict
-   * that removes only so has its entries at 1 … size: each is as likely drawn as the other, and mass
-   * deletion gives their memory back.
+   * Like `remove`, but the highest-numbered entry takes over the freed number. If a dict removes
+   * entries only this way, its numbers are always 1 … size. Random sampling is then uniform, and a
+   * mass deletion releases the memory of the entries.
    */
   removeDense(e: number): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
@@ -381,7 +377,7 @@ export class Dict {
     this.entries[last >>> ENTRY_SHIFT]![(last & ENTRY_MASK) * this.stride + BLOCK] = 0;
     this.size--;
     if (this.rehashAt >= 0) this.rehashStep();
-    // A segment in reserve, so that a size which sways asks for none again and again.
+    // Keep one spare segment, so that a fluctuating size does not allocate and free it repeatedly.
     if (this.entries.length - 1 > (last + ENTRY_MASK) >>> ENTRY_SHIFT) {
       this.trim((array) => this.arena.discard(array));
     }
@@ -399,24 +395,24 @@ export class Dict {
     this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + META] = meta;
   }
 
-  /** Address of the entry's block: changes only when the value moves. */
+  /** The address of the entry's block. It changes only when the block is reallocated. */
   blockOf(e: number): number {
     return this.entries[e >>> ENTRY_SHIFT]![(e & ENTRY_MASK) * this.stride + BLOCK]!;
   }
 
-  /** Bytes of the entry's block, its class's rounding included. Locates the entry. */
+  /** The size of the entry's block, rounded up to its size class. Also locates the entry. */
   blockBytesOf(e: number): number {
     this.locate(e);
     return blockBytes(blockSize(this.keyLen, this.valLen));
   }
 
-  /** Bytes of the buckets and entries (the blocks are the arena's). */
+  /** Bytes of the buckets, entries and index. The arena accounts for the blocks. */
   get tableBytes(): number {
     const buckets = (this.table.length + this.table1.length) * BUCKET_BYTES;
     return this.entryBytes + buckets + (this.index === undefined ? 0 : this.index.bytes);
   }
 
-  /** Has its tables counted; undefined: no more. */
+  /** Moves the accounting of the tables to `meter`; undefined stops the accounting. */
   setMeter(meter: MemoryMeter | undefined): void {
     this.meter?.add(-this.meteredBytes);
     this.meter = meter;
@@ -424,12 +420,12 @@ export class Dict {
     this.tally();
   }
 
-  /** Buckets of the table, the one being filled left out. */
+  /** The number of buckets, not counting the target table of a rehash. */
   get bucketCount(): number {
     return this.table.length;
   }
 
-  /** Buckets of the table, and of the one that is being filled (0 when not rehashing). */
+  /** The bucket counts of the main table and of the rehash target (0 when not rehashing). */
   get buckets(): [number, number] {
     return [this.table.length, this.table1.length];
   }
@@ -439,15 +435,15 @@ export class Dict {
     return this.top;
   }
 
-  /** Whether this number names an entry in use. */
+  /** Whether `e` is the number of a live entry. */
   isUsed(e: number): boolean {
     return e > 0 && e < this.top && this.blockOf(e) !== 0;
   }
 
   /**
-   * Begins a walk over the entries by their numbers, 1 up to `entryTop`, that others may change the
-   * dict during: numbers that are given out again meanwhile are marked, so that the walk can tell
-   * what was there at its begin. Not for dicts that use `removeDense`.
+   * Starts an iteration by entry number, from 1 to `entryTop`, during which the dict may be
+   * modified. Numbers that are reused in the meantime are marked, so that the iteration can tell
+   * which entries existed at its start. Not for dicts that use `removeDense`.
    */
   beginWalk(marks: EntryMarks): void {
     this.marks = marks;
@@ -459,12 +455,12 @@ export class Dict {
   }
 
   /**
-   * Any entry, each about as likely as the other; 0 when empty.
+   * Returns a random entry, with roughly uniform probability; 0 if the dict is empty.
    * @param random numbers in [0, 1)
    */
   randomEntry(random: () => number): number {
     if (this.size === 0) return 0;
-    // Entry numbers are dense but after mass deletion.
+    // Entry numbers are dense, except after a mass deletion.
     if (this.size >= this.top >>> 4) {
       for (let tries = 0; tries < RANDOM_TRIES; tries++) {
         const e = 1 + Math.floor(random() * (this.top - 1));
@@ -475,14 +471,14 @@ export class Dict {
   }
 
   /**
-   * One step of an iteration: visits the entries of the cursor's bucket (or, while rehashing, of all
-   * buckets that belong together) and returns the next cursor, 0 at the end. `visit` may remove the
-   * entry it is given, and no other.
+   * One step of SCAN. Visits the entries of the cursor's bucket (while rehashing, of the
+   * corresponding buckets in both tables) and returns the next cursor, or 0 at the end. `visit` may
+   * remove the entry that it is given, but no other.
    */
   scan(cursor: number, visit: (e: number) => void): number {
     if (this.size === 0) return 0;
     let v = cursor >>> 0;
-    // All entries first, then the visits: a visit that removes its entry moves buckets.
+    // Collect before visiting: a visit that removes its entry also advances the rehash.
     const found: number[] = [];
     if (this.rehashAt < 0) {
       this.collect(this.table[v & this.mask]!, found);
@@ -505,7 +501,7 @@ export class Dict {
     return v;
   }
 
-  /** Moves buckets for about `micros` microseconds. @returns whether there is more to move */
+  /** Rehashes for about `micros` microseconds. @returns whether the rehash is still incomplete */
   rehashFor(micros: number, nowMicros: () => number): boolean {
     const end = nowMicros() + micros;
     while (this.rehashAt >= 0) {
@@ -515,7 +511,7 @@ export class Dict {
     return this.rehashAt >= 0;
   }
 
-  /** Moves one bucket to the new table. */
+  /** One step of incremental rehashing: moves one bucket to the new table. */
   rehashStep(): void {
     const { table } = this;
     let empty = EMPTY_VISITS;
@@ -537,31 +533,31 @@ export class Dict {
     if (b + 1 === table.length) this.finishRehash();
   }
 
-  /** Begins to grow to (at least) room for `count` entries, without rehashing yet. */
+  /** Starts growing the table to at least `count` buckets, without moving any entry yet. */
   expand(count: number): void {
     if (this.rehashAt < 0 && count > this.table.length) this.resize(count);
   }
 
-  /** Begins to shrink when the table is mostly empty (under one in eight). */
+  /** Starts shrinking the table if the load factor is below 1/8. */
   shrinkIfSparse(): void {
     if (this.rehashAt >= 0 || this.resizePaused) return;
     if (this.table.length > this.minBuckets && this.size < this.table.length / 8) {
-      // In steps: while rehashing, SCAN visits all buckets that become one in the smaller table.
+      // Shrink in stages: during a rehash, one SCAN step visits all buckets that merge into one.
       this.resize(this.size === 0 ? 0 : Math.max(this.size, this.table.length / MAX_SHRINK));
     }
   }
 
-  /** Its tables, for whoever throws the dict away as a whole; it can't be used after that. */
+  /** Hands over the tables to a caller that discards the dict, which is unusable afterwards. */
   takeMemory(): Int32Array[] {
     const memory = [this.table, this.table1, ...this.entries.splice(0).filter(beginsSlab)];
-    // Who still refers to the dict must not keep them from the collector.
+    // A remaining reference to the dict must not keep the tables from being garbage collected.
     this.table = NO_TABLE;
     this.table1 = NO_TABLE;
     this.buf = NO_BYTES;
     return memory;
   }
 
-  /** Has all blocks moved to another arena, and freed in the one they were in. */
+  /** Moves all blocks to another arena and frees them in the old one. */
   rehome(arena: Arena): void {
     const from = this.arena;
     this.arena = arena;
@@ -573,9 +569,9 @@ export class Dict {
     }
   }
 
-  /** Another dict of the same content and entry numbers, with blocks of its own in `arena`. */
+  /** Returns a deep copy with the same entry numbers, with its blocks in `arena`. */
   copy(arena: Arena): Dict {
-    // One table is simpler to copy than two.
+    // Finish the rehash, because one table is simpler to copy than two.
     while (this.rehashAt >= 0) this.rehashStep();
     const copy = new Dict(arena, this.minBuckets, undefined, this.stride);
     copy.table = this.table.slice();
@@ -594,7 +590,7 @@ export class Dict {
     return copy;
   }
 
-  /** Frees all blocks, one by one. The dict can't be used after that. */
+  /** Frees all blocks, one by one. The dict is unusable afterwards. */
   freeBlocks(): void {
     for (let e = 1; e < this.top; e++) {
       const block = this.blockOf(e);
@@ -604,7 +600,7 @@ export class Dict {
     }
   }
 
-  /** Bytes of all blocks, each rounded to its class. */
+  /** Bytes of all blocks, each rounded up to its size class. */
   get blockBytes(): number {
     let total = 0;
     for (let e = 1; e < this.top; e++) if (this.blockOf(e) !== 0) total += this.blockBytesOf(e);
@@ -612,8 +608,8 @@ export class Dict {
   }
 
   /**
-   * Gives a piece of memory back that emptying the dict has left, if there is one (1 or 2 ms).
-   * @param give takes it instead
+   * Releases one unused segment of entries, which takes 1 or 2 ms.
+   * @param give receives the segment; by default it is released immediately
    * @returns whether there was one
    */
   trim(give: (array: BigArray) => void = release): boolean {
@@ -627,7 +623,7 @@ export class Dict {
     return true;
   }
 
-  /** Moves the entry's block if it is in a segment that is being emptied. @returns whether it was */
+  /** Relocates the entry's block if its segment is being emptied. @returns whether it moved */
   moveBlock(e: number): boolean {
     const { arena } = this;
     const block = this.blockOf(e);
@@ -637,27 +633,27 @@ export class Dict {
     return true;
   }
 
-  /** Begins to give the entries with the highest numbers those that are in use no more. */
+  /** Starts compacting the entry table: the highest entries are renumbered into the gaps. */
   beginClosing(): void {
     this.freed = 0;
     this.reusedBelow = 1;
   }
 
-  /** Leaves the gaps that are left. They are closed with the next begin. */
+  /** Stops compacting. The remaining gaps stay until the next `beginClosing`. */
   endClosing(): void {
     this.reusedBelow = MAX_ENTRY;
   }
 
-  /** Bytes of entries that are in use no more. */
+  /** Bytes of the entry table that freed entries occupy. */
   get unusedEntryBytes(): number {
     return (this.top - 1 - this.size) * this.stride * Int32Array.BYTES_PER_ELEMENT;
   }
 
   /**
-   * Goes on with that. Not for dicts whose entry numbers others keep, but for those that `moved` is
-   * told of; nor during a walk (`beginWalk`).
-   * @param count of numbers to look at
-   * @returns whether there are more
+   * Performs one step of compaction. `moved` must update every entry number that is stored outside
+   * the dict. Must not be called during a `beginWalk` iteration.
+   * @param count how many entry numbers to examine
+   * @returns whether there is more to do
    */
   closeGaps(count: number, moved: (from: number, to: number) => void): boolean {
     if (this.reusedBelow === MAX_ENTRY) return false; // the dict was emptied meanwhile
@@ -681,7 +677,7 @@ export class Dict {
     return true;
   }
 
-  /** Gives an entry a copy of its block, which lies in the arena `from`, in this dict's arena. */
+  /** Copies an entry's block from the arena `from` into this dict's arena. */
   private adoptBlock(e: number, from: Arena): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
     const at = (e & ENTRY_MASK) * this.stride + BLOCK;
@@ -695,7 +691,7 @@ export class Dict {
     this.arena.copyBlock(from, block, target, blockSize(keyLen, valLen));
   }
 
-  /** Lengths of all chains: how many buckets hold n entries, by n. For DEBUG HTSTATS. */
+  /** The histogram of chain lengths, for DEBUG HTSTATS: element n counts buckets with n entries. */
   chainLengths(which: 0 | 1): number[] {
     const counts: number[] = [];
     for (const head of which === 0 ? this.table : this.table1) {
@@ -706,14 +702,14 @@ export class Dict {
     return counts;
   }
 
-  /** Any entry, drawn by bucket: the buckets shrink with their content, entry numbers don't. */
+  /** Samples a random entry by bucket: the bucket table shrinks, but entry numbers stay sparse. */
   private randomInBuckets(random: () => number): number {
     const { table, table1 } = this;
     const buckets = table.length + table1.length;
     let head = 0;
     let b = 0;
     for (let tries = 0; head === 0; tries++) {
-      // In a table not shrunk yet, a walk from the last draw ends it.
+      // If the table is still sparse, fall back to a linear probe from the last sample.
       b = tries < RANDOM_TRIES ? Math.floor(random() * buckets) : b + 1 < buckets ? b + 1 : 0;
       head = b < table.length ? table[b]! : table1[b - table.length]!;
     }
@@ -741,7 +737,7 @@ export class Dict {
     return (hash & this.mask) < this.rehashAt ? this.table1 : this.table;
   }
 
-  /** Makes an entry the first of its bucket. @returns the one that was */
+  /** Makes an entry the head of its bucket's chain. @returns the previous head */
   private putFirst(e: number, hash: number): number {
     const table = this.tableOf(hash);
     const b = hash & (table.length - 1);
@@ -750,11 +746,11 @@ export class Dict {
     return next;
   }
 
-  /** Touches the first three entries of the buckets that move next, so that their misses overlap. */
+  /** Prefetches the first three entries of each chain that will be rehashed next. */
   private fetchAhead(from: number): void {
     const { table } = this;
     const count = Math.min(REHASH_AHEAD, table.length - from);
-    // Entry 0 is followed by itself.
+    // Entry 0 links to itself, so short chains need no check.
     for (let i = 0; i < count; i++) AHEAD[i] = this.nextOf(table[from + i]!);
     for (let i = 0; i < count; i++) AHEAD[i] = this.nextOf(this.nextOf(AHEAD[i]!));
     this.fetchedTo = from + count;
@@ -786,7 +782,7 @@ export class Dict {
     if (this.owner !== undefined) this.owner.tablesChanged();
   }
 
-  /** Tells the meter how its tables have grown or shrunk. To be called wherever `tableBytes` changes. */
+  /** Reports the change in `tableBytes` to the meter. Must be called wherever that changes. */
   private tally(): void {
     if (this.meter === undefined) return;
     const bytes = this.tableBytes;
@@ -795,7 +791,7 @@ export class Dict {
     if (grown !== 0) this.meter.add(grown);
   }
 
-  /** The table is full: it grows, unless that has to wait. */
+  /** Grows a full table, unless resizing is paused or the memory limit defers it. */
   private grow(): void {
     const { length } = this.table;
     if (this.resizePaused && this.size < length * PAUSED_LOAD) return;
@@ -817,7 +813,7 @@ export class Dict {
     if (this.size === 0) this.finishRehash();
   }
 
-  /** Starts entry numbers anew: none is in use. Their memory stays until `trim`. */
+  /** Resets the entry numbers of an empty dict. Their memory stays allocated until `trim`. */
   private forgetEntries(): void {
     if (this.marks !== undefined) return;
     this.reusedBelow = MAX_ENTRY;
@@ -836,12 +832,12 @@ export class Dict {
     return this.top++;
   }
 
-  /** Apart from `takeEntry`: V8 throws compiled code away when a branch of it is first taken. */
+  /** Separate from `takeEntry`, because V8 deoptimizes a function when a branch is first taken. */
   private addEntries(): void {
     const { entries } = this;
     const last = entries.at(-1)!;
     const fullWords = this.stride << ENTRY_SHIFT;
-    // Only the first segment can be short. Either way as many are added as the last one has.
+    // Only the first segment can be short. Either branch adds as many entries as the last one has.
     if (last.length < fullWords) entries[0] = lengthened(last, last.length * 2, fullWords);
     else entries.push(segmentAfter(last, fullWords));
     this.entryBytes += last.byteLength;
@@ -867,7 +863,7 @@ export class Dict {
     throw new Error('dict: an entry is missing from its bucket');
   }
 
-  /** Moves an entry, which must be in its bucket, to a number that is not. */
+  /** Gives a live entry the unused number `to`. */
   private renumber(e: number, to: number): void {
     const words = this.entries[e >>> ENTRY_SHIFT]!;
     const at = (e & ENTRY_MASK) * this.stride;
@@ -885,7 +881,7 @@ export class Dict {
     this.index.add(to, this.buf, this.keyOff, this.keyLen);
   }
 
-  /** Whether the block's key is these bytes. */
+  /** Whether the block's key equals these bytes. */
   private keyIs(block: number, key: Uint8Array, off: number, len: number): boolean {
     const bytes = this.arena.bytes[block >>> SEGMENT_SHIFT]!;
     let at = (block & SEGMENT_MASK) << 3;
@@ -901,7 +897,7 @@ export class Dict {
     return sameBytes(bytes, at, key, off, len);
   }
 
-  /** A new block with its header written; locates key and value. */
+  /** Allocates a block, writes its header, and locates its key and value. */
   private makeBlock(keyLen: number, valLen: number): number {
     const block = this.arena.alloc(blockSize(keyLen, valLen));
     this.writeHeader(block, keyLen, valLen);
@@ -927,13 +923,13 @@ export class Dict {
   }
 }
 
-/** What `fetchAhead` fills, so that its loads are kept. */
+/** Receives the loads of `fetchAhead`, so that they are not optimized away. */
 const AHEAD = new Int32Array(REHASH_AHEAD);
-/** What `prefetch` fills; its content means nothing between calls. */
+/** Scratch arrays for `prefetch`; their content is meaningless between calls. */
 const PREFETCH_SCRATCH = new Int32Array(3 * PREFETCH_MAX + 1);
 const PREFETCH_HASHES = new Int32Array(PREFETCH_MAX);
 const AGAIN = PREFETCH_MAX;
 const BLOCKS = 2 * PREFETCH_MAX;
 const SUM = 3 * PREFETCH_MAX;
-/** The second place of a block that is touched, in bytes from its begin. */
+/** The offset of the second byte prefetched in a block, which may be in the next cache line. */
 const LINE_REACH = 39;

@@ -1,10 +1,9 @@
 /**
- * What a counter's field begins with, before its constructor sets it to 0, when it may grow beyond
- * 2^31 or get a fraction.
+ * The initializer for a numeric field that may exceed 2^31 or become fractional. The constructor
+ * then assigns the real initial value.
  *
- * V8 keeps a field that has only held small integers as such; the first other number in it makes a
- * new hidden class, and all compiled code that knew the old one is thrown away: some tens of
- * milliseconds of slow turns, in the middle of a busy hour. A field that has held a fraction is a
- * double from the start.
+ * V8 represents a field that has held only small integers as a Smi. The first other number changes
+ * the hidden class and deoptimizes all code that depends on it, which means tens of milliseconds of
+ * slow turns on a busy server. A field that starts with a fraction is a double from the beginning.
  */
 export const DOUBLE_FIELD = 0.5;

@@ -1,14 +1,14 @@
-/** A bit for each entry number of a dict: those that a walk has done with, or is to leave out. */
+/** A bitset over a dict's entry numbers: the entries that an iteration has handled or must skip. */
 export class EntryMarks {
   private readonly words: Int32Array;
 
-  /** @param top numbers from this on are never asked for, and need no bit */
+  /** @param top an exclusive upper bound on the numbers that `has` is asked about */
   constructor(readonly top: number) {
     this.words = new Int32Array((top + 31) >>> 5);
   }
 
   add(e: number): void {
-    // A typed array lets what is beyond its end fall.
+    // A typed array ignores writes beyond its end.
     this.words[e >>> 5]! |= 1 << (e & 31);
   }
 

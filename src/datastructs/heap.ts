@@ -1,8 +1,8 @@
-/** The one operation from which a binary heap in an array is built, replaced at its top, and sorted. */
+/** Sift-down for a binary heap in an array: the basis of heapify, replace-top and heapsort. */
 
 /**
- * Puts `item` at index `from` and moves it down until no child below `end` is greater.
- * @returns about how many comparisons it took
+ * Puts `item` at index `from` and moves it down until no child before `end` is greater.
+ * @returns the approximate number of comparisons
  */
 export function siftDown<T>(
   heap: T[],

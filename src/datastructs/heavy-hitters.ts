@@ -1,40 +1,42 @@
 /**
- * Heavy hitters: which of very many names have the greatest sums, in little memory and time.
+ * Heavy hitters: finds the names with the largest sums among very many, in little memory and time.
  *
- *     kept: the names with the greatest sums     each with its bytes, and a sum that is exact but for
- *         | a 907 | q 811 | … | h 120 |          what it came with
+ *     tracked names, with the largest sums       each has its bytes and a sum that is exact,
+ *         | a 907 | q 811 | … | h 120 |          apart from the estimate that it entered with
  *
- *     count-min sketch: all the others           2 rows of counters; a name has one in each, found by
- *         | 3 | 9 | 0 | 7 | …                    its hash: a counter holds the sum of all names that
- *         | 0 | 7 | 4 | 9 | …                    share it, so the smaller of a name's two is never
- *                                                below its own sum, and mostly near it
+ *     count-min sketch, for all other names      2 rows of counters; a name hashes to one counter
+ *         | 3 | 9 | 0 | 7 | …                    per row. A counter sums all names that share it,
+ *         | 0 | 7 | 4 | 9 | …                    so the smaller of the two is an upper bound on
+ *                                                the name's sum, and usually close to it
  *
- * A name that is kept costs one look into an index. Any other raises those of its counters that are
- * below its new estimate ("conservative update"), and takes the place of the least that is kept once
- * its estimate is greater; that one goes to the sketch.
+ * A tracked name costs one index lookup. Any other name increments its two counters. Once its
+ * estimate is clearly greater than the smallest tracked sum, it replaces that name. The replaced
+ * name returns to the sketch, where its counters are raised to its sum if they are lower (a
+ * conservative update).
  *
- * A sum is never too small. It is too great by what the sketch said too much when the name was taken
- * in: with a probability of 15/16 not more than 4 / WIDTH of all that the sketch then held (Markov's
- * inequality, in two rows), where WIDTH is 320 or more counters for each name that is asked for. Two
- * names with the same hash of 32 bits are one: whoever gives the hashes sees to it that strangers
- * cannot choose them.
+ * A sum is never underestimated. It is overestimated by the sketch's error at the time when the
+ * name became tracked. With probability 15/16, that error is at most 4 / width of the sketch's
+ * total (Markov's inequality, for two rows), where a row has at least 160 counters per requested
+ * name. Names with the same 32-bit hash count as one, so the caller must use a hash that clients
+ * cannot predict.
  *
  * Source: Cormode, Muthukrishnan: "An Improved Data Stream Summary: The Count-Min Sketch", 2005;
- * Estan, Varghese: "New Directions in Traffic Measurement and Accounting", 2002 (conservative update);
+ * Estan, Varghese: "New Directions in Traffic Measurement and Accounting", 2002 (conservative
+ * update);
  * Roy, Khan, Alonso: "Augmented Sketch: Faster and More Accurate Stream Processing", 2016.
  */
 import { DOUBLE_FIELD } from './double-field.js';
 
-/** So many times as many names are kept as are asked for, so that the last ones are right, too. */
+/** Names tracked per requested name, so that the last requested ranks are accurate too. */
 const KEPT_PER_ASKED = 10;
-/** Counters of a row for each name that is kept. */
+/** Counters per row for each tracked name. */
 const COUNTERS_PER_NAME = 16;
 /**
- * A name takes another's place if its estimate is greater by so much of what a counter holds in the
- * mean: else, among names that all have about as much, each that comes would push out another.
+ * A name replaces a tracked one only if its estimate is greater by this fraction of the mean
+ * counter value. Otherwise names with similar sums would constantly evict each other.
  */
 const NOISE = 1 / 8;
-/** The first row's counter is found by the hash's low bits, the second's by those from here on. */
+/** The first row is indexed by the hash's low bits, the second by the bits from this one up. */
 const SECOND_ROW_SHIFT = 16;
 
 export interface HeavyHitter {
@@ -43,24 +45,24 @@ export interface HeavyHitter {
 }
 
 export class HeavyHitters {
-  /** All that was added. */
+  /** The sum of all amounts added. */
   total = DOUBLE_FIELD;
-  /** The sketch's rows, one behind the other. */
+  /** The sketch's two rows, concatenated. */
   private readonly counters: Float64Array;
   private readonly width: number;
 
-  // What is kept, from 1 on.
+  // The number of tracked names. Their positions in the arrays start at 1.
   private kept = 0;
   private readonly sums: Float64Array;
   private readonly hashes: Int32Array;
   private readonly names: Buffer[] = [];
-  /** An estimate that is not above this takes nobody's place. */
+  /** An estimate must exceed this to replace a tracked name. */
   private threshold = DOUBLE_FIELD;
-  /** The index: the first name of those whose hashes end alike, and the one after each; 0: none. */
+  /** A chained hash index of the tracked names: bucket heads and next links; 0 means none. */
   private readonly heads: Int32Array;
   private readonly nexts: Int32Array;
 
-  /** @param asked how many will be asked for, at most 200 */
+  /** @param asked how many names `top` returns; at most 200 */
   constructor(private readonly asked: number) {
     this.total = 0;
     this.threshold = 0;
@@ -74,8 +76,9 @@ export class HeavyHitters {
   }
 
   /**
-   * Adds to the sum of the name `buf[off..off+len)`. Allocates nothing unless the name is taken in.
-   * @param hash of the name, all of its 32 bits good @param amount above 0
+   * Adds to the sum of the name `buf[off..off+len)`. Allocates only when a name becomes tracked.
+   * @param hash the name's hash, with all 32 bits well distributed
+   * @param amount greater than 0
    */
   add(buf: Buffer, off: number, len: number, hash: number, amount: number): void {
     this.total += amount;
@@ -96,7 +99,7 @@ export class HeavyHitters {
     }
   }
 
-  /** The names with the greatest sums, the greatest first: as many as were asked for, if there are. */
+  /** Returns up to `asked` names with the largest sums, in descending order. */
   top(): HeavyHitter[] {
     const kept: HeavyHitter[] = [];
     for (let at = 1; at <= this.kept; at++) {
@@ -107,7 +110,7 @@ export class HeavyHitters {
       .slice(0, this.asked);
   }
 
-  /** Keeps a name in place of the least that is kept, if its sum is clearly greater. */
+  /** Replaces the tracked name with the smallest sum, if `sum` is clearly greater. */
   private takeIn(buf: Buffer, off: number, len: number, hash: number, sum: number): void {
     const { sums } = this;
     let loser = 1;
@@ -132,7 +135,7 @@ export class HeavyHitters {
     this.link(place);
   }
 
-  /** Has the sketch know a kept name's sum, which is kept no more. */
+  /** Stops tracking a name and records its sum in the sketch. */
   private giveUp(place: number): void {
     const { counters, width, sums } = this;
     const hash = this.hashes[place]!;
@@ -143,7 +146,7 @@ export class HeavyHitters {
     this.unlink(place);
   }
 
-  /** Where a name is kept, or 0. */
+  /** The position of the tracked name with this hash, or 0. */
   private find(hash: number): number {
     const { heads, nexts, hashes } = this;
     let at = heads[hash & (this.width - 1)]!;

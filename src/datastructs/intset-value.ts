@@ -1,13 +1,13 @@
 /**
- * One signed 64-bit integer as two 32-bit words, read from decimal digits and written back.
+ * A signed 64-bit integer as two 32-bit words, with conversion from and to decimal.
  *
- * A JavaScript number is exact up to 2^53, and a BigInt is an object of the heap: neither serves a
- * set of ids of 19 digits that is searched a million times a second. So the digits are cut where
- * two doubles hold them exactly,
+ * A JavaScript number is exact only up to 2^53, and a BigInt is a heap allocation. Neither suits a
+ * set of 19-digit IDs that is searched a million times a second. The digits are therefore split
+ * into two parts that doubles hold exactly:
  *
  *     9223372036 | 854775807          value = head * 10^9 + tail
  *
- * and the product is done in steps of 16 bits, none of which needs more than 53.
+ * The multiplication is done 16 bits at a time, so that no intermediate result exceeds 53 bits.
  */
 import { INT64_MAX_LENGTH, parseInteger, writeInteger } from '../text/int64.js';
 
@@ -17,19 +17,19 @@ const WORD = 0x100000000;
 const HALF = 0x10000;
 const TAIL_DIGITS = 9;
 const TAIL_UNIT = 1e9;
-/** Where the upper word lies while the value is within ±2^53. */
+/** The value is within ±2^53 if the upper word is within ±SAFE_HIGH. */
 const SAFE_HIGH = 1 << 21;
 
-/** Room that `write` needs, in bytes. */
+/** The buffer size that `write` needs. */
 export const INT64_TEXT_BYTES = INT64_MAX_LENGTH + 4;
 
 export class Int64Words {
-  /** The lower word; its sign means nothing. */
+  /** The lower word, to be interpreted as unsigned. */
   low = 0;
   /** The upper word, signed. */
   high = 0;
 
-  /** Takes over the number that a canonical text spells. @returns false if it spells none */
+  /** Parses a canonical decimal integer. @returns false if the bytes are not one */
   parse(buf: Uint8Array, off: number, len: number): boolean {
     const n = parseInteger(buf, off, len);
     if (Number.isNaN(n)) return false;
@@ -51,7 +51,7 @@ export class Int64Words {
     return this.writeLong(dst, at);
   }
 
-  /** The rest of `parse`: 16 to 19 digits, known to be an int64. */
+  /** The slow path of `parse`: 16 to 19 digits, known to fit an int64. */
   private parseLong(buf: Uint8Array, off: number, end: number): void {
     const negative = buf[off] === MINUS;
     const cut = end - TAIL_DIGITS;
@@ -66,7 +66,7 @@ export class Int64Words {
     if (negative) this.negate();
   }
 
-  /** The rest of `write`: long division by 10^9, 16 bits at a time. */
+  /** The slow path of `write`: long division by 10^9, 16 bits at a time. */
   private writeLong(dst: Uint8Array, at: number): number {
     const negative = this.high < 0;
     let pos = at;
@@ -75,7 +75,7 @@ export class Int64Words {
       this.negate();
     }
     const { low, high } = this;
-    let rest = high >>> 0; // of -2^63 the upper word is 2^31
+    let rest = high >>> 0; // unsigned, because negating -2^63 gives an upper word of 2^31
     let head = Math.floor(rest / TAIL_UNIT);
     rest = (rest % TAIL_UNIT) * HALF + (low >>> 16);
     head = head * HALF + Math.floor(rest / TAIL_UNIT);
@@ -98,7 +98,7 @@ export class Int64Words {
   }
 }
 
-/** The number that the digits in [from, to) spell, at most ten of them. */
+/** Parses the decimal digits in [from, to), of which there are at most ten. */
 function digits(buf: Uint8Array, from: number, to: number): number {
   let value = 0;
   for (let at = from; at < to; at++) value = value * 10 + (buf[at]! - ZERO);

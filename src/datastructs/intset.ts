@@ -1,16 +1,16 @@
 /**
- * Intset: a set of 64-bit integers as a sorted array, all of the same width. Small sets whose
- * members are all integers are one intset.
+ * Intset: a set of 64-bit integers, stored as a sorted array of equal-width elements. It is the
+ * encoding of small sets whose members are all integers.
  *
- *     [ width: 4 | members: 4 | member | member | … ]        in rising order, lowest byte first
+ *     [ width: 4 | members: 4 | member | member | … ]        ascending, little-endian
  *
- * The width is 2, 4 or 8 bytes: what the member furthest from 0 once needed. A member that needs
- * more makes all wider, and then must be the new first or last, for it lies outside of what the
- * others could be; removing it makes nothing narrower. A lookup is a binary search. The format is
- * Redis's to the byte, for RDB files carry it as it is.
+ * The width is 2, 4 or 8 bytes, the most that any member has ever needed. Adding a wider member
+ * upgrades all others. That member lies outside their range, so it becomes the first or the last.
+ * Removal never downgrades the width. Lookup is a binary search. The format is byte for byte that
+ * of Redis's intset.c, because RDB files contain it verbatim.
  *
- * Members come in as decimal text and leave as such. `load` takes a text over; `has`, `add` and
- * `remove` are about the number loaded last. None of them allocates.
+ * Members are passed in and out as decimal strings. `load` parses one, and `has`, `add` and
+ * `remove` operate on the number last loaded. None of them allocates.
  */
 
 import { INT64_TEXT_BYTES, Int64Words } from './intset-value.js';
@@ -24,38 +24,38 @@ const WIDTH16 = 2;
 const WIDTH32 = 4;
 const WIDTH64 = 8;
 
-/** No intset has more members than this (Redis's limit). */
+/** The maximum number of members (Redis's limit). */
 export const INTSET_MAX_MEMBERS = 1 << 30;
 
-/** An intset without members. */
+/** An empty intset. */
 export const EMPTY_INTSET = Uint8Array.of(WIDTH16, 0, 0, 0, 0, 0, 0, 0);
 
 export class Intset {
-  /** Its bytes: those of `store`. */
+  /** The intset's bytes, which belong to `store`. */
   range: ByteRange;
 
-  // What `read` found: a member's digits.
+  // The result of `read`: a member in decimal.
   readonly buf = new Uint8Array(INT64_TEXT_BYTES);
   readonly off = 0;
   len = 0;
 
   private readonly value = new Int64Words();
   private readonly found = new Int64Words();
-  /** Where the loaded number is or would be, set by `search`. */
+  /** The index of the loaded number, or its insertion point. Set by `search`. */
   private index = 0;
 
   constructor(private store: ByteStore) {
     this.range = store.range;
   }
 
-  /** Looks at another intset. */
+  /** Attaches to another intset. */
   attach(store: ByteStore): this {
     this.store = store;
     this.range = store.range;
     return this;
   }
 
-  /** Makes the store an empty intset. */
+  /** Initializes the store as an empty intset. */
   static init(store: ByteStore): void {
     store.resize(HEADER_BYTES);
     store.range.buf.set(EMPTY_INTSET, store.range.off);
@@ -67,12 +67,12 @@ export class Intset {
     return readUint32(buf, off + COUNT);
   }
 
-  /** Bytes of a member. */
+  /** Bytes per member. */
   get width(): number {
     return this.range.buf[this.range.off]!;
   }
 
-  /** Sets `buf`, `off`, `len` to the digits of the member at this index, which must be there. */
+  /** Sets `buf`, `off` and `len` to the decimal form of the member at `index`, which must exist. */
   read(index: number): void {
     const { buf, off } = this.range;
     const width = buf[off]!;
@@ -85,8 +85,8 @@ export class Intset {
   }
 
   /**
-   * Takes a number over for `has`, `add` and `remove`.
-   * @returns false if the text is not the canonical one of a 64-bit integer
+   * Parses the operand for `has`, `add` and `remove`.
+   * @returns false if the bytes are not the canonical form of a 64-bit integer
    */
   load(bytes: Uint8Array, off: number, len: number): boolean {
     return this.value.parse(bytes, off, len);
@@ -116,14 +116,14 @@ export class Intset {
     return true;
   }
 
-  /** Removes the loaded number. @returns false if it was no member */
+  /** Removes the loaded number. @returns false if it was not a member */
   remove(): boolean {
     if (!this.has()) return false;
     this.removeAt(this.index);
     return true;
   }
 
-  /** Removes the member at this index, which must be there. */
+  /** Removes the member at `index`, which must exist. */
   removeAt(index: number): void {
     const { range, store } = this;
     const { buf, off } = range;
@@ -140,11 +140,11 @@ export class Intset {
     return low === (low << 16) >> 16 ? WIDTH16 : WIDTH32;
   }
 
-  /** Looks for the loaded number and sets `index` to where it is, or where it would be. */
+  /** Searches for the loaded number, and sets `index` to its position or insertion point. */
   private search(): boolean {
     let from = 0;
     let to = this.count;
-    // Members often come in rising order.
+    // Fast path for appending: members often arrive in ascending order.
     if (to > 0 && this.compare(to - 1) < 0) {
       this.index = to;
       return false;
@@ -163,20 +163,20 @@ export class Intset {
     return false;
   }
 
-  /** Order of the member at this index against the loaded number: negative, 0 or positive. */
+  /** Compares the member at `index` with the loaded number: negative, 0 or positive. */
   private compare(index: number): number {
     const { buf, off } = this.range;
     const { value } = this;
     const width = buf[off]!;
     const at = off + HEADER_BYTES + index * width;
-    // The loaded number fits the width, so up to 4 bytes the lower words can be compared.
+    // The loaded number fits the width, so for widths up to 4 the lower words suffice.
     if (width === WIDTH16) return (((buf[at]! | (buf[at + 1]! << 8)) << 16) >> 16) - value.low;
     if (width === WIDTH32) return readUint32(buf, at) - value.low;
     const high = readUint32(buf, at + 4) - value.high;
     return high !== 0 ? high : (readUint32(buf, at) >>> 0) - (value.low >>> 0);
   }
 
-  /** Makes all members wider and adds the loaded number, which needs it, at its end. */
+  /** Upgrades all members to `width`, then prepends or appends the loaded number. */
   private widen(width: number): void {
     const { count, range, store, value } = this;
     const before = this.width;

@@ -1,25 +1,27 @@
 /**
- * Listpack: a list of strings and integers in one run of bytes, which can be walked from either end.
- * Small hashes, sets, sorted sets and lists are one listpack; bigger lists and streams are many.
+ * Listpack: a list of strings and integers in one contiguous byte range, traversable in both
+ * directions. A small hash, set, sorted set or list is a single listpack; large lists and streams
+ * consist of many.
  *
  *     [ bytes: 4 | elements: 2 | element | element | … | 0xff ]
  *
- *     element   [ encoding, with a short length or a small integer in it | data | back length ]
+ *     element   [ encoding, which may include a short length or small integer | data | backlen ]
  *
  *     0xxxxxxx            integer 0 … 127
  *     10llllll            string of up to 63 bytes
- *     110xxxxx x          integer of 13 bits, signed
+ *     110xxxxx x          signed 13-bit integer
  *     1110llll l          string of up to 4095 bytes
- *     0xf0 llll           string, its length in 4 bytes
- *     0xf1 … 0xf4         integer of 16, 24, 32, 64 bits
+ *     0xf0 llll           string with a 4-byte length
+ *     0xf1 … 0xf4         integer of 16, 24, 32 or 64 bits
  *
- * The back length is the length of the element's other two parts, 7 bits to a byte, to be read from
- * its last byte on: so one can step backwards. The format is Redis's to the byte, for RDB files
- * carry it as it is. All numbers but the back length have their lowest byte first, except the
- * string length of 12 bits and the 13-bit integer.
+ * The backlen is the size of the element's encoding and data. It has 7 bits per byte and is read
+ * from its last byte, which allows backward traversal. All other numbers are little-endian, except
+ * the 12-bit string length and the 13-bit integer. The format is byte for byte that of Redis's
+ * listpack.c, because RDB files contain it verbatim.
  *
- * A string that is the canonical text of a 64-bit integer is kept as one; read back, it is text
- * again. Positions are offsets from the listpack's begin; 0 means "no element".
+ * A string that is the canonical form of a 64-bit integer is stored as an integer, and `read`
+ * converts it back. A position is a byte offset from the start of the listpack; 0 means "no
+ * element".
  *
  * Source: "Listpack specification", https://github.com/antirez/listpack
  */
@@ -28,15 +30,15 @@ import type { ByteRange, ByteStore } from './memory/byte-store.js';
 import { copyBytes, moveBytes, sameBytes } from './memory/move-bytes.js';
 import { readUint32, writeUint32 } from './memory/uint32.js';
 
-/** Before the first element, whose position it therefore is. */
+/** The header size, which is also the position of the first element. */
 export const LISTPACK_HEADER_BYTES = 6;
 const HEADER_BYTES = LISTPACK_HEADER_BYTES;
-/** Of a listpack without elements. */
+/** The size of an empty listpack. */
 export const EMPTY_LISTPACK_BYTES = HEADER_BYTES + 1;
 const END = 0xff;
-/** What the header's 16 bits say when there are more elements than they can. */
+/** The header's element count when the real count does not fit in 16 bits. */
 const UNCOUNTED = 0xffff;
-/** A listpack is never let grow beyond this, in bytes (Redis's limit). */
+/** The maximum size of a listpack in bytes (Redis's limit). */
 export const LISTPACK_MAX_BYTES = 1 << 30;
 
 const STRING12 = 0xe0;
@@ -48,27 +50,29 @@ const INT32 = 0xf3;
 const INT64 = 0xf4;
 
 export class Listpack {
-  /** Its bytes: those of `store`. */
+  /** The listpack's bytes, which belong to `store`. */
   range: ByteRange;
 
-  // What `read` found: an element's bytes.
+  // The result of `read`: an element's bytes.
   buf: Uint8Array = EMPTY;
   off = 0;
   len = 0;
 
-  /** Digits of the integer that was read last. */
+  /** The decimal form of the integer last read. */
   private readonly digits = new Uint8Array(INT64_MAX_LENGTH + 4);
 
   // The element about to be written, set by `measure`.
   private isNumber = false;
   private low = 0;
   private high = 0;
-  /** First byte for an integer (INT13 and 0 for the shortest two), or for a string. */
+  /**
+   * The encoding of the measured element: its first byte without data bits (0 for 7-bit integers).
+   */
   private code = 0;
-  /** Bytes of encoding and data together. */
+  /** The size of encoding and data together, which is the value of the backlen. */
   private body = 0;
 
-  // Between `beginAppend` and `endAppend`: where in `buf` the next element goes; how many have gone.
+  // Between `beginAppend` and `endAppend`: the write offset in `buf`, and the elements written.
   private appendAt = 0;
   private appended = 0;
 
@@ -76,14 +80,14 @@ export class Listpack {
     this.range = store.range;
   }
 
-  /** Looks at another listpack. */
+  /** Attaches to another listpack. */
   attach(store: ByteStore): this {
     this.store = store;
     this.range = store.range;
     return this;
   }
 
-  /** Makes the store an empty listpack. */
+  /** Initializes the store as an empty listpack. */
   static init(store: ByteStore): void {
     store.resize(EMPTY_LISTPACK_BYTES);
     const { buf, off } = store.range;
@@ -92,7 +96,7 @@ export class Listpack {
     buf[off + HEADER_BYTES] = END;
   }
 
-  /** All of it, in bytes. */
+  /** The total size in bytes. */
   get byteLength(): number {
     return this.range.len;
   }
@@ -108,7 +112,7 @@ export class Listpack {
     return counted;
   }
 
-  // ---- walking
+  // ---- traversal
 
   /** Position of the first element, 0 if there is none. */
   first(): number {
@@ -121,14 +125,14 @@ export class Listpack {
     return this.prev(this.range.len - 1);
   }
 
-  /** Position of the element behind, 0 if there is none. */
+  /** Position of the next element, 0 if there is none. */
   next(p: number): number {
     const { buf, off } = this.range;
     const at = p + elementBytes(buf, off + p);
     return buf[off + at] === END ? 0 : at;
   }
 
-  /** Position of the element `n` further on, 0 at the end; there must be so many. */
+  /** Skips `n` elements, which must exist. @returns the new position, or 0 at the end */
   skip(p: number, n: number): number {
     const { buf, off } = this.range;
     let at = off + p;
@@ -136,7 +140,7 @@ export class Listpack {
     return buf[at] === END ? 0 : at - off;
   }
 
-  /** Position of the element before (of the end mark: the last one), 0 if there is none. */
+  /** Position of the previous element, 0 if there is none. `p` may be the terminator's position. */
   prev(p: number): number {
     if (p === HEADER_BYTES) return 0;
     const { buf, off } = this.range;
@@ -162,8 +166,8 @@ export class Listpack {
   // ---- reading
 
   /**
-   * Sets `buf`, `off`, `len` to the element's bytes; an integer's are its digits. Valid until the
-   * listpack changes or the next `read`.
+   * Sets `buf`, `off` and `len` to the element's bytes, formatting an integer in decimal. They are
+   * valid until the next `read` or change.
    */
   read(p: number): void {
     const { buf, off } = this.range;
@@ -192,7 +196,7 @@ export class Listpack {
     }
   }
 
-  /** All elements, each in a buffer that outlasts changes. */
+  /** Returns a copy of every element. */
   copies(): Buffer[] {
     const all: Buffer[] = [];
     for (let p = this.first(); p !== 0; p = this.next(p)) {
@@ -202,17 +206,17 @@ export class Listpack {
     return all;
   }
 
-  /** Whether the element is kept as an integer. */
+  /** Whether the element has an integer encoding. */
   isInteger(p: number): boolean {
     return isIntegerCode(this.range.buf[this.range.off + p]!);
   }
 
-  /** The value of an element that is an integer; beyond ±2^53 the nearest double. */
+  /** The value of an integer element; beyond ±2^53, the nearest double. */
   integer(p: number): number {
     return integerAt(this.range.buf, this.range.off + p);
   }
 
-  /** The exact value of an element that is an integer. */
+  /** The exact value of an integer element. */
   integer64(p: number): bigint {
     const { buf, off } = this.range;
     const at = off + p;
@@ -221,23 +225,23 @@ export class Listpack {
     return (BigInt(readUint32(buf, at + 5)) << 32n) | low;
   }
 
-  /** Whether the element is these bytes. */
+  /** Whether the element equals these bytes. */
   is(p: number, bytes: Uint8Array, off: number, len: number): boolean {
     this.read(p);
     return this.len === len && sameBytes(this.buf, this.off, bytes, off, len);
   }
 
   /**
-   * The first element that is these bytes, from position `p` on, of which `skip` are passed over
-   * after each that is compared (1: only the keys of a list of pairs). Allocates nothing; guarded by
-   * `npm run bench -- hashes`.
+   * Finds the first element equal to these bytes, starting at position `p`. Allocates nothing;
+   * guarded by `npm run bench -- hashes`.
+   * @param skip elements to skip after each comparison; 1 compares only the keys of key-value pairs
    * @returns its position, 0 if there is none
    */
   find(p: number, bytes: Uint8Array, off: number, len: number, skip: number): number {
     if (p === 0) return 0;
     const { range } = this;
     const { buf } = range;
-    // What the bytes would be kept as; NaN: a string.
+    // The integer that the bytes would be stored as; NaN if they would be a string.
     const wanted = len <= INT64_MAX_LENGTH && len > 0 ? parseInteger(bytes, off, len) : Number.NaN;
     const wantsNumber = !Number.isNaN(wanted);
     let at = range.off + p;
@@ -260,7 +264,7 @@ export class Listpack {
         if (n === len && !wantsNumber && sameBytes(buf, at + 1, bytes, off, len)) {
           return at - range.off;
         }
-        at += n + 2; // up to 64 bytes: the back length is one byte
+        at += n + 2; // up to 64 bytes, so the backlen is one byte
         continue;
       }
       if (isIntegerCode(b)) {
@@ -278,13 +282,13 @@ export class Listpack {
     }
   }
 
-  // ---- changing; the bytes given must not lie in this listpack's store
+  // ---- modification: the bytes passed in must not be in this listpack's store
 
   append(bytes: Uint8Array, off: number, len: number): void {
     this.insertBefore(this.range.len - 1, bytes, off, len);
   }
 
-  /** Appends two elements, for one change of the store's length. */
+  /** Appends two elements with a single resize of the store. */
   appendPair(
     a: Uint8Array,
     aOff: number,
@@ -316,9 +320,9 @@ export class Listpack {
   }
 
   /**
-   * Begins to append several elements, each by `put` or `putInteger`; `endAppend` must follow before
-   * anything else. The header is written once, at the end.
-   * @param room bytes that they take at most, 10 for each besides its own
+   * Starts a batch of `put` and `putInteger` calls, which must end with `endAppend` before any
+   * other call. The header is written once, at the end.
+   * @param capacity an upper bound on their total size, allowing 10 bytes of overhead per element
    */
   beginAppend(capacity: number): void {
     const { range, store } = this;
@@ -329,13 +333,13 @@ export class Listpack {
     this.appendAt += range.off;
   }
 
-  /** Appends an element within `beginAppend` and `endAppend`. */
+  /** Appends an element, between `beginAppend` and `endAppend`. */
   put(bytes: Uint8Array, off: number, len: number): void {
     this.measure(bytes, off, len);
     this.putMeasured(bytes, off);
   }
 
-  /** As `put`, an integer. */
+  /** Like `put`, for an integer. */
   putInteger(n: number): void {
     if (n >= 0 && n <= 127) {
       const { buf, appendAt } = this;
@@ -349,7 +353,7 @@ export class Listpack {
     this.putMeasured(EMPTY, 0);
   }
 
-  /** Ends what `beginAppend` began. */
+  /** Ends the batch started by `beginAppend`. */
   endAppend(): void {
     const { range, store } = this;
     this.buf[this.appendAt] = END;
@@ -360,7 +364,7 @@ export class Listpack {
     this.writeLength();
   }
 
-  /** Puts the elements from position `p` on before all others. */
+  /** Rotates the listpack, so that the element at `p` becomes the first. */
   moveToFront(p: number): void {
     const { buf, len, off } = this.range;
     const moved = Buffer.from(buf.subarray(off + p, off + len - 1));
@@ -368,18 +372,18 @@ export class Listpack {
     buf.set(moved, off + HEADER_BYTES);
   }
 
-  /** Replaces the element by an integer. */
+  /** Replaces the element with an integer. */
   replaceByInteger(p: number, n: number): void {
     const { buf, off } = this.range;
     if (n >= 0 && n <= 127 && buf[off + p]! <= 127) {
-      buf[off + p] = n; // counters and flags mostly are this small
+      buf[off + p] = n; // most counters and flags are this small
       return;
     }
     this.measureNumber(n);
     this.writeMeasured(p, elementBytes(buf, off + p), EMPTY, 0);
   }
 
-  /** Puts an element before the one at `p`, which may be the end mark's position; it is then at `p`. */
+  /** Inserts an element at `p`, which may be the terminator's position. */
   insertBefore(p: number, bytes: Uint8Array, off: number, len: number): void {
     this.measure(bytes, off, len);
     this.writeMeasured(p, 0, bytes, off);
@@ -390,7 +394,7 @@ export class Listpack {
     this.insertBefore(p + elementBytes(buf, base + p), bytes, off, len);
   }
 
-  /** Puts other bytes in an element's place; it stays at `p`. */
+  /** Replaces the element at `p`, which keeps its position. */
   replace(p: number, bytes: Uint8Array, off: number, len: number): void {
     this.measure(bytes, off, len);
     const { buf, off: base } = this.range;
@@ -398,9 +402,8 @@ export class Listpack {
   }
 
   /**
-   * Removes elements from `p` on.
-   * @param n how many, if there are so many
-   * @returns the position of the element that is now there, 0 if the last was removed
+   * Removes up to `n` elements, starting at `p`.
+   * @returns the position of the following element, 0 if there is none
    */
   remove(p: number, n = 1): number {
     const { buf, off } = this.range;
@@ -415,23 +418,24 @@ export class Listpack {
     return this.range.buf[this.range.off + p] === END ? 0 : p;
   }
 
-  /** Removes `n` elements from this index on (negative: from the end). */
+  /** Removes `n` elements, starting at `index` (negative counts from the end). */
   removeRange(index: number, n: number): void {
     const p = this.seek(index);
     if (p !== 0 && n > 0) this.remove(p, n);
   }
 
-  /** Bytes that an element of these bytes takes. */
+  /** The encoded size of an element with these bytes. Also measures it for `fillGap`. */
   bytesFor(bytes: Uint8Array, off: number, len: number): number {
     this.measure(bytes, off, len);
     return this.body + backLength(this.body);
   }
 
   /**
-   * Writes the element that `bytesFor` measured last into a gap that was made for it, and the header,
-   * in a listpack at buf[off .. off + len) of a list's node, which moves its begin or end instead of
-   * its elements. The store is not looked at.
-   * @param p position of the gap @param count elements there are then
+   * Writes the element last measured by `bytesFor` into a prepared gap, and updates the header of
+   * the listpack at buf[off .. off + len). A quicklist node uses this, because it moves the start
+   * or end of its listpack instead of the elements. The store is not used.
+   * @param p position of the gap
+   * @param count the new number of elements
    */
   fillGap(
     buf: Uint8Array,
@@ -447,7 +451,7 @@ export class Listpack {
     writeHeader(buf, off, len, count);
   }
 
-  /** Writes the header anew, for an owner that has moved the listpack's begin. */
+  /** Rewrites the header, for an owner that has moved the start of the listpack. */
   writeHeader(count: number): void {
     writeHeader(this.range.buf, this.range.off, this.range.len, count);
   }
@@ -462,7 +466,7 @@ export class Listpack {
     this.len = length;
   }
 
-  /** Works out how the bytes are to be kept. */
+  /** Chooses the encoding for these bytes and computes its size. */
   private measure(bytes: Uint8Array, off: number, len: number): void {
     if (len > 0 && len <= INT64_MAX_LENGTH) {
       const n = parseInteger(bytes, off, len);
@@ -510,13 +514,13 @@ export class Listpack {
     this.appended++;
   }
 
-  /** Writes the measured element in the place of the `replaced` bytes at `p`. */
+  /** Writes the measured element in place of the `replaced` bytes at `p`. */
   private writeMeasured(p: number, replaced: number, bytes: Uint8Array, from: number): void {
     const { body, range, store } = this;
     const size = body + backLength(body);
     const before = range.len;
     const tail = p + replaced;
-    // Grown first and shrunk last, so that nothing is cut off.
+    // Grow before moving the tail and shrink after it, so that nothing is truncated.
     if (size > replaced) store.resize(before + size - replaced);
     const { buf, off } = range;
     if (size !== replaced) moveBytes(buf, off + p + size, off + tail, off + before);
@@ -527,7 +531,7 @@ export class Listpack {
     if (replaced === 0) this.countMore(1);
   }
 
-  /** Writes the measured element where there is room for it. */
+  /** Writes the measured element into a gap of the right size. */
   private writeElement(p: number, bytes: Uint8Array, from: number): void {
     const { buf, off } = this.range;
     this.writeBody(buf, off + p, bytes, from);
@@ -590,7 +594,11 @@ export class Listpack {
 
 const EMPTY = new Uint8Array(0);
 
-/** `find` for a string of 1 to 63 bytes. @param skip 0 or 1 @returns where in `buf` it is, or -1 */
+/**
+ * The fast path of `find`, for a string of 1 to 63 bytes.
+ * @param skip 0 or 1
+ * @returns its offset in `buf`, or -1
+ */
 function findShort(
   buf: Uint8Array,
   from: number,
@@ -616,7 +624,7 @@ function findShort(
   }
 }
 
-/** Whether the element is these few bytes under a longer header than they need, as a file may have them. */
+/** Whether the element is this short string in a non-minimal encoding, which a file may contain. */
 function isPaddedString(
   buf: Uint8Array,
   at: number,
@@ -632,7 +640,7 @@ function isPaddedString(
   );
 }
 
-/** Bytes of the element at `at`, its back length included. */
+/** The size of the element at `at`, including its backlen. */
 export function elementBytes(buf: Uint8Array, at: number): number {
   const b = buf[at]!;
   if (b < 0x80) return 2;
@@ -654,7 +662,7 @@ export function writeHeader(buf: Uint8Array, off: number, len: number, count: nu
   buf[off + 5] = told >>> 8;
 }
 
-/** Bytes of the element that ends at `end`, from its back length. */
+/** The size of the element that ends at `end`, read from its backlen. */
 export function elementBytesBefore(buf: Uint8Array, end: number): number {
   let at = end - 1;
   let body = buf[at]! & 127;
@@ -687,8 +695,8 @@ function integerAt(buf: Uint8Array, at: number): number {
 }
 
 /**
- * Bytes of the back length of so many bytes. Redis's limits are one less than 7 bits to a byte
- * could do.
+ * The size of the backlen for `body` bytes. As in Redis, the limits above one byte are one less
+ * than 7 bits per byte would allow.
  */
 function backLength(body: number): number {
   return body < 128 ? 1 : body < 16383 ? 2 : body < 2097151 ? 3 : body < 268435455 ? 4 : 5;

@@ -1,17 +1,17 @@
 /**
- * Sorts an array only as far as a part of it is asked for: SORT with LIMIT, GEOSEARCH with COUNT.
- *
- * It is quicksort that leaves alone what cannot reach the part: about n + k log k comparisons for k
- * of n elements.
+ * Partial quicksort: sorts only the requested range of an array, for SORT with LIMIT and GEOSEARCH
+ * with COUNT (Redis: pqsort.c). It skips partitions outside that range, and takes about n + k log k
+ * comparisons for k of n elements.
  *
  *     | = pivot |   < pivot   |  not seen yet  |   > pivot   | = pivot |
  *     lo        less          i                j          greater      hi
  *
- * Elements equal to the pivot are put aside at both ends, and into the middle in the end. Which of
- * several equal elements comes first depends on every choice made here, and clients see it (which
- * of the members at one place are "the nearest two"?); so all choices are those of J. L. Bentley and
- * M. D. McIlroy, "Engineering a sort function", 1993, whose program Redis uses too: insertion sort
- * below 7 elements, median of three, median of three such medians above 40.
+ * Partitioning is three-way: elements equal to the pivot collect at both ends and are finally
+ * swapped into the middle. The order of equal elements depends on every detail of the algorithm,
+ * and clients can see it, for example in which members at one location are the "nearest two". So
+ * the details are those of J. L. Bentley and M. D. McIlroy, "Engineering a sort function", 1993,
+ * which Redis also uses: insertion sort below 7 elements, median of three, and median of three
+ * medians (the ninther) above 40.
  */
 export type Compare<T> = (a: T, b: T) => number;
 
@@ -19,14 +19,14 @@ const INSERTION_BELOW = 7;
 const NINTHER_ABOVE = 40;
 
 /**
- * Puts at positions `first` to `last` (both included) what sorting all of it would put there.
- * @param compare an order; may be called for an element and itself
+ * Puts at positions `first` to `last` (inclusive) the elements that a full sort would put there.
+ * @param compare may be called with the same element as both arguments
  */
 export function partialSort<T>(items: T[], compare: Compare<T>, first: number, last: number): void {
   sortPart(items, compare, 0, items.length, first, last);
 }
 
-/** As `partialSort`, of items[from … end). */
+/** Like `partialSort`, for items[from … end). */
 function sortPart<T>(
   items: T[],
   compare: Compare<T>,
@@ -50,11 +50,11 @@ function sortPart<T>(
   insertionSort(items, compare, lo, end);
 }
 
-/** What `partition` found: how many are less and greater than the pivot. */
+/** The result of `partition`: how many elements are less and greater than the pivot. */
 let lessCount = 0;
 let greaterCount = 0;
 
-/** Sorts roughly: less than the pivot, which stands at `lo`; equal to it; greater. */
+/** Partitions into elements less than, equal to and greater than the pivot, which is at `lo`. */
 function partition<T>(items: T[], compare: Compare<T>, lo: number, end: number): void {
   const value = items[lo]!;
   let less = lo + 1;
@@ -83,7 +83,7 @@ function partition<T>(items: T[], compare: Compare<T>, lo: number, end: number):
   swapRuns(items, i, end - back, back);
 }
 
-/** Position of an element that is likely to be in the middle of the order. */
+/** Chooses a pivot that is likely to be near the median, and returns its position. */
 function pivot<T>(items: T[], compare: Compare<T>, lo: number, end: number): number {
   const n = end - lo;
   const middle = lo + Math.floor(n / 2);

@@ -1,23 +1,28 @@
 /**
- * Prefixes of keys whose changes are broadcast: who listens, and what has changed in this turn of
- * the event loop.
+ * The prefix table of client-side caching in broadcast mode (CLIENT TRACKING BCAST). For each
+ * prefix it holds the subscribed clients and the keys changed in the current turn.
  *
  *     rax:  "user:" -> place       prefixes[place]:  clients { A, B }
- *           ""      -> place                         changed { user:7 by A, user:9 by nobody }
+ *           ""      -> place                         changed { user:7 by A, user:9 by no client }
  *
- * A changed key is looked for once for each length that a prefix has, not once for each prefix: with
- * the prefixes `user:` and `item:` there is one lookup, of the key's first five bytes.
+ * A changed key costs one lookup per distinct prefix length, not per prefix. With the prefixes
+ * `user:` and `item:` there is one lookup, of the key's first five bytes.
  *
- * At the turn's end each prefix that has changes gives one message with all its keys, in the order
- * of their bytes; the prefixes too have their turn in that order, as in Redis.
+ * At the end of the turn, each prefix with changes produces one invalidation message. As in Redis,
+ * both the prefixes and the keys are in byte order.
  */
 import { Arena } from './memory/arena.js';
 import { NOT_FOUND, Rax } from './rax/rax.js';
 
-/** @typeParam C what stands for a client that listens, @typeParam M for one that changes keys */
+/**
+ * @typeParam C a subscribed client
+ * @typeParam M a client that modifies keys
+ */
 export class Prefix<C, M> {
   readonly clients = new Set<C>();
-  /** By key (latin1): who has changed it last; undefined: nobody, it has expired. */
+  /**
+   * Maps each changed key (latin1) to its writer; undefined if it expired or had several writers.
+   */
   readonly changed = new Map<string, M | undefined>();
 
   constructor(
@@ -25,7 +30,7 @@ export class Prefix<C, M> {
     readonly place: number,
   ) {}
 
-  /** The changed keys, in the order of their bytes. @param except leaves out what it has changed */
+  /** The changed keys, in byte order. @param except omits keys that only this client changed */
   keys(except?: M): string[] {
     const keys: string[] = [];
     for (const [key, by] of this.changed) {
@@ -39,12 +44,12 @@ export class PrefixTable<C, M> {
   private readonly rax = new Rax(new Arena());
   private readonly prefixes: (Prefix<C, M> | undefined)[] = [];
   private readonly vacant: number[] = [];
-  /** The lengths that prefixes have, and how many have each. */
+  /** The distinct prefix lengths, and the number of prefixes with each. */
   private readonly lengths: number[] = [];
   private readonly counts: number[] = [];
   private dirty: Prefix<C, M>[] = [];
 
-  /** Prefixes. */
+  /** The number of prefixes. */
   get size(): number {
     return this.rax.size;
   }
@@ -54,7 +59,7 @@ export class PrefixTable<C, M> {
     return this.dirty.length > 0;
   }
 
-  /** Has a client listen. */
+  /** Subscribes a client to a prefix. */
   join(bytes: Uint8Array, client: C): Prefix<C, M> {
     const found = this.rax.find(bytes, 0, bytes.length);
     const prefix = found === NOT_FOUND ? this.add(Buffer.from(bytes)) : this.prefixes[found]!;
@@ -62,7 +67,7 @@ export class PrefixTable<C, M> {
     return prefix;
   }
 
-  /** Has it listen no more. A prefix that nobody listens to is forgotten, with its changes. */
+  /** Unsubscribes a client. A prefix without clients is removed, along with its pending changes. */
   leave(prefix: Prefix<C, M>, client: C): void {
     prefix.clients.delete(client);
     if (prefix.clients.size > 0) return;
@@ -77,7 +82,7 @@ export class PrefixTable<C, M> {
     this.counts.splice(i, 1);
   }
 
-  /** A key has changed. @param by who has done it; undefined: it has expired */
+  /** Records a changed key. @param by the client that changed it; undefined if it expired */
   change(key: Uint8Array, by: M | undefined): void {
     let name: string | undefined;
     for (const length of this.lengths) {
@@ -93,8 +98,8 @@ export class PrefixTable<C, M> {
   }
 
   /**
-   * The prefixes with changes, in order; they count as told. The caller is to clear `changed` of
-   * each.
+   * Returns the prefixes with changes, in byte order, and resets the dirty list. The caller must
+   * clear `changed` in each.
    */
   takeDirty(): Prefix<C, M>[] {
     const { dirty } = this;

@@ -1,6 +1,6 @@
-/** The order in which SCAN visits buckets: counting with the bits in reverse (see dict.ts). */
+/** SCAN's cursor, which visits buckets in reverse binary order (see dict.ts). */
 
-/** Adds one to the cursor's bits above the mask's complement, from the highest bit downwards. */
+/** Increments the cursor's bits within `mask`, carrying from the highest bit downwards. */
 export function nextCursor(v: number, mask: number): number {
   return reverse((reverse(v | ~mask) + 1) | 0);
 }

@@ -8,7 +8,7 @@ export const SLICE_US = {
   activeExpire: 1000,
   /** Expiry of the keys that were written directly to a writable replica. */
   replicaExpire: 1000,
-  /** Incremental rehashing, for each run of the cron. */
+  /** Incremental rehashing, per cron tick. */
   rehash: 1000,
   /** Active defragmentation. It is short because it can share a turn with the cron. */
   defrag: 300,
@@ -35,7 +35,7 @@ export const SLICE_US = {
   /** Background indexing for search. */
   indexing: 1500,
 
-  /** The least that a client's pipeline runs before it is interrupted: switching clients has a cost. */
+  /** The minimum run time of a pipeline before it is interrupted: switching clients has a cost. */
   pipelineMin: 1000,
   /** All interrupted pipelines together, in one turn. */
   pipelines: 10_000,

@@ -1,10 +1,13 @@
 /**
- * Sorts by numbers that are known before: a stable merge sort that compares them in its own loop.
- * `Array.prototype.sort` calls a function for each comparison, and those calls are most of its time.
+ * A stable merge sort by precomputed numeric weights, with the comparison inlined.
+ * `Array.prototype.sort` spends most of its time calling the comparator.
  */
 import type { Compare } from './partial-sort.js';
 
-/** @param tie the order of two indexes whose weights are equal @returns the indexes, by rising weight */
+/**
+ * @param tie compares two indexes whose weights are equal
+ * @returns the indexes, in ascending order of weight
+ */
 export function sortByWeight(weights: readonly number[], tie: Compare<number>): number[] {
   const count = weights.length;
   let from: number[] = [];

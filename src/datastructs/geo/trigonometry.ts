@@ -1,28 +1,31 @@
 /**
- * sin, cos and asin rounded correctly, as far as a check against exact values shows.
+ * sin, cos and asin, correctly rounded in all cases that were checked against exact values.
  *
- * Distances are stored as scores (STOREDIST) and compared with radii, so they are to be Redis's to
- * the last bit. C's library rounds all but one of a thousand of these functions' values correctly;
- * V8's is off by a bit in one of a hundred. Here x is split into a multiple of 1/64 and a rest,
+ * GEO distances are stored as scores (STOREDIST) and compared with radii, so they should match
+ * Redis to the last bit. The C library rounds 999 in 1000 results of these functions correctly,
+ * while V8 is off by one ulp in 1 of 100. Here x is reduced to a multiple of 1/64 and a remainder:
  *
  *     x = k/64 + d      sin x = S cos d + C sin d      with S = sin k/64, C = cos k/64
  *
- * where S and C come from a table, each as a short double and the rest of it (77 bits together):
- * the product of a short one and the upper half of d is exact, and all that is rounded is below
- * 2^-15. So sums are good to about 67 bits before their last rounding. Allocates nothing.
+ * S and C come from a table, each split into a short high part and a low part (77 bits together).
+ * The product of a high part and the upper half of d is exact, and all rounded terms are below
+ * 2^-15, so the sum is accurate to about 67 bits before the final rounding. Allocates nothing.
  *
  * Source of the method: S. Gal, "An accurate elementary mathematical library", 1991.
  */
 import { DOUBLE_FIELD } from '../double-field.js';
 
-/** Angles up to a little more than pi. */
+/** Table entries per radian. The table covers angles up to slightly more than pi. */
 const PER_UNIT = 64;
 const ENTRIES = 204;
-/** Sine, the rest of it, cosine, the rest of it. */
+/** Each entry holds the high and low parts of the sine, then those of the cosine. */
 const FIELDS = 4;
 const TABLE = buildTable();
 
-/** The sine or cosine computed last: an exact part and a small one. In a variable, each would be allocated. */
+/**
+ * The result of `split`: a leading part and a small correction. They are object fields because V8
+ * would allocate a heap number for each assignment to a module variable.
+ */
 const last = { upper: DOUBLE_FIELD, rest: DOUBLE_FIELD };
 
 /** @param x within ±3.18 */
@@ -37,12 +40,12 @@ export function cos(x: number): number {
   return last.upper + last.rest;
 }
 
-/** @param y from 0 to 1; above that NaN */
+/** @param y in [0, 1]; a greater value gives NaN */
 export function asin(y: number): number {
   const near = Math.asin(y);
   if (!(near > 0 && y < 1)) return near;
   split(near, false);
-  // One step of Newton's method, from a value that is right but for its last bits.
+  // One step of Newton's method, from an estimate that is wrong only in its last bits.
   return near + (y - last.upper - last.rest) / Math.cos(near);
 }
 
@@ -72,7 +75,9 @@ function split(x: number, isCosine: boolean): void {
   last.rest = bent + (turnHigh * (d - high) + turnLow * d) + (baseLow + lost);
 }
 
-/** Sines and cosines in fixed point: by the series of 1/64, then one turn by 1/64 after another. */
+/**
+ * Computes the table in fixed point: sin and cos of 1/64 by Taylor series, then repeated rotation.
+ */
 function buildTable(): Float64Array {
   const bits = 160n;
   const one = 1n << bits;
@@ -95,7 +100,7 @@ function buildTable(): Float64Array {
   return table;
 }
 
-/** A fixed-point number as a short double and the rest of it. */
+/** Splits a fixed-point number into a single-precision high part and a low part. */
 function putParts(table: Float64Array, at: number, value: bigint, bits: bigint): void {
   const unit = 2 ** Number(bits);
   const short = Math.fround(Number(value) / unit);

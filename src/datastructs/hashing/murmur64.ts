@@ -1,7 +1,7 @@
 /**
  * MurmurHash64A (Austin Appleby, public domain).
  *
- * 64-bit arithmetic in halves of 32 bits, held as signed integers; nothing is allocated.
+ * The 64-bit arithmetic is done on 32-bit halves, held as signed integers, so nothing is allocated.
  */
 import { readUint32 } from '../memory/uint32.js';
 
@@ -9,10 +9,10 @@ import { readUint32 } from '../memory/uint32.js';
 const M_HIGH = 0xc6a4a793 | 0;
 const M_LOW = 0x5bd1e995;
 
-/** The hash made last: its high half, then its low one. */
+/** The result of the last `murmur64` call: the high half, then the low half. */
 export const HASH_64 = new Int32Array(2);
 
-/** The answer is in HASH_64. */
+/** Hashes the bytes and stores the result in HASH_64. */
 export function murmur64(
   src: Uint8Array,
   off: number,
@@ -45,9 +45,10 @@ export function murmur64(
   HASH_64[1] = Math.imul(low, M_LOW) ^ (high >>> 15);
 }
 
-/** The high half of a number times the multiplier. Short, so that V8 inlines all calls. */
+/** The high half of a 64-bit number times the multiplier. Kept short so that V8 inlines it. */
 function productHigh(high: number, low: number): number {
-  // The double is off by less than 2^11; without its low half the true product is a multiple of 2^32.
+  // The double is off by less than 2^11, and the true product minus its low half is a multiple of
+  // 2^32, so rounding recovers the exact carry.
   const carry = (((low >>> 0) * M_LOW - (Math.imul(low, M_LOW) >>> 0)) * 2 ** -32 + 0.5) | 0;
   return (carry + Math.imul(high, M_LOW) + Math.imul(low, M_HIGH)) | 0;
 }

@@ -1,11 +1,13 @@
 /**
- * HalfSipHash-1-3: a keyed hash of bytes to 32 bits.
+ * HalfSipHash-1-3: a keyed 32-bit hash of a byte string.
  *
- * Keys of a dict come from strangers; with an unkeyed hash they could choose thousands that share a
- * bucket and make every access walk them. With a secret 64-bit key they cannot foresee the bucket.
- * HalfSipHash is SipHash on 32-bit words, which is what JavaScript's integers are; 1 round per word
- * and 3 at the end, like the SipHash-1-2 that Redis uses, trade a security margin against time that
- * a table with rehashing does not need.
+ * Dict keys come from untrusted clients. With an unkeyed hash, a client could choose thousands of
+ * keys that share a bucket and make every access scan that chain (hash flooding). A secret 64-bit
+ * key makes the bucket unpredictable.
+ *
+ * HalfSipHash is SipHash on 32-bit words, the size of JavaScript's integer operations. Like the
+ * SipHash-1-2 that Redis uses, this variant (1 round per word, 3 to finalize) gains speed by giving
+ * up a security margin that a hash table does not need.
  *
  * Source: J.-P. Aumasson, D. J. Bernstein: SipHash (2012), and the authors' HalfSipHash reference.
  */

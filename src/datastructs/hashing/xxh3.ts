@@ -1,5 +1,6 @@
 /**
- * XXH3 with 64 bits, the seed 0 and the default secret. It has a formula of its own for each range of lengths.
+ * The 64-bit XXH3 hash, with seed 0 and the default secret. The algorithm has a separate formula
+ * for each range of input lengths.
  *
  * Source: https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md
  */
@@ -98,8 +99,8 @@ function inBlocks(input: DataView, length: number): bigint {
 }
 
 /**
- * Works without bigints. What a block adds to lane `i` is `sums[i] + sums[LANES + i] * 2^16`: each is made of
- * 32 terms below 2^48, so a double holds it exactly.
+ * Accumulates one stripe without bigints. A block adds `sums[i] + sums[LANES + i] * 2^16` to lane
+ * `i`. Each sum has 32 terms below 2^48, so a double holds it exactly.
  */
 function addStripe(sums: Float64Array, input: DataView, at: number, secretAt: number): void {
   for (let i = 0; i < LANES; i++) {
@@ -131,7 +132,7 @@ function avalanche(sum: bigint): bigint {
   return h ^ (h >> 32n);
 }
 
-/** The last step of XXH64. */
+/** The final avalanche step of XXH64. */
 function avalancheOf64(word: bigint): bigint {
   let h = u64((word ^ (word >> 33n)) * P64_2);
   h = u64((h ^ (h >> 29n)) * P64_3);

@@ -1,17 +1,17 @@
 /**
- * How many elements a HyperLogLog has seen, by how many registers hold which value.
+ * Estimates the cardinality of a HyperLogLog from the histogram of its register values.
  *
- * Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches",
- * arXiv:1702.01284. The order of the operations is Redis's, so that the doubles, and with them the
- * answers, are the same to the last digit.
+ * Source: Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches",
+ * arXiv:1702.01284. The order of operations is Redis's, so that the floating-point results, and
+ * therefore the replies, are identical.
  */
 
 const REGISTERS = 16384;
-/** Bits of a hash that do not name a register. */
+/** The bits of a hash that remain after the register index. */
 const HASH_BITS = 50;
 /** 1 / (2 ln 2). */
 const ALPHA = 0.7213475204444817;
-/** What Redis answers where the estimate is infinite, which only damaged registers can bring. */
+/** Redis's reply for an infinite estimate, which only corrupt registers can produce. */
 const OVERFLOW = -(2 ** 63);
 
 /** @param histogram how many registers hold the value i, for 0 <= i < 64 */
@@ -25,7 +25,7 @@ export function estimate(histogram: Int32Array): number {
   return round((ALPHA * REGISTERS * REGISTERS) / z);
 }
 
-/** To the nearest integer, halves up. */
+/** Rounds to the nearest integer, with halves rounded up. */
 function round(x: number): number {
   if (!(x < 2 ** 63)) return OVERFLOW;
   const whole = Math.floor(x);
@@ -48,7 +48,7 @@ function sigma(share: number): number {
   return z;
 }
 
-/** Corrects for registers that are full. */
+/** Corrects for saturated registers. */
 function tau(share: number): number {
   if (share === 0 || share === 1) return 0;
   let x = share;

@@ -1,26 +1,29 @@
 /**
- * HyperLogLog: counts distinct elements in 12 KiB, with a standard error of 0.81 %.
+ * HyperLogLog: estimates the number of distinct elements in 12 KiB, with a standard error of 0.81%.
  *
- * An element's hash names one of 16384 registers and a value for it; a register keeps the greatest
- * value it was given (P. Flajolet et al., "HyperLogLog", 2007). The bytes are Redis's:
+ * An element's hash selects one of 16384 registers and a value, and each register keeps the maximum
+ * value that it has seen (P. Flajolet et al., "HyperLogLog", 2007). The format is that of Redis's
+ * hyperloglog.c:
  *
  *     +------+----------+----------+------------------+-----------
  *     | HYLL | encoding | 3 unused | cached count: 8  | registers
  *     +------+----------+----------+------------------+-----------
  *
- * The count is little-endian; its highest bit says that it is out of date. Registers are either
- * dense (encoding 0): 6 bits each, the lowest first; or sparse (1), runs of equal registers:
+ * The cached count is little-endian, and its highest bit marks it as stale. The dense encoding (0)
+ * packs the registers in 6 bits each, least significant first. The sparse encoding (1) is
+ * run-length encoded:
  *
  *     00llllll            ZERO   l + 1 registers of 0
  *     01llllll llllllll   XZERO  l + 1 registers of 0
  *     1vvvvvll            VAL    l + 1 registers of v + 1
  *
- * A sparse one becomes dense when it would outgrow a limit, or when a value is greater than 32.
+ * A sparse string is promoted to dense when it would exceed `hll-sparse-max-bytes`, or when a value
+ * is greater than 32.
  *
- * `HyperLogLog` is a window on such a string. Dense registers are changed where they are. A sparse
- * string is copied to a scratch buffer when it is opened, where it can grow and turn dense;
- * whoever opened it stores the bytes when `moved` says so. Bytes come from clients: a sparse string
- * whose runs do not make 16384 registers is found out and never read beyond its end.
+ * `HyperLogLog` is a reusable view of such a string. Dense registers are updated in place. A sparse
+ * string is copied to a scratch buffer on `open`, where it can grow or be promoted; the caller
+ * stores those bytes if `moved` is set. Clients can supply arbitrary bytes, so a sparse string
+ * whose runs do not add up to 16384 registers is detected, and is never read past its end.
  */
 import { estimate } from './estimate.js';
 import { hashElement, hashedIndex, hashedRank } from './hash.js';
@@ -40,14 +43,14 @@ const VAL_BIT = 0x80;
 const ZERO_MAX_RUN = 64;
 const VAL_MAX_RUN = 4;
 const VAL_MAX_VALUE = 32;
-/** How many runs are looked at for neighbours of one value after a change. */
+/** The number of runs checked for merging after a change. */
 const MERGE_RUNS = 5;
-/** Bytes by which one change can lengthen a sparse string, generously. */
+/** A generous bound on the bytes that one change adds to a sparse string. */
 const MAX_GROWTH = 8;
 /** A scratch buffer longer than this is not kept. */
 const SCRATCH_MAX = 64 * 1024;
 
-/** What `add` and `set` answer. */
+/** The results of `add` and `set`. */
 export const Outcome = { Same: 0, Changed: 1, Corrupted: -1 } as const;
 
 /** An empty HyperLogLog, sparse: one run of zeros. */
@@ -60,7 +63,7 @@ export const EMPTY_HYPERLOGLOG: Uint8Array = (() => {
   return bytes;
 })();
 
-/** Whether the bytes have the header (and the length, where it is known) of a HyperLogLog. */
+/** Whether the bytes have a valid HyperLogLog header and, if dense, the right length. */
 export function isHyperLogLog(buf: Uint8Array, off: number, len: number): boolean {
   if (len < HEADER_BYTES) return false;
   for (let i = 0; i < MAGIC.length; i++) if (buf[off + i] !== MAGIC[i]) return false;
@@ -98,7 +101,7 @@ function runAt(buf: Uint8Array, p: number, end: number): number {
   return (((code & 0x3f) << 8) | (p + 1 < end ? buf[p + 1]! : 0)) + 1;
 }
 
-/** Bytes of a run's code. */
+/** The size of a run's opcode, in bytes. */
 function codeBytes(code: number): number {
   return code >= XZERO_BIT && code < VAL_BIT ? 2 : 1;
 }
@@ -111,7 +114,7 @@ function valCode(value: number, run: number): number {
   return VAL_BIT | ((value - 1) << 2) | (run - 1);
 }
 
-/** A register of a dense string. @param at where the string begins */
+/** Reads a register of a dense string. @param at the offset of the string */
 export function denseRegister(buf: Uint8Array, at: number, index: number): number {
   const bit = index * 6;
   const p = at + HEADER_BYTES + (bit >> 3);
@@ -120,7 +123,7 @@ export function denseRegister(buf: Uint8Array, at: number, index: number): numbe
   return ((buf[p]! >> shift) | (buf[p + 1]! << (8 - shift))) & 63;
 }
 
-/** @param at where the dense string begins */
+/** @param at the offset of the dense string */
 export function setDenseRegister(buf: Uint8Array, at: number, index: number, value: number): void {
   const bit = index * 6;
   const p = at + HEADER_BYTES + (bit >> 3);
@@ -130,7 +133,10 @@ export function setDenseRegister(buf: Uint8Array, at: number, index: number, val
   buf[p + 1] = (buf[p + 1]! & ~(63 >> (8 - shift))) | (value >> (8 - shift));
 }
 
-/** Raises registers (one byte each) to those of a HyperLogLog. @returns whether that is valid */
+/**
+ * Merges a HyperLogLog into `max` (one byte per register) by taking each register's maximum.
+ * @returns whether the HyperLogLog is valid
+ */
 export function mergeInto(max: Uint8Array, buf: Uint8Array, off: number, len: number): boolean {
   if (isDense(buf, off)) {
     mergeDense(wordsOf(max), buf, off);
@@ -150,26 +156,29 @@ export function mergeInto(max: Uint8Array, buf: Uint8Array, off: number, len: nu
   return index === REGISTERS;
 }
 
-/** Registers of one byte each, four to a word. */
+/** A view for reading one-byte registers four at a time. */
 function wordsOf(registers: Uint8Array): DataView {
   return new DataView(registers.buffer, registers.byteOffset, REGISTERS);
 }
 
-/** Four registers at a time: their three bytes are spread over a word, and compared side by side. */
+/**
+ * Merges four registers at a time (SWAR): their three bytes are unpacked into one word and compared
+ * in parallel.
+ */
 function mergeDense(max: DataView, buf: Uint8Array, off: number): void {
   const dense = new DataView(buf.buffer, buf.byteOffset + off, DENSE_BYTES);
   for (let i = 0, p = HEADER_BYTES - 1; i < REGISTERS; i += 4, p += 3) {
     const n = dense.getInt32(p, true) >>> 8;
     const four = (n & 0x3f) | ((n << 2) & 0x3f00) | ((n << 4) & 0x3f0000) | ((n << 6) & 0x3f000000);
     const old = max.getInt32(i, true);
-    // Bit 6 of a byte outlives the subtraction where the old register is not the smaller one.
+    // Bit 6 of a byte survives the subtraction if the old register is at least the new one.
     const stays = ((old | 0x40404040) - four) & 0x40404040;
     const mask = stays - (stays >> 6);
     max.setInt32(i, (old & mask) | (four & ~mask), true);
   }
 }
 
-/** How many elements registers of one byte each stand for. */
+/** Estimates the cardinality from unpacked registers (one byte each). */
 export function countRegisters(registers: Uint8Array): number {
   const histogram = HISTOGRAM.fill(0);
   const words = new Int32Array(registers.buffer, registers.byteOffset, REGISTERS / 4);
@@ -190,16 +199,16 @@ export function countRegisters(registers: Uint8Array): number {
   return estimate(histogram);
 }
 
-/** Registers of one byte each, all 0: valid until the next call, and until `count`. */
+/** Returns zeroed unpacked registers, valid until the next call to this function or to `count`. */
 export function emptyRegisters(): Uint8Array {
   return UNPACKED.fill(0);
 }
 
-// Scratch: what they hold means nothing between calls.
+// Scratch arrays; their content is meaningless between calls.
 const HISTOGRAM = new Int32Array(64);
 const UNPACKED = new Uint8Array(REGISTERS);
 
-/** How many elements a HyperLogLog has seen, whatever its cache says; NaN if it is corrupted. */
+/** Estimates the cardinality, ignoring the cached count. Returns NaN for a corrupt string. */
 export function count(buf: Uint8Array, off: number, len: number): number {
   if (isDense(buf, off)) {
     const registers = emptyRegisters();
@@ -238,14 +247,17 @@ export class HyperLogLog {
   /** Whether the bytes are in the scratch buffer and differ from those that were opened. */
   moved = false;
 
-  /** Kept from one string to the next. */
+  /** Reused across strings. */
   private scratch = new Uint8Array(DENSE_BYTES);
   private readonly sequence = new Uint8Array(5);
-  /** A run that the last change has not moved, and its first register: a search may go on from there. */
+  /**
+   * The offset and first register of a run that the last change did not move. The next search can
+   * resume there.
+   */
   private knownAt = HEADER_BYTES;
   private knownFirst = 0;
 
-  /** Opens a string, which isHyperLogLog must have passed. */
+  /** Opens a string, which must satisfy `isHyperLogLog`. */
   open(buf: Uint8Array, off: number, len: number): void {
     this.moved = false;
     this.knownAt = HEADER_BYTES;
@@ -265,22 +277,22 @@ export class HyperLogLog {
 
   /**
    * Adds an element.
-   * @param sparseMax longest sparse string, in bytes
-   * @returns of Outcome
+   * @param sparseMax the maximum length of a sparse string, in bytes
+   * @returns an Outcome
    */
   add(src: Uint8Array, off: number, len: number, sparseMax: number): number {
     hashElement(src, off, len);
     return this.set(hashedIndex, hashedRank, sparseMax);
   }
 
-  /** Raises a register to `value` (1 to 63). @returns of Outcome */
+  /** Raises a register to `value` (1 to 63). @returns an Outcome */
   set(index: number, value: number, sparseMax: number): number {
     return isDense(this.buf, this.off)
       ? this.setDense(index, value)
       : this.setSparse(index, value, sparseMax);
   }
 
-  /** Sets all registers. @param registers one byte each, none below the present one */
+  /** Sets all registers. @param registers one byte each, none less than its current value */
   raiseTo(registers: Uint8Array, sparseMax: number): void {
     const words = wordsOf(registers);
     const { buf, off } = this;
@@ -299,7 +311,7 @@ export class HyperLogLog {
     }
   }
 
-  /** Makes the string dense. @returns whether it is valid */
+  /** Converts the string to the dense encoding. @returns whether it is valid */
   toDense(): boolean {
     if (isDense(this.buf, this.off)) return true;
     const { buf, len } = this;
@@ -359,8 +371,8 @@ export class HyperLogLog {
   }
 
   /**
-   * Puts a register of its own into the run at `p`, which is split in up to three.
-   * @returns whether there is room for that
+   * Sets one register within the run at `p`, splitting the run into up to three.
+   * @returns false if the string would exceed `sparseMax`
    */
   private splitRun(p: number, at: number, run: number, value: number, sparseMax: number): boolean {
     const { buf, sequence } = this;
@@ -378,7 +390,7 @@ export class HyperLogLog {
     return true;
   }
 
-  /** Writes what is left of a run to `sequence[n]`. @returns where the sequence goes on */
+  /** Writes the remainder of a split run at `sequence[n]`. @returns the offset after it */
   private putRun(n: number, code: number, run: number): number {
     const { sequence } = this;
     if (run === 0) return n;
@@ -395,7 +407,7 @@ export class HyperLogLog {
     return n + 2;
   }
 
-  /** Joins neighbours of one value, from the run at `from` on, as far as Redis looks. */
+  /** Merges adjacent runs with the same value, starting at `from` and scanning as far as Redis. */
   private mergeRuns(from: number): void {
     const { buf } = this;
     let p = from;
@@ -414,7 +426,7 @@ export class HyperLogLog {
     }
   }
 
-  /** The scratch buffer, with room for one more change. */
+  /** Ensures that the scratch buffer has capacity for one more change, and returns it. */
   private growScratch(): Uint8Array {
     if (this.scratch.length < this.len + MAX_GROWTH) {
       const longer = new Uint8Array(2 * this.len + MAX_GROWTH);

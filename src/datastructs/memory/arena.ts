@@ -1,24 +1,27 @@
 /**
- * Memory for small things outside of the JavaScript heap.
+ * The arena: a slab allocator (Bonwick, 1994) for small objects outside the JavaScript heap. It
+ * takes the place of Redis's zmalloc and jemalloc.
  *
- * Keys, short values, listpacks and intsets live in blocks of a few sizes (classes), cut from pages
- * of 64 KiB, which are cut from segments: large ArrayBuffers that the garbage collector never looks
- * into. A page holds blocks of one class only, so a freed block fits the next request of its class
- * exactly, and a page that empties can serve any class again.
+ * Keys, short values, listpacks and intsets are stored in blocks, whose sizes are rounded up to a
+ * size class. Blocks are carved from pages of 64 KiB, and pages from segments: large ArrayBuffers
+ * whose content the garbage collector never scans. A page holds blocks of one size class only. A
+ * freed block therefore fits the next request of its class exactly, and an empty page can be reused
+ * for any class.
  *
  *     segment  [ page 0: 40-byte blocks | page 1: 16-byte blocks | … ]
  *     address  = segment * 2^22 + offset / 8         (0 is "no block")
  *
- * Blocks are multiples of 8 bytes, so an address is a positive 32-bit integer up to 16 GiB. Free
- * blocks of a page are chained through their own first four bytes; blocks never yet used are taken
- * from the page's end, so memory is touched (and becomes resident) only when it is needed.
+ * Block sizes are multiples of 8, so a positive 32-bit address covers 16 GiB. Each page has a free
+ * list, linked through the first four bytes of its free blocks. Blocks that were never used are
+ * bump-allocated, so memory is touched (and becomes resident) only when it is needed.
  *
- * Invariants: every block has one owner, who knows its size and frees it with that size;
- * `usedBytes` is the exact sum of the classes' sizes of all blocks in use; a page in the free pool
- * has no live block.
+ * Invariants:
+ * - Every block has one owner, which knows its size and passes that size to `free`.
+ * - `usedBytes` is exactly the sum of the rounded sizes of all live blocks.
+ * - A page in the free pool has no live block.
  *
- * The idea is that of slab allocators (Bonwick, 1994). With `debug`, every free is checked: right
- * class, not freed twice; and `leaks()` lists what is still in use.
+ * With `debug`, every `free` is checked for a wrong size class and a double free, and `leaks()`
+ * lists the live blocks.
  */
 import { DOUBLE_FIELD } from '../double-field.js';
 import type { MemoryMeter } from './memory-meter.js';
@@ -26,9 +29,9 @@ import { type BigArray, RELEASE_MIN, release } from './release.js';
 import { withView } from './views.js';
 
 /**
- * Units of 8 bytes in a segment, as a shift: 2^22 units are 32 MiB. C libraries keep what is
- * smaller (glibc's greatest mmap threshold), zero it with a loop when it is asked for again, and
- * rarely give it back; a segment of this size is mapped and unmapped as a whole.
+ * log2 of the 8-byte units per segment: 2^22 units are 32 MiB, glibc's maximum mmap threshold. A C
+ * library keeps smaller allocations in its heap, zeroes them in a loop on reuse, and rarely returns
+ * them to the system. A segment of this size is mapped and unmapped as a whole.
  */
 export const SEGMENT_SHIFT = 22;
 export const SEGMENT_MASK = (1 << SEGMENT_SHIFT) - 1;
@@ -38,18 +41,18 @@ const PAGE_UNITS = 1 << PAGE_SHIFT;
 const PAGE_BYTES = PAGE_UNITS * 8;
 const PAGES_PER_SEGMENT = SEGMENT_BYTES / PAGE_BYTES;
 const SEGMENT_PAGES_SHIFT = SEGMENT_SHIFT - PAGE_SHIFT;
-/** The first segments are short, so that an idle server stays small. They are never given back. */
+/** The first segments are short, so that an idle server stays small. They are never released. */
 const FIRST_SEGMENTS_BYTES: readonly number[] = [256 * 1024, 768 * 1024, 3 * 1024 * 1024];
-/** The largest block that shares its page, in bytes. What is bigger takes whole pages. */
+/** The largest size class, in bytes. A larger block takes whole pages. */
 const MAX_SMALL = 32768;
-/** A segment with so many bytes in use is not worth emptying. */
+/** Defragmentation skips a segment with at least this many bytes in use. */
 const MOST_TO_MOVE = SEGMENT_BYTES * 0.75;
-/** Blocks longer than so many words are copied by a native call, whose fixed cost is as much. */
+/** Longer blocks are copied by a native call, whose fixed cost equals copying this many words. */
 const NATIVE_COPY_WORDS = 128;
-/** Segments that an address can name. */
+/** The number of addressable segments. */
 const MAX_SEGMENTS = 1 << (31 - SEGMENT_SHIFT);
 
-/** Sizes of the classes in bytes: every 8 up to 128, then eight steps per doubling. */
+/** The size classes in bytes: multiples of 8 up to 128, then eight classes per doubling. */
 const CLASS_BYTES: readonly number[] = (() => {
   const sizes: number[] = [0];
   for (let size = 8; size <= 128; size += 8) sizes.push(size);
@@ -60,7 +63,7 @@ const CLASS_BYTES: readonly number[] = (() => {
 })();
 
 const CLASS_SIZE = Int32Array.from(CLASS_BYTES);
-/** Class by (size + 7) >> 3. */
+/** The size class, indexed by (size + 7) >> 3. */
 const CLASS_OF = (() => {
   const table = new Uint8Array(MAX_SMALL / 8 + 1);
   let cls = 1;
@@ -74,13 +77,13 @@ const CLASS_OF = (() => {
 /** Marks the pages of a large block. */
 const LARGE = 255;
 
-/** The bytes that a block for `size` bytes takes (its class's size, or whole pages). */
+/** The actual size of a block for `size` bytes: its size class, or whole pages. */
 export function blockBytes(size: number): number {
   if (size > MAX_SMALL) return pagesFor(size) * PAGE_BYTES;
   return CLASS_SIZE[CLASS_OF[(size + 7) >>> 3]!]!;
 }
 
-/** Whether blocks for these sizes are of one class, so that one can take the other's place. */
+/** Whether two sizes round up to the same block size, so that a block can be resized in place. */
 export function sameClass(a: number, b: number): boolean {
   if (a > MAX_SMALL || b > MAX_SMALL) {
     return a > MAX_SMALL && b > MAX_SMALL && pagesFor(a) === pagesFor(b);
@@ -100,14 +103,14 @@ export class ArenaFullError extends Error {
 }
 
 export interface ArenaOptions {
-  /** Check every free; slow. For tests. */
+  /** Validates every `free`. Slow; for tests. */
   debug?: boolean;
-  /** Where big arrays go that whoever uses the arena needs no more; by default they are freed at once. */
+  /** The queue for arrays passed to `discard`. Without it, they are released immediately. */
   discarded?: BigArray[];
 }
 
 export class Arena {
-  /** Segments as bytes, by address >>> SEGMENT_SHIFT. Read them anew after every `alloc`. */
+  /** The segments, indexed by address >>> SEGMENT_SHIFT. Read them again after every `alloc`. */
   readonly bytes: Uint8Array[] = [];
   /** The same memory as 32-bit words. */
   readonly words: Int32Array[] = [];
@@ -115,33 +118,33 @@ export class Arena {
   usedBytes = DOUBLE_FIELD;
   /** Bytes of all segments. */
   capacityBytes = DOUBLE_FIELD;
-  /** Bytes of the pages that were ever in use: what of the segments is resident. */
+  /** Bytes of the pages that were ever used, which is the resident part of the segments. */
   touchedBytes = DOUBLE_FIELD;
   /** Blocks in use. */
   blocks = 0;
   private readonly discarded: BigArray[] | undefined;
-  /** Counts `usedBytes` along with others'. */
+  /** The meter that includes `usedBytes` in its total. */
   private meter: MemoryMeter | undefined = undefined;
 
-  // By page: class (0: free), blocks in use, first free block's address, units cut so far.
+  // Per page: size class (0 if free), live blocks, head of the free list, and bump offset in units.
   private pageClass = new Uint8Array(0);
   private pageUsed = new Int32Array(0);
   private pageFree = new Int32Array(0);
   private pageCut = new Int32Array(0);
   private pageTouched = new Uint8Array(0);
-  // Pages of a class with room, and free pages (class 0), as doubly linked lists (-1: none).
+  // Doubly linked lists of each class's partly full pages, and of free pages (class 0); -1 ends.
   private pageNext = new Int32Array(0);
   private pagePrev = new Int32Array(0);
   private readonly listHead = new Int32Array(CLASS_BYTES.length).fill(-1);
-  /** The page that the class's blocks are taken from. -1: none. */
+  /** For each size class, the page that serves allocations, or -1. */
   private readonly current = new Int32Array(CLASS_BYTES.length).fill(-1);
-  /** Numbers of segments that were given back. */
+  /** The numbers of released segments, for reuse. */
   private readonly emptySegments: number[] = [];
-  /** 1 by segment that is being emptied: its pages are in no list. */
+  /** 1 for each segment that is being emptied. Its pages are in no list. */
   private readonly leaving = new Uint8Array(MAX_SEGMENTS);
-  /** The segment that `trim` has looked at last. */
+  /** The segment that `trim` examined last. */
   private trimAt = 0;
-  /** How often it has run out of pages. */
+  /** How many times the arena has run out of free pages. */
   private growths = 0;
   private readonly live: Map<number, number> | undefined;
 
@@ -153,7 +156,7 @@ export class Arena {
     this.discarded = options.discarded;
   }
 
-  /** Has `usedBytes` counted; undefined: no more. */
+  /** Moves the accounting of `usedBytes` to `meter`; undefined stops the accounting. */
   setMeter(meter: MemoryMeter | undefined): void {
     this.meter?.add(-this.usedBytes);
     this.meter = meter;
@@ -161,7 +164,7 @@ export class Arena {
   }
 
   /**
-   * A block of at least `size` bytes (1 to 2^31), its content undefined.
+   * Allocates an uninitialized block of at least `size` bytes (1 to 2^31).
    * @returns its address, never 0
    * @throws ArenaFullError
    */
@@ -195,7 +198,7 @@ export class Arena {
     return this.alloc(size);
   }
 
-  /** Gives a block back. @param size what it was asked for with (or any size of its class) */
+  /** Frees a block. @param size the size that it was allocated with, or any of the same class */
   free(address: number, size: number): void {
     if (size > MAX_SMALL) {
       this.freeLarge(address, size);
@@ -219,8 +222,8 @@ export class Arena {
   }
 
   /**
-   * Copies a block of `size` bytes of the arena `from` into one of this arena. Small ones word by word:
-   * defragmentation copies millions, and must leave the collector nothing to do.
+   * Copies a block of `size` bytes from the arena `from` to a block of this arena. Small blocks are
+   * copied word by word, because defragmentation copies millions and must not create garbage.
    */
   copyBlock(from: Arena, source: number, target: number, size: number): void {
     const fromAt = (source & SEGMENT_MASK) << 1;
@@ -235,29 +238,29 @@ export class Arena {
     for (let i = 0; i < words; i++) toWords[toAt + i] = fromWords[fromAt + i]!;
   }
 
-  /** An arena apart, for the blocks of one owner. */
+  /** Creates a separate arena for a single owner, with the same discard queue. */
   sibling(): Arena {
     return new Arena({ discarded: this.discarded });
   }
 
   /**
-   * Takes a big array, such as a table that has become too small, which nobody may use any more. Freeing
-   * it may take milliseconds: that is left to who keeps `discarded`.
+   * Discards a large array that is no longer used, such as an outgrown table. Releasing it can take
+   * milliseconds, so that is left to the owner of the `discarded` queue.
    */
   discard(array: BigArray): void {
     if (this.discarded === undefined) release(array);
     else if (array.byteLength >= RELEASE_MIN) this.discarded.push(array);
   }
 
-  /** Addresses and sizes of all blocks in use (debug only). */
+  /** The addresses and size classes of all live blocks (debug only). */
   leaks(): { address: number; cls: number }[] {
     return [...(this.live ?? [])].map(([address, cls]) => ({ address, cls }));
   }
 
   /**
-   * Gives a segment back that no block needs any more, if there is one (1 or 2 ms). To be called
-   * from time to time: `free` itself keeps all segments.
-   * @param give takes it instead
+   * Releases one empty segment, which takes 1 or 2 ms. Must be called periodically, because `free`
+   * keeps all ordinary segments.
+   * @param give receives the segment; by default it is released immediately
    * @returns whether there was one
    */
   trim(give: (array: BigArray) => void = release): boolean {
@@ -269,7 +272,7 @@ export class Arena {
     }
     const others = this.bytes.length - 1;
     for (let i = 0; i < others; i++) {
-      // Where the last call stopped: it may be called many times in a row.
+      // Resume where the last call stopped, because `trim` may be called many times in a row.
       this.trimAt = this.trimAt < others ? this.trimAt + 1 : 1;
       if (this.bytes[this.trimAt]!.length < SEGMENT_BYTES || !this.isEmptySegment(this.trimAt))
         continue;
@@ -279,23 +282,23 @@ export class Arena {
     return false;
   }
 
-  // ---- emptying sparse segments: see keyspace/defragmenter.ts
+  // ---- defragmentation: see keyspace/defragmenter.ts
 
-  /** Segments, those included that were given back: their numbers are below. */
+  /** An exclusive upper bound on segment numbers, including released segments. */
   get segments(): number {
     return this.bytes.length;
   }
 
-  /** Bytes in use of a segment that may be worth emptying; -1: it is not. */
+  /** The bytes in use in a segment, or -1 if it is not a candidate for emptying. */
   sparseBytes(segment: number): number {
     if (this.leaving[segment] === 1 || this.bytes[segment]!.length !== SEGMENT_BYTES) return -1;
     const used = this.usedOf(segment);
     return used < MOST_TO_MOVE ? used : -1;
   }
 
-  /** Begins to empty a segment: nothing is allocated there until `endEmptying`. */
+  /** Starts emptying a segment: nothing is allocated in it until `endEmptying`. */
   beginEmptying(segment: number): void {
-    if (this.sparseBytes(segment) < 0) return; // it was filled or given back meanwhile
+    if (this.sparseBytes(segment) < 0) return; // filled or released in the meantime
     const first = segment * PAGES_PER_SEGMENT;
     for (let page = first; page < first + PAGES_PER_SEGMENT; page++) {
       const cls = this.pageClass[page]!;
@@ -311,7 +314,7 @@ export class Arena {
     return this.leaving[address >>> SEGMENT_SHIFT] === 1;
   }
 
-  /** Lets what is left in a segment stay, and have company again. One that is empty waits for `trim`. */
+  /** Allows allocation in a segment again. An empty segment stays closed and waits for `trim`. */
   endEmptying(segment: number): void {
     if (this.leaving[segment] === 0 || this.isEmptySegment(segment)) return;
     this.leaving[segment] = 0;
@@ -322,7 +325,7 @@ export class Arena {
     }
   }
 
-  /** Whether a page that is not a class's current one is in a list: it is free, or has room. */
+  /** Whether a page that is not a class's current one belongs in a list: it is free or not full. */
   private isListed(page: number, cls: number): boolean {
     if (cls === 0 || this.pageFree[page] !== 0) return true;
     return this.pageCut[page]! + (CLASS_SIZE[cls]! >>> 3) <= PAGE_UNITS;
@@ -340,13 +343,13 @@ export class Arena {
     return used;
   }
 
-  /** All memory, for whoever throws the arena away as a whole; it can't be used after that. */
+  /** Hands over all segments to a caller that discards the arena, which is unusable afterwards. */
   takeMemory(): Uint8Array[] {
     this.words.length = 0;
     return this.bytes.splice(0);
   }
 
-  /** Whole pages in a row, or a segment of its own for a block longer than one. */
+  /** Allocates contiguous pages, or a dedicated segment for a block that exceeds a segment. */
   private allocLarge(size: number): number {
     if (this.bytes.length === 0) this.addPages();
     const pages = pagesFor(size);
@@ -380,7 +383,7 @@ export class Arena {
       this.link(p, 0);
     }
     const segment = Math.floor(page / PAGES_PER_SEGMENT);
-    // One longer than others is of no use but for this block.
+    // An oversized segment served only this block, so release it.
     if (this.bytes[segment]!.length <= SEGMENT_BYTES) return;
     this.dropSegment(segment, (array) => this.discard(array));
   }
@@ -411,7 +414,7 @@ export class Arena {
 
   private noteAlloc(address: number, cls: number): void {
     this.live!.set(address, cls);
-    // A reader of what nobody wrote shall see nonsense, too.
+    // Poison the block, to expose reads of uninitialized memory.
     const at = (address & SEGMENT_MASK) << 3;
     this.bytes[address >>> SEGMENT_SHIFT]!.fill(0xcd, at, at + CLASS_SIZE[cls]!);
   }
@@ -425,12 +428,14 @@ export class Arena {
       );
     }
     this.live!.delete(address);
-    // A reader of freed memory shall see nonsense.
+    // Poison the block, to expose use after free.
     const at = (address & SEGMENT_MASK) << 3;
     this.bytes[address >>> SEGMENT_SHIFT]!.fill(0xdb, at, at + CLASS_SIZE[cls]!);
   }
 
-  /** Makes a page with room the class's current one. The full page before it is in no list. */
+  /**
+   * Makes a page with free space the class's current page. The previous, full page is in no list.
+   */
   private nextPage(cls: number): void {
     let page = this.listHead[cls]!;
     if (page >= 0) {
@@ -458,7 +463,7 @@ export class Arena {
     this.touchedBytes += PAGE_BYTES;
   }
 
-  /** An emptied page goes back to the pool. */
+  /** Returns an empty page to the free pool. */
   private releasePage(page: number): void {
     this.pageClass[page] = 0;
     this.link(page, 0);
@@ -511,7 +516,10 @@ export class Arena {
     this.addSegment(FIRST_SEGMENTS_BYTES[this.growths++] ?? SEGMENT_BYTES);
   }
 
-  /** @param size in bytes; more than SEGMENT_BYTES for one block that long @returns its number */
+  /**
+   * @param size in bytes; exceeds SEGMENT_BYTES only for a single oversized block
+   * @returns the segment's number
+   */
   private addSegment(size: number): number {
     const segment = this.emptySegments.at(-1) ?? this.bytes.length;
     if (segment >= MAX_SEGMENTS) throw new ArenaFullError();
@@ -522,7 +530,7 @@ export class Arena {
     return segment;
   }
 
-  /** Puts a segment in place and its pages into the pool. */
+  /** Installs a segment and adds its pages to the free pool. */
   private setSegment(segment: number, bytes: Uint8Array): void {
     this.bytes[segment] = bytes;
     this.words[segment] = new Int32Array(bytes.buffer);
@@ -537,7 +545,7 @@ export class Arena {
       this.pageNext = enlarge(this.pageNext, new Int32Array(pages).fill(-1));
       this.pagePrev = enlarge(this.pagePrev, new Int32Array(pages).fill(-1));
     }
-    // Linked from the last to the first, so that pages are used in rising order.
+    // Link in reverse, so that pages are used in ascending order.
     const pages = Math.min(bytes.length / PAGE_BYTES, PAGES_PER_SEGMENT);
     for (let page = pages - 1; page >= 0; page--) {
       this.link(firstPage + page, 0);

@@ -1,19 +1,20 @@
 /**
- * Where the bytes of a listpack or intset lie, and how they are made more or fewer.
+ * ByteStore: the resizable memory behind a listpack or intset.
  *
- * The structures know their format, not their memory: the same code edits a listpack inside a key's
- * block (keyspace/inline-value.ts), in a node of a list or stream, or in a buffer of its own.
+ * Those structures know their format but not where they are stored. The same code edits a listpack
+ * in a key's block (keyspace/inline-value.ts), in a node of a list or stream, or in a separate
+ * buffer.
  *
- *     Listpack ──> ByteRange { buf, off, len }      one class, whoever holds the bytes
- *         └──────> ByteStore { range, resize }      a class for each kind of memory
+ *     Listpack ──> ByteRange { buf, off, len }      one class for all stores
+ *         └──────> ByteStore { range, resize }      one class per kind of memory
  *
- * The range is an object apart for speed: it is looked at several times for each element, and V8
- * compiles that to plain loads only while all that is ever looked at there is of one class.
+ * The range is a separate object for speed. It is read several times per element, and V8 compiles
+ * those reads to plain loads only while they are monomorphic.
  */
 
 const EMPTY = new Uint8Array(0);
 
-/** The bytes buf[off .. off + len); the object stays, what it says is anew after every `resize`. */
+/** The bytes buf[off .. off + len). A `resize` updates the fields of the same object. */
 export class ByteRange {
   buf: Uint8Array = EMPTY;
   off = 0;
@@ -23,18 +24,18 @@ export class ByteRange {
 export interface ByteStore {
   /** Always the same object. */
   readonly range: ByteRange;
-  /** Makes it `len` bytes long and keeps its first bytes, as far as they fit. */
+  /** Resizes the store to `len` bytes, keeping its prefix. */
   resize(len: number): void;
 }
 
 const FIRST_CAPACITY = 64;
 const POOLED_CAPACITY = 1024;
 
-/** A store with a buffer of its own: for values being built, and for tests. */
+/** A store with its own buffer, for values under construction and for tests. */
 export class HeapBytes implements ByteStore {
   readonly range = new ByteRange();
 
-  /** @param bytes its first content, copied */
+  /** @param bytes the initial content, which is copied */
   constructor(bytes: Uint8Array = EMPTY) {
     const { range } = this;
     range.buf = new Uint8Array(Math.max(bytes.length, FIRST_CAPACITY));
@@ -43,8 +44,9 @@ export class HeapBytes implements ByteStore {
   }
 
   /**
-   * An empty store that will not outlast a command. It begins with a piece of Node's pool of buffers:
-   * a buffer of its own, beyond FIRST_CAPACITY, costs as much as a whole request.
+   * Creates an empty store that must not outlive the command. It starts with a slice of Node's
+   * Buffer pool, because allocating more than FIRST_CAPACITY bytes costs as much as a whole
+   * request.
    */
   static pooled(): HeapBytes {
     const store = new HeapBytes();
@@ -63,7 +65,7 @@ export class HeapBytes implements ByteStore {
     range.len = len;
   }
 
-  /** The bytes, in place. */
+  /** A view of the bytes, without copying. */
   view(): Uint8Array {
     return this.range.buf.subarray(0, this.range.len);
   }

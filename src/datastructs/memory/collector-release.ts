@@ -1,47 +1,53 @@
 /**
- * Leaves big arrays to the garbage collector, as long as they are few: the cheap way to give memory back.
+ * Releases large arrays through the garbage collector, which is the cheap way as long as they are
+ * few.
  *
- * The other way (release.ts) is prompt, but has a price that stays. Until the first ArrayBuffer of a thread is
- * detached, V8 compiles each access to a typed array without a check for that. From then on it checks, and
- * all commands take an eighth longer on Node.js 20. So nothing is detached while the collector can do the
- * work. It can't do it for very much memory: it frees all in one go, and a small collection waits for that.
- * Nor for what somebody still refers to, unless that is a scratch object (scratch.ts).
+ * Detaching an ArrayBuffer (release.ts) frees it promptly, but has a permanent cost. V8 compiles
+ * typed array accesses without a detach check until a thread first detaches a buffer. After that it
+ * checks, and all commands take an eighth longer on Node.js 20. So nothing is detached while the
+ * collector can do the job. It cannot in two cases:
  *
- * A collection holds a turn for 2 ms or more. But the first detached buffer makes V8 throw its compiled code
- * away, and that holds a busy server's turns for 10.
+ * - A lot of memory is freed. The collector frees it all at once, and the next minor GC waits for
+ *   that.
+ * - The memory is still referenced by something other than a scratch object (scratch.ts).
+ *
+ * A collection blocks a turn for 2 ms or more. The first detach deoptimizes compiled code, which
+ * blocks the turns of a busy server for 10 ms.
  */
 import { beginIncrementalCollection } from '../../platform/heap-gauge.js';
 import { SEGMENT_BYTES } from './arena.js';
 import type { BigArray } from './release.js';
 import { abandon, clearScratch } from './scratch.js';
 
-/** So many bytes may be left to the collector at once, … */
+/** The maximum number of bytes left to the collector in one burst (a token bucket). */
 export const ALLOWANCE_BYTES = 128 * 1024 * 1024;
-/** … and so many more with each `tick`. */
+/** The bytes added to the allowance with each `tick`. */
 const BYTES_PER_TICK = 4 * 1024 * 1024;
-/** Fewer bytes than these are not worth a collection. */
+/** Fewer bytes than this are not worth a collection. */
 const COLLECTED_MIN_BYTES = 2 * 1024 * 1024;
-/** A collection is asked for when nothing has come for so many ticks, … */
+/** A collection is requested after this many ticks without a new array. */
 const QUIET_TICKS = 5;
-/** … a second one if a segment is still there: the first may have been under way already, … */
+/**
+ * A second one follows if a segment survives, since the first may have been in progress already.
+ */
 const SECOND_TRY_TICKS = 20;
-/** … and what is there even now is released. */
+/** Whatever still survives after this many ticks is detached. */
 const LAST_TICKS = 35;
 
 type Watched = WeakRef<ArrayBufferLike>;
 
 export class CollectorRelease {
-  /** Below 0 it stays so: the price of detaching is paid. */
+  /** Once negative, it stays negative: the cost of detaching has been paid. */
   private allowance = ALLOWANCE_BYTES;
   private uncollectedBytes = 0;
   private quietTicks = 0;
-  /** The biggest buffers that it has taken, until they are freed. */
+  /** The largest buffers that were accepted, until they are collected. */
   private readonly watched = new Set<Watched>();
   private readonly freed = new FinalizationRegistry<Watched>((gone) => this.watched.delete(gone));
 
   constructor(private readonly collect: () => void = beginCollection) {}
 
-  /** @returns false: the array has to be released */
+  /** Offers an array to the collector. @returns false if the caller must release it instead */
   takes(array: BigArray): boolean {
     this.allowance -= array.byteLength;
     if (this.allowance < 0) return false;
@@ -56,7 +62,7 @@ export class CollectorRelease {
     return true;
   }
 
-  /** To be called ten times a second. @param release takes what the collector could not free */
+  /** Must be called ten times a second. @param release receives what the collector did not free */
   tick(release: (array: BigArray) => void): void {
     if (this.allowance >= 0) {
       this.allowance = Math.min(this.allowance + BYTES_PER_TICK, ALLOWANCE_BYTES);
@@ -80,7 +86,7 @@ export class CollectorRelease {
   }
 }
 
-/** Has V8 begin a collection that frees what only scratch objects refer to, too. */
+/** Starts a garbage collection, after dropping the stale references of scratch objects. */
 export function beginCollection(): void {
   clearScratch();
   beginIncrementalCollection();

@@ -1,13 +1,14 @@
 /**
- * Counts the bytes that several structures use in all, and tells when they become too many.
+ * Sums the memory of several structures, and signals when the total exceeds a limit.
  *
  *     arena of database 0 ──┐
  *     its tables, objects ──┼─ add(±bytes) ─>  usedBytes  ── above limitBytes ──> onFull, once
  *     arena of database 1 ──┘
  *
- * Whoever takes memory tells at that moment; so nobody has to sum up all databases before each command
- * to know whether there is room, and who sets the limit need not look at all until `onFull` is called.
- * Invariant: `usedBytes` is the sum of what its structures would answer if they were asked.
+ * Each structure reports an allocation when it happens. Checking the memory limit therefore needs
+ * no sum over all databases before each command, and no polling at all until `onFull` is called.
+ *
+ * Invariant: `usedBytes` equals the sum of the sizes that its structures report.
  *
  * `add` allocates nothing; guarded by `npm run bench`.
  */
@@ -15,17 +16,19 @@ import { DOUBLE_FIELD } from '../double-field.js';
 
 export class MemoryMeter {
   usedBytes = DOUBLE_FIELD;
-  /** Above it there is too much; infinite: no limit. */
+  /** The limit in bytes; Infinity if there is none. */
   private limit = DOUBLE_FIELD;
-  /** Where `onFull` is called: the limit; infinite after the call, until a limit is set again. */
+  /**
+   * The threshold for `onFull`: the limit, or Infinity from that call until the next `setLimit`.
+   */
   private fullAt = DOUBLE_FIELD;
   /** Likewise for `onMilestone`. */
   private milestoneAt = DOUBLE_FIELD;
   /** The lower of the two, so that `add` compares once. */
   private alarmAt = DOUBLE_FIELD;
-  /** Told once that the limit is exceeded; `setLimit` has it told again. */
+  /** Called once when the limit is exceeded. `setLimit` rearms it. */
   onFull: () => void = () => {};
-  /** Told once that the count has grown by what `setMilestone` was given. */
+  /** Called once when the total has grown by the amount given to `setMilestone`. */
   onMilestone: () => void = () => {};
 
   constructor() {
@@ -36,31 +39,31 @@ export class MemoryMeter {
     this.alarmAt = Number.POSITIVE_INFINITY;
   }
 
-  /** Whether there is too much now. */
+  /** Whether the total exceeds the limit. */
   get isExceeded(): boolean {
     return this.usedBytes > this.limit;
   }
 
-  /** @param bytes taken; negative: given back */
+  /** @param bytes allocated, or freed if negative */
   add(bytes: number): void {
     const used = this.usedBytes + bytes;
     this.usedBytes = used;
     if (used > this.alarmAt) this.tell();
   }
 
-  /** Whether so many bytes more would be within the limit. */
+  /** Whether `bytes` more would stay within the limit. */
   hasRoomFor(bytes: number): boolean {
     return this.usedBytes + bytes <= this.limit;
   }
 
-  /** Sets the limit, and tells if it is exceeded, now or later. @param bytes infinite: none */
+  /** Sets the limit and rearms `onFull`, which may fire at once. @param bytes Infinity for none */
   setLimit(bytes: number): void {
     this.limit = bytes;
     this.fullAt = bytes;
     this.tell();
   }
 
-  /** @param bytes beyond what is used now */
+  /** Arms `onMilestone`. @param bytes relative to the current total */
   setMilestone(bytes: number): void {
     this.milestoneAt = this.usedBytes + bytes;
     this.alarmAt = Math.min(this.fullAt, this.milestoneAt);

@@ -1,12 +1,13 @@
 /**
- * Copies of a few bytes: a loop is faster than a native call, whose fixed cost is that of some 40
- * bytes. V8 checks both arrays anew in each round of a loop, so a round takes four bytes.
+ * Copying and comparing short byte ranges. A loop is faster than a native call, whose fixed cost
+ * equals copying about 40 bytes. V8 rechecks both arrays in every iteration, so the loops are
+ * unrolled four times.
  */
 const NATIVE_COPY = 40;
-/** … and within one array, where no view has to be made. */
+/** The threshold for a native call within one array, where no view has to be created. */
 const NATIVE_MOVE = 16;
 
-/** Copies `len` bytes to another place; the two may not overlap. */
+/** Copies `len` bytes. The ranges must not overlap (memcpy). */
 export function copyBytes(
   from: Uint8Array,
   off: number,
@@ -32,7 +33,7 @@ export function copyBytes(
   while (i < end) to[k++] = from[i++]!;
 }
 
-/** Moves buf[from .. end) so that it begins at `to`; the two may overlap. */
+/** Moves buf[from .. end) to offset `to`. The ranges may overlap (memmove). */
 export function moveBytes(buf: Uint8Array, to: number, from: number, end: number): void {
   if (end - from >= NATIVE_MOVE) {
     buf.copyWithin(to, from, end);
@@ -43,7 +44,10 @@ export function moveBytes(buf: Uint8Array, to: number, from: number, end: number
   }
 }
 
-/** Whether a[aOff .. aOff + len) and b[bOff .. bOff + len) are the same. From the end: names often begin alike. */
+/**
+ * Whether a[aOff .. aOff + len) equals b[bOff .. bOff + len). Compares from the end, because keys
+ * often share a prefix.
+ */
 export function sameBytes(
   a: Uint8Array,
   aOff: number,
@@ -61,7 +65,7 @@ export function sameBytes(
   return true;
 }
 
-/** Order of two byte strings, as memcmp and then by length: negative, 0 or positive. */
+/** Compares two byte strings like memcmp, then by length: negative, 0 or positive. */
 export function compareBytes(
   a: Uint8Array,
   aOff: number,

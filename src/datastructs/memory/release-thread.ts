@@ -1,19 +1,21 @@
 /**
- * A thread that gives the memory of big typed arrays back, so that the event loop need not.
+ * A worker thread that releases the memory of large typed arrays, so that the event loop does not
+ * have to. It corresponds to the lazy-free thread of Redis's bio.c.
  *
- * What takes time when memory goes back to the system is that the kernel takes it apart page by page:
- * 20 to 70 µs per MiB, several milliseconds for the bucket table of 10 million members. The kernel
- * keeps other threads of the process from running meanwhile only where these change the address
- * space themselves, not where they touch memory (but see slab.ts). So the array is handed over, which
- * takes microseconds, and this thread calls `release`'s trick for it:
+ * Returning memory to the system is slow because the kernel unmaps it page by page: 20 to 70 µs per
+ * MiB, or several milliseconds for the bucket table of 10 million members. Meanwhile the kernel
+ * blocks other threads only if they change the address space, not if they only access memory (but
+ * see slab.ts). So the array is transferred to this thread, which takes microseconds, and freed
+ * there in the same way as in release.ts:
  *
  *     event loop                          thread
  *     array ---- postMessage ----> buffer ---- postMessage ----> closed port: freed here
  *     (now of length 0)
  *
- * A thread of Node.js takes 30 ms to start, of which the event loop pays about 1 ms, 3 ms the first
- * time, and 7 MiB. So the first long array starts it, and waits until it is up. Short ones are released
- * on the spot meanwhile; where the system lets no thread start, all are.
+ * A Node.js worker costs 7 MiB and takes 30 ms to start, of which about 1 ms blocks the event loop
+ * (3 ms the first time). It is therefore started by the first large array, which is queued until
+ * the worker is online. Small arrays are released synchronously in the meantime, and all arrays are
+ * if no thread can be started.
  */
 import { Worker } from 'node:worker_threads';
 import { IS_NODE } from '../../platform/runtime.js';
@@ -21,9 +23,9 @@ import { setImmediate } from '../../platform/timers.js';
 import { type BigArray, RELEASE_MIN, release } from './release.js';
 
 /**
- * What the thread runs: a text, for a program that is bundled has no other files. Where priorities
- * are a thread's (elsewhere they are the process's), its own is low: woken on the event loop's core
- * it would push that aside at once.
+ * The worker's source, as a string because a bundled program has no other files. On Linux, where
+ * priority is per thread, the worker lowers its own; otherwise it would preempt the event loop when
+ * it wakes up on the same core.
  */
 const PROGRAM = `
 const { getPriority, setPriority } = require('node:os');
@@ -37,31 +39,33 @@ parentPort.on('message', (buffer) => {
   else port1.postMessage(null, [buffer]);
 });
 `;
-/** What is released on the spot without it: about 0.3 ms, in bytes. */
+/** The largest array released synchronously while the worker is not online: about 0.3 ms. */
 const SHORT_BYTES = 8 * 1024 * 1024;
-/** It has next to nothing on its heap; with less it does not start. */
+/** The worker's heap is nearly empty. It does not start with lower limits. */
 const LIMITS = { maxYoungGenerationSizeMb: 1, maxOldGenerationSizeMb: 8 };
 
 export class ReleaseThread {
-  /** Whether arrays go to it: some time after its start. */
+  /** Whether the worker is online, which is some time after `start`. */
   isUp = false;
   private worker: Worker | undefined = undefined;
-  /** What it does rests on the insides of Node.js. */
+  /** Starts as true on other runtimes, because the technique depends on Node.js internals. */
   private hasFailed = !IS_NODE;
-  /** Arrays that came before it was up. */
+  /** Arrays queued until the worker is online. */
   private waiting: BigArray[] = [];
 
-  /** Whether it has been started and not been stopped. */
+  /** Whether the worker has been started and not stopped. */
   get isStarted(): boolean {
     return this.worker !== undefined;
   }
 
-  /** Whether arrays wait for it to come up: better to give it no more yet, for all come at once then. */
+  /**
+   * Whether arrays are queued. Callers should not add more, since the queue is sent all at once.
+   */
   get isAwaited(): boolean {
     return this.waiting.length > 0;
   }
 
-  /** Has the thread come up; does nothing where it is up, or where one has failed. */
+  /** Starts the worker, unless it is running or has failed before. */
   start(): void {
     if (this.worker !== undefined || this.hasFailed) return;
     try {
@@ -82,20 +86,20 @@ export class ReleaseThread {
     }
   }
 
-  /** Ends the thread when it has released what it was given. */
+  /** Stops the worker after it has released the arrays already sent. */
   stop(): void {
     this.worker?.postMessage(null);
     this.forget();
   }
 
-  /** As the function `release`: nobody may use the array any more. */
+  /** Like the function `release`. The array must not be used afterwards. */
   release(array: BigArray): void {
     if (array.byteLength < RELEASE_MIN) return;
     if (this.isUp) this.handOver(array.buffer as ArrayBuffer);
     else if (array.byteLength <= SHORT_BYTES || this.hasFailed) release(array);
     else {
       this.waiting.push(array);
-      // In a turn of its own: it takes a millisecond.
+      // Start the worker in a separate turn, because that takes a millisecond.
       setImmediate(() => {
         if (this.isAwaited) this.start();
       });

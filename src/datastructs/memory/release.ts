@@ -1,28 +1,28 @@
 /**
- * Gives the memory of big typed arrays back to the operating system, now.
+ * Returns the memory of a large typed array to the operating system immediately.
  *
- * An array that nobody refers to any more is freed by the garbage collector: some time later, all
- * such arrays together, and the next small collection waits for it. After a FLUSHALL of 10 million
- * keys that is a pause of 30 ms. Freed one after the other, each as soon as it is not needed, a
- * segment of 32 MiB takes 1 or 2 ms; on a thread of its own (see release-thread.ts), none.
+ * The garbage collector frees unreferenced arrays later and all at once, and the next minor GC
+ * waits for it. After a FLUSHALL of 10 million keys that is a pause of 30 ms. Freeing them one at a
+ * time takes 1 or 2 ms per 32 MiB segment, or no event-loop time on a worker thread
+ * (release-thread.ts).
  *
- * JavaScript has no way to say "free this", but it has one to give an ArrayBuffer away: the
- * transfer list of `postMessage`. The receiver here is a port that is closed, so the message, and
- * the memory that now belongs to it, ends within the call. The array is detached: its length is 0.
+ * JavaScript cannot free an ArrayBuffer, but it can transfer one with `postMessage`. The receiving
+ * port here is closed, so the message and the memory that it now owns are destroyed within the
+ * call. The array is detached, and its length becomes 0.
  *
- * The first call slows all code down for good: see collector-release.ts.
+ * The first call slows down all code permanently; see collector-release.ts.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 
-/** Smaller arrays are not worth a call and are left to the collector, in bytes. */
+/** Arrays with fewer bytes are not worth a call and are left to the garbage collector. */
 export const RELEASE_MIN = 256 * 1024;
 
-/** What is worth being given back: its whole buffer belongs to it, or to other views that go, too. */
+/** An array that can be released. Its buffer is shared only with views that are discarded too. */
 export type BigArray = Uint8Array | Int32Array | Float64Array;
 
 const closed = closedPort();
 
-/** Frees an array's memory; nobody may use it, or another view of it, any more. */
+/** Frees an array's buffer. No view of that buffer may be used afterwards. */
 export function release(array: BigArray): void {
   if (array.byteLength >= RELEASE_MIN) closed.postMessage(null, [array.buffer as ArrayBuffer]);
 }

@@ -1,39 +1,41 @@
 /**
- * Scratch objects: cursors and windows that a module makes once, so that no command has to.
+ * A registry of scratch objects: cursors and views that a module creates once, so that commands do
+ * not allocate them.
  *
- * Between two uses, one still refers to the segment that it looked into last, and would keep all 32 MiB of it
- * from the garbage collector. To clear it after each use would cost every command. So it is done here, rarely:
- * views of memory that nothing needs any more are replaced by empty ones, as if they had been detached.
+ * Between uses, a scratch object still refers to the segment that it last read, which would keep
+ * all 32 MiB from being garbage collected. Clearing it after each use would slow down every
+ * command. Instead `clearScratch` runs rarely, and replaces views of abandoned memory with empty
+ * ones, as if they had been detached.
  */
 import type { BigArray } from './release.js';
 
 type Fields = Record<string, unknown>;
 
-/** A scratch object, or a part of one, that refers to the value it was last used on, which may be deleted. */
+/** A scratch object, or part of one, that refers to its last value, which may have been deleted. */
 export interface HoldsValue {
   forgetValue(): void;
 }
 
-/** Objects between a scratch object and a view: a collection that it was opened on, and that one's dict. */
+/** The maximum number of objects between a scratch object and a view: a collection and its dict. */
 const DEPTH = 2;
-/** V8 keeps arrays up to this size in its heap. */
+/** V8 stores typed arrays up to this size on its heap. */
 const ON_HEAP_BYTES = 64;
 
 const SCRATCH: object[] = [];
 const ABANDONED = new WeakSet<ArrayBufferLike>();
 
-/** For a module's constant that looks into arenas. @returns it */
+/** Registers a module-level object that holds views of arenas, and returns it. */
 export function scratch<Scratch extends object>(object: Scratch): Scratch {
   SCRATCH.push(object);
   return object;
 }
 
-/** Nobody may use this array, or another view of its buffer, any more. */
+/** Marks an array's buffer as abandoned. No view of that buffer may be used afterwards. */
 export function abandon(array: BigArray): void {
   ABANDONED.add(array.buffer);
 }
 
-/** Has all scratch objects let go of what was abandoned. None may be in use. */
+/** Drops all references from scratch objects to abandoned buffers. None may be in use. */
 export function clearScratch(): void {
   let level = new Set(SCRATCH);
   for (let depth = 0; depth <= DEPTH; depth++) {
@@ -43,7 +45,7 @@ export function clearScratch(): void {
   }
 }
 
-/** @param parts gets the objects that it refers to */
+/** @param parts receives the objects that `object` refers to */
 function clearFields(object: Fields, parts: Set<object>): void {
   (object as Partial<HoldsValue>).forgetValue?.();
   for (const name of Object.keys(object)) {
@@ -55,13 +57,14 @@ function clearFields(object: Fields, parts: Set<object>): void {
 }
 
 function isAbandoned(view: ArrayBufferView): boolean {
-  // To ask a tiny array for its buffer would move it out of the heap. To ask a detached DataView for its length throws.
+  // Reading `buffer` would move a tiny array off the heap, and reading the length of a detached
+  // DataView throws.
   if (!(view instanceof DataView) && view.byteLength <= ON_HEAP_BYTES) return false;
   return ABANDONED.has(view.buffer);
 }
 
 function emptyLike(view: ArrayBufferView): ArrayBufferView {
   if (view instanceof DataView) return new DataView(new ArrayBuffer(0));
-  // That of all typed arrays, which copies. A Buffer's own does not.
+  // The generic typed array `slice` copies, whereas Buffer's would keep the old memory.
   return Uint8Array.prototype.slice.call(view, 0, 0);
 }

@@ -1,29 +1,29 @@
 /**
- * Where the segments of a big table come from: many to one large ArrayBuffer, a slab.
+ * Allocates the segments of a large table from slabs: large ArrayBuffers that hold several segments
+ * each.
  *
  *     segments   [ 0 ]   [ 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 ]   [ 9 | 10 |        ]
  *     buffers     own     a slab                              a slab, partly in use
  *
- * With a buffer each, of some megabytes, freeing a table would hold the event loop up though a thread
- * does it (see release-thread.ts). What is smaller than 32 MiB a C library cuts from its heap. What
- * is freed there in a row it gives back to the system at once, hundreds of megabytes of a big table,
- * holding a lock meanwhile that all who allocate wait for. From 32 MiB on memory is a mapping of its
- * own, which is unmapped without that lock.
+ * If each segment had its own buffer of a few megabytes, freeing a table would block the event loop
+ * even from the release thread (release-thread.ts). A C library serves allocations below 32 MiB
+ * from its heap. It returns adjacent freed chunks to the system in one step, hundreds of megabytes
+ * for a large table, while holding a lock that every allocation waits for. An allocation of 32 MiB
+ * or more is a separate mapping, which is unmapped without that lock.
  *
- * What of a slab was never touched takes no memory, only addresses. A segment is not zeroed when it is
- * used again.
+ * The untouched part of a slab uses only address space. A reused segment is not zeroed.
  */
 import { SEGMENT_BYTES } from './arena.js';
 
-/** A first segment of more bytes than this is not copied again. */
+/** A first segment that grows beyond this size is copied for the last time. */
 const COPIED_MAX_BYTES = 512 * 1024;
 
-/** So many bytes take about a millisecond to clear. */
+/** Zeroing this many bytes takes about a millisecond. */
 const CLEARED_MAX_BYTES = 1024 * 1024;
 
 /**
- * A table of zeros. What comes from the C library's heap is cleared at once: 12 ms for 8 MiB.
- * A mapping of its own is cleared by the system, page by page as it is used, and goes back to it when freed.
+ * Allocates a zeroed table. Memory from the C library's heap is zeroed eagerly (12 ms for 8 MiB). A
+ * separate mapping is zeroed lazily by the system, page by page, and is returned to it when freed.
  */
 export function zeroWords(words: number): Int32Array<ArrayBuffer> {
   return words * 4 > CLEARED_MAX_BYTES ? newSlab(words) : new Int32Array(words);
@@ -34,9 +34,9 @@ function newSlab(words: number): Int32Array<ArrayBuffer> {
 }
 
 /**
- * A table's first segment with more words; the one given can't be used any more. While it is small it
- * is copied. Then it gets a buffer of its full size, and grows within that: so no copy takes long, and
- * no big old half is left behind.
+ * Grows a table's first segment to `words`; `first` must not be used afterwards. A small segment is
+ * copied. A larger one gets a buffer of its final size and grows within it, so no copy takes long
+ * and no large old buffer is left behind.
  */
 export function lengthened(
   first: Int32Array,
@@ -51,7 +51,7 @@ export function lengthened(
   return longer;
 }
 
-/** The segment after this one, of so many words: next to it where there is room. */
+/** Allocates the segment that follows `previous`, in the same slab if it fits. */
 export function segmentAfter(previous: Int32Array, words: number): Int32Array<ArrayBuffer> {
   const buffer = previous.buffer as ArrayBuffer;
   const end = previous.byteOffset + previous.byteLength;
@@ -60,8 +60,8 @@ export function segmentAfter(previous: Int32Array, words: number): Int32Array<Ar
 }
 
 /**
- * Whether a segment is the first of its buffer. Only then is the buffer given back with it, for those
- * behind it went before.
+ * Whether a segment is the first of its buffer. Segments are removed from the end, so the buffer is
+ * released together with this one.
  */
 export function beginsSlab(segment: Int32Array): boolean {
   return segment.byteOffset === 0;

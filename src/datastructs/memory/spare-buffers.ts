@@ -1,27 +1,28 @@
 /**
- * Long buffers that were given up a moment ago, and that the next who needs one may take.
+ * A pool of recently freed large buffers, for reuse by the next allocation of a similar size.
  *
- * Fresh memory costs several times as much as the copy into it, and V8 collects all garbage for each 64 MiB
- * of it. The spare ones are held weakly: they are garbage as before, only not yet collected.
+ * Allocating a buffer costs several times as much as copying into it, and V8 runs a full garbage
+ * collection for every 64 MiB allocated. The pool is held weakly, so its buffers can still be
+ * collected at any time.
  */
 
-/** Shorter buffers are cheap to get. */
+/** Smaller buffers are cheap to allocate. */
 const SPARE_MIN_BYTES = 32 * 1024;
 export const SPARE_MAX_BYTES = 8 * 1024 * 1024;
-/** Of all together. */
+/** The maximum total size of the pool. */
 const TOTAL_MAX_BYTES = 32 * 1024 * 1024;
-/** To look through more would take longer than it saves. */
+/** Searching more buffers would take longer than it saves. */
 const COUNT_MAX = 128;
 
 interface Spares {
-  /** The oldest first. */
+  /** Oldest first. */
   readonly buffers: Buffer[];
   bytes: number;
-  /** Whether one was added since the last `age`. */
+  /** Whether a buffer was added since the last `age`. */
   isFresh: boolean;
 }
 
-/** Whether so many bytes fit into a buffer, and leave no more than an eighth unused. */
+/** Whether `bytes` fit in the buffer and leave at most an eighth of it unused. */
 export function fitsWell(bytes: number, { length }: Buffer): boolean {
   return bytes <= length && length - bytes <= length / 8;
 }
@@ -29,10 +30,10 @@ export function fitsWell(bytes: number, { length }: Buffer): boolean {
 export class SpareBuffers {
   private spares: WeakRef<Spares> | undefined = undefined;
 
-  /** @param discard is given those that are not kept, or no longer */
+  /** @param discard receives the buffers that the pool rejects or evicts */
   constructor(private readonly discard: (buffer: Buffer) => void = () => {}) {}
 
-  /** @param buffer which nobody uses any more */
+  /** @param buffer must no longer be in use */
   add(buffer: Buffer): void {
     if (!isKept(buffer.length)) {
       this.discard(buffer);
@@ -53,7 +54,7 @@ export class SpareBuffers {
     }
   }
 
-  /** Discards all, if none was added since the last call. */
+  /** Empties the pool if no buffer was added since the last call. */
   age(): void {
     const spares = this.spares?.deref();
     if (spares?.isFresh) {
@@ -64,7 +65,7 @@ export class SpareBuffers {
     for (const buffer of spares?.buffers ?? []) this.discard(buffer);
   }
 
-  /** A buffer that fits so many bytes well, with anything in it; undefined: there is none. */
+  /** Takes a buffer that fits `bytes` well, with arbitrary content; undefined if there is none. */
   take(bytes: number): Buffer | undefined {
     const spares = isKept(bytes) ? this.spares?.deref() : undefined;
     if (spares === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** 32-bit numbers at any place among bytes, the lowest byte first. */
+/** Unaligned little-endian 32-bit reads and writes. `readUint32` returns a signed value. */
 
 export function readUint32(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);

@@ -1,25 +1,29 @@
 /**
- * DataViews of the buffers that most replies are copied between: arena segments and reply blocks.
+ * Cached DataViews of the buffers between which most replies are copied: arena segments and reply
+ * blocks.
  *
- * V8 checks an array anew for each byte, so four bytes through a view cost what one does without. But to make
- * a view costs as much as fifty bytes. So only big buffers that live long have one.
+ * V8 checks a typed array on every access, so copying four bytes through a DataView costs as much
+ * as copying one without. Creating a view costs as much as copying fifty bytes, so only large,
+ * long-lived buffers get one.
  */
 const VIEWS = new WeakMap<Uint8Array, DataView>();
-/** Shorter buffers are not looked for. */
+/** Smaller buffers are not looked up. */
 const MIN_BYTES = 64 * 1024;
 
-/** Gives a buffer a view. @returns the buffer */
+/** Creates and registers a view of the buffer. @returns the buffer */
 export function withView<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
   VIEWS.set(bytes, new DataView(bytes.buffer, bytes.byteOffset, bytes.length));
   return bytes;
 }
 
-/** For one place in the code, which mostly asks for the same buffer as before. It keeps that one alive. */
+/**
+ * A one-entry cache for a call site that mostly sees the same buffer. It keeps that buffer alive.
+ */
 export class LastView {
   private bytes: Uint8Array | undefined = undefined;
   view: DataView = new DataView(new ArrayBuffer(0));
 
-  /** Whether the buffer has a view: then that is `view`. */
+  /** Whether the buffer has a registered view. If so, sets `view` to it. */
   finds(bytes: Uint8Array): boolean {
     return bytes === this.bytes || (bytes.length >= MIN_BYTES && this.lookUp(bytes));
   }
@@ -33,7 +37,7 @@ export class LastView {
   }
 }
 
-/** Copies at least 8 bytes. The last round may copy some a second time. */
+/** Copies `len` bytes, which must be at least 8. The last step may overlap the previous one. */
 export function copyWords(
   from: DataView,
   off: number,

@@ -1,28 +1,28 @@
 /**
- * How much a node of a list may hold: `list-max-listpack-size`, called *fill* here.
+ * The size limits of a quicklist node: `list-max-listpack-size`, called *fill* here as in Redis.
  *
  *     fill   -1 … -5     at most 4, 8, 16, 32, 64 KiB of listpack
  *     fill   n >= 0      at most n elements (0: one), and 8 KiB
  *
- * A single element may be longer than that; then it is alone in its node.
+ * An element that exceeds the limit by itself gets its own node.
  *
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/config/ (redis.conf)
  */
 const NODE_BYTES: readonly number[] = [4096, 8192, 16384, 32768, 65536];
-/** Bytes of a node that is limited by its elements. */
+/** The byte limit of a node when the fill is an element count. */
 const COUNTED_NODE_BYTES = 8192;
 const FILL_MIN = -5;
 const FILL_MAX = 0x7fff;
 const DEPTH_MAX = 0xffff;
-/** What an element takes in a listpack beyond its bytes, about. */
+/** The estimated listpack overhead of an element, in bytes. */
 export const ELEMENT_OVERHEAD = 8;
 
-/** From this length on an element has a plain node of its own: bytes, no listpack. */
+/** An element of at least this length is stored in a plain node: raw bytes, without a listpack. */
 export const PACKED_THRESHOLD = 1 << 30;
 
-/** What may change while lists exist. */
+/** Settings that may change while lists exist. */
 export interface QuicklistSettings {
-  /** PACKED_THRESHOLD, or what DEBUG QUICKLIST-PACKED-THRESHOLD says. */
+  /** PACKED_THRESHOLD, unless DEBUG QUICKLIST-PACKED-THRESHOLD has changed it. */
   readonly listPackedThreshold: number;
 }
 
@@ -34,23 +34,23 @@ export function clampDepth(depth: number): number {
   return Math.max(0, Math.min(DEPTH_MAX, depth));
 }
 
-/** Bytes that a node may have; Infinity when its elements are counted. */
+/** The maximum bytes per node; Infinity if the fill is an element count. */
 export function maxNodeBytes(fill: number): number {
   return fill < 0 ? NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1]! : Number.POSITIVE_INFINITY;
 }
 
-/** Elements that a node may have; Infinity when its bytes are counted. */
+/** The maximum elements per node; Infinity if the fill is a size. */
 export function maxNodeCount(fill: number): number {
   return fill < 0 ? Number.POSITIVE_INFINITY : Math.max(1, fill);
 }
 
-/** Whether so many bytes of listpack with so many elements are too much for a node. */
+/** Whether a listpack of this size and element count exceeds the node limit. */
 export function exceedsNode(fill: number, bytes: number, count: number): boolean {
   if (fill < 0) return bytes > NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1]!;
   return bytes > COUNTED_NODE_BYTES || count > Math.max(1, fill);
 }
 
-/** Bytes that a node which takes more elements may have: also where elements are counted. */
+/** The maximum bytes of a node with several elements, for either kind of fill. */
 export function maxSharedBytes(fill: number): number {
   return fill < 0 ? maxNodeBytes(fill) : COUNTED_NODE_BYTES;
 }

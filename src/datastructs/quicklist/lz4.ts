@@ -1,23 +1,23 @@
 /**
- * Compression of the nodes inside of a list (`list-compress-depth`), as LZ4 blocks.
+ * Compresses the interior nodes of a quicklist (`list-compress-depth`) as LZ4 blocks.
  *
- * Only in memory: RDB files carry LZF, as their format demands. The buffers here hold nothing
- * between calls.
+ * LZ4 is used only in memory; the RDB format requires LZF. The buffers here keep no state between
+ * calls.
  *
  * Source: https://github.com/lz4/lz4/blob/dev/doc/lz4_Block_format.md
  */
 import { compressBlock, compressBound, decompressBlock } from 'lz4js';
 
-/** Shorter nodes are left as they are … */
+/** Smaller nodes are not compressed. */
 const MIN_BYTES = 48;
-/** … and so are those that would not become shorter by more than this, */
+/** A node stays uncompressed unless compression saves more than this many bytes. */
 const MIN_GAIN = 8;
-/** … and longer ones: compressing this takes about 2 ms. */
+/** Larger nodes are not compressed: compressing this size takes about 2 ms. */
 const MAX_BYTES = 256 * 1024;
 
 const hashTable = new Uint32Array(1 << 16);
 
-/** What `pack` made. */
+/** The output of `pack`. */
 export let packed = new Uint8Array(0);
 
 /**
@@ -28,7 +28,7 @@ export function pack(buf: Uint8Array, off: number, len: number): number {
   if (len < MIN_BYTES || len > MAX_BYTES) return 0;
   const bound = compressBound(len);
   if (packed.length < bound) packed = new Uint8Array(bound);
-  // Places of the last call must not be taken for ones of this.
+  // Clear the match positions of the previous call.
   hashTable.fill(0);
   const size = compressBlock(buf, packed, off, len, hashTable);
   return size + MIN_GAIN >= len ? 0 : size;

@@ -1,12 +1,12 @@
-/** What we use of the package lz4js, which brings no types: LZ4 blocks, without frames. */
+/** Type declarations for the part of lz4js that respd uses: LZ4 blocks, without frames. */
 declare module 'lz4js' {
-  /** Room that the compressed form of `n` bytes may need. */
+  /** The maximum compressed size of `n` bytes. */
   export function compressBound(n: number): number;
 
   /**
-   * Compresses src[from .. from + length) to the begin of `dst`.
-   * @param hashTable of 2^16 zeros
-   * @returns bytes written; 0 when they would not be fewer
+   * Compresses src[from .. from + length) to the start of `dst`.
+   * @param hashTable 2^16 zeros
+   * @returns the bytes written; 0 if the data does not compress
    */
   export function compressBlock(
     src: Uint8Array,
@@ -16,7 +16,7 @@ declare module 'lz4js' {
     hashTable: Uint32Array,
   ): number;
 
-  /** Writes what was compressed to dst[at ..). @returns where it ends */
+  /** Decompresses to dst[at ..). @returns the offset after the output */
   export function decompressBlock(
     src: Uint8Array,
     dst: Uint8Array,

@@ -1,22 +1,22 @@
 /**
- * The nodes of a list: a doubly linked chain of byte strings, each with its element count.
+ * The nodes of a quicklist: a doubly linked list of byte strings, each with an element count.
  *
- * A node is eight words of one Int32Array, named by its number (0: none); its bytes are a block in
- * an arena, or LZ4 of them. The block may be longer than the bytes, at either end:
+ * A node is eight words in one Int32Array, and is identified by its number (0 means none). Its
+ * bytes are stored in an arena block, possibly compressed with LZ4. The block may have spare
+ * capacity at either end:
  *
  *     block   |<- start ->|<----- bytes ----->|         |
  *             |           | listpack          |         |
- *             |<----------------- room ---------------->|
+ *             |<--------------- capacity -------------->|
  *
- * so that pushing to and popping from either end moves no elements: a push to the front writes the
- * header anew, some bytes before the old one. Only the first and the last node have such room to
- * spare; the others' blocks fit.
+ * Pushing and popping at either end therefore moves no elements; a push to the front rewrites the
+ * header a few bytes earlier. Only the first and last nodes have spare capacity.
  *
- * The blocks lie in the arena of the database while there are few; beyond SHARED_NODES or
- * SHARED_BYTES they move to an arena of the list's own, so that deleting a list of any length means
- * to throw that away. They never move back.
+ * Blocks are allocated in the database's arena at first. Beyond SHARED_NODES or SHARED_BYTES they
+ * move permanently to the list's own arena, so that deleting a list of any length only discards
+ * that arena.
  *
- * This knows nothing of elements and limits; see quicklist.ts.
+ * Elements and size limits are handled by quicklist.ts.
  */
 
 import { DOUBLE_FIELD } from '../double-field.js';
@@ -26,36 +26,36 @@ import { copyBytes, moveBytes } from '../memory/move-bytes.js';
 import type { Work } from '../work.js';
 import { pack, packed, unpack } from './lz4.js';
 
-/** Nodes in a shared arena: as many as can be freed one by one in a few microseconds. */
+/** The node limit in a shared arena: this many can be freed one by one in a few microseconds. */
 const SHARED_NODES = 256;
-/** Bytes there: as many as can be copied to an own arena in less than a millisecond. */
+/** The byte limit in a shared arena: this many can be copied out in less than a millisecond. */
 const SHARED_BYTES = 2 * 1024 * 1024;
-/** After freeing so many bytes of an own arena, it is looked whether a segment may go back. */
+/** The list tries to release a segment of its own arena after freeing this many bytes … */
 const TRIM_AFTER_BYTES = 16 * 1024 * 1024;
-/** Of an own arena with so many bytes out of use. */
+/** … provided that the arena has more than this many unused bytes. */
 const TRIM_SPARE_BYTES = 64 * 1024 * 1024;
 
-/** A node's words, as a shift. */
+/** log2 of the words per node. */
 const NODE_SHIFT = 3;
 const PREV = 0;
 const NEXT = 1;
-/** Address of its block; NO_BLOCK: the node is free. */
+/** The address of the node's block; NO_BLOCK if the node is free. */
 const BLOCK = 2;
 const NO_BLOCK = 0;
-/** Its bytes, uncompressed. */
+/** The uncompressed size. */
 const BYTES = 3;
 const COUNT = 4;
 const FLAGS = 5;
-/** Where the bytes begin in the block. */
+/** The offset of the content within the block. */
 const START = 6;
-/** Bytes of the block; of a compressed node: of its compressed form. */
+/** The size of the block or, for a compressed node, of the compressed data. */
 const CAPACITY = 7;
 
 const PLAIN = 1;
 const COMPRESSED = 2;
 
 const FIRST_NODES = 4;
-/** Of the objects of one list: about what V8 takes for them. */
+/** The approximate V8 heap size of one list's objects. */
 const OBJECT_BYTES = 520;
 
 /** An end of a list, and the direction towards it. */
@@ -66,20 +66,20 @@ export class QuicklistNodes {
   /** The first node, 0 when there is none. */
   head = 0;
   tail = 0;
-  /** How many there are. */
+  /** The number of nodes. */
   length = 0;
 
-  /** Whether `memoryBytes` may be another than when the owner last set this to false. */
+  /** Whether `memoryBytes` may have changed since the owner last cleared this flag. */
   hasResized = true;
 
-  // Where `locate` found a node's bytes.
+  // The result of `locate`.
   buf: Uint8Array = EMPTY;
   off = 0;
 
   private table = new Int32Array(FIRST_NODES << NODE_SHIFT);
-  /** Lowest number never used. */
+  /** The lowest node number never used. */
   private top = 1;
-  /** First of the numbers that are free again, chained by NEXT. */
+  /** Head of the free list of nodes, linked by NEXT. */
   private freed = 0;
   private ownsArena = false;
   /** Bytes of all blocks. */
@@ -88,14 +88,14 @@ export class QuicklistNodes {
 
   constructor(
     private arena: Arena,
-    /** Up to where an end node's block is made longer than needed, in bytes. */
+    /** The size in bytes up to which an end node's block is over-allocated. */
     private readonly headroomMaxBytes: number,
   ) {
     this.blockSum = 0;
     this.freedBytes = 0;
   }
 
-  // ---- the object's memory; see OwnedObject
+  // ---- memory management: see OwnedObject
 
   get memoryBytes(): number {
     return OBJECT_BYTES + this.table.byteLength + (this.ownsArena ? this.blockSum : 0);
@@ -122,7 +122,7 @@ export class QuicklistNodes {
     return copy;
   }
 
-  /** Takes the blocks to another arena, unless they have their own. */
+  /** Moves the blocks to another arena, unless the list has its own. */
   moveTo(arena: Arena): void {
     if (!this.ownsArena) this.rehome(arena);
   }
@@ -131,7 +131,7 @@ export class QuicklistNodes {
     return this.ownsArena ? this.arena : undefined;
   }
 
-  /** Moves blocks out of segments that are being emptied, so many nodes looked at with each step. */
+  /** Relocates blocks out of segments that are being emptied, examining `count` nodes per step. */
   *evacuate(count: number): Work {
     for (let n = 1; n < this.top; n++) {
       const at = n << NODE_SHIFT;
@@ -144,7 +144,7 @@ export class QuicklistNodes {
     }
   }
 
-  /** Gives everything back. @returns big arrays that were this list's alone */
+  /** Frees all blocks. @returns the large arrays that this list owned */
   dispose(): (Uint8Array | Int32Array)[] {
     const { table, arena } = this;
     if (this.ownsArena) return [...arena.takeMemory(), table];
@@ -155,7 +155,7 @@ export class QuicklistNodes {
     return [];
   }
 
-  // ---- looking at a node
+  // ---- node accessors
 
   next(n: number): number {
     return this.table[(n << NODE_SHIFT) + NEXT]!;
@@ -165,7 +165,7 @@ export class QuicklistNodes {
     return this.table[(n << NODE_SHIFT) + PREV]!;
   }
 
-  /** Bytes, not compressed. */
+  /** The uncompressed size. */
   bytes(n: number): number {
     return this.table[(n << NODE_SHIFT) + BYTES]!;
   }
@@ -178,7 +178,7 @@ export class QuicklistNodes {
     this.table[(n << NODE_SHIFT) + COUNT] = count;
   }
 
-  /** Whether it is one element's bytes and no listpack. */
+  /** Whether the node holds the raw bytes of a single element instead of a listpack. */
   isPlain(n: number): boolean {
     return (this.table[(n << NODE_SHIFT) + FLAGS]! & PLAIN) !== 0;
   }
@@ -187,7 +187,7 @@ export class QuicklistNodes {
     return (this.table[(n << NODE_SHIFT) + FLAGS]! & COMPRESSED) !== 0;
   }
 
-  /** Sets `buf` and `off` to where its block's content is; valid until anything is allocated. */
+  /** Points `buf` and `off` at the node's content. They are valid until the next allocation. */
   locate(n: number): void {
     const { table } = this;
     const at = n << NODE_SHIFT;
@@ -196,17 +196,17 @@ export class QuicklistNodes {
     this.off = ((block & SEGMENT_MASK) << 3) + table[at + START]!;
   }
 
-  /** Decompresses a node to `to`, leaving it as it is. */
+  /** Decompresses a node into `to`. The node itself stays compressed. */
   unpackTo(n: number, to: Uint8Array): void {
     this.locate(n);
     unpack(this.buf, this.off, this.table[(n << NODE_SHIFT) + CAPACITY]!, to, 0);
   }
 
-  // ---- making and linking; a node must be linked before anything else is allocated
+  // ---- creation and linking: a node must be linked before anything else is allocated
 
   /**
-   * A node of so many bytes of undefined content, counted as no elements, in no chain.
-   * @param end at which more will follow
+   * Creates an unlinked, uninitialized node of `bytes` bytes, with an element count of 0.
+   * @param end the end at which to leave spare capacity
    */
   createGrowing(bytes: number, end: ListEnd): number {
     const capacity = blockBytes(this.withHeadroom(bytes));
@@ -215,12 +215,12 @@ export class QuicklistNodes {
     return n;
   }
 
-  /** As `createGrowing`, without room to spare. */
+  /** Like `createGrowing`, without spare capacity. */
   create(bytes: number): number {
     return this.createOf(bytes, blockBytes(bytes), 0);
   }
 
-  /** A node of one element that is no listpack. */
+  /** Creates a plain node for one element. */
   createPlain(bytes: Uint8Array, off: number, len: number): number {
     const n = this.createOf(len, blockBytes(len), PLAIN);
     this.setCount(n, 1);
@@ -229,17 +229,17 @@ export class QuicklistNodes {
     return n;
   }
 
-  /** Puts a node in the chain before another, which is 0 in an empty chain. */
+  /** Links `n` before `other`, which is 0 if the list is empty. */
   linkBefore(n: number, other: number): void {
     this.link(n, other === 0 ? 0 : this.prev(other), other);
   }
 
-  /** Puts a node in the chain behind another, which is 0 in an empty chain. */
+  /** Links `n` after `other`, which is 0 if the list is empty. */
   linkAfter(n: number, other: number): void {
     this.link(n, other, other === 0 ? 0 : this.next(other));
   }
 
-  /** Takes a node out of the chain and frees it. */
+  /** Unlinks and frees a node. */
   remove(n: number): void {
     const { table } = this;
     const at = n << NODE_SHIFT;
@@ -256,9 +256,9 @@ export class QuicklistNodes {
     this.freed = n;
   }
 
-  // ---- changing a node's length
+  // ---- resizing a node
 
-  /** Makes it longer by `by` bytes at its front, undefined ones. The header is to be written anew. */
+  /** Adds `by` uninitialized bytes at the front. The caller must rewrite the listpack header. */
   growFront(n: number, by: number): void {
     const at = n << NODE_SHIFT;
     if (this.table[at + START]! < by) this.makeRoom(n, by, ListEnd.Head);
@@ -267,7 +267,7 @@ export class QuicklistNodes {
     table[at + BYTES] = table[at + BYTES]! + by;
   }
 
-  /** Takes its first `by` bytes away. The header is to be written anew. */
+  /** Removes `by` bytes from the front. The caller must rewrite the listpack header. */
   shrinkFront(n: number, by: number): void {
     const { table } = this;
     const at = n << NODE_SHIFT;
@@ -275,7 +275,7 @@ export class QuicklistNodes {
     table[at + BYTES] = table[at + BYTES]! - by;
   }
 
-  /** Makes it `len` bytes long, more or fewer at its end. */
+  /** Resizes the node to `len` bytes by growing or shrinking at its end. */
   resize(n: number, len: number): void {
     const at = n << NODE_SHIFT;
     const { table } = this;
@@ -285,7 +285,7 @@ export class QuicklistNodes {
     if (by < 0 && n !== this.head && n !== this.tail) this.fit(n);
   }
 
-  /** Makes a node's block as short as can be. */
+  /** Shrinks a node's block to fit its content. */
   fit(n: number): void {
     const { table } = this;
     const at = n << NODE_SHIFT;
@@ -296,7 +296,7 @@ export class QuicklistNodes {
 
   // ---- compression
 
-  /** Compresses a node, if that makes it shorter. */
+  /** Compresses a node, if that makes it smaller. */
   compress(n: number): void {
     const { table } = this;
     const at = n << NODE_SHIFT;
@@ -308,7 +308,7 @@ export class QuicklistNodes {
       return;
     }
     const target = this.allocBlock(size);
-    // Only now: the allocation may have moved it.
+    // Read the address only now, because the allocation may have moved the block.
     const block = table[at + BLOCK]!;
     const capacity = table[at + CAPACITY]!;
     table[at + BLOCK] = target;
@@ -327,7 +327,7 @@ export class QuicklistNodes {
     const size = table[at + CAPACITY]!;
     const capacity = blockBytes(table[at + BYTES]!);
     const target = this.allocBlock(capacity);
-    // Only now: the allocation may have moved it.
+    // Read the address only now, because the allocation may have moved the block.
     this.locate(n);
     const { buf, off } = this;
     const source = table[at + BLOCK]!;
@@ -379,14 +379,14 @@ export class QuicklistNodes {
     this.table = bigger;
   }
 
-  /** What to ask for when so many bytes are needed and more will follow. */
+  /** The size to allocate when `bytes` are needed and more are expected. */
   private withHeadroom(bytes: number): number {
     return bytes < this.headroomMaxBytes ? Math.min(bytes * 2, this.headroomMaxBytes) : bytes;
   }
 
   /**
-   * Makes at least `by` bytes free at one end: by sliding, if both ends together have enough that
-   * this is seldom, else in a longer block.
+   * Frees at least `by` bytes at one end. The content slides within its block if there is enough
+   * spare capacity to make that rare; otherwise it moves to a larger block.
    */
   private makeRoom(n: number, by: number, end: ListEnd): void {
     const { table } = this;
@@ -400,7 +400,7 @@ export class QuicklistNodes {
     else this.relocate(n, wanted, end === ListEnd.Head ? wanted - bytes : 0);
   }
 
-  /** Moves the bytes within their block: `by` free bytes at one end, and a share of the rest. */
+  /** Slides the content within its block, leaving `by` plus half of `spare` free at one end. */
   private slide(n: number, spare: number, by: number, end: ListEnd): void {
     const { table } = this;
     const at = n << NODE_SHIFT;
@@ -412,7 +412,7 @@ export class QuicklistNodes {
     table[at + START] = start;
   }
 
-  /** Gives a node another block, its bytes beginning at `start` there. */
+  /** Moves a node to a new block, with its content at offset `start`. */
   private relocate(n: number, capacity: number, start: number): void {
     const target = this.allocBlock(capacity);
     const { table } = this;
@@ -466,7 +466,7 @@ export class QuicklistNodes {
     }
   }
 
-  /** Copies a node's block, with its spare room, from another arena. */
+  /** Copies a node's block, including its spare capacity, from the arena `from`. */
   private adoptBlock(n: number, from: Arena): void {
     const { table, arena } = this;
     const at = n << NODE_SHIFT;
@@ -489,8 +489,8 @@ export class QuicklistNodes {
 const EMPTY = new Uint8Array(0);
 
 /**
- * A node's bytes as a listpack's store: in place or, for reading, decompressed into a buffer of the
- * view's own. Valid until anything else of the list or its arena changes.
+ * A ByteStore over a node's listpack. A compressed node is decompressed into the view's own buffer,
+ * for reading only. The view is valid until anything else in the list or its arena changes.
  */
 export class NodeView implements ByteStore {
   readonly range = new ByteRange();
@@ -498,7 +498,7 @@ export class NodeView implements ByteStore {
   private node = 0;
   private unpacked = EMPTY;
 
-  /** Looks at a node, compressed or not. */
+  /** Attaches to a node, which may be compressed. */
   attach(nodes: QuicklistNodes, n: number): this {
     this.nodes = nodes;
     this.node = n;
@@ -507,7 +507,7 @@ export class NodeView implements ByteStore {
     return this;
   }
 
-  /** Of a node that is not compressed only. */
+  /** The node must not be compressed. */
   resize(len: number): void {
     this.nodes.resize(this.node, len);
     this.take();

@@ -1,20 +1,22 @@
 /**
- * Quicklist: a long list, as a chain of listpacks.
+ * Quicklist: the encoding of a long list, as a doubly linked list of listpacks.
  *
- *     [ a b c … ] <-> [ … ] <-> [ one element too big to share ] <-> [ … x y z ]
- *      head            inner: may be compressed                       tail
+ *     [ a b c … ] <-> [ … ] <-> [ one large element (plain) ] <-> [ … x y z ]
+ *      head            interior: may be compressed                  tail
  *
- * A node holds as much as the list's fill limit allows (quicklist-limits.ts), so that an element
- * costs a few bytes and any change touches one or two small nodes. An element beyond the packed
- * threshold is a node by itself, its bytes plain. With a compress depth of d, all but the d nodes at
- * either end are LZ4.
+ * A node holds as many elements as the fill limit allows (limits.ts), so the overhead per element
+ * is a few bytes and a change touches only one or two small nodes. An element that reaches the
+ * packed threshold is stored raw, in a plain node. With a compress depth of d, all nodes except the
+ * d at each end are compressed with LZ4.
  *
- * Where a node is full, an insertion goes to the neighbour if it is at the edge, else the node is
- * split and the parts are merged with their neighbours where both fit into one. When exactly is
- * Redis's, so lists here and there have the same nodes.
+ * An insertion at the edge of a full node goes to the neighbouring node. An insertion in the middle
+ * splits the node, and the parts merge with their neighbours if they fit. The rules are Redis's, so
+ * a list has the same nodes in both servers.
  *
- * Invariants: no node is empty; `count` is the sum of the nodes' counts; the nodes within the
- * compress depth are not compressed.
+ * Invariants:
+ * - No node is empty.
+ * - `count` is the sum of the nodes' counts.
+ * - The nodes within the compress depth are not compressed.
  *
  * Source: Redis's quicklist, as seen by DEBUG OBJECT and described in
  * https://matt.sh/redis-quicklist
@@ -46,32 +48,33 @@ import { ListEnd, NodeView, QuicklistNodes } from './nodes.js';
 export { ListEnd } from './nodes.js';
 
 const LISTPACK_END = 0xff;
-/** More than a node can hold. */
+/** More elements than any node can hold. */
 const COUNT_MAX = 0x7fffffff;
 
-// For the time of one call: the listpack of the node at hand.
+// Scratch view of the current node's listpack, valid within one call.
 const view = scratch(new NodeView());
 const lp = scratch(new Listpack(view));
 
 export class Quicklist {
-  /** Elements. */
+  /** The number of elements. */
   count = 0;
   readonly fill: number;
-  /** Nodes at either end that are not compressed; 0: none is. */
+  /** Nodes at each end that stay uncompressed; 0 disables compression. */
   readonly depth: number;
-  /** What the database has counted of `memoryBytes`; the database's to write. */
+  /** The `memoryBytes` that the database last accounted for. Written only by the database. */
   accountedBytes = DOUBLE_FIELD;
 
-  /** Limits of a node that takes another element. */
+  /** The limits that decide whether a node can take another element. */
   private readonly maxBytes: number;
   private readonly maxCount: number;
 
-  // Where `seek` found an element: its place in its node.
+  // The index within its node of the element that `seek` found.
   offset = 0;
 
   /**
-   * @param arena of the database that it belongs to
-   * @param fill list-max-listpack-size @param depth list-compress-depth, as they stay for this list
+   * @param arena the arena of the list's database
+   * @param fill `list-max-listpack-size`, fixed for the life of the list
+   * @param depth `list-compress-depth`, also fixed
    */
   constructor(
     arena: Arena,
@@ -87,7 +90,7 @@ export class Quicklist {
     this.maxCount = Math.min(maxNodeCount(this.fill), COUNT_MAX);
   }
 
-  // ---- its memory; see OwnedObject
+  // ---- memory management: see OwnedObject
 
   get memoryBytes(): number {
     return this.nodes.memoryBytes;
@@ -120,15 +123,15 @@ export class Quicklist {
     return this.nodes.dispose();
   }
 
-  // ---- the ends
+  // ---- operations at the ends
 
-  /** Puts an element at an end. Allocates nothing but nodes; guarded by `npm run bench -- lists`. */
+  /** Adds an element at one end. Allocates only nodes; guarded by `npm run bench -- lists`. */
   push(end: ListEnd, bytes: Uint8Array, off: number, len: number): void {
     if (end === ListEnd.Head) this.pushHead(bytes, off, len);
     else this.pushTail(bytes, off, len);
   }
 
-  /** Takes the element at an end away. */
+  /** Removes the element at one end. */
   drop(end: ListEnd): void {
     const { nodes } = this;
     const n = end === ListEnd.Head ? nodes.head : nodes.tail;
@@ -155,7 +158,7 @@ export class Quicklist {
     nodes.setCount(n, left);
   }
 
-  /** Adds a whole listpack at the tail, as a node. */
+  /** Appends a whole listpack as a new tail node. */
   appendListpack(bytes: Uint8Array, off: number, len: number, count: number): void {
     const { nodes } = this;
     const before = nodes.tail;
@@ -168,18 +171,18 @@ export class Quicklist {
     this.recompressEnds(before);
   }
 
-  /** Adds an element at the tail as a node of its own, whatever its length. */
+  /** Appends an element as a plain node, whatever its length. */
   appendPlain(bytes: Uint8Array, off: number, len: number): void {
     const { nodes } = this;
     this.count++;
     this.linkBeside(nodes.createPlain(bytes, off, len), nodes.tail, ListEnd.Tail);
   }
 
-  // ---- anywhere
+  // ---- operations at any position
 
   /**
-   * The node with the element of this index (0 … count - 1), walking from the nearer end; `offset`
-   * is then its place in the node.
+   * Finds the node that holds element `index` (0 … count - 1), starting from the nearer end. Sets
+   * `offset` to the element's index within that node.
    */
   seek(index: number): number {
     const { nodes } = this;
@@ -204,8 +207,8 @@ export class Quicklist {
   }
 
   /**
-   * Puts an element beside the one at position `p` of node `n` (a plain node has no positions).
-   * @param side Head: before it, Tail: behind it
+   * Inserts an element next to the one at position `p` of node `n`. A plain node ignores `p`.
+   * @param side Head to insert before it, Tail to insert after it
    */
   insert(n: number, p: number, side: ListEnd, bytes: Uint8Array, off: number, len: number): void {
     const { nodes } = this;
@@ -232,7 +235,7 @@ export class Quicklist {
     }
   }
 
-  /** Puts another element in the place of the one with this index. */
+  /** Replaces the element at `index`. */
   replace(index: number, bytes: Uint8Array, off: number, len: number): void {
     const { nodes } = this;
     const n = this.seek(index);
@@ -246,7 +249,7 @@ export class Quicklist {
     }
   }
 
-  /** Removes `extent` elements (there are so many) from this index on. */
+  /** Removes `extent` elements, which must exist, starting at `index`. */
   removeRange(index: number, extent: number): void {
     if (extent === 0) return;
     const { nodes } = this;
@@ -271,8 +274,8 @@ export class Quicklist {
   }
 
   /**
-   * Removes the element at position `p` of node `n`. When done with that node, call `recompress`.
-   * @returns whether the node is gone with it
+   * Removes the element at position `p` of node `n`. Call `recompress` when done with that node.
+   * @returns whether the node was removed too
    */
   removeAt(n: number, p: number): boolean {
     const { nodes } = this;
@@ -291,9 +294,10 @@ export class Quicklist {
   }
 
   /**
-   * Compresses a node that was changed, if it is not within the depth; decompresses those that have
-   * come within it, compresses the first that are beyond.
-   * @param touched the node, 0 for none
+   * Restores the compression invariant. Decompresses the nodes within the compress depth, and
+   * compresses the first node beyond it at each end, as well as `touched` if that is an interior
+   * node.
+   * @param touched a modified node, or 0
    */
   recompress(touched: number): void {
     const { depth, nodes } = this;
@@ -344,7 +348,7 @@ export class Quicklist {
     return len >= this.settings.listPackedThreshold;
   }
 
-  /** Whether node `n` (0: none) may take another element of this length. */
+  /** Whether node `n`, which may be 0, can take another element of this length. */
   private hasRoom(n: number, len: number): boolean {
     const { nodes } = this;
     if (n === 0 || nodes.isPlain(n)) return false;
@@ -374,7 +378,7 @@ export class Quicklist {
     nodes.setCount(n, count);
   }
 
-  /** A node of one element, not linked yet. */
+  /** Creates an unlinked node with one element. */
   private createOne(bytes: Uint8Array, off: number, len: number): number {
     const size = EMPTY_LISTPACK_BYTES + lp.bytesFor(bytes, off, len);
     const n = this.nodes.create(size);
@@ -382,7 +386,7 @@ export class Quicklist {
     return n;
   }
 
-  /** As `createOne`, with room for more at an end of the list. */
+  /** Like `createOne`, with spare capacity for more pushes at that end of the list. */
   private createEnd(end: ListEnd, bytes: Uint8Array, off: number, len: number): number {
     const size = EMPTY_LISTPACK_BYTES + lp.bytesFor(bytes, off, len);
     const n = this.nodes.createGrowing(size, end);
@@ -400,7 +404,7 @@ export class Quicklist {
     nodes.setCount(n, 1);
   }
 
-  /** Links a new node at a side of another (0: there is none). */
+  /** Links a new node on one side of `other`, which is 0 if the list is empty. */
   private linkBeside(n: number, other: number, side: ListEnd): void {
     const { nodes } = this;
     if (side === ListEnd.Head) nodes.linkBefore(n, other);
@@ -409,14 +413,16 @@ export class Quicklist {
     if (n !== nodes.head && n !== nodes.tail) this.recompress(n);
   }
 
-  /** After a node was linked beside `n`, which may have been an end till then. */
+  /**
+   * Trims and recompresses `n` after a node was linked next to it, since it may have been an end.
+   */
   private recompressEnds(n: number): void {
     const { nodes } = this;
     if (n !== 0 && n !== nodes.head && n !== nodes.tail) nodes.fit(n);
     this.recompress(n);
   }
 
-  /** Whether there is no element of node `n` on that side of position `p`. */
+  /** Whether position `p` is the outermost element of node `n` on that side. */
   private isEdge(n: number, p: number, side: ListEnd): boolean {
     if (this.nodes.isPlain(n)) return true;
     if (side === ListEnd.Head) return p === LISTPACK_HEADER_BYTES;
@@ -424,7 +430,7 @@ export class Quicklist {
     return lp.next(p) === 0;
   }
 
-  /** @param p position beside which it is put, 0 if that is the edge of the node */
+  /** @param p the position to insert next to, or 0 at the edge of the node */
   private insertPlain(
     n: number,
     p: number,
@@ -460,14 +466,14 @@ export class Quicklist {
     }
   }
 
-  /** Splits a node before (Head) or behind (Tail) position `p`. @returns the right part */
+  /** Splits a node before (Head) or after (Tail) position `p`. @returns the right part */
   private splitBeside(n: number, p: number, side: ListEnd): number {
     if (side === ListEnd.Head) return this.split(n, p);
     lp.attach(view.attach(this.nodes, n));
     return this.split(n, lp.next(p));
   }
 
-  /** Moves the elements from `p` on to a new node behind. @returns that node */
+  /** Moves the elements from `p` onwards to a new node after `n`. @returns the new node */
   private split(n: number, p: number): number {
     const { nodes } = this;
     lp.attach(view.attach(nodes, n));
@@ -488,7 +494,7 @@ export class Quicklist {
     return right;
   }
 
-  /** Writes a node's header anew. */
+  /** Sets a node's element count and rewrites its listpack header. */
   private writeCount(n: number, count: number): void {
     lp.attach(view.attach(this.nodes, n));
     lp.writeHeader(count);
@@ -502,7 +508,7 @@ export class Quicklist {
     return !exceedsNode(this.fill, bytes, nodes.count(a) + nodes.count(b));
   }
 
-  /** Adds what is in `b`, the node behind `a`, to `a`. */
+  /** Merges `b` into its predecessor `a`. */
   private merge(a: number, b: number): void {
     const { nodes } = this;
     nodes.decompress(a);
@@ -519,9 +525,9 @@ export class Quicklist {
   }
 
   /**
-   * Merges the two nodes before a node, the two behind it, then it with both sides, as far as the
-   * limit allows.
-   * @returns the node that now holds what was in `n`
+   * Merges the two nodes before `n`, then the two after it, then `n` with its neighbours, wherever
+   * the fill limit allows.
+   * @returns the node that now holds the elements of `n`
    */
   private mergeAround(n: number): number {
     const { nodes } = this;
@@ -538,7 +544,7 @@ export class Quicklist {
     return target;
   }
 
-  /** `recompress` for a node and two on either side. */
+  /** Calls `recompress` for a node and two neighbours on each side. */
   private recompressAround(n: number): void {
     const { nodes } = this;
     if (this.depth === 0) return;
@@ -558,7 +564,7 @@ export class Quicklist {
     nodes.setCount(n, nodes.count(n) - removed);
   }
 
-  /** Replaces an element that is a plain node. */
+  /** Replaces the element of a plain node. */
   private replacePlain(n: number, bytes: Uint8Array, off: number, len: number): void {
     const { nodes } = this;
     if (this.isLarge(len)) {
@@ -571,7 +577,7 @@ export class Quicklist {
     this.recompress(0);
   }
 
-  /** Replaces an element in a listpack by one that needs a node of its own. */
+  /** Replaces a listpack element with one that needs a plain node. */
   private replaceByPlain(
     n: number,
     offset: number,

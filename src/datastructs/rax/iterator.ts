@@ -1,16 +1,17 @@
 /**
- * Walks over a radix tree (rax.ts) in the order of its keys, in either direction.
+ * Iterates over a radix tree (rax.ts) in key order, in either direction.
  *
  *     const it = new RaxIterator().attach(rax);
  *     for (let ok = it.seekGe(key, 0, key.length); ok; ok = it.next()) use(it.key, it.len, it.value);
  *
- * It stands on a key, or nowhere (`valid` is false). Where it stands is the way down from the root:
- * the nodes, the slot taken in each, and how long the key was on entering each.
+ * The iterator is either at a key or invalid (`valid` is false). Its state is the path from the
+ * root: the nodes, the slot taken in each, and the key length on entering each.
  *
  *     (ann) ─ slot 0 ─> [i o] ─ slot 1 ─> value        key "anno", depth 2
  *
- * The tree may change meanwhile: `next` and `prev` see that by the tree's version and look for the
- * neighbour of the key they stood on, whether that is still there or not.
+ * The tree may be modified during iteration. `next` and `prev` detect that from the tree's version,
+ * and then seek the successor or predecessor of the current key, whether or not that key still
+ * exists.
  */
 import { sameBytes } from '../memory/move-bytes.js';
 import { KEY, lowerBound, NodeView, RUN, slotCount } from './node.js';
@@ -18,11 +19,11 @@ import type { Rax } from './rax.js';
 
 const FIRST_DEPTH = 16;
 const FIRST_KEY_BYTES = 32;
-/** Instead of a slot: the node's own value. */
+/** Stored instead of a slot index when the iterator is at the node's own value. */
 const OWN = -1;
 
 export class RaxIterator {
-  /** Whether it stands on a key. */
+  /** Whether the iterator is at a key. */
   valid = false;
   /** The key's bytes are key[0 .. len). */
   key: Uint8Array = new Uint8Array(FIRST_KEY_BYTES);
@@ -38,33 +39,33 @@ export class RaxIterator {
 
   private rax: Rax = undefined!;
 
-  /** Looks at a tree, and stands nowhere in it as yet. */
+  /** Attaches to a tree. The iterator is invalid until it is positioned. */
   attach(rax: Rax): this {
     this.rax = rax;
     this.valid = false;
     return this;
   }
 
-  /** To the first key. @returns whether there is one, as all of these do */
+  /** Moves to the first key. Like all moves, it returns whether such a key exists. */
   first(): boolean {
     this.reset();
     return this.rax.root === 0 ? false : this.downFirst(this.rax.root);
   }
 
-  /** To the last key. */
+  /** Moves to the last key. */
   last(): boolean {
     this.reset();
     return this.rax.root === 0 ? false : this.downLast(this.rax.root);
   }
 
-  /** To exactly this key. */
+  /** Moves to exactly this key. */
   seek(key: Uint8Array, off: number, len: number): boolean {
     if (this.seekGe(key, off, len) && this.isAt(key, off, len)) return true;
     this.valid = false;
     return false;
   }
 
-  /** To the first key that is not below this one. */
+  /** Moves to the first key >= this one. */
   seekGe(key: Uint8Array, off: number, len: number): boolean {
     this.reset();
     let slot = this.rax.root;
@@ -97,7 +98,7 @@ export class RaxIterator {
     return i === len ? this.stand(~slot) : this.forward();
   }
 
-  /** To the last key that is not above this one. */
+  /** Moves to the last key <= this one. */
   seekLe(key: Uint8Array, off: number, len: number): boolean {
     this.reset();
     let slot = this.rax.root;
@@ -134,17 +135,17 @@ export class RaxIterator {
     return this.stand(~slot);
   }
 
-  /** To the first key above this one. */
+  /** Moves to the first key > this one. */
   seekGt(key: Uint8Array, off: number, len: number): boolean {
     return this.seekGe(key, off, len) && (!this.isAt(key, off, len) || this.next());
   }
 
-  /** To the last key below this one. */
+  /** Moves to the last key < this one. */
   seekLt(key: Uint8Array, off: number, len: number): boolean {
     return this.seekLe(key, off, len) && (!this.isAt(key, off, len) || this.prev());
   }
 
-  /** To the key behind the one it stands on. */
+  /** Moves to the next key. */
   next(): boolean {
     if (!this.valid) return false;
     if (this.version !== this.rax.version)
@@ -158,7 +159,7 @@ export class RaxIterator {
     return this.forward();
   }
 
-  /** To the key before the one it stands on. */
+  /** Moves to the previous key. */
   prev(): boolean {
     if (!this.valid) return false;
     if (this.version !== this.rax.version)
@@ -183,7 +184,7 @@ export class RaxIterator {
     return this.view.open(this.rax.arena, node);
   }
 
-  /** Bytes that the open run and a key have in common. */
+  /** The length of the common prefix of the open run and a key. */
   private common(key: Uint8Array, off: number, rest: number): number {
     const { bytes, chars, n } = this.view;
     const limit = Math.min(n, rest);
@@ -198,7 +199,7 @@ export class RaxIterator {
     return true;
   }
 
-  /** Goes through a slot of the open node. */
+  /** Descends through a slot of the open node. */
   private enter(node: number, index: number): void {
     const { bytes, chars, n, header } = this.view;
     this.push(node, index);
@@ -228,7 +229,7 @@ export class RaxIterator {
     this.len = this.lengths[this.depth]!;
   }
 
-  /** To the first key of a slot. */
+  /** Moves to the first key in a slot's subtree. */
   private downFirst(from: number): boolean {
     let slot = from;
     while (slot > 0) {
@@ -243,14 +244,14 @@ export class RaxIterator {
     return this.stand(~slot);
   }
 
-  /** To the first key below a node. */
+  /** Moves to the first key in a node's subtree, skipping the node's own key. */
   private downPastOwn(node: number): boolean {
     const { words, slots } = this.open(node);
     this.enter(node, 0);
     return this.downFirst(words[slots]!);
   }
 
-  /** To the last key of a slot. */
+  /** Moves to the last key in a slot's subtree. */
   private downLast(from: number): boolean {
     let slot = from;
     while (slot > 0) {
@@ -262,7 +263,7 @@ export class RaxIterator {
     return this.stand(~slot);
   }
 
-  /** To the key behind all that the current slot leads to. */
+  /** Moves to the first key after the current subtree. */
   private forward(): boolean {
     while (this.depth > 0) {
       this.leave();
@@ -277,7 +278,7 @@ export class RaxIterator {
     return false;
   }
 
-  /** To the key before all that the current slot leads to. */
+  /** Moves to the last key before the current subtree. */
   private back(): boolean {
     while (this.depth > 0) {
       this.leave();
@@ -297,7 +298,7 @@ export class RaxIterator {
     return false;
   }
 
-  /** To a node's own key, or to the one before it. */
+  /** Moves to a node's own key if it has one, or else to the preceding key. */
   private ownOrBack(node: number): boolean {
     const { isKey, value } = this.open(node);
     if (!isKey) return this.back();

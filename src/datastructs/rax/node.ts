@@ -1,13 +1,13 @@
 /**
- * Nodes of a radix tree (rax.ts), as blocks in an arena.
+ * The layout of a radix tree node (rax.ts), which is a block in an arena.
  *
  *     word 0     | n (30 bits) | run | key |
  *     word 1     the node's own value, if `key`
  *     …          slots: one for a run, n for a branch
- *     then       n bytes: a run's bytes one after the other, or a branch's, in rising order
+ *     then       n bytes: a run's compressed path, or a branch's edge labels in ascending order
  *
- * A slot says what follows: a positive number is a node's address, a negative one is the complement
- * of a value (a leaf has no node of its own), 0 is nothing.
+ * A slot is a child pointer. A positive slot is a node address, a negative slot is the bitwise
+ * complement of a leaf's value (leaves have no node), and 0 is empty.
  */
 import { type Arena, SEGMENT_MASK, SEGMENT_SHIFT } from '../memory/arena.js';
 
@@ -28,7 +28,7 @@ export function slotCount(header: number): number {
   return (header & RUN) !== 0 ? 1 : header >>> COUNT_SHIFT;
 }
 
-/** One node, opened to be read and written in place; valid until the arena's next `alloc`. */
+/** A view for reading and writing one node in place. Valid until the arena's next `alloc`. */
 export class NodeView {
   words: Int32Array = NO_WORDS;
   bytes: Uint8Array = NO_BYTES;
@@ -37,7 +37,7 @@ export class NodeView {
   slots = 0;
   /** Offset of the first byte in `bytes`. */
   chars = 0;
-  /** How many bytes there are. */
+  /** The number of key bytes in the node. */
   n = 0;
 
   open(arena: Arena, node: number): this {
@@ -69,9 +69,9 @@ export class NodeView {
   }
 }
 
-/** Index of the first of `n` rising bytes that is not below `c`; n if there is none. */
+/** Index of the first of `n` sorted bytes that is >= `c`; `n` if there is none. */
 export function lowerBound(bytes: Uint8Array, from: number, n: number, c: number): number {
-  // Keys often come in rising order: look at the last one first.
+  // Keys often arrive in ascending order, so check the last byte first.
   if (bytes[from + n - 1]! < c) return n;
   let low = 0;
   let high = n - 1;

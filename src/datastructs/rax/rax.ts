@@ -1,9 +1,10 @@
 /**
- * Rax: a radix tree, which maps byte strings to numbers and keeps them in order.
+ * Rax: a radix tree (compressed trie), which is an ordered map from byte strings to numbers. The
+ * design is that of Redis's rax.c.
  *
- * Keys that begin alike share the path of their common bytes. A stretch of bytes without a fork is
- * one node (a run); where keys part, a node (a branch) has one slot for each byte that follows.
- * "annibale", "annientare" and "anno":
+ * Keys with a common prefix share a path. A sequence of bytes without a fork is compressed into one
+ * node, a run. Where keys diverge, a branch node has one slot for each next byte. For "annibale",
+ * "annientare" and "anno":
  *
  *     (ann) -> [i o]
  *               | `-> value of "anno"
@@ -11,18 +12,19 @@
  *               | `-> (ntare) -> value of "annientare"
  *               `-> (ale) -> value of "annibale"
  *
- * A key that is the beginning of another has its value in the node where it ends; all others have
- * it in the slot that leads to their end, so a leaf takes four bytes. Nodes are blocks of an arena
- * (see rax-node.ts) and refer to each other by address: a million keys are no JavaScript object.
+ * A key that is a prefix of another key has its value in the node where it ends. Every other key
+ * has its value in the slot that leads to its end, so a leaf takes four bytes. Nodes are arena
+ * blocks (node.ts) linked by address, so even a million keys need no JavaScript objects.
  *
- * Keys are any bytes, the empty string too. Values are 31 bits: 0 to 2^31-1, an arena's address for
- * one. Lookup, insert and removal take as many steps as the key has forks.
+ * A key is any byte string, including the empty one. A value has 31 bits (0 to 2^31-1), enough for
+ * an arena address. Lookup, insertion and removal take one step per fork on the key's path.
  *
- * Invariants: a run has at least one byte, a branch at least two slots; what a run leads to is a
- * leaf, a branch, or a node that is a key. So the tree depends on its keys alone, not on the order
- * in which they came, and `nodes` is what Redis's rax would have.
+ * Invariants:
+ * - A run has at least one byte, and a branch at least two slots.
+ * - The child of a run is a leaf, a branch, or a node that is a key.
  *
- * The idea is Redis's (rax.c). `version` counts changes of shape, for iterators (rax-iterator.ts).
+ * The shape of the tree therefore depends only on its keys, not on their insertion order, and
+ * `nodes` matches Redis's count. `version` counts changes of shape, for iterators (iterator.ts).
  */
 
 import { DOUBLE_FIELD } from '../double-field.js';
@@ -31,29 +33,29 @@ import { copyBytes, moveBytes } from '../memory/move-bytes.js';
 import { scratch } from '../memory/scratch.js';
 import { COUNT_SHIFT, KEY, lowerBound, NodeView, nodeBytes, RUN, slotCount } from './node.js';
 
-/** What a lookup answers when there is no such key. */
+/** The result of a lookup for a missing key. */
 export const NOT_FOUND = -1;
 const SLOT_BYTES = 4;
 
 export class Rax {
-  /** Keys. */
+  /** The number of keys. */
   size = 0;
-  /** Where the tree begins, as a slot. */
+  /** The root slot. */
   root = 0;
-  /** Grows with every change of the tree's shape. */
+  /** Incremented by every change of the tree's shape. */
   version = 0;
-  /** Bytes of all nodes, each rounded to its class. */
+  /** Bytes of all nodes, each rounded up to its size class. */
   bytes = DOUBLE_FIELD;
-  /** Nodes with a block of their own. */
+  /** The number of nodes that have a block. */
   private blocks = 0;
-  /** Keys that are leaves. */
+  /** The number of keys that are leaves. */
   private leaves = 0;
 
   constructor(public arena: Arena) {
     this.bytes = 0;
   }
 
-  /** Nodes as Redis counts them: leaves are some, and an empty tree has one. */
+  /** The node count as Redis reports it: leaves count as nodes, and an empty tree has one. */
   get nodes(): number {
     return Math.max(1, this.blocks + this.leaves);
   }
@@ -89,7 +91,7 @@ export class Rax {
     return slot < 0 && i === len ? ~slot : NOT_FOUND;
   }
 
-  /** Adds a key, or gives it another value. @returns the value that it had, or NOT_FOUND */
+  /** Adds or overwrites a key. @returns the previous value, or NOT_FOUND */
   set(key: Uint8Array, off: number, len: number, value: number): number {
     const slot = this.locate(key, off, len);
     const { consumed, matched, depth } = path;
@@ -102,7 +104,7 @@ export class Rax {
     return NOT_FOUND;
   }
 
-  /** Adds a key unless it is there. @returns the value that it has already, or NOT_FOUND */
+  /** Adds a key unless it exists. @returns the existing value, or NOT_FOUND */
   add(key: Uint8Array, off: number, len: number, value: number): number {
     const slot = this.locate(key, off, len);
     const { consumed, matched, depth } = path;
@@ -115,7 +117,7 @@ export class Rax {
     return NOT_FOUND;
   }
 
-  /** Removes a key. @returns the value that it had, or NOT_FOUND */
+  /** Removes a key. @returns its value, or NOT_FOUND */
   remove(key: Uint8Array, off: number, len: number): number {
     const slot = this.locate(key, off, len);
     const { consumed, matched, depth } = path;
@@ -137,8 +139,8 @@ export class Rax {
   }
 
   /**
-   * Frees all nodes, one by one; the tree is empty after that.
-   * @param drop is given every value, in no particular order
+   * Frees all nodes, one by one, leaving the tree empty.
+   * @param drop called with every value, in no particular order
    */
   clear(drop: (value: number) => void): void {
     const { arena, root } = this;
@@ -163,7 +165,7 @@ export class Rax {
     this.version++;
   }
 
-  /** A tree of the same keys in another arena. @param map gives the copy's value for a value */
+  /** Copies the tree into `arena`. @param map translates each value for the copy */
   copy(arena: Arena, map: (value: number) => number): Rax {
     const copy = new Rax(arena);
     copy.root = this.root;
@@ -175,7 +177,7 @@ export class Rax {
     return copy;
   }
 
-  /** Moves all nodes to another arena. @param map gives the new value for a value */
+  /** Moves all nodes to another arena. @param map translates each value */
   rehome(arena: Arena, map: (value: number) => number): void {
     const from = this.arena;
     this.arena = arena;
@@ -184,8 +186,8 @@ export class Rax {
   }
 
   /**
-   * Moves the nodes on the way to a key out of segments that are being emptied. Every node is on the
-   * way to some key.
+   * Relocates the nodes on a key's path out of segments that are being emptied. Calling this for
+   * all keys covers all nodes.
    */
   moveWay(key: Uint8Array, off: number, len: number): void {
     const { arena } = this;
@@ -209,7 +211,7 @@ export class Rax {
     return moved;
   }
 
-  /** Has all nodes, which are in `from`, copied to this tree's arena. */
+  /** Copies all nodes from the arena `from` to this tree's arena. */
   private transplant(
     from: Arena,
     map: (value: number) => number,
@@ -225,12 +227,12 @@ export class Rax {
       pending.push(node);
       return node;
     };
-    // Nodes already copied whose slots are as they were.
+    // Copied nodes whose slots still point to the old nodes.
     const pending: number[] = [];
     this.root = move(this.root);
     for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
       const { slots, header } = view.open(arena, node);
-      const words = () => arena.words[node! >>> SEGMENT_SHIFT]!; // anew after every alloc
+      const words = () => arena.words[node! >>> SEGMENT_SHIFT]!; // may change with any alloc
       if ((header & KEY) !== 0) {
         const value = map(words()[slots - 1]!);
         words()[slots - 1] = value;
@@ -243,12 +245,12 @@ export class Rax {
     }
   }
 
-  // ---- walking down
+  // ---- lookup
 
   /**
-   * Goes as far as the key leads and notes the way in `path`.
-   * @returns the slot where that ends: 0 in an empty tree; a leaf, at the end of the key or
-   *   before it; a node, `path.matched` bytes into its run
+   * Descends as far as the key matches, and records the path in `path`.
+   * @returns the slot where the descent stopped: 0 in an empty tree, a leaf at or before the end of
+   *   the key, or a node (with `path.matched` bytes of its run matched)
    */
   private locate(key: Uint8Array, off: number, len: number): number {
     const { arena } = this;
@@ -301,9 +303,9 @@ export class Rax {
     words[slots + path.indexes[depth - 1]!] = slot;
   }
 
-  // ---- adding
+  // ---- insertion
 
-  /** Gives a node a value of its own. @returns the one that it had, or NOT_FOUND */
+  /** Sets a node's own value. @returns the previous value, or NOT_FOUND */
   private setOwn(depth: number, node: number, value: number): number {
     const { words, slots, header } = view.open(this.arena, node);
     if ((header & KEY) !== 0) {
@@ -320,7 +322,7 @@ export class Rax {
     return NOT_FOUND;
   }
 
-  /** Adds a key that is not there, where `locate` has stopped. */
+  /** Inserts a new key at the point where `locate` stopped. */
   private addAt(slot: number, key: Uint8Array, off: number, len: number, value: number): void {
     const { consumed, matched, depth } = path;
     this.size++;
@@ -330,7 +332,7 @@ export class Rax {
     if (slot === 0) {
       this.setSlot(0, this.tail(key, at, rest, value));
     } else if (slot < 0) {
-      // The leaf's key is the beginning of this one: it becomes a node.
+      // The leaf's key is a prefix of the new key, so the leaf becomes a node.
       this.leaves--;
       this.setSlot(depth, this.run(~slot, key, at, rest, this.leaf(value)));
     } else if (view.open(this.arena, slot).isRun) {
@@ -341,7 +343,7 @@ export class Rax {
     }
   }
 
-  /** A slot to a leaf at the end of these bytes. */
+  /** Creates a path of these bytes that ends in a leaf. @returns its slot */
   private tail(bytes: Uint8Array, off: number, len: number, value: number): number {
     const leaf = this.leaf(value);
     return len === 0 ? leaf : this.run(NOT_FOUND, bytes, off, len, leaf);
@@ -352,7 +354,7 @@ export class Rax {
     return ~value;
   }
 
-  /** A new run of these bytes. @param own its own value, or NOT_FOUND */
+  /** Creates a run of these bytes. @param own the node's own value, or NOT_FOUND */
   private run(own: number, from: Uint8Array, off: number, len: number, slot: number): number {
     const key = own === NOT_FOUND ? 0 : KEY;
     const node = this.allocate((len << COUNT_SHIFT) | RUN | key);
@@ -363,7 +365,7 @@ export class Rax {
     return node;
   }
 
-  /** Has a run end after `j` of its bytes, where a key ends (`rest` is 0) or goes another way. */
+  /** Splits a run after `j` bytes, where the new key ends (`rest` is 0) or diverges. */
   private split(
     depth: number,
     node: number,
@@ -373,7 +375,7 @@ export class Rax {
     rest: number,
     value: number,
   ): void {
-    // Allocating may put another buffer in the arena's place: what was read stays as it is here.
+    // Copy these fields now, because the allocations below reuse `view`.
     const { words, slots, bytes, chars, n, header } = view.open(this.arena, node);
     const own = (header & KEY) !== 0 ? words[slots - 1]! : NOT_FOUND;
     const below = words[slots]!;
@@ -406,7 +408,7 @@ export class Rax {
     return node;
   }
 
-  /** A branch with one slot more. @returns what took its place */
+  /** Adds a slot to a branch. @returns the branch's address, which may have changed */
   private fork(node: number, c: number, slot: number): number {
     const { header, n, bytes, chars } = view.open(this.arena, node);
     const index = lowerBound(bytes, chars, n, c);
@@ -427,11 +429,11 @@ export class Rax {
     return grown;
   }
 
-  /** As `fork`, within the node's block. */
+  /** Like `fork`, when the larger node still fits its block. */
   private widen(node: number, index: number, c: number, slot: number): void {
     const { words, bytes, slots, chars, n, header } = view.open(this.arena, node);
     words[slots - 1 - (header & KEY)] = header + (1 << COUNT_SHIFT);
-    // The bytes go first: the slots grow into their place.
+    // Move the bytes first, because the slots grow into their place.
     moveBytes(bytes, chars + SLOT_BYTES + index + 1, chars + index, chars + n);
     moveBytes(bytes, chars + SLOT_BYTES, chars, chars + index);
     bytes[chars + SLOT_BYTES + index] = c;
@@ -439,9 +441,9 @@ export class Rax {
     words[slots + index] = slot;
   }
 
-  // ---- removing
+  // ---- removal
 
-  /** Takes the slot that leads to this depth of the path away: a leaf's, or of a node just freed. */
+  /** Removes the slot that leads to this depth of the path. It held a leaf or a node just freed. */
   private cut(depth: number): void {
     if (depth === 0) {
       this.root = 0;
@@ -458,7 +460,7 @@ export class Rax {
     else this.cut(depth - 1);
   }
 
-  /** Takes a slot out of the branch at this depth. */
+  /** Removes a slot from the branch at this depth. */
   private dropSlot(depth: number, node: number, index: number, n: number): void {
     if (n === 2) {
       const { words, slots, bytes, chars, header, isKey, value } = view.open(this.arena, node);
@@ -472,7 +474,7 @@ export class Rax {
     const fewer = header - (1 << COUNT_SHIFT);
     if (sameClass(nodeBytes(header), nodeBytes(fewer))) {
       const { bytes, chars, slots, words } = view;
-      // The bytes follow the slots: those before the gap move with them.
+      // The bytes follow the slots, so those before the gap move together with the slots.
       moveBytes(bytes, (slots + index) << 2, (slots + index + 1) << 2, chars + index);
       moveBytes(bytes, chars - 4 + index, chars + index + 1, chars + n);
       words[(node & SEGMENT_MASK) << 1] = fewer;
@@ -488,7 +490,7 @@ export class Rax {
     this.setSlot(depth, shrunk);
   }
 
-  /** Takes a node's own value away. */
+  /** Removes a node's own value. */
   private dropOwn(depth: number, node: number): void {
     const { header, isRun } = view;
     if (isRun) {
@@ -501,8 +503,9 @@ export class Rax {
   }
 
   /**
-   * Puts a run of these bytes at this depth, joined with the runs before and behind it where
-   * nothing holds them apart. @param own the run's value, or NOT_FOUND
+   * Puts a run of these bytes at this depth, merging it with its parent and child runs unless a key
+   * separates them.
+   * @param own the run's value, or NOT_FOUND
    */
   private joinRun(
     depth: number,
@@ -551,7 +554,7 @@ export class Rax {
     this.bytes -= blockBytes(size);
   }
 
-  /** A node with or without room for a value of its own. @returns what took its place */
+  /** Reallocates a node with or without the word for its own value. @returns the new address */
   private resized(node: number, header: number): number {
     const before = view.open(this.arena, node).header;
     const moved = this.allocate(header);
@@ -564,14 +567,14 @@ export class Rax {
   }
 }
 
-/** The way from the root to where a lookup ended: nodes, and which of their slots was taken. */
+/** The path from the root to where a lookup ended: the nodes, and the slot taken in each. */
 class Path {
   nodes = new Int32Array(64);
   indexes = new Uint8Array(64);
   depth = 0;
-  /** Bytes of the key that the way took, those matched in the last node included. */
+  /** Bytes of the key that the path consumed, including those matched in the last node. */
   consumed = 0;
-  /** Bytes matched in the run where it ended. */
+  /** Bytes matched in the run where the path ended. */
   matched = 0;
 
   push(depth: number, node: number, index: number): void {
@@ -588,7 +591,7 @@ class Path {
   }
 }
 
-// Scratch: what is in them means nothing between calls.
+// Scratch state; its content is meaningless between calls.
 const path = new Path();
 const JOINED = new Uint8Array(256);
 const view = scratch(new NodeView());
@@ -598,10 +601,10 @@ function copyOwn(from: NodeView, to: NodeView): void {
   if (from.isKey) to.words[to.slots - 1] = from.value;
 }
 
-/** From so many slots on, a native copy is faster than a loop. */
+/** For at least this many slots, a native copy is faster than a loop. */
 const NATIVE_SLOTS = 16;
 
-/** Copies some slots of a branch to another, with their bytes. */
+/** Copies slots and their edge labels from one branch to another. */
 function copySlots(from: NodeView, at: number, to: NodeView, toAt: number, count: number): void {
   if (count >= NATIVE_SLOTS) {
     to.words.set(from.words.subarray(from.slots + at, from.slots + at + count), to.slots + toAt);

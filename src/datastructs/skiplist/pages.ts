@@ -1,15 +1,16 @@
 /**
- * The memory of a skip list: pages of 512 bytes, in segments that belong to it alone.
+ * The page allocator of a skip list: pages of 512 bytes, in segments that the list owns.
  *
- * An address counts units of 8 bytes. A unit is read as one double, or as two words of 32 bits.
- * Segments are of one size, but the first one begins small and grows (see slab.ts).
- * Freed pages are chained and used again. Page 0 is never freed, so 0 can say "none".
+ * An address counts units of 8 bytes, and a unit is accessed as one double or two 32-bit words. All
+ * segments have the same size, except that the first starts small and grows (see memory/slab.ts).
+ *
+ * Freed pages go on a free list. Page 0 is never freed, so address 0 can mean "none".
  */
 import { DOUBLE_FIELD } from '../double-field.js';
 import { beginsSlab, lengthened, segmentAfter } from '../memory/slab.js';
 
 export const PAGE_UNITS = 64;
-/** Units of a segment, as a shift: 2^18 units are 2 MiB. */
+/** log2 of the units per segment: 2^18 units are 2 MiB. */
 export const SEGMENT_SHIFT = 18;
 const SEGMENT_UNITS = 1 << SEGMENT_SHIFT;
 export const SEGMENT_MASK = SEGMENT_UNITS - 1;
@@ -23,14 +24,14 @@ export class Pages {
   /** Bytes of all segments. */
   bytes = DOUBLE_FIELD;
   readonly doubles: Float64Array[] = [];
-  /** The same memory. */
+  /** The same memory as 32-bit words. */
   readonly words: Int32Array[] = [];
 
-  /** First unit never used. */
+  /** The first unit never allocated. */
   private top = 0;
   private freed = 0;
 
-  /** @param pages how many to make room for at first */
+  /** @param pages the initial capacity */
   constructor(pages: number) {
     this.bytes = 0;
     this.setSegment(0, new Int32Array(2 * Math.min(pages * PAGE_UNITS, SEGMENT_UNITS)));
@@ -44,7 +45,7 @@ export class Pages {
     this.doubles[address >>> SEGMENT_SHIFT]![address & SEGMENT_MASK] = value;
   }
 
-  /** Word `i` from an address on, within its page. */
+  /** Reads word `i` after `address`, which must be in the same page. */
   word(address: number, i: number): number {
     return this.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + i]!;
   }
@@ -53,7 +54,7 @@ export class Pages {
     this.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + i] = value;
   }
 
-  /** A page with anything in it. */
+  /** Allocates an uninitialized page. */
   take(): number {
     const page = this.freed;
     if (page === 0) return this.cut(1);
@@ -66,10 +67,10 @@ export class Pages {
     this.freed = page;
   }
 
-  /** Pages in a row that were never used. */
+  /** Allocates `count` contiguous pages that were never used before. */
   cut(count: number): number {
     const units = count * PAGE_UNITS;
-    // They lie within one segment: the few before its end may stay unused.
+    // The pages must be in one segment, so a few at the end of a segment may be skipped.
     const isSplit = (this.top & SEGMENT_MASK) + units > SEGMENT_UNITS;
     const page = isSplit ? (this.top | SEGMENT_MASK) + 1 : this.top;
     const segment = page >>> SEGMENT_SHIFT;
@@ -81,7 +82,7 @@ export class Pages {
     return page;
   }
 
-  /** Becomes a copy of another. */
+  /** Copies all pages from `other`. */
   copyFrom(other: Pages): void {
     this.setSegment(0, other.words[0]!.slice());
     for (let i = 1; i < other.words.length; i++) {
@@ -92,13 +93,13 @@ export class Pages {
     this.freed = other.freed;
   }
 
-  /** Its buffers, for whoever throws them away; it can't be used after that. */
+  /** Hands over the buffers to a caller that discards them. The pages are unusable afterwards. */
   takeMemory(): Int32Array[] {
     this.doubles.length = 0;
     return this.words.splice(0).filter(beginsSlab);
   }
 
-  /** Makes the first segment half as big again, at least so many units. */
+  /** Grows the first segment by half, or to `units` if that is more. */
   private growFirst(units: number): void {
     const pages = this.doubles[0]!.length / PAGE_UNITS;
     const wanted = Math.max(units, (pages + (pages >>> 1)) * PAGE_UNITS);

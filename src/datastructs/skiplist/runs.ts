@@ -1,41 +1,45 @@
 /**
- * The lowest level of a skip list: members in order, in a chain of runs. A run is one page.
+ * The bottom level of the unrolled skip list: the members in order, in a doubly linked list of
+ * runs. Each run is one page.
  *
  *     [ from, to, before, behind, tower | entries: · · C D E · | scores: · · 3 3 7 · ]
  *                                                                          from  to
  *
- * A member's position is the address of its score. So its run is the position's page.
- * `entry` is the member's number in the dict, whose `meta` in turn is the position where it was last seen:
- * the run is always right, but within it the member may have been moved.
- * A run has room at both ends: a change moves the members on its shorter side, and a pop none.
+ * A member's position is the address of its score, so the page of a position identifies its run.
  *
- * The first run stays the first. It alone may be empty.
+ * `entry` is the member's entry number in the dict. That entry's `meta` points back to the member's
+ * last known position. The run in it is always correct, but the member may have shifted within the
+ * run.
+ *
+ * A run can have free slots at both ends. An insertion or removal shifts the members on the shorter
+ * side, and a pop shifts none. The first run is never replaced, and is the only one that may be
+ * empty.
  */
 import type { Dict } from '../dict.js';
 import { compareBytes } from '../memory/move-bytes.js';
 import { PAGE_UNITS, type Pages, pageOf, SEGMENT_MASK, SEGMENT_SHIFT } from './pages.js';
 
-/** Most members of a run: what a page has room for. */
+/** The capacity of a run: the number of members that fit in a page. */
 export const RUN_MEMBERS = 41;
-/** Page 0 has the first towers. */
+/** The second page. Page 0 holds the first towers. */
 export const FIRST_RUN = PAGE_UNITS;
 
-/** The first words of a run. FROM and TO are slots: units within the page. */
+/** Word offsets in a run's header. FROM and TO are slots, that is, unit offsets within the page. */
 const FROM = 0;
 const TO = 1;
 const BEFORE = 2;
 const BEHIND = 3;
 const TOWER = 4;
 const FIRST_SLOT = PAGE_UNITS - RUN_MEMBERS;
-/** Added to a slot, the word of its entry: the last entry ends where the first score begins. */
+/** A slot plus ENTRY is the word offset of its entry. The entries end where the scores begin. */
 const ENTRY = 2 * FIRST_SLOT - PAGE_UNITS;
 const LINE_WORDS = 16;
-/** Takes what `prefetch` loads, so that the loads are kept. */
+/** Receives the loads of `prefetch`, so that they are not optimized away. */
 const LOADED = new Int32Array(1);
 
 export class Runs {
   last = FIRST_RUN;
-  /** Those of the pages. What each request runs reads them itself: V8 inlines only so much. */
+  /** The same array as `pages.words`. Hot paths read it directly, as V8's inlining is limited. */
   private readonly words: readonly Int32Array[];
 
   constructor(
@@ -45,7 +49,7 @@ export class Runs {
     this.words = pages.words;
   }
 
-  /** Makes the first run, of the second page. */
+  /** Creates the first run, in the second page. */
   init(): void {
     this.make(0, 0);
   }
@@ -57,7 +61,7 @@ export class Runs {
     return run + this.words[run >>> SEGMENT_SHIFT]![((run & SEGMENT_MASK) << 1) + FROM]!;
   }
 
-  /** One more than the position of its last. */
+  /** The position of its last member, plus one. */
   end(run: number): number {
     return run + this.words[run >>> SEGMENT_SHIFT]![((run & SEGMENT_MASK) << 1) + TO]!;
   }
@@ -76,7 +80,7 @@ export class Runs {
     return this.pages.word(run, BEHIND);
   }
 
-  /** Whether a run has members with lesser and with greater scores. */
+  /** Whether `score` is strictly between a run's first and last scores. */
   encloses(run: number, score: number): boolean {
     const begin = this.begin(run);
     const last = this.end(run) - 1;
@@ -91,7 +95,7 @@ export class Runs {
     this.pages.setWord(run, TOWER, tower);
   }
 
-  /** Loads all cache lines of these runs, side by side. */
+  /** Prefetches all cache lines of these runs. */
   prefetch(runs: Int32Array, count: number): void {
     let sum = 0;
     for (let i = 0; i < count; i++) {
@@ -140,23 +144,23 @@ export class Runs {
     return position > this.begin(run) ? position - 1 : this.lastOf(this.before(run));
   }
 
-  /** The first position of all, or 0. */
+  /** The position of the list's first member, or 0. */
   get first(): number {
     return this.count(FIRST_RUN) > 0 ? this.begin(FIRST_RUN) : this.firstBehind(FIRST_RUN);
   }
 
-  /** The first position behind a run, or 0. */
+  /** The first position of the next run, or 0. */
   private firstBehind(run: number): number {
     const behind = this.behind(run);
     return behind === 0 ? 0 : this.begin(behind);
   }
 
-  /** The last position of a run; 0 if that is empty, or none. */
+  /** The last position of a run; 0 if the run is empty or `run` is 0. */
   lastOf(run: number): number {
     return run === 0 || this.count(run) === 0 ? 0 : this.end(run) - 1;
   }
 
-  /** How the member at a position compares to these bytes: below 0, 0, above 0. */
+  /** Compares the member at a position with these bytes: negative, 0 or positive. */
   order(position: number, buf: Uint8Array, off: number, len: number): number {
     const { dict } = this;
     dict.locate(this.entry(position));
@@ -164,21 +168,21 @@ export class Runs {
   }
 
   /**
-   * Passes the members of a run whose scores are less than (`orEqual`: or the same as) this one.
-   * @returns the position behind them, at most the run's end
+   * Skips the members of a run whose scores are less than `score` (or equal, if `orEqual`).
+   * @returns the position after them, at most the run's end
    */
   passScores(run: number, score: number, orEqual: boolean): number {
     const doubles = this.pages.doubles[run >>> SEGMENT_SHIFT]!;
     const base = run & SEGMENT_MASK;
     const end = base + this.end(run) - run;
     let at = base + this.begin(run) - run;
-    // Not by halves: here the processor can guess the way, and loads ahead.
+    // A linear scan beats binary search here: the processor predicts the branch and loads ahead.
     while (at < end && doubles[at]! < score) at++;
     if (orEqual) while (at < end && doubles[at] === score) at++;
     return run + at - base;
   }
 
-  /** As `passScores`, by the members themselves, between two positions of a run. */
+  /** Like `passScores`, comparing member bytes, between two positions of a run. */
   passMembers(
     from: number,
     end: number,
@@ -200,7 +204,7 @@ export class Runs {
 
   // ---- changes
 
-  /** Puts an entry before a position of a run, or at its end. The run must have room. */
+  /** Inserts an entry before `position`, which may be the run's end. The run must not be full. */
   insert(run: number, position: number, score: number, entry: number): void {
     const words = this.words[run >>> SEGMENT_SHIFT]!;
     const base = (run & SEGMENT_MASK) << 1;
@@ -219,8 +223,8 @@ export class Runs {
   }
 
   /**
-   * Takes `count` members of one run out, from a position on. The dict keeps them.
-   * @returns how many the run still has
+   * Removes `count` members of one run, starting at `position`. They stay in the dict.
+   * @returns the number of members left in the run
    */
   remove(position: number, count: number): number {
     const run = pageOf(position);
@@ -239,7 +243,7 @@ export class Runs {
     return to - from - count;
   }
 
-  /** Moves all but the first `kept` members of a run to a new one behind it. */
+  /** Moves all but the first `kept` members of a run to a new run after it. */
   split(run: number, kept: number): void {
     const other = this.make(run, this.behind(run));
     const end = this.begin(run) + kept;
@@ -247,7 +251,7 @@ export class Runs {
     this.pages.setWord(run, TO, end - run);
   }
 
-  /** Moves all members of the run behind this one into it, and frees that. */
+  /** Merges the next run into this one and frees it. */
   join(run: number): void {
     const { pages } = this;
     const other = this.behind(run);
@@ -263,7 +267,7 @@ export class Runs {
     pages.free(other);
   }
 
-  /** An empty run between two others; 0: there is none. */
+  /** Creates an empty run between two others, either of which may be 0. */
   private make(before: number, behind: number): number {
     const { pages } = this;
     const run = pages.take();
@@ -294,7 +298,7 @@ export class Runs {
     this.dict.setMeta(entry, run + slot);
   }
 
-  /** Moves the members of the slots [from, to) by so many slots. */
+  /** Shifts the members in slots [from, to) by `by` slots. */
   private shift(run: number, from: number, to: number, by: number): void {
     const doubles = this.pages.doubles[run >>> SEGMENT_SHIFT]!;
     const words = this.words[run >>> SEGMENT_SHIFT]!;

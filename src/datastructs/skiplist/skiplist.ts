@@ -1,69 +1,71 @@
 /**
- * A skip list with spans: the members of a big sorted set in order, beside the Dict that finds one
- * by name. Order is by score, then by the member's bytes.
+ * An unrolled skip list with spans. It keeps the members of a large sorted set in order of score,
+ * then of member bytes, while a Dict finds them by name.
  *
  *     level 2   head ─────────────────7─────────────────> ┐ ────3────> end
  *     level 1   head ────────5────────> ┐ ───────2──────> │ ────3────> end
  *     level 0   head ──3──> ┐ ────2───> │ ───────2──────> │ ────3────> end
  *     runs      [A B C] <─> [D E] <───> [F G] <─────────> [H I J]
  *
- * Every node is on level 0, every fourth one on level 1, too, and so on, as chance has it. A search
- * begins at the top and goes down where the next node is too far. Each link also knows how many members
- * it spans, so a rank is a sum, and the member of a rank is found like a score. (William Pugh's
- * structure; the spans are Redis's.)
+ * Every node is on level 0, and each reaches the next level with probability 1/4. A search starts
+ * at the top level and descends whenever the next node would overshoot. Each link also stores its
+ * span, the number of members that it skips. A rank is therefore a sum of spans, and a search by
+ * rank works like a search by score. The skip list is William Pugh's; the spans are from Redis's
+ * zskiplist (t_zset.c).
  *
- * In Redis a node is one member, and each step of a search is a cache miss. Here the list is unrolled: a node
- * is a run of up to 41 members side by side (skiplist-runs.ts), with a tower of links (skiplist-towers.ts).
- * The towers of a million members take about a megabyte. A member takes 14 bytes if all came
- * in order, and about 20 if they came in none.
+ * In Redis a node holds one member, and each step of a search is a cache miss. Here a node is a run
+ * of up to 41 contiguous members (runs.ts) with a tower of links (towers.ts). The towers of a
+ * million members take about a megabyte. A member takes 14 bytes if the members were inserted in
+ * order, and about 20 for random order.
  *
- * A full run is split. One that has become small is joined to a neighbour with room for it.
+ * A full run is split, and a run that has become small is merged with a neighbour that has enough
+ * free slots. A position identifies a member until the list changes; 0 means "none".
  *
- * A position names a member until the list changes; 0 says "none".
- *
- * Hot: search, insert and remove allocate nothing; guarded by `npm run bench` (zadd, zpopmin).
+ * Search, insertion and removal allocate nothing; guarded by `npm run bench` (zadd, zpopmin).
  */
 import { type Dict, PREFETCH_MAX } from '../dict.js';
 import { Pages, pageOf } from './pages.js';
 import { FIRST_RUN, RUN_MEMBERS, Runs } from './runs.js';
 import { Tie, Towers } from './towers.js';
 
-/** A run of fewer members is joined to another, if they have at most JOINED_MAX together. */
+/** A run with fewer members is merged with a neighbour, if the result has at most JOINED_MAX. */
 const FEW_MEMBERS = 10;
 const JOINED_MAX = 30;
-/** Of a list that is filled in order, towers included. */
+/** The average for a list that is filled in order, counting the pages of towers. */
 const MEMBERS_PER_PAGE = 36;
-/** The head's, and the first run. */
+/** The head tower's page and the first run. */
 const FIRST_PAGES = 2;
 
 const NO_BYTES = new Uint8Array(0);
-/** What `prefetch` searches for, and what it finds. */
+/** The inputs and results of the searches in `prefetch`. */
 const PREFETCH_SCORES = new Float64Array(PREFETCH_MAX);
 const PREFETCH_RUNS = new Int32Array(PREFETCH_MAX);
 const PREFETCH_ENTRIES = new Int32Array(PREFETCH_MAX);
-/** Counts the calls of `prefetch`: by that a list knows whether those arrays are still its own. */
+/**
+ * Counts calls of `prefetch`, so that a list can tell whether those arrays still hold its results.
+ */
 let prefetches = 0;
-/** Requests in a row that may have needed no search. */
+/** How many prefetched results `knownRun` examines, since some requests need no search. */
 const SKIPPED_MAX = 4;
 
 export class SkipList {
   /** Members in the list. */
   size = 0;
-  /** The position of the least member. */
+  /** The position of the lowest member. */
   first = 0;
 
   private readonly pages: Pages;
   private readonly runs: Runs;
   private readonly towers: Towers;
-  /** Its last `prefetch`, and the searches of that which no insert has used yet. */
+  /** The number of this list's last `prefetch`, and the range of its results not yet used. */
   private prefetching = 0;
   private foundFrom = 0;
   private foundEnd = 0;
 
   /**
-   * @param dict holds the members; its `meta` belongs to this list
-   * @param seed for the towers' heights: not to be guessed by clients, who could make a list slow
-   * @param members how many to make room for at first
+   * @param dict holds the members; this list owns its `meta`
+   * @param seed for the tower heights; must be unpredictable, or clients could make the list slow
+   * @param members the initial capacity
    */
   constructor(
     private readonly dict: Dict,
@@ -83,7 +85,7 @@ export class SkipList {
 
   // ---- positions
 
-  /** That of the greatest member. */
+  /** The position of the highest member. */
   get last(): number {
     return this.runs.lastOf(this.runs.last);
   }
@@ -109,28 +111,28 @@ export class SkipList {
     return this.runs.positionOf(entry);
   }
 
-  // ---- ranks, from 0
+  // ---- ranks (zero-based)
 
-  /** How many members are before this one. */
+  /** The number of members before `position`. */
   rank(position: number): number {
     const run = pageOf(position);
     return this.towers.rankOf(run) + position - this.runs.begin(run);
   }
 
-  /** The position of a rank; 0 when there are not so many. */
+  /** The position of the member with this rank; 0 if the rank is out of range. */
   at(rank: number): number {
     if (rank < 0 || rank >= this.size) return 0;
     const run = this.towers.toRank(rank);
     return this.runs.begin(run) + rank - this.towers.passed;
   }
 
-  /** How many members have a score less than (`orEqual`: or the same as) this one. */
+  /** Counts the members with a score less than `score` (or equal, if `orEqual`). */
   countScoresBelow(score: number, orEqual: boolean): number {
     const run = this.towers.toScore(score, orEqual ? Tie.Pass : Tie.Stop, NO_BYTES, 0, 0);
     return this.rankIn(run, this.runs.passScores(run, score, orEqual));
   }
 
-  /** The same by member, for lists whose scores are all the same. */
+  /** Like `countScoresBelow`, comparing member bytes. All scores should be equal. */
   countMembersBelow(buf: Uint8Array, off: number, len: number, orEqual: boolean): number {
     const { runs } = this;
     const run = this.towers.toMember(buf, off, len);
@@ -142,7 +144,7 @@ export class SkipList {
 
   // ---- changes
 
-  /** Puts an entry of the dict, which is not in the list, in its place. */
+  /** Inserts a dict entry that is not in the list yet. */
   insert(score: number, entry: number): void {
     const { dict, runs, towers } = this;
     dict.locate(entry);
@@ -164,11 +166,11 @@ export class SkipList {
     this.size++;
   }
 
-  /** Gives a member another score. */
+  /** Changes a member's score. */
   setScore(position: number, score: number): void {
     const { runs } = this;
     const run = pageOf(position);
-    // At the ends of a run the score might cross a fence.
+    // Update in place only inside a run: at its ends the score might cross a fence.
     const isInside = position > runs.begin(run) && position + 1 < runs.end(run);
     if (isInside && this.score(position - 1) < score && score < this.score(position + 1)) {
       this.pages.setDouble(position, score);
@@ -185,7 +187,7 @@ export class SkipList {
     this.takeOut(position, 1);
   }
 
-  /** Removes the `count` members from this rank on, which must be there. */
+  /** Removes `count` members, which must exist, starting at `rank`. */
   removeRange(rank: number, count: number): void {
     if (count === 1 && (rank === 0 || rank === this.size - 1)) {
       this.remove(rank === 0 ? this.first : this.last);
@@ -200,11 +202,11 @@ export class SkipList {
     }
   }
 
-  // ---- as a whole
+  // ---- whole-list operations
 
   /**
-   * The same list over a copy of its dict.
-   * @param dict whose entries have the same numbers
+   * Copies the list.
+   * @param dict a copy of the list's dict, with the same entry numbers
    */
   copy(dict: Dict): SkipList {
     const copy = new SkipList(dict, 0);
@@ -216,15 +218,16 @@ export class SkipList {
     return copy;
   }
 
-  /** Its memory, for whoever throws the list away as a whole; it can't be used after that. */
+  /** Hands over the memory to a caller that discards the list, which is unusable afterwards. */
   takeMemory(): Int32Array[] {
     return this.pages.takeMemory();
   }
 
   /**
-   * Touches what changes of many members will touch, so that the cache misses overlap (see Dict.warm).
-   * @param entries 0: a member that is not there
-   * @param scores the score that each is going to have; NaN: not known
+   * Prefetches the memory that a batch of updates will touch, so that the cache misses overlap (see
+   * Dict.prefetch).
+   * @param entries each member's dict entry, or 0 for a new member
+   * @param scores each member's new score, or NaN if it is unknown
    * @param count at most PREFETCH_MAX
    */
   prefetch(entries: Int32Array, scores: Float64Array, count: number): void {
@@ -244,7 +247,7 @@ export class SkipList {
     this.foundFrom = 0;
     this.foundEnd = n;
 
-    // Members of the same score will be compared.
+    // Members with an equal score will be compared by their bytes, so prefetch those too.
     let ties = 0;
     for (let i = 0; i < n; i++) {
       const position = runs.passScores(PREFETCH_RUNS[i]!, PREFETCH_SCORES[i]!, false);
@@ -255,7 +258,10 @@ export class SkipList {
     dict.prefetchKeys(PREFETCH_ENTRIES, ties);
   }
 
-  /** The run of a score, if that is known without a search: the last, or what `prefetch` has found. Else 0. */
+  /**
+   * The run for a score if it is known without a search: the last run, or one that `prefetch`
+   * found. Otherwise 0.
+   */
   private knownRun(score: number): number {
     const { runs } = this;
     if (this.size > 0 && score > this.score(runs.end(runs.last) - 1)) return runs.last;
@@ -269,12 +275,16 @@ export class SkipList {
     return 0;
   }
 
-  /** The rank of a position in the run that the towers have found. */
+  /** The rank of a position in the run that the last tower search returned. */
   private rankIn(run: number, position: number): number {
     return this.towers.passed + position - this.runs.begin(run);
   }
 
-  /** @param position where room is needed. At an end of the list, more will be needed there. */
+  /**
+   * Splits a full run. At an end of the list the split is uneven, because more insertions are
+   * likely to follow there.
+   * @param position the insertion point
+   */
   private split(run: number, position: number): void {
     const isLast = position === this.last + 1;
     const kept = position === this.first ? 1 : isLast ? RUN_MEMBERS - 1 : RUN_MEMBERS >>> 1;
@@ -282,7 +292,7 @@ export class SkipList {
     this.towers.addBehind(run, this.size);
   }
 
-  /** Takes members of one run out of the list. */
+  /** Removes members of one run from the list, but not from the dict. */
   private takeOut(position: number, count: number): void {
     const run = pageOf(position);
     const left = this.runs.remove(position, count);
@@ -297,18 +307,18 @@ export class SkipList {
     const count = runs.count(run);
     const before = runs.before(run);
     const behind = runs.behind(run);
-    // At the ends of the list, pops will soon have emptied it.
+    // Leave a run at an end of the list alone: pops will soon empty it.
     if (count > 0 && (before === FIRST_RUN || behind === 0)) return;
     if (count === 0 || count + runs.count(before) <= JOINED_MAX) this.join(before);
     else if (count + runs.count(behind) <= JOINED_MAX) this.join(run);
   }
 
-  /** Makes one of a run and the one behind it. */
+  /** Merges a run with the next one. */
   private join(run: number): void {
     this.towers.removeBehind(run);
     this.runs.join(run);
     this.first = this.runs.first;
-    // The run that is gone may be among those that `prefetch` has found.
+    // The freed run may be among the results of `prefetch`.
     this.foundEnd = 0;
   }
 }

@@ -1,50 +1,60 @@
 /**
- * The links of a skip list: each run of members has a tower of them, as high as chance has it.
+ * The links of the skip list. Each run of members has a tower of links, with a random height.
  *
  *     [ run and height, up | fence, forward, span | fence, forward, span | … ]
  *                                   level 0                level 1
  *
- * `span` counts the members from this tower's run up to that of `forward`, or to the end.
+ * `span` is the number of members from the start of this tower's run to the start of `forward`'s
+ * run, or to the end of the list.
  *
- * `fence` is a score between the run of `forward` and the one before: none before is greater, none
- * behind is less. So a search looks at no run on its way, but where its score equals a fence. A fence is
- * set when a run is split, and stays right whatever comes and goes.
+ * `fence` is a separator score between `forward`'s run and the preceding run: no earlier score is
+ * greater, and no later score is less. A search therefore reads no run on its way down, unless its
+ * score equals a fence. A fence is set when a run is split, and stays valid under insertions and
+ * removals.
  *
- * `up` is the nearest tower before this one that is higher. It leads to all links that span a run. So a
- * member that was found by its name is removed, or ranked, without a search.
+ * `up` is the nearest preceding tower that is taller. Following `up` reaches every link that spans
+ * a run, so a member found through the dict is removed or ranked without a search.
  *
- * Tower 0 is the head, of the first run, and higher than all. As `forward`, 0 is the end, whose fence is
- * infinity. Freed towers are chained by height and used again.
+ * Tower 0 is the head. It belongs to the first run and is taller than all others. A `forward` of 0
+ * means the end of the list, whose fence is infinity. Freed towers go on one free list per height.
  */
 import { PREFETCH_MAX, PREFETCH_SIZE } from '../dict.js';
 import { PAGE_UNITS, type Pages, pageOf, SEGMENT_MASK, SEGMENT_SHIFT } from './pages.js';
 import { FIRST_RUN, type Runs } from './runs.js';
 
-/** 4^14 runs are more than have addresses. */
+/** Sufficient, because 4^14 runs exceed the address space. */
 const MAX_HEIGHT = 14;
 const HEAD = 0;
 
-/** Words of a tower. A run begins a page, which leaves its lowest bits for the height. */
+/**
+ * Word offsets in a tower. Runs are page-aligned, so the low bits of the address hold the height.
+ */
 const RUN_AND_HEIGHT = 0;
 const UP = 1;
-/** A link is two units: the fence, then these words. */
+/** A link takes two units: the fence, then the words FORWARD and SPAN. */
 const LINK_UNITS = 2;
 const FORWARD = 2;
 const SPAN = 3;
 
-/** A big list cuts its towers from so many pages in a row: to find memory costs the processor as much as to load it. */
+/**
+ * A large list allocates towers from this many contiguous pages, because translating an address
+ * costs the processor as much as loading from it.
+ */
 const PAGES_IN_A_ROW = 16;
-/** The towers that are higher than this are few, and in the cache. */
+/** Towers taller than this are few, and stay in the CPU cache. */
 const COLD_LEVELS = 3;
 
 /** What a search does at a fence that equals its score. */
 export const Tie = { Stop: 0, Pass: 1, ByMember: 2 } as const;
 
-/** What `climb` leaves, by level: the tower whose link spans a run, and the members of that span before it. */
+/**
+ * The result of `climb`, per level: the tower whose link spans the run, and the number of members
+ * in that span before the run.
+ */
 const ABOVE = new Int32Array(MAX_HEIGHT + 1);
 const PASSED = new Int32Array(MAX_HEIGHT + 1);
 
-/** The searches of `prefetch` that go on: number, link and level. */
+/** The unfinished searches of `prefetch`: their index, current link and level. */
 const WALK_SEARCH = new Int32Array(PREFETCH_MAX);
 const WALK_LINK = new Int32Array(PREFETCH_MAX + 1);
 const WALK_LEVEL = new Int32Array(PREFETCH_MAX);
@@ -54,16 +64,16 @@ function linkOf(tower: number, level: number): number {
 }
 
 export class Towers {
-  /** How many members are before the run that the last search has found. */
+  /** The number of members before the run that the last search returned. */
   passed = 0;
 
   /** Levels in use. */
   private levels = 1;
-  /** Units that towers may be cut from. */
+  /** The range of free units from which new towers are allocated. */
   private spare = linkOf(HEAD, MAX_HEIGHT);
   private spareEnd = PAGE_UNITS;
   private readonly freed = new Int32Array(MAX_HEIGHT + 1);
-  /** State of the generator of heights. */
+  /** State of the random number generator for heights. */
   private random: number;
 
   constructor(
@@ -74,13 +84,13 @@ export class Towers {
     this.random = seed | 0 || 1;
   }
 
-  /** Makes the head, in the first page. */
+  /** Creates the head tower in the first page. */
   init(): void {
     this.pages.setWord(this.pages.take(), RUN_AND_HEIGHT, FIRST_RUN + MAX_HEIGHT + 1);
     this.setLink(linkOf(HEAD, 0), Infinity, 0, 0);
   }
 
-  /** Takes on the state of another, whose pages were copied. */
+  /** Copies the state of `other`, whose pages have already been copied. */
   copyFrom(other: Towers): void {
     this.levels = other.levels;
     this.spare = other.spare;
@@ -91,14 +101,18 @@ export class Towers {
 
   // ---- searches: each returns a run, and sets `passed`
 
-  /** The run where a score belongs. @param tie of Tie; with ByMember, the bytes are the member's */
+  /**
+   * Finds the run where a score belongs.
+   * @param tie a Tie; with ByMember, `buf` holds the member's bytes
+   */
   toScore(score: number, tie: number, buf: Uint8Array, off: number, len: number): number {
     const { pages } = this;
     let doubles = pages.doubles[0]!;
     let words = pages.words[0]!;
     let tower = HEAD;
     let passed = 0;
-    // The tower that ended a level by a tie ends those below, too. Before there is one, the end does.
+    // A tower that stopped the search by a tie also bounds the lower levels. Initially the bound is
+    // the end of the list.
     let bound = 0;
     for (let level = this.levels - 1; level >= 0; level--) {
       for (;;) {
@@ -120,7 +134,7 @@ export class Towers {
     return this.runOf(tower);
   }
 
-  /** The run where a member belongs, if all scores are the same. */
+  /** Finds the run where a member belongs, assuming that all scores are equal. */
   toMember(buf: Uint8Array, off: number, len: number): number {
     const { pages, runs } = this;
     let tower = HEAD;
@@ -138,7 +152,7 @@ export class Towers {
     return this.runOf(tower);
   }
 
-  /** The run of a rank, which must be there. */
+  /** Finds the run that contains `rank`, which must be in range. */
   toRank(rank: number): number {
     let tower = HEAD;
     let passed = 0;
@@ -154,15 +168,17 @@ export class Towers {
     return this.runOf(tower);
   }
 
-  /** How many members are before a run. */
+  /** The number of members before a run. */
   rankOf(run: number): number {
     this.climb(run);
     return PASSED[this.levels]!;
   }
 
   /**
-   * Searches for many scores at once, a tower of each in turns, so that their cache misses overlap.
-   * @param count at most PREFETCH_MAX @param found gets the runs; where a score equals a fence, one that is near
+   * Interleaves the searches for many scores, one tower at a time, so that their cache misses
+   * overlap.
+   * @param count at most PREFETCH_MAX
+   * @param found receives the runs; if a score equals a fence, a nearby run
    */
   prefetch(scores: Float64Array, count: number, found: Int32Array): void {
     const { pages } = this;
@@ -172,11 +188,11 @@ export class Towers {
       WALK_LINK[i] = linkOf(HEAD, this.levels - 1);
     }
     for (let left = count; left > 0; ) {
-      // The loads of a round don't depend on each other …
+      // Issue the loads of this round first: they are independent of each other.
       let sum = 0;
       for (let i = 0; i < left; i++) sum ^= pages.word(WALK_LINK[i]!, FORWARD);
-      WALK_LINK[PREFETCH_MAX] = sum; // keeps them alive
-      // … and here is nothing to be waited for.
+      WALK_LINK[PREFETCH_MAX] = sum; // keeps the loads from being optimized away
+      // Then advance each search, using the links that are now cached.
       let kept = 0;
       for (let i = 0; i < left; i++) {
         const search = WALK_SEARCH[i]!;
@@ -203,7 +219,7 @@ export class Towers {
     }
   }
 
-  /** Touches the towers that `count` will change for these runs, whose numbers it overwrites. */
+  /** Prefetches the towers whose spans change when these runs do. Overwrites `runs`. */
   prefetchAbove(runs: Int32Array, count: number): void {
     for (let i = 0; i < count; i++) runs[i] = this.runs.tower(runs[i]!);
     for (let level = 0; level < COLD_LEVELS; level++) {
@@ -213,7 +229,7 @@ export class Towers {
 
   // ---- changes
 
-  /** A run has got so many members more; negative: fewer. */
+  /** Updates the spans after a run has gained `members` members, or lost them if negative. */
   count(run: number, members: number): void {
     const { levels, pages } = this;
     let tower = this.runs.tower(run);
@@ -226,7 +242,7 @@ export class Towers {
     }
   }
 
-  /** A run was split: gives the new one behind it a tower. @param size of the list */
+  /** After `run` was split, creates the tower of the new run. @param size the size of the list */
   addBehind(run: number, size: number): void {
     const { pages, runs } = this;
     const height = this.drawHeight();
@@ -250,7 +266,7 @@ export class Towers {
     }
   }
 
-  /** The run behind this one is about to be joined to it: removes its tower. */
+  /** Removes the tower of the next run, which is about to be merged into `run`. */
   removeBehind(run: number): void {
     const { pages } = this;
     this.climb(run);
@@ -282,7 +298,7 @@ export class Towers {
     return this.pages.word(linkOf(tower, level), FORWARD);
   }
 
-  /** Whether a search goes on to a tower whose fence equals its score. */
+  /** Whether a search advances to a tower whose fence equals its score. */
   private passes(
     tower: number,
     score: number,
@@ -296,7 +312,7 @@ export class Towers {
     return this.pages.double(first) === score && this.runs.order(first, buf, off, len) <= 0;
   }
 
-  /** Fills ABOVE and PASSED, up to the level above those in use: that is the head's. */
+  /** Fills ABOVE and PASSED, up to one level above those in use, where the tower is the head. */
   private climb(run: number): void {
     const { pages } = this;
     let tower = this.runs.tower(run);
@@ -314,7 +330,7 @@ export class Towers {
     }
   }
 
-  /** Sets `up` of the towers that follow one on a level, until one is higher than that level. */
+  /** Sets `up` in the towers after `tower` on this level, until one is taller than the level. */
   private setUpBehind(tower: number, level: number, up: number): void {
     let next = this.forward(tower, level);
     for (; this.heightOf(next) === level + 1; next = this.forward(next, level)) {
@@ -329,9 +345,9 @@ export class Towers {
     pages.setWord(link, SPAN, span);
   }
 
-  /** Every fourth tower is higher than 1, every fourth of those higher than 2, and so on. */
+  /** Draws a geometrically distributed height: each further level has probability 1/4. */
   private drawHeight(): number {
-    // Marsaglia's xorshift; every two leading zero bits are one level more.
+    // Marsaglia's xorshift; each pair of leading zero bits adds a level.
     let x = this.random;
     x ^= x << 13;
     x ^= x >>> 17;

@@ -1,13 +1,16 @@
 /**
- * A hierarchical navigable small world (Malkov and Yashunin, 2016): a graph in which near vectors are linked.
+ * HNSW, the hierarchical navigable small world graph (Malkov and Yashunin, 2016): an index for
+ * approximate nearest neighbour search, in which nearby vectors are linked.
  *
  *     level 2   a-----------------------g
  *     level 1   a-------c-------e-------g        Few nodes, long links.
  *     level 0   a---b---c---d---e---f---g        All nodes.
  *
- * A search walks towards its query on each level, from the top down. Unlike in the paper all links go both ways, as
- * the dumps of Redis's vector sets demand. So a node knows who points to it, and can really be removed.
- * The same changes give the same graph: levels come from a counter.
+ * A search moves greedily towards its query on each level, from the top down. Unlike in the paper,
+ * all links are bidirectional, as the RDB format of Redis's vector sets requires. A node therefore
+ * knows its incoming links, and can be removed without a tombstone.
+ *
+ * Levels are derived from a counter, so the same sequence of changes always builds the same graph.
  */
 
 import type { Work } from '../work.js';
@@ -27,33 +30,39 @@ import { Rows } from './rows.js';
 export const MAX_LEVEL = 16;
 const MIN_M = 4;
 const MAX_M = 64;
-/** Of the search for a node's neighbours on one level, whatever `ef` asks for: it can't be interrupted. */
+/**
+ * The work limit for finding a node's neighbours on one level. It applies regardless of `ef`,
+ * because that search cannot be interrupted.
+ */
 const MAX_LINK_WORK = 1_500_000;
 const MIN_LINK_VISITS = 64;
-/** Candidates on the way down. With one, as in the paper, a search often ends in the wrong cluster. */
+/**
+ * Candidates kept on the upper levels. With one, as in the paper, a search often ends in the wrong
+ * cluster.
+ */
 const DESCENT_EF = 8;
 const GOLDEN_RATIO = 0x9e3779b9;
 
 export interface GraphSearch {
   readonly distanceTo: DistanceTo;
-  /** How many candidates are kept. */
+  /** The size of the candidate list. */
   readonly ef: number;
-  /** The walk leads through refused nodes too. */
+  /** Filters the results. The search still traverses rejected nodes. */
   readonly accepts?: Accepts;
-  /** The work of the latest call of `accepts`, if it can be much. */
+  /** Returns the cost of the last `accepts` call, for filters that can be expensive. */
   readonly acceptWork?: () => number;
-  /** It gives up after so many distances, … */
+  /** The search stops after this many distance computations … */
   readonly maxVisits?: number;
-  /** … or when it has followed the links of so many nodes. */
+  /** … or after expanding the links of this many nodes. */
   readonly maxSteps?: number;
 }
 
 export class Hnsw {
   readonly layers: Layer[] = [];
-  /** For the links of a node on one level. */
+  /** The maximum number of links per node and level. */
   readonly maxLinks: number;
   private readonly m: number;
-  /** Level + 1 of each id; 0 for none. */
+  /** Each ID's level plus 1; 0 if the ID is not in the graph. */
   private readonly heights = new Rows(Int8Array, 1);
   private readonly linker: Linker;
   private readonly linkVisits: number;
@@ -61,7 +70,7 @@ export class Hnsw {
   private idEnd = 0;
   private draws = 0;
 
-  /** @param m how many links a new node looks for; brought between MIN_M and MAX_M */
+  /** @param m the number of links that a new node tries to get; clamped to [MIN_M, MAX_M] */
   constructor(
     private readonly space: Space,
     m: number,
@@ -79,7 +88,7 @@ export class Hnsw {
     return this.layers.reduce((sum, layer) => sum + layer.memoryBytes, this.heights.memoryBytes);
   }
 
-  /** @returns -1 if it is no node */
+  /** @returns -1 if `id` is not in the graph */
   levelOf(id: number): number {
     return this.heights.get(id) - 1;
   }
@@ -100,7 +109,7 @@ export class Hnsw {
     }
   }
 
-  /** Adds a node without links: for who knows them. */
+  /** Adds a node without links, for a caller that adds the links itself. */
   place(id: number, level: number): void {
     if (level >= this.layers.length) this.entry = id;
     this.heights.set(id, level + 1);
@@ -111,7 +120,7 @@ export class Hnsw {
     }
   }
 
-  /** Does nothing if it is no node. */
+  /** Does nothing if `id` is not in the graph. */
   remove(id: number): void {
     const { layers } = this;
     const orphans = layers.slice(0, this.levelOf(id) + 1).map((layer) => layer.remove(id));
@@ -123,14 +132,17 @@ export class Hnsw {
     for (const orphan of orphans[0]) this.rescue(orphan);
   }
 
-  /** Finds neighbours for a node if it has none. */
+  /** Reinserts a node that has no neighbours. */
   rescue(id: number): void {
     if (this.layers[0].degree(id) > 0 || this.layers[0].size === 1) return;
     this.remove(id);
     this.insert(id, this.maxLinks);
   }
 
-  /** The graph may change between yields; what was found may then be gone. @returns nearest first */
+  /**
+   * The graph may change between yields, so a result may have been removed by the end.
+   * @returns the neighbours, nearest first
+   */
   *search(search: GraphSearch): Work<Neighbour[]> {
     return yield* this.searchLayer(0, yield* this.descend(search.distanceTo, 0), search);
   }
@@ -142,7 +154,7 @@ export class Hnsw {
     return id;
   }
 
-  /** @returns where to begin on that level */
+  /** @returns the entry points for `level` */
   private *descend(distanceTo: DistanceTo, level: number): Work<Neighbour[]> {
     if (this.entry < 0) return [];
     const search = { distanceTo, ef: DESCENT_EF, maxVisits: this.linkVisits >> 2 };
@@ -152,7 +164,10 @@ export class Hnsw {
     return found;
   }
 
-  /** Follows the links of the nearest node that is still open, until none is nearer than what was found. */
+  /**
+   * Best-first search on one level (SEARCH-LAYER in the paper). Expands the nearest open node until
+   * no open node is nearer than the farthest result.
+   */
   private *searchLayer(
     level: number,
     starts: readonly Neighbour[],
@@ -161,7 +176,7 @@ export class Hnsw {
     const { distanceTo, accepts, acceptWork, maxVisits = Infinity, maxSteps = Infinity } = search;
     const visitWork = this.space.work + VISIT_WORK;
     const found = new Nearest(search.ef);
-    // Its distances are negated: the nearest is on top.
+    // Negated distances turn this into a min-heap.
     const open = new Nearest();
     const seen = new Int32Array((this.idEnd >> 5) + 1);
     const next: number[] = [];
@@ -192,7 +207,9 @@ export class Hnsw {
   }
 }
 
-/** @param seen a bit for each id. Nodes beyond it are younger than the walk, and left out. */
+/**
+ * @param seen a bitset of IDs. IDs beyond it were added after the search began, and are skipped.
+ */
 function addUnseen(ids: Int32Array, seen: Int32Array, unseen: number[]): void {
   for (let i = 0; i < ids.length; i++) {
     const id = ids[i];

@@ -1,6 +1,7 @@
 /**
- * The inner loops of a vector search: `n` cells from `a[i]` and from `b[j]`. Each is monomorphic and allocates
- * nothing (bench: knn). Several sums run side by side, and `| 0` spares the checks for overflow.
+ * The distance kernels of vector search, over `n` elements starting at `a[i]` and `b[j]`. Each is
+ * monomorphic and allocates nothing (bench: knn). The loops are unrolled, and `| 0` avoids overflow
+ * checks.
  */
 
 import { popCount } from '../../text/pop-count.js';
@@ -38,7 +39,7 @@ export const squaredDistance: Kernel<Float32Array> = (a, i, b, j, n) => {
   return sum;
 };
 
-/** Exact up to 2^16 cells. */
+/** Exact for up to 2^16 elements. */
 export const dotOfBytes: Kernel<Int8Array> = (a, i, b, j, n) => {
   const { imul } = Math;
   const end = (i + n) | 0;

@@ -1,11 +1,11 @@
-/** One level of a graph: its nodes, and links between them. Every link goes both ways. */
+/** One level of an HNSW graph: its nodes and their adjacency lists. Every link is bidirectional. */
 import { Rows } from './rows.js';
 
-/** The vectors that a graph is about. */
+/** The vector space that a graph indexes. */
 export interface Space {
-  /** Of one distance: see SLICE_WORK. */
+  /** The cost of one distance computation, in the units of SLICE_WORK. */
   readonly work: number;
-  /** The same in both directions, and never NaN. */
+  /** Symmetric, and never NaN. */
   distance(a: number, b: number): number;
 }
 
@@ -15,9 +15,9 @@ export class Layer {
   size = 0;
   private readonly counts = new Rows(Int32Array, 1);
   private readonly targets: Rows<Int32Array>;
-  /** NaN: not measured yet. */
+  /** The cached distance of each link; NaN if it has not been computed yet. */
   private readonly lengths: Rows<Float32Array>;
-  /** The row of each node. Level 0 has all nodes, and their ids are their rows. */
+  /** Maps node IDs to rows. Undefined on level 0, which has all nodes and uses IDs as rows. */
   private readonly rows: Map<number, number> | undefined;
   private readonly freeRows: number[] = [];
 
@@ -43,7 +43,7 @@ export class Layer {
     this.lengths.make(this.rowOf(id));
   }
 
-  /** @returns the neighbours that it had */
+  /** @returns the node's former neighbours */
   remove(id: number): Int32Array {
     const neighbours = this.links(id).slice();
     for (const other of neighbours) this.unlink(id, other);
@@ -61,13 +61,13 @@ export class Layer {
     return this.degree(id) < this.maxLinks;
   }
 
-  /** Void after a change. */
+  /** A node's neighbours. The view is invalid after a change. */
   links(id: number): Int32Array {
     const row = this.rowOf(id);
     return this.targets.view(row, this.counts.get(row));
   }
 
-  /** The distance to each of `links(id)`. Void after a change. */
+  /** The distance to each of `links(id)`. The view is invalid after a change. */
   distances(id: number): Float32Array {
     const links = this.links(id);
     const lengths = this.lengths.view(this.rowOf(id), links.length);
@@ -76,7 +76,7 @@ export class Layer {
     return lengths;
   }
 
-  /** Both have room, and are not linked yet. */
+  /** Links two nodes, which must not be full or linked already. */
   link(a: number, b: number, distance = NaN): void {
     this.append(this.rowOf(a), b, distance);
     this.append(this.rowOf(b), a, distance);

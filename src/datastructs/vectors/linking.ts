@@ -1,27 +1,29 @@
 /**
- * Which links a node gets, and what takes their place when it goes.
+ * Neighbour selection for HNSW: chooses the links of a new node, and repairs the graph after a
+ * removal.
  *
- * A full node gives up a link only if there is another way to its far end. So a new node never cuts the graph in
- * two, not even where thousands of vectors are equal.
+ * A full node drops a link only if another path leads to that neighbour. An insertion therefore
+ * never disconnects the graph, even if thousands of vectors are identical.
  */
 import type { Layer, Space } from './layer.js';
 import type { Neighbour } from './nearest.js';
 
 export class Linker {
-  /** @param maxDistances how many one call may measure */
+  /** @param maxDistances the maximum number of distance computations per call */
   constructor(
     private readonly space: Space,
     private readonly m: number,
     private readonly maxDistances: number,
   ) {}
 
-  /** @param id has no links in the layer @param candidates nearest first */
+  /** Links a node that has no links in this layer yet. @param candidates nearest first */
   connect(layer: Layer, id: number, candidates: readonly Neighbour[]): void {
     const { space, m } = this;
     const chosen: number[] = [];
     const passed: Neighbour[] = [];
     let left = this.maxDistances;
-    // Links should lead in different directions: who is nearer to a chosen one is reached through that.
+    // The diversity heuristic: a candidate that is nearer to an already chosen neighbour can be
+    // reached through that neighbour.
     for (const candidate of candidates) {
       if (chosen.length === m) break;
       const isBehind = (other: number) =>
@@ -36,7 +38,7 @@ export class Linker {
     }
   }
 
-  /** Links the neighbours of a node that has gone with each other: each to the nearest that it lacks. */
+  /** Links the former neighbours of a removed node, each to the nearest one it has no link to. */
   repair(layer: Layer, orphans: Int32Array): void {
     const served = new Set<number>();
     const tries = Math.min(orphans.length - 1, Math.ceil(this.maxDistances / orphans.length));
@@ -63,10 +65,10 @@ function tryLink(layer: Layer, id: number, to: Neighbour): boolean {
   return true;
 }
 
-/** How many of its longest links a full node thinks of giving up. */
+/** How many of its longest links a full node considers dropping. */
 const DROP_TRIES = 8;
 
-/** Drops a link that is longer than `distance`, and whose ends have a neighbour in common. */
+/** Drops a link that is longer than `distance` and whose ends have a common neighbour. */
 function dropLink(layer: Layer, id: number, distance: number): boolean {
   const links = layer.links(id);
   const lengths = layer.distances(id);
@@ -83,7 +85,7 @@ function dropLink(layer: Layer, id: number, distance: number): boolean {
   return false;
 }
 
-/** Puts a node into the longest link of a full one. */
+/** Splices a node into the longest link of the full node `to`. */
 function splice(layer: Layer, id: number, to: Neighbour): void {
   const lengths = layer.distances(to.id);
   const far = layer.links(to.id)[lengths.indexOf(Math.max(...lengths))];

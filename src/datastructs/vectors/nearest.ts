@@ -1,4 +1,4 @@
-/** What all searches for vectors share: the nearest so far, and the exact scan. */
+/** The building blocks of all vector searches: a heap of the nearest results, and a linear scan. */
 import type { Work } from '../work.js';
 
 export interface Neighbour {
@@ -6,22 +6,22 @@ export interface Neighbour {
   readonly distance: number;
 }
 
-/** How far a stored vector is from a query. Never NaN. */
+/** The distance from the query to a stored vector. Never NaN. */
 export type DistanceTo = (id: number) => number;
 
 export type Accepts = (id: number) => boolean;
 
-/** Work is counted in products of two coordinates, about a nanosecond each. A search yields after so much. */
+/** A search yields after this much work. The unit is one coordinate product, about 1 ns. */
 export const SLICE_WORK = 100_000;
-/** What it takes to look at a vector, besides its coordinates. */
+/** The fixed cost of visiting a vector, in addition to its coordinates. */
 export const VISIT_WORK = 100;
 
-/** A binary heap with the greatest distance on top; of equal ones, the greatest id. */
+/** A bounded binary max-heap, ordered by distance and then by ID. */
 export class Nearest {
   private readonly ids: number[] = [];
   private readonly distances: number[] = [];
 
-  /** @param room how many it keeps, at least 1 */
+  /** @param capacity the maximum number of entries, at least 1 */
   constructor(private readonly capacity = Infinity) {}
 
   get size(): number {
@@ -76,7 +76,7 @@ export class Nearest {
     return top;
   }
 
-  /** Empties it. @returns nearest first */
+  /** Empties the heap. @returns its entries, nearest first */
   *drain(): Work<Neighbour[]> {
     const all: Neighbour[] = [];
     while (this.size > 0) {
@@ -92,7 +92,7 @@ export class Nearest {
   }
 }
 
-/** Visits the numbers below `end`. @param work of one visit, besides VISIT_WORK */
+/** Visits 0 … end - 1, yielding periodically. @param work the cost of a visit beyond VISIT_WORK */
 export function* scan(end: number, work: number, visit: (n: number) => void): Work {
   const step = Math.ceil(SLICE_WORK / (work + VISIT_WORK));
   for (let from = 0; from < end; from += step) {

@@ -1,4 +1,4 @@
-/** A table of numbers with rows of one width. It lies in pages, so growing never copies much. */
+/** A table of numbers with fixed-width rows. It is stored in pages, so growing copies little. */
 
 export type Cells = Float32Array | Int32Array | Int8Array;
 
@@ -18,7 +18,7 @@ export class Rows<Page extends Cells> {
     this.mask = (1 << this.shift) - 1;
   }
 
-  /** Of a row that was made. Void after the next `make`. */
+  /** The row must have been allocated. The result is invalid after the next `make`. */
   page(row: number): Page {
     return this.pages[row >> this.shift];
   }
@@ -28,13 +28,13 @@ export class Rows<Page extends Cells> {
     return (row & this.mask) * this.width;
   }
 
-  /** Of a row that was made. Void after the next `make`. */
+  /** The row must have been allocated. The result is invalid after the next `make`. */
   view(row: number, length = this.width): Page {
     const start = this.start(row);
     return this.page(row).subarray(start, start + length) as Page;
   }
 
-  /** The first cell of a row; 0 if it was never made. */
+  /** The first cell of a row; 0 if the row was never allocated. */
   get(row: number): number {
     return this.page(row)?.[this.start(row)] ?? 0;
   }
@@ -49,7 +49,7 @@ export class Rows<Page extends Cells> {
     this.page(row).set(cells, this.start(row));
   }
 
-  /** The first page grows by doubling: most tables are small. */
+  /** Allocates a row. The first page grows by doubling, because most tables are small. */
   make(row: number): void {
     const old: Page | undefined = this.page(row);
     if (old !== undefined && this.start(row) < old.length) return;

@@ -1,4 +1,4 @@
-/** Things in the order of their names: sorted chunks, none of them empty. No change moves more than one chunk. */
+/** A collection sorted by name, stored as non-empty chunks so that a change shifts only one. */
 
 const MAX_CHUNK = 512;
 
@@ -11,7 +11,7 @@ export class SortedNames<Item extends { readonly name: string }> {
     return item?.name === name ? item : undefined;
   }
 
-  /** @param item with a new name */
+  /** @param item its name must not exist yet */
   add(item: Item): void {
     const { chunks } = this;
     const [chunk, at] = this.locate(item.name);
@@ -21,14 +21,14 @@ export class SortedNames<Item extends { readonly name: string }> {
       chunks.splice(chunk + 1, 0, chunks[chunk].splice(MAX_CHUNK / 2));
   }
 
-  /** @param item one that is there */
+  /** @param item must be in the collection */
   remove(item: Item): void {
     const [chunk, at] = this.locate(item.name);
     this.chunks[chunk].splice(at, 1);
     if (this.chunks[chunk].length === 0) this.chunks.splice(chunk, 1);
   }
 
-  /** Those with this name or a later one. Nothing may change meanwhile. */
+  /** Iterates in order, starting at `name`. The collection must not change during iteration. */
   *from(name: string): Generator<Item> {
     const { chunks } = this;
     for (let [chunk, at] = this.locate(name); chunk < chunks.length; chunk++, at = 0)

@@ -1,7 +1,8 @@
 /**
- * The vectors of one field of a search index, by the ids of their documents: small numbers that are used again.
- * Linking a vector into the graph takes a thousand times as long as storing it, so it is put off. A search scans
- * the vectors that wait.
+ * The vectors of one field of a search index, keyed by document ID. IDs are small and are reused.
+ *
+ * Inserting a vector into the HNSW graph takes a thousand times as long as storing it, so the
+ * insertion is deferred. A search scans the pending vectors linearly.
  */
 
 import type { Work } from '../work.js';
@@ -15,19 +16,21 @@ export type Metric = 'l2' | 'ip' | 'cosine';
 export interface VectorIndexOptions {
   readonly dimensions: number;
   readonly metric: Metric;
-  /** Without it all searches are exact. */
+  /** The HNSW parameters. Without a graph, all searches are exact. */
   readonly graph?: { readonly m: number; readonly efConstruction: number };
 }
 
 export interface NearestOptions {
-  /** How many candidates a walk through the graph keeps; at least `k`. */
+  /** The size of the candidate list in a graph search; at least `k`. */
   readonly ef?: number;
   readonly exact?: boolean;
   readonly accepts?: Accepts;
 }
 
 const DEFAULT_EF = 64;
-/** Up to so many vectors, and so many for each candidate, a scan is about as quick as a walk. */
+/**
+ * Up to this many vectors, in total or per candidate, a scan is about as fast as a graph search.
+ */
 const SCAN_SIZE = 500;
 const SCAN_SIZE_PER_CANDIDATE = 8;
 
@@ -39,7 +42,7 @@ export class VectorIndex {
   private readonly vectors: Rows<Float32Array>;
   private readonly flags = new Rows(Int8Array, 1);
   private readonly graph: Hnsw | undefined;
-  /** Each id once. Some may have been deleted since. */
+  /** IDs not yet inserted into the graph, without duplicates. Some may have been deleted since. */
   private readonly waiting: number[] = [];
   private idEnd = 0;
   private changes = 0;
@@ -61,13 +64,13 @@ export class VectorIndex {
     return (this.flags.get(id) & PRESENT) !== 0;
   }
 
-  /** Whether the id has this vector already. */
+  /** Whether `id` already has exactly this vector. */
   holds(id: number, vector: Float32Array): boolean {
     const cells = this.prepare(vector);
     return this.has(id) && this.vectors.view(id).every((x, i) => x === cells[i]);
   }
 
-  /** Copies the vector. */
+  /** Stores a copy of the vector. */
   set(id: number, vector: Float32Array): void {
     const cells = this.prepare(vector);
     this.delete(id);
@@ -86,7 +89,7 @@ export class VectorIndex {
     this.changes++;
   }
 
-  /** Links one vector. @returns false if none waits */
+  /** Inserts one pending vector into the graph. @returns false if none is pending */
   linkSome(): boolean {
     const id = this.waiting.pop();
     if (id === undefined) return false;
@@ -95,13 +98,16 @@ export class VectorIndex {
     return true;
   }
 
-  /** Squared L2, 1 - dot product or 1 - cosine, rounded to 32 bits. Infinity for NaN, or an id without vector. */
+  /**
+   * Returns the distance function for a query: squared L2, 1 - dot product or 1 - cosine, rounded
+   * to 32 bits. It gives Infinity instead of NaN, and for an ID without a vector.
+   */
   distanceFrom(query: Float32Array): DistanceTo {
     const cells = this.prepare(query);
     return (id) => (this.has(id) ? this.measure(cells, 0, id) : Infinity);
   }
 
-  /** The index may change between yields. @returns nearest first */
+  /** Finds the `k` nearest neighbours, nearest first. The index may change between yields. */
   *nearest(query: Float32Array, k: number, options: NearestOptions = {}): Work<Neighbour[]> {
     if (k < 1) return [];
     const distanceTo = this.distanceFrom(query);
@@ -114,21 +120,21 @@ export class VectorIndex {
     return yield* this.scanAll(distanceTo, k, Infinity, options.accepts);
   }
 
-  /** Exact. @returns nearest first */
+  /** Finds all vectors within `radius` by an exact scan, nearest first. */
   within(query: Float32Array, radius: number): Work<Neighbour[]> {
     return this.scanAll(this.distanceFrom(query), Infinity, Math.fround(radius));
   }
 
-  /** @returns nothing where the filter refuses so many that a scan is better */
+  /** @returns an empty array if the filter rejects so many nodes that a scan is better */
   private *searchGraph(distanceTo: DistanceTo, ef: number, accepts?: Accepts): Work<Neighbour[]> {
     const { changes, waiting } = this;
     const best = new Nearest(ef);
-    // These first: one that is linked meanwhile is then met twice, rather than never.
+    // Scan the pending vectors first: one that is linked meanwhile is then seen twice, not missed.
     yield* scan(waiting.length, this.options.dimensions, (i) => {
       const id = waiting.at(i);
       if (id !== undefined && this.has(id) && accepts?.(id) !== false) best.add(id, distanceTo(id));
     });
-    // On top of what a walk takes when nothing is refused.
+    // The visit budget of a filtered search: the cost of an unfiltered one, plus a margin.
     const maxVisits = accepts && ef * this.graph!.maxLinks + Math.max(SCAN_SIZE, this.size >> 3);
     let visits = 0;
     const counted: DistanceTo = (id) => {
@@ -164,7 +170,7 @@ export class VectorIndex {
     return yield* this.measureAgain(found, distanceTo, radius, accepts);
   }
 
-  /** For results of which some may be gone, changed or repeated. */
+  /** Rechecks results that may have been deleted, changed or duplicated during a yield. */
   private *measureAgain(
     found: Neighbour[],
     distanceTo: DistanceTo,
@@ -189,7 +195,7 @@ export class VectorIndex {
     };
   }
 
-  /** @returns a copy; for the cosine, of length 1 */
+  /** @returns a copy, normalized to length 1 for the cosine metric */
   private prepare(vector: Float32Array): Float32Array {
     const { dimensions, metric } = this.options;
     if (vector.length !== dimensions)
