@@ -2,9 +2,9 @@
 /**
  * The command line: `respd [FILE] [--directive value …] [-]`. See cli/run.ts.
  *
- * Charts and scripts call Redis's programs by their names: called as redis-check-aof or redis-check-rdb
- * (by a link), it is that tool, whose file lies beside this one; and it has the version that they ask
- * Redis's tool for.
+ * Helm charts and scripts call Redis's programs by name. When this file is called as
+ * redis-check-aof or redis-check-rdb (through a link), it runs that tool from the same directory.
+ * `redis-check-rdb --version` prints the Redis version, which they parse.
  */
 import './cli/preload.js';
 import { basename } from 'node:path';

@@ -1,10 +1,10 @@
-/** The package redis-parser, which has no types of its own, as far as it is used here. */
+/** Types for the part of redis-parser that respd uses. The package has none of its own. */
 declare module 'redis-parser' {
   interface ParserOptions {
     /** A Buffer, an Error, an integer, null, or an array of these. */
     returnReply(reply: unknown): void;
     returnError(error: Error): void;
-    /** The bytes can't be understood; the connection is of no more use. */
+    /** A protocol error. The connection cannot be used any more. */
     returnFatalError?(error: Error): void;
     returnBuffers?: boolean;
     stringNumbers?: boolean;

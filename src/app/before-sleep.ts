@@ -1,20 +1,20 @@
 /**
- * The end of a turn of the event loop, before the process sleeps until something comes: the only place
- * where bytes leave it. Redis's beforeSleep.
+ * The end of a turn (an event-loop iteration), before the process waits for I/O. It corresponds to
+ * Redis's beforeSleep, and is where output leaves the process.
  *
- * Each step stands where it does for a reason:
+ * The order of the steps matters:
  *
- *     0  a cluster node saves what admins changed, and sends    they must not be served what is elsewhere
- *        waiting clients on whose slots have moved
- *     1  clients that waited for keys get them, and go on       what they change belongs to this turn
- *     2  keys go whose time has come
- *     3  clients that track prefixes are told what has changed  before the replies that would say so
- *     4  what was removed beside commands is passed on          all that the turn has changed is known
- *     5  the append-only file is written                        who reads a reply can rely on it
- *     6  replicas get the stream                                … and never what a crash here takes back
- *     7  clients that waited for the disk or replicas know more    their replies go with the others
- *     8  clients get replies, then messages
- *     9  clients that take too much memory are ended            now that all has been sent that could be
+ *     step                                                    reason
+ *     0  cluster: save nodes.conf, redirect blocked clients   they must not be served from slots that have moved
+ *     1  serve blocked clients whose keys are ready           their writes belong to this turn
+ *     2  run the fast expire cycle
+ *     3  send broadcast invalidations (client tracking)       before replies that reveal the change
+ *     4  propagate expirations and evictions                  all of the turn's changes are then known
+ *     5  write the AOF                                        a reply must imply that the write is in the AOF
+ *     6  send the replication stream                          replicas never get what a crash here would lose
+ *     7  answer WAIT and WAITAOF                              their replies leave with the others
+ *     8  send replies, then pub/sub messages
+ *     9  evict clients (maxmemory-clients)                    after their buffers have drained as far as possible
  */
 import type { Cluster } from '../cluster/cluster.js';
 import type { ExpireCycle } from '../keyspace/expire-cycle.js';
@@ -40,7 +40,7 @@ export interface BeforeSleepParts {
   readonly turn: Turn;
 }
 
-/** @returns what `turn` is to do at its end */
+/** @returns the function that `turn` runs at its end */
 export function beforeSleep(parts: BeforeSleepParts): () => void {
   const { appendOnly, blocking, clients, expireCycle, propagation } = parts;
   const { cluster, replication, scripting, tracking, turn } = parts;
@@ -49,7 +49,7 @@ export function beforeSleep(parts: BeforeSleepParts): () => void {
     if (blocking.hasReady) blocking.serve();
     clients.runReady();
     expireCycle.fast();
-    // A script that was left in the middle may change its mind about a key.
+    // A suspended script may still change its keys again.
     if (!scripting.isSuspended) tracking.broadcast();
     propagation.propagatePending();
     const heldFrom = appendOnly.isFed ? appendOnly.flush() : NOBODY;

@@ -1,12 +1,12 @@
 /**
- * The report that a server writes to its log when it crashes, in Redis's form, because tools and
- * people look for its headings:
+ * The crash report that a server writes to the server log. It has Redis's form, because tools and
+ * people search for its headings:
  *
  *     === REDIS BUG REPORT START: Cut & paste starting from here ===
- *     what happened, the stack, INFO, the clients, the client whose command it was
+ *     the cause, the stack trace, INFO, the client list, the current client
  *     === REDIS BUG REPORT END. Make sure to include from START to END. ===
  *
- * It is written by a process that may be broken: a part that fails is left out.
+ * The process may be in a broken state, so a section that throws is skipped.
  */
 import os from 'node:os';
 import { stackOf } from '../platform/stack-trace.js';
@@ -17,24 +17,24 @@ import type { Log } from '../server/api/log.js';
 import type { CrashCause, InfoApi } from '../server/api/server.js';
 import { quoteBytes } from '../text/quote.js';
 
-/** Longest part of an argument that is shown, in bytes. */
+/** Arguments are truncated to this many bytes. */
 const SHOWN_ARGUMENT = 128;
-/** Deepest stack that is shown. */
+/** The most stack frames that are shown. */
 const STACK_LINES = 50;
 
 export interface BugReportParts {
   readonly log: Log;
   readonly info: InfoApi;
   readonly clients: ClientRegistry;
-  /** `crash-log-enabled`: whether the report says more than what happened. */
+  /** `crash-log-enabled`: whether the report has more than the cause. */
   readonly detailed: boolean;
-  /** `hide-user-data-from-log`: whether it keeps silent about what commands were given. */
+  /** `hide-user-data-from-log`: whether command arguments are omitted. */
   readonly hidesData: boolean;
   /** The client whose command ran last, and the command. */
   readonly current: { readonly client: ClientApi | undefined; readonly args: Args };
 }
 
-/** Writes the report; ending the process is the caller's business. */
+/** Writes the report. The caller ends the process. */
 export function writeBugReport(cause: CrashCause, parts: BugReportParts): void {
   const { log } = parts;
   log.warning('=== REDIS BUG REPORT START: Cut & paste starting from here ===');

@@ -1,7 +1,7 @@
 /**
- * What an administrator is told about settings that are allowed and hardly what was meant, or that
- * cannot do what they say: at the start, and when CONFIG SET brings one about. Redis's own words
- * where it has any.
+ * Warnings about settings that are valid but probably a mistake, or that have no effect. They are
+ * logged at startup, and when CONFIG SET causes one. Where Redis has such a warning, its text is
+ * used.
  */
 import type { Log } from '../server/api/log.js';
 import { isLoopback } from '../server/clients/peers.js';
@@ -16,9 +16,9 @@ import { backlogAdvice, waitingConnections } from '../server/network/accept-queu
 import { formatMemory, humanBytes } from '../text/memory-units.js';
 
 const MB = 1024 ** 2;
-/** Of the memory there is, what data may take: the rest is for the program and its buffers. */
+/** The share of memory that data may take. The rest is for the program and its buffers. */
 const DATA_SHARE = 0.75;
-/** What decides who comes in without a password. */
+/** The directives that decide which clients can connect without a password. */
 const OF_ACCESS: readonly DirectiveName[] = [
   'bind',
   'port',
@@ -33,16 +33,16 @@ export interface AdviceParts {
   readonly config: Config;
   readonly log: Log;
   usedBytes(): number;
-  /** Whether anybody can be the default user. */
+  /** Whether the default user needs no password. */
   defaultUserIsOpen(): boolean;
-  /** By default, of the machine at hand. */
+  /** The memory of the machine and container; by default the real values. */
   machine?(): MachineMemory;
-  /** How many connections the system lets wait; by default, of the system at hand. */
+  /** The system's limit on the listen backlog (somaxconn); by default the real value. */
   waitingConnections?(): number;
 }
 
 export class ConfigAdvice {
-  /** What was said last of who may come in: it is not said again. */
+  /** The last warning about access, so that it is not repeated. */
   private saidOfAccess: string | undefined = undefined;
 
   constructor(private readonly parts: AdviceParts) {
@@ -67,7 +67,7 @@ export class ConfigAdvice {
     });
   }
 
-  /** All that is to be said of the configuration as it is. */
+  /** Logs all warnings that apply to the current configuration. */
   atStart(): void {
     const { config } = this.parts;
     const inert = INERT_DIRECTIVES.filter((name) => !config.isDefault(name));
@@ -121,7 +121,7 @@ export class ConfigAdvice {
     );
   }
 
-  /** Who may come in without a password, if those are more or fewer than one might think. */
+  /** A warning if access without a password is wider or narrower than the user probably expects. */
   private ofAccess(): string | undefined {
     const { config, defaultUserIsOpen } = this.parts;
     const advice = defaultUserIsOpen()
@@ -174,7 +174,7 @@ function adviceOfAccess(values: DirectiveValues, isDefaultBind: boolean): string
       'change all data. Set requirepass, or bind 127.0.0.1.'
     );
   }
-  // Whoever chose the addresses expects others to come in by them.
+  // Only warn if the addresses were set explicitly, which shows that remote clients are expected.
   if (isDefaultBind) return undefined;
   return (
     `there is no password, so that protected-mode refuses all who come from other machines to ` +

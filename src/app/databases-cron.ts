@@ -1,11 +1,14 @@
 /**
- * What is done about the keyspace beside commands, put together: memory is counted and kept within its
- * limit, keys go when their time has come, tables and arenas are made as small as their content.
+ * The background work on the keyspace, like Redis's databasesCron, together with memory accounting
+ * and eviction.
  *
- *     MemoryTracker   how much is in use, for what          Eviction        before a command, above maxmemory
- *     ExpireCycle     keys that are due and not asked for   Maintenance     tables that grow or shrink
- *     Defragmenter    blocks that are moved together        CollectionMemory  arenas of big collections
- *     HeapGuard       before a command, near V8's heap limit
+ *     MemoryTracker      used_memory and its breakdown
+ *     Eviction           enforces maxmemory before a command
+ *     HeapGuard          refuses writes or evicts near V8's heap limit
+ *     ExpireCycle        active expiry of keys that no client accesses
+ *     Maintenance        incremental rehashing, and returning memory to the OS
+ *     Defragmenter       active defragmentation of the arenas
+ *     CollectionMemory   the private arenas of big collections
  */
 
 import { CollectionMemory } from '../keyspace/collection-memory.js';
@@ -38,14 +41,14 @@ export interface DatabasesCronParts {
   >;
   readonly keyspace: Keyspace;
   readonly latency: LatencyMonitor;
-  /** What is in memory beside data and clients. */
+  /** Memory that is neither data nor clients. */
   readonly overheads: Omit<MemoryOverheads, 'collections'>;
   readonly pauses: PausesApi;
   readonly propagation: Propagation;
   readonly turn: Turn;
-  /** Whether keys that are due are looked for (DEBUG SET-ACTIVE-EXPIRE). */
+  /** False after DEBUG SET-ACTIVE-EXPIRE 0. */
   isActiveExpireOn(): boolean;
-  /** Whether `maxmemory` is somebody else's affair: a replica's master's. */
+  /** True on a replica with `replica-ignore-maxmemory`, whose master does the evicting. */
   ignoresMemoryLimit(): boolean;
 }
 
@@ -79,7 +82,7 @@ export class DatabasesCron {
     this.expireCycle = this.makeExpireCycle();
   }
 
-  /** Has done what is to be done now and then. */
+  /** Registers the periodic jobs. */
   schedule(cron: Cron): void {
     cron.every(0, () => this.expireCycle.slow());
     cron.every(0, () => this.expireOwn());
@@ -94,7 +97,7 @@ export class DatabasesCron {
     });
   }
 
-  /** On a writable replica. */
+  /** Expires the keys that were written directly to a writable replica. */
   private expireOwn(): void {
     const { clock, keyspace, isActiveExpireOn, propagation } = this.parts;
     if (keyspace.ownExpiries === undefined || !isActiveExpireOn()) return;
@@ -113,7 +116,6 @@ export class DatabasesCron {
     this.defragmenter.resetCounters();
   }
 
-  /** The server stops. */
   stop(): void {
     this.maintenance.stop();
     this.defragmenter.end();

@@ -1,4 +1,7 @@
-/** What DEBUG can do to a server: see the command in commands/server/debug/debug.ts. */
+/**
+ * The effects of DEBUG on a server: switches, sleep and deliberate crashes. The command is in
+ * commands/server/debug.
+ */
 import type { Call } from '../server/api/call.js';
 import type { ClientRegistry } from '../server/api/client.js';
 import type { Config } from '../server/api/config.js';
@@ -7,7 +10,7 @@ import type { CrashCause, DebugSwitches, InfoApi } from '../server/api/server.js
 import type { Cron } from '../server/cron.js';
 import { writeBugReport } from './bug-report.js';
 
-/** How a crashed process ends. */
+/** The signal with which a crashed process ends. */
 export type CrashSignal = 'SIGSEGV' | 'SIGABRT';
 
 export interface DebugParts {
@@ -17,7 +20,7 @@ export interface DebugParts {
   readonly cron: Cron;
   readonly info: InfoApi;
   readonly log: Log;
-  /** Ends the process, after a report. */
+  /** Ends the process, after the crash report. */
   onCrash(signal: CrashSignal): void;
 }
 
@@ -43,7 +46,7 @@ export class ServerDebug implements DebugSwitches {
     this.parts.onCrash(cause.kind === 'signal' ? cause.signal : 'SIGABRT');
   }
 
-  /** Writes a bug report to the log. */
+  /** Writes a crash report to the server log. */
   report(cause: CrashCause): void {
     const { call, clients, config, info, log } = this.parts;
     writeBugReport(cause, {

@@ -1,4 +1,7 @@
-/** A server that has a debugging session (debug-forks.ts), in the process of the one it is a copy of. */
+/**
+ * The second server that runs a forked script debugging session (server/scripting/debug-forks.ts).
+ * It lives in the same process as the server whose data it has copied.
+ */
 import type { Duplex } from 'node:stream';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { ClientFlag, ClientGate } from '../server/api/client.js';
@@ -8,7 +11,6 @@ import { IN_PROCESS } from '../server/clients/peers.js';
 import { StreamTransport } from '../server/clients/transport.js';
 import type { ForkedServer } from '../server/scripting/debug-forks.js';
 
-/** What is needed of the server. */
 export interface ForkParts {
   readonly clients: Clients;
   readonly keyspace: Keyspace;

@@ -1,9 +1,9 @@
-/** Directives that the keyspace keeps in fields of its own, since its hot code asks for them. */
+/** Copies directives into fields of the keyspace, so that its hot code need not look them up. */
 import type { EncodingLimits } from '../keyspace/encoding-limits.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Config } from '../server/config/config.js';
 
-/** Keeps the keyspace at what the configuration says. */
+/** Applies the directives now, and again after each CONFIG SET. */
 export function applyKeyspaceConfig(config: Config, keyspace: Keyspace): void {
   applyEncodings(config, keyspace.limits);
   config.follow(
@@ -16,7 +16,7 @@ export function applyKeyspaceConfig(config: Config, keyspace: Keyspace): void {
   );
 }
 
-/** Directives that decide on encodings, and the fields that hold their values. */
+/** The directives that select encodings, and the fields that hold their values. */
 const ENCODING_LIMITS = {
   'hash-max-listpack-entries': 'hashMaxListpackEntries',
   'hash-max-listpack-value': 'hashMaxListpackValue',
@@ -33,7 +33,7 @@ const ENCODING_LIMITS = {
   'stream-idmp-maxsize': 'streamIdmpMaxSize',
 } as const;
 
-/** Keeps the keyspace's limits at what the configuration says. */
+/** Keeps the encoding limits in sync with the configuration. */
 export function applyEncodings(config: Config, limits: EncodingLimits): void {
   const names = Object.keys(ENCODING_LIMITS) as (keyof typeof ENCODING_LIMITS)[];
   config.follow(names, (values) => {

@@ -1,6 +1,7 @@
 /**
- * A certificate for this machine, made on the spot, with an authority of its own. The authority's key is never
- * written: who trusts it trusts this one certificate. This file is loaded only when it is needed.
+ * Generates a TLS certificate for this machine, signed by a CA that is created for it. The CA's key
+ * is never stored, so trusting the CA means trusting only this one certificate. This file is loaded
+ * on demand.
  */
 import { randomUUID, X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -17,11 +18,11 @@ export type CertificatePaths = Record<
 const DAY_MS = 86_400_000;
 const VALID_DAYS = 365;
 const RENEW_DAYS = 30;
-/** Kinds of names in X.509. */
+/** The types of subject alternative names in X.509. */
 const DNS_NAME = 2;
 const IP_ADDRESS = 7;
 
-/** Takes the certificate that the folder has, if that is good for some time yet; else makes one there. */
+/** Reuses the certificate in `folder` unless it expires soon, and otherwise creates one there. */
 export async function localCertificate(folder: string): Promise<CertificatePaths> {
   const paths = {
     'tls-ca-cert-file': join(folder, 'ca.crt'),
@@ -69,14 +70,15 @@ function isUsable(paths: CertificatePaths): boolean {
     const leftMs = Date.parse(certificate.validTo) - dateNow();
     return leftMs > RENEW_DAYS * DAY_MS && certificate.checkIssued(read('tls-ca-cert-file'));
   } catch (error) {
-    // A certificate that is there but can't be read must not be replaced: clients trust its authority.
+    // A certificate that exists but cannot be read must not be replaced, because clients trust its
+    // CA.
     const { code, syscall } = error as NodeJS.ErrnoException;
     if (syscall !== undefined && code !== 'ENOENT') throw error;
     return false;
   }
 }
 
-/** As readFileSync, whose error for a folder names no path. */
+/** Like readFileSync, whose EISDIR error lacks the path. */
 function readWhole(path: string): Buffer {
   try {
     return readFileSync(path);

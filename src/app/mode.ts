@@ -1,4 +1,4 @@
-/** What a server is (alone, a node of a cluster, a Sentinel), and the commands that it has as such. */
+/** A server's mode (standalone, cluster or Sentinel), and the commands of that mode. */
 
 import { coreCommands } from '../commands/index.js';
 import { moduleCommands } from '../modules/index.js';

@@ -1,4 +1,4 @@
-/** A connection to a server from inside its process. To the server it is a client like others. */
+/** An in-process connection to a server, which treats it like any other client. */
 import type { Duplex } from 'node:stream';
 import type { User } from '../server/acl/user.js';
 import type { Client } from '../server/clients/client.js';
@@ -11,11 +11,14 @@ export interface OwnConnection {
   /** The client's end, and the server's. */
   readonly near: Duplex;
   readonly far: Duplex;
-  /** Undefined: it was refused, and the first reply says why. */
+  /** Undefined if the connection was refused; the first reply then gives the reason. */
   readonly client: Client | undefined;
 }
 
-/** @param peer where it is said to come from @param user who it is without a password; by default as any new client */
+/**
+ * @param peer the address that the client appears to have
+ * @param user authenticates the client as this user, without a password
+ */
 export function connectInside(
   { acl, clients }: Server,
   peer: Peer = IN_PROCESS,

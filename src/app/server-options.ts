@@ -1,4 +1,7 @@
-/** What a server is made with: its configuration, and what it has of the world around it. */
+/**
+ * The arguments of `Server`: its configuration, and its access to time, randomness, disk and
+ * network.
+ */
 import type { Disk } from '../persistence/disk.js';
 import type { WorkerLauncher } from '../persistence/snapshot/worker-process.js';
 import type { HeapGauge } from '../platform/heap-gauge.js';
@@ -18,50 +21,54 @@ export interface ServerOptions {
   log: ServerLog;
   /** A number in [0, 1). */
   random?: () => number;
-  /** Random bytes that nobody can guess, for names and passwords; by default the system's. */
+  /** Cryptographically secure bytes, for ids and passwords; by default from node:crypto. */
   randomBytes?: (count: number) => Buffer;
   /** The config file's absolute path, for INFO and CONFIG REWRITE. */
   configFile?: string;
-  /** Whether it watches other servers, and has no keys itself. */
+  /** Whether to run as a Sentinel. */
   isSentinel?: boolean;
-  /** Who supervises the process, for INFO. */
+  /** The process supervisor, for INFO. */
   supervisedBy?: string;
-  /** Check the arenas' every free; slow. For tests. */
+  /** Validates every free in the arenas. Slow; for tests. */
   debugArena?: boolean;
-  /** The disk, for configuration and the ACL file; by default the real one. */
+  /** File access for the configuration and the ACL file; by default the real disk. */
   files?: ConfigFiles;
-  /** The disk, for the data: dumps and the append-only file; by default the real one. */
+  /** File access for RDB files and the AOF; by default the real disk. */
   disk?: Disk;
-  /** Whether a node of a cluster keeps what it knows in a file; by default it does. */
+  /** Whether a cluster node keeps a nodes.conf; true by default. */
   hasFiles?: boolean;
   /** Opens connections to other servers; by default sockets. */
   dial?: Dial;
-  /** The commands it has; by default all there are. For tests. */
+  /** The command set; by default all commands. For tests. */
   commands?: readonly CommandSpec[];
-  /** Which ports, where they are 0, are any free one (library), and not none (command line). */
+  /** The ports for which 0 means "any free port" (library) instead of "disabled" (command line). */
   freePorts?: FreePorts;
-  /** Whether the process goes on while the server listens; by default it does. */
+  /** Whether a listening server keeps the process alive; true by default. */
   keepsProcess?: boolean;
-  /** How much may wait for clients that do not read; by default a share of memory. For tests. */
+  /** The limit on all buffered output for slow clients; by default a share of memory. For tests. */
   outputBudgetBytes?: number;
-  /** Whether V8's heap is the server's alone: it is the program, not a library in one. */
+  /** Whether the server has V8's heap to itself, as the program does and a library does not. */
   ownsHeap?: boolean;
   /** By default that of the process. For tests. */
   heapGauge?: HeapGauge;
   /** Path of the program, for INFO. */
   executable?: string;
-  /** The scripting languages it has; by default all there are. For tests. */
+  /** The script engines; by default Lua. For tests. */
   engines?: readonly ScriptEngine[];
-  /** Whether it serves a debugging session, with a copy of another server's data (debug-forks.ts). */
+  /**
+   * Whether it runs a forked debugging session on a copy of another server's data (debug-forks.ts).
+   */
   isFork?: boolean;
-  /** Ends the process when a client had it crash (DEBUG SEGFAULT); by default the server stops. */
+  /**
+   * Ends the process after a deliberate crash (DEBUG SEGFAULT); by default the server only stops.
+   */
   onCrash?: (signal: CrashSignal) => void;
   /** Starts the processes that write snapshots; by default real ones. For tests. */
   workers?: WorkerLauncher;
-  /** Told of each such process. */
+  /** Called with the pid of each snapshot worker. */
   onWorker?: (pid: number) => void;
-  /** Told when the server has become a master or a replica (`replicaof` says which). */
+  /** Called when the server has become a master or a replica; `replicaof` shows which. */
   onRole?: () => void;
-  /** Told when SHUTDOWN or a signal has ended the server. */
+  /** Called when SHUTDOWN or a signal has stopped the server. */
   onStopped?: (exitCode: number) => void;
 }

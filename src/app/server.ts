@@ -1,8 +1,8 @@
 /**
- * A server: all its parts, put together and brought up and down.
+ * A server: its parts, and their startup and shutdown. The files in wiring/ create the parts.
  *
- * Nothing here is shared between servers: a process can hold many. What belongs to the process
- * (signals, arguments, its end) is main.ts's.
+ * Servers share no state, so a process can hold many. Whatever concerns the process (arguments,
+ * signals, exit) is in src/cli.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -126,9 +126,9 @@ export class Server implements ServerApi {
   readonly monitors: Monitors;
   readonly persistence: Persistence;
   readonly replication: Replication;
-  /** Undefined: it is no node of one. */
+  /** Undefined unless cluster mode is enabled. */
   readonly cluster: Cluster | undefined;
-  /** Undefined: it is none. */
+  /** Undefined unless the server is a Sentinel. */
   readonly sentinel: Sentinel | undefined;
   readonly databasesCron: DatabasesCron;
   readonly network: Network;
@@ -138,7 +138,7 @@ export class Server implements ServerApi {
   readonly info: Info;
   readonly debug: ServerDebug;
   readonly startedMs: number;
-  /** 40 hexadecimal digits, another one at every start. */
+  /** 40 hexadecimal digits, new at every start. */
   readonly runId: string;
 
   private readonly randomBytes: (count: number) => Buffer;
@@ -150,9 +150,12 @@ export class Server implements ServerApi {
   readonly acceptPolicy: AcceptPolicy;
   private readonly advice: ConfigAdvice;
   private readonly onStopped: (exitCode: number) => void;
-  /** What the server is made of, in the order in which the cron looks after it. */
+  /** The parts, in the order in which the cron runs them. */
   private readonly parts: readonly ServerPart[];
-  /** From `listen` to `begin`: a shutdown must not save, since the data may not be loaded yet. */
+  /**
+   * True from `listen` to `begin`. A shutdown must not save then, since the data may not be loaded
+   * yet.
+   */
   private isStarting = false;
   private stopping: Promise<void> | undefined = undefined;
 
@@ -219,7 +222,7 @@ export class Server implements ServerApi {
     this.advice = makeConfigAdvice(this);
   }
 
-  // ---- ServerApi: what is part of a part
+  // ---- ServerApi members that belong to one of the parts
 
   get appendOnly() {
     return this.persistence.appendOnly;
@@ -245,7 +248,7 @@ export class Server implements ServerApi {
     return this.randomBytes(bytes).toString('hex');
   }
 
-  // ---- its life
+  // ---- startup and shutdown
 
   /** The TCP port in use, 0 when there is none. */
   get port(): number {
@@ -262,8 +265,8 @@ export class Server implements ServerApi {
   }
 
   /**
-   * Begins to serve, without data.
-   * @throws as `listen`
+   * Starts serving without loading data.
+   * @throws the errors of `listen`
    */
   async start(): Promise<void> {
     await this.listen();
@@ -271,9 +274,9 @@ export class Server implements ServerApi {
   }
 
   /**
-   * Begins to listen.
-   * @throws ListenError when an address can't be listened on, TlsConfigError when certificates can't
-   *   be used, LoadError when nodes.conf can't; nothing is left open then
+   * Opens the listening sockets. If it throws, nothing is left open.
+   * @throws ListenError if an address cannot be bound, TlsConfigError for unusable certificates,
+   *   LoadError for an unusable nodes.conf
    */
   async listen(): Promise<void> {
     const { cluster, network } = this;
@@ -293,15 +296,15 @@ export class Server implements ServerApi {
   }
 
   /**
-   * Loads the data that were saved, while clients are answered. Where there are none it takes no time.
-   * @returns whether it is done: the server may have been stopped meanwhile
-   * @throws LoadError: there are data, and they can't be loaded
+   * Loads the RDB file or the AOF. Clients get LOADING errors meanwhile.
+   * @returns false if the server was stopped during the load
+   * @throws LoadError if a file exists and cannot be loaded
    */
   load(): Promise<boolean> {
     return this.loading.load();
   }
 
-  /** Begins with what is done now and then; last of the start. */
+  /** The last step of startup: starts the cron, and the cluster or Sentinel logic. */
   begin(): void {
     this.isStarting = false;
     this.advice.atStart();
@@ -310,12 +313,12 @@ export class Server implements ServerApi {
     this.sentinel?.begin();
   }
 
-  /** Takes a connection that is no socket of its own: for tests, embedding, the web face. */
+  /** Accepts a connection over any stream: for tests, embedding and the HTTP port. */
   attach(stream: Duplex, peer: Peer = IN_PROCESS): void {
     this.clients.add(StreamTransport.over(stream), peer);
   }
 
-  /** Stops listening, ends all connections and frees what is held. */
+  /** Stops listening, closes all connections and releases all resources. */
   stop(exitCode = 0): Promise<void> {
     this.stopping ??= (async () => {
       this.cron.stop();

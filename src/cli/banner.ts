@@ -1,4 +1,7 @@
-/** What the log says at the start: versions, where the configuration came from, the logo, and what to do next. */
+/**
+ * The startup lines of the server log: versions, the source of the configuration, the logo, and how
+ * to connect.
+ */
 import { resolve } from 'node:path';
 import { REDIS_VERSION, RESPD_VERSION } from '../platform/version.js';
 import type { ServerApi } from '../server/api/server.js';
@@ -34,7 +37,7 @@ export function logStart({ config, log, mode }: ServerApi, request: RunRequest):
   }
 }
 
-/** Where the data will be, and how to reach them. */
+/** Logs where the data is stored, and the `respd cli` command that connects. */
 export function logFirstSteps({ config: { values }, log, mode }: ServerApi): void {
   const files = [
     ...(values.appendonly ? [values.appenddirname] : []),

@@ -1,9 +1,11 @@
 /**
- * V8's bytecode of a CommonJS file, kept beside it: to compile the server is a third of a start.
+ * A V8 bytecode cache for a CommonJS file, stored next to it. Compiling the server takes a third of
+ * the startup time.
  *
- *     FILE.cache    SHA-1 of (this Node.js, the source, the bytecode) | bytecode
+ *     FILE.cache    SHA-1 of (this Node.js version, the source, the bytecode) | bytecode
  *
- * V8 itself checks little more than the source's length, and may crash on bytes that are damaged.
+ * The checksum is needed because V8 checks little more than the source's length, and may crash on
+ * damaged bytecode.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -15,8 +17,8 @@ const HEAD = '(function (exports, require, module, __filename, __dirname) {';
 const DIGEST_BYTES = 20;
 
 /**
- * Loads a file from its cache; `require` then finds it loaded.
- * @returns false: there is no cache for this source and this Node.js, and nothing was loaded
+ * Loads a file through its cache, and puts it into `require.cache`.
+ * @returns false, with nothing loaded, if there is no cache for this source and this Node.js
  */
 export function loadCached(file: string): boolean {
   let cache: Buffer;
@@ -32,7 +34,7 @@ export function loadCached(file: string): boolean {
   return fits;
 }
 
-/** Loads a file, and writes its cache: with all functions that `exercise` has called. */
+/** Loads a file and writes its cache, which includes all functions that `exercise` has called. */
 export async function writeCache(file: string, exercise: () => unknown): Promise<void> {
   const source = readFileSync(file);
   if (/\bimport\(["'`]/.test(source.toString()))
@@ -45,7 +47,7 @@ export async function writeCache(file: string, exercise: () => unknown): Promise
 
 /** @param source in ASCII, as the build makes it */
 function load(filename: string, source: Buffer, cachedData: Buffer | undefined): Script {
-  // Joined as bytes: as strings, it would be in memory twice.
+  // Concatenated as bytes. As strings, the source would be in memory twice.
   const code = Buffer.concat([Buffer.from(HEAD), source, Buffer.from('\n})')]);
   // The cache stores the script's name. A full path would put the build's directory into stack traces.
   const script = new Script(code.toString('latin1'), { filename: basename(filename), cachedData });

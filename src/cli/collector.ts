@@ -1,17 +1,19 @@
 /**
- * The garbage collector's pauses, made to depend on nobody else.
+ * V8 flags that keep garbage collection pauses short on a busy machine.
  *
- * V8 divides a pause among helper threads, and it ends when the last of them is done. Where there are
- * more threads that want to run than cores, a helper that has begun may be waiting for one, and the
- * server's thread waits for it: 5 to 50 ms, for a collection of half a millisecond. All keys are in
- * arrays of bytes, which the collector never looks into, so that its heap is small (15 MiB) and
- * there is little to divide. So the server's thread does it alone, and the marking beside the pauses
- * in steps of a fraction of a millisecond. Buffers are still freed by a helper: nobody waits for that.
- * Sweeping is a helper's too. Without one, V8 sweeps when it needs room; a server that makes little
- * garbage needs none, and would sweep the whole heap when the next collection begins: 4 ms.
+ * V8 splits a pause among helper threads, and the pause ends when the last of them finishes. With
+ * more runnable threads than cores, a helper can be descheduled, and the main thread then waits 5
+ * to 50 ms for a collection of half a millisecond. Keys live in byte arrays, which the collector
+ * never scans, so the heap is small (15 MiB) and there is little to parallelize. So the main thread
+ * collects alone, and marks incrementally in steps of a fraction of a millisecond. Buffers are
+ * still freed by a helper, which nothing waits for.
  *
- * Flags hold for the whole process, so this is for the program and not for whoever embeds a server.
- * Parallel marking stays on: V8 11.3 (Node.js 20) can't do without once it has started.
+ * Sweeping also stays concurrent. Without that, V8 sweeps lazily when it allocates. A server that
+ * makes little garbage would then sweep the whole heap at the start of the next collection, which
+ * takes 4 ms.
+ *
+ * Flags apply to the whole process, so only the program sets them, not the library. Parallel
+ * marking stays on, because V8 11.3 (Node.js 20) cannot disable it after startup.
  */
 import { setFlagsFromString } from 'node:v8';
 
@@ -22,7 +24,7 @@ export const COLLECTOR_FLAGS = [
   '--no-concurrent-marking',
 ];
 
-/** To be called early: collections that are under way go on as they began. */
+/** Call it early: a collection in progress keeps its old settings. */
 export function collectAlone(): void {
   for (const flag of COLLECTOR_FLAGS) setFlagsFromString(flag);
 }

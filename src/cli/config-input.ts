@@ -1,6 +1,6 @@
 /**
- * The files that the configuration is read from, each read once and kept: a pipe, such as standard
- * input or the shell's `<(…)`, has nothing to say to a second reader (see daemon.ts).
+ * Reads each configuration file once and keeps its content. A pipe, such as standard input or the
+ * shell's `<(…)`, cannot be read a second time by the daemon (see daemon.ts).
  */
 import { readFileSync } from 'node:fs';
 import { ConfigError } from '../server/config/config-error.js';
@@ -9,15 +9,15 @@ import { FileFailure } from '../server/config/host.js';
 import { systemErrorText } from '../text/system-error.js';
 import type { FilesRead } from './daemon.js';
 
-/** Standard input's place among the paths, which are absolute. */
+/** The key for standard input. It cannot clash with a path, since those are absolute. */
 const STDIN = '-';
 
 export class ConfigInput {
-  /** As the disk's, but for reading. */
+  /** The disk's file access, with cached reads. */
   readonly files: ConfigFiles;
   private readonly known: Map<string, Uint8Array>;
 
-  /** @param filesRead what another process has read already */
+  /** @param filesRead the files that the parent process has already read */
   constructor(disk: ConfigFiles, filesRead: FilesRead = new Map()) {
     this.known = new Map(filesRead);
     this.files = {

@@ -1,12 +1,11 @@
 /**
- * What nobody has caught: an error of the system's is told, and the server serves on; any other ends
- * the process, with a report in the log in the frame that tools look for, and the exit status of what
- * happened.
+ * Handles uncaught exceptions. A system error is logged, and the server keeps running. Any other
+ * error ends the process, with a crash report in the server log and a failure exit status.
  *
- * An exception from the midst of the server has left something half done. But one that Node.js makes
- * by itself (a socket, a child, a disk that is full) has none of the server's work beneath it, and is
- * no reason to lose all data. A command's own exceptions are caught before: see
- * server/execution/command-runner.ts. JavaScript can catch SIGABRT, not a segmentation fault.
+ * An exception from inside the server has left some operation half done. But an error that Node.js
+ * raises by itself (a socket, a child process, a full disk) has no server code on its stack, and is
+ * no reason to lose the data. Exceptions of commands are caught earlier, in
+ * server/execution/command-runner.ts. JavaScript can catch SIGABRT, but not a segmentation fault.
  */
 
 import type { CrashSignal } from '../app/debug.js';
@@ -16,7 +15,9 @@ import type { OpenLog } from '../server/log.js';
 import { LogThrottle } from '../server/log-throttle.js';
 
 export class Failures {
-  /** Whether clients are served: until then, nothing is lost by an end, and all is said by it. */
+  /**
+   * Whether clients are being served. Before that, exiting loses nothing, so every error is fatal.
+   */
   isServing = false;
   private readonly throttle = new LogThrottle();
 
@@ -29,11 +30,11 @@ export class Failures {
       endBySignal('SIGABRT', log);
     });
     process.on('uncaughtException', (error) => this.uncaught(error));
-    // A terminal that was closed.
+    // Writes fail after the terminal was closed.
     for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   }
 
-  /** Ends the process for an error. */
+  /** Writes a crash report and exits. */
   end(error: Error): never {
     this.server.debug.report({ kind: 'exception', error });
     process.exit(1);
@@ -46,14 +47,14 @@ export class Failures {
   }
 }
 
-/** Ends the process as this signal does when nobody catches it. */
+/** Ends the process by the signal's default action. */
 export function endBySignal(signal: CrashSignal, log: OpenLog): void {
   log.finish();
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
 }
 
-/** Whether a system call has failed, or Node.js has with nothing of the server's on the stack. */
+/** Whether the error comes from a system call, or from Node.js with no server code on the stack. */
 export function isOfSystem(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   if (typeof (error as NodeJS.ErrnoException).syscall === 'string') return true;

@@ -1,21 +1,21 @@
 /**
- * `daemonize yes`: a process of its own, without a terminal.
+ * `daemonize yes`: runs the server as a background process without a terminal.
  *
- * Node cannot fork itself, so the program is started a second time, detached; the first waits until
- * the second serves or has failed, and ends with its result. So a daemon that cannot start says why
- * where a person sees it, and once the command returns the server is there.
+ * Node.js cannot fork, so the program starts itself again, detached. The parent waits until the
+ * child is ready or has failed, and exits with that result. So a daemon that cannot start prints
+ * the reason on the terminal, and the server is listening once the command returns.
  *
- * The second process begins in the folder that the first began in, for paths that are relative to
- * it. What the first has read of the configuration it gets over their channel, which nobody else
- * can read: standard input and pipes can be read only once, and may hold passwords.
+ * The child starts in the parent's original working directory, so relative paths resolve alike. It
+ * gets the configuration that the parent has read through their private IPC channel, because
+ * standard input and pipes can be read only once, and may hold passwords.
  */
 import { spawn } from 'node:child_process';
 import { heapFlags } from './heap-size.js';
 
-/** Set for the second process. */
+/** The environment variable that marks the child. */
 const CHILD_MARK = 'RESPD_DAEMON_CHILD';
 
-/** The contents of what was read, by path. */
+/** The contents of the configuration files, by path. */
 export type FilesRead = ReadonlyMap<string, Uint8Array>;
 
 export function isDaemonChild(): boolean {
@@ -23,8 +23,8 @@ export function isDaemonChild(): boolean {
 }
 
 /**
- * Starts this program again, detached, and ends this process when that one serves or failed.
- * @param workingDirectory where this process began
+ * Starts this program again, detached, and resolves when the child is ready or has failed.
+ * @param workingDirectory the directory in which this process started
  */
 export function daemonize(workingDirectory: string, filesRead: FilesRead): Promise<void> {
   const args = [...process.execArgv, ...heapFlags(), ...process.argv.slice(1)];
@@ -54,12 +54,12 @@ export function daemonize(workingDirectory: string, filesRead: FilesRead): Promi
       fail(`Can't start the background process: ${error.message}\n`);
       resolve();
     });
-    // If it fails, the process has ended, which is told by the events above.
+    // If the send fails, the child has exited, which the handlers above report.
     child.send(filesRead, () => {});
   });
 }
 
-/** In the second process: what the first has read. */
+/** In the child: the configuration files that the parent has read. */
 export async function filesOfParent(): Promise<FilesRead> {
   if (process.send === undefined) return new Map();
   return new Promise((resolve) => {
@@ -67,7 +67,7 @@ export async function filesOfParent(): Promise<FilesRead> {
   });
 }
 
-/** In the second process: tells the first that it serves (`ready`), or why it can't. */
+/** In the child: reports `ready`, or the reason for the failure, to the parent. */
 export function tellParent(message: string): void {
   if (process.send === undefined || !isDaemonChild()) return;
   process.send(message, () => {

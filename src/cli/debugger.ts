@@ -1,20 +1,22 @@
 /**
- * Node.js's debugger: who reaches it can run any code in the server, with its rights and its data.
+ * Keeps Node's inspector closed. Any user that connects to it can run code in the server, with the
+ * server's rights and data.
  *
- * SIGUSR1 opens it on the loopback, for every user of the machine, and scripts that rotate logs send
- * that signal. Whoever listens for the signal takes it away from Node.js. What the environment asks
- * for in NODE_OPTIONS is done, but not without a word: it may be there by accident.
+ * SIGUSR1 opens the inspector on the loopback interface, for every user of the machine, and log
+ * rotation scripts send that signal. A listener for the signal disables this. An inspector that
+ * NODE_OPTIONS asks for stays open, but with a warning, because the variable may be set by
+ * accident.
  */
 import { setImmediate } from '../platform/timers.js';
 
-/** Has SIGUSR1 do nothing; to be called as early as can be. */
+/** Makes SIGUSR1 do nothing. Call it as early as possible. */
 export function keepDebuggerClosed(): void {
   process.on('SIGUSR1', () => {});
 }
 
 /**
- * Closes the debugger if it was a signal that opened it, before `keepDebuggerClosed`.
- * @returns what the log should say of what was asked for
+ * Closes the inspector if a signal opened it before `keepDebuggerClosed` ran.
+ * @returns warnings for the server log, about NODE_OPTIONS or a requested inspector
  */
 export async function checkDebugger(): Promise<string[]> {
   const lines: string[] = [];
@@ -26,7 +28,7 @@ export async function checkDebugger(): Promise<string[]> {
     );
   }
   if (!process.features.inspector) return lines;
-  // Node.js opens it within a turn of the event loop.
+  // After the signal, Node.js opens the inspector within one turn of the event loop.
   await new Promise((resolve) => setImmediate(resolve));
   const inspector = await import('node:inspector');
   const url = inspector.url();

@@ -1,11 +1,11 @@
 /**
- * Sizes V8's heap for the machine or container. Node's default is half of the memory and at most 4 GiB, which
- * some three million small collections fill.
+ * Sizes V8's heap for the machine or container. Node's default is half of the memory and at most 4
+ * GiB, which about three million small collections fill.
  *
- * The limit is fixed when Node.js starts, so the program needs a second start to change it. A daemon has
- * one anyway. Otherwise the process replaces itself (execve, since Node.js 22.15), which keeps its pid,
- * parent and standard streams. That doubles the time to start, so it is done only where the configuration
- * or the data call for it. A limit that the user has given always stays.
+ * The limit is fixed when Node.js starts, so changing it needs a second start. A daemon has one
+ * anyway. Otherwise the process replaces itself (execve, since Node.js 22.15), which keeps its pid,
+ * parent and standard streams. That doubles the startup time, so it is done only when the
+ * configuration or the data call for it. A limit that the user has set is never changed.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
@@ -18,10 +18,13 @@ import { humanBytes } from '../text/memory-units.js';
 const USER_LIMIT = /--max[-_](?:old[-_]space|heap)[-_]size/;
 /** A smaller gain is not worth a flag. */
 const GAIN_MIN = 1.25;
-/** Loaded, a file of tiny collections takes up to so many times its size. */
+/** A file of tiny collections takes up to this many times its size once it is loaded. */
 const LOAD_FACTOR = 100;
 
-/** The flags that give a new Node.js process a heap as large as the memory; none if this one's will do. */
+/**
+ * The flags that give a new Node.js process a heap as large as the memory; none if the current heap
+ * is enough.
+ */
 export function heapFlags(
   flags = nodeFlags(),
   limitBytes = v8Heap.limitBytes,
@@ -32,10 +35,10 @@ export function heapFlags(
 }
 
 /**
- * Starts the program again with a larger heap if it may need one, and does not return then.
- * @param workingDirectory where the process began; it is in `dir` now
- * @param configFiles all that was read, which must be there to be read again
- * @returns a line for the log, if it may need one and can't have it
+ * Restarts the program with a larger heap if it may need one. In that case it does not return.
+ * @param workingDirectory the directory in which the process started; it is in `dir` now
+ * @param configFiles all files that were read, which must be readable a second time
+ * @returns a line for the server log, if a larger heap may be needed but a restart is impossible
  */
 export function enlargeHeap(
   values: DirectiveValues,
@@ -65,7 +68,9 @@ export function enlargeHeap(
   );
 }
 
-/** A replica, and a service without `maxmemory`, have to take whatever comes. */
+/**
+ * A replica, and a supervised service without `maxmemory`, must be ready for any amount of data.
+ */
 function mayOutgrowHeap(values: DirectiveValues): boolean {
   const headroomBytes = HeapMark.Full * v8Heap.limitBytes;
   if (values.replicaof !== null) return true;
@@ -73,7 +78,7 @@ function mayOutgrowHeap(values: DirectiveValues): boolean {
   return values.supervised !== 'no' || storedBytes(values) * LOAD_FACTOR > headroomBytes;
 }
 
-/** The size of what the start will load. */
+/** The size of the files that will be loaded at startup. */
 function storedBytes({ appenddirname, appendonly, dbfilename }: DirectiveValues): number {
   try {
     const files =
@@ -82,7 +87,7 @@ function storedBytes({ appenddirname, appendonly, dbfilename }: DirectiveValues)
         : [dbfilename];
     return files.reduce((sum, file) => sum + statSync(file).size, 0);
   } catch {
-    // There is none, or the load will say what is wrong.
+    // There is no file, or the load will report the error.
     return 0;
   }
 }

@@ -1,13 +1,13 @@
 /**
- * A node that `respd cluster` has started. All begin together, so that none finds another's port closed; and none
- * outlives that program, however it ends.
+ * The node's side of `respd cluster`. All nodes start their bus together, so that none finds
+ * another's port closed. No node outlives the launcher, however that ends. The IPC messages:
  *
  *     node ── listening ──>    <── begin ──    ── ready ──>    <── end ──
  */
 import type { Server } from '../app/server.js';
 import { setTimeout } from '../platform/timers.js';
 
-/** The variable of the environment that tells it. */
+/** The environment variable that marks such a node. */
 export const LAUNCHED = 'RESPD_LAUNCHED';
 const LOOK_MS = 10;
 
@@ -21,7 +21,7 @@ export function joinLauncher(server: Server): Promise<void> {
   const end = () => {
     // It has not loaded its data, and must not save.
     if (!hasBegun) process.exit(0);
-    // Its replicas end as well: they are not waited for.
+    // Its replicas are stopping too, so do not wait for them.
     server.lifecycle.shutdownBySignal(['now', 'force']);
   };
   if (!process.connected) end();
@@ -48,6 +48,6 @@ function tellWhenReady(server: Server): void {
 }
 
 function tell(news: 'listening' | 'ready'): void {
-  // If the launcher is gone, 'disconnect' says so.
+  // If the launcher is gone, the 'disconnect' event handles it.
   process.send!(news, () => {});
 }

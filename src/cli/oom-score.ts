@@ -1,6 +1,6 @@
 /**
- * `oom-score-adj`: how soon the kernel ends this process when the machine's memory runs out (Linux).
- * The process's own value is kept while ours is in force, and put back when it is not.
+ * `oom-score-adj`: how likely the Linux OOM killer is to choose this process. The original value is
+ * saved while ours is in force, and restored when the directive is turned off.
  *
  * Source: https://www.kernel.org/doc/html/latest/filesystems/proc.html (oom_score_adj)
  */
@@ -10,13 +10,13 @@ import type { Config } from '../server/config/config.js';
 
 const MAX = 1000;
 const PATH = '/proc/self/oom_score_adj';
-/** What the three values are for; the last, for processes that save in the background. */
+/** Indexes into `oom-score-adj-values`. The last is for snapshot workers. */
 const MASTER = 0;
 const REPLICA = 1;
 const WORKER = 2;
 
 export class OomScore {
-  /** The process's own value; undefined while it is in force. */
+  /** The process's original value; undefined while that value is in force. */
   private own: number | undefined = undefined;
 
   constructor(
@@ -27,7 +27,9 @@ export class OomScore {
     config.onChange(['oom-score-adj', 'oom-score-adj-values'], () => this.apply());
   }
 
-  /** @returns why CONFIG SET fails, if the value can't be set; the log then says more */
+  /**
+   * @returns the error for CONFIG SET if the value cannot be set; the server log has the details
+   */
   apply(): string | undefined {
     const { 'oom-score-adj': mode, 'oom-score-adj-values': values } = this.config.values;
     if (mode === 'no' && this.own === undefined) return undefined;
@@ -43,7 +45,7 @@ export class OomScore {
     }
   }
 
-  /** Gives a process that saves in the background the value meant for it, if there is one. */
+  /** Applies the background value to a snapshot worker, if the directive is on. */
   applyToWorker(pid: number): void {
     if (this.own === undefined) return;
     try {

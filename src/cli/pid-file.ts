@@ -1,4 +1,4 @@
-/** `pidfile`: the process's number in a file, while it runs. */
+/** `pidfile`: a file that holds the process id while the server runs. */
 import { unlinkSync, writeFileSync } from 'node:fs';
 import type { Log } from '../server/api/log.js';
 import { systemErrorText } from '../text/system-error.js';
@@ -11,7 +11,7 @@ export class PidFile {
     private readonly log: Log,
   ) {}
 
-  /** A file that can't be written is no reason not to serve (as in Redis). */
+  /** As in Redis, a failure to write it does not stop the server. */
   write(): void {
     if (this.path === undefined) return;
     try {
@@ -28,7 +28,7 @@ export class PidFile {
     try {
       unlinkSync(this.path!);
     } catch {
-      // Somebody else has removed it.
+      // It has already been removed.
     }
   }
 }

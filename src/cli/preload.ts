@@ -1,7 +1,8 @@
 /**
- * Imported first by the program. The build has cached the server's code for its own Node.js. Another one,
- * from 22.8 on, keeps a cache by itself: in the package, if it may write there, for whoever can change the
- * cache can run code in the server.
+ * The program's first import: loads the server from the code cache. The build's cache fits only the
+ * Node.js version that built it. Other versions, from 22.8 on, keep a compile cache of their own.
+ * That cache is placed inside the package, because write access to it allows running code in the
+ * server.
  */
 import Module from 'node:module';
 import { setFlagsFromString } from 'node:v8';
@@ -10,7 +11,8 @@ import { IS_NODE } from '../platform/runtime.js';
 import { loadCached } from './code-cache.js';
 import { isDebuggerRequested } from './debugger.js';
 
-// V8 takes cached code only under the flags that it was made with. This one has done its work by now.
+// V8 accepts cached code only under the flags that it was made with. This flag has already taken
+// effect, so it can be reset.
 if (IS_NODE) setFlagsFromString('--max-old-space-size=0');
 
 // Node.js and debuggers find a source map only for a file that Node.js has loaded itself.

@@ -1,4 +1,4 @@
-/** Progress bars on standard error, if a person sits there, for what the start and the end may take. */
+/** Progress bars for loading at startup and saving at shutdown, if standard error is a terminal. */
 
 import type { Server } from '../app/server.js';
 import type { ServerLog } from '../server/log.js';

@@ -1,14 +1,17 @@
-/** `--tls`: the port speaks TLS. The certificate is kept in `dir`, so that clients need its authority once. */
+/**
+ * `--tls`: serves TLS on the port, with a generated certificate. It is kept in `dir`, so that
+ * clients need to be given its CA only once.
+ */
 import { join } from 'node:path';
 import type { Log } from '../server/api/log.js';
 import type { Config } from '../server/config/config.js';
 
 const FOLDER = 'respd-tls';
 
-/** @throws Error: the folder can't be written */
+/** @throws Error if the directory cannot be written */
 export async function applyQuickTls(config: Config, log: Log): Promise<void> {
   const { values } = config;
-  // They are equal when a rewritten file has the tls-port that the same options made last time.
+  // The two are equal when CONFIG REWRITE has saved the tls-port that these options set last time.
   if (values['tls-port'] === 0 || values['tls-port'] === values.port) {
     config.force('tls-port', values.port);
     config.force('port', 0);

@@ -1,10 +1,10 @@
 /**
- * From the command line to a running server, in Redis's order: arguments, config, daemon, log,
- * sockets; and out again on a signal. The only part of respd that speaks for the process: it reads
- * argv, sets signal handlers and calls process.exit.
+ * From the command line to a running server, in Redis's order: arguments, configuration, daemon,
+ * server log, sockets, data. Only src/cli acts on the process: it reads argv, installs signal
+ * handlers and calls process.exit.
  *
- * A start fails whole: one clear message on standard error (and in the log, once there is one), exit
- * status 1, nothing left behind.
+ * A failed start is clean: one message on standard error (and in the server log, once that is
+ * open), exit status 1, and nothing left behind.
  */
 
 import { commandsOf } from '../app/mode.js';
@@ -55,7 +55,7 @@ import { runSubprogram } from './subprograms.js';
 import { Supervisor } from './supervisor.js';
 import { warmUp } from './warm-up.js';
 
-/** Programs read the first line as redis-server prints it. */
+/** The first line has redis-server's format, because programs parse it. */
 const VERSION_TEXT =
   `Redis server v=${REDIS_VERSION} sha=00000000:0 malloc=libc bits=64 build=0\n` +
   `respd ${RESPD_VERSION} on Node.js ${process.version}\n`;
@@ -200,13 +200,13 @@ async function serve(server: Server, request: RunRequest, parts: ProcessParts): 
   if (!request.isSentinel) void warmUp(server);
 }
 
-/** @returns whether the server is still wanted */
+/** @returns false if the server was stopped during the load */
 async function loadData(server: Server, log: ServerLog, failures: Failures): Promise<boolean> {
   try {
     return await server.load();
   } catch (error) {
     if (!(error instanceof LoadError)) failures.end(error as Error);
-    // What is wrong with the data is in the log already.
+    // The details are already in the server log.
     if (error.lastWords !== undefined) log.warning(error.lastWords);
     process.exit(1);
   }
@@ -245,7 +245,7 @@ function readConfig(
   });
 }
 
-/** Ends the process if `read` finds the configuration wrong. */
+/** Exits if `read` throws a ConfigError. */
 function orConfigFailure<T>(read: () => T): T {
   try {
     return read();
@@ -273,7 +273,7 @@ function openServerLog(config: Config, { isSentinel }: RunRequest): OpenLog {
   }
 }
 
-/** As Redis: a file where one is named, and for daemons always. */
+/** As in Redis: the configured file, and a default one for daemons. */
 function pidFilePath({ values }: Config): string | undefined {
   if (values.pidfile) return values.pidfile;
   return values.daemonize ? '/var/run/redis.pid' : undefined;
@@ -288,7 +288,7 @@ function applyRenames(server: Server, extras: FileExtras): void {
   }
 }
 
-/** Why the server can't be reached, in Redis's words. */
+/** The message for a failure to listen, in Redis's wording. */
 function startFailure(error: unknown, { values }: Config, log: ServerLog): string {
   if (error instanceof LoadError) return error.message;
   if (error instanceof TlsConfigError) {
@@ -307,7 +307,7 @@ function startFailure(error: unknown, { values }: Config, log: ServerLog): strin
   return `Failed listening on port ${error.port} (${error.kind}), aborting.`;
 }
 
-/** Asks for no more clients than the system has files for. */
+/** Lowers `maxclients` to what the open file limit allows. */
 function fitMaxClients(config: Config, log: ServerLog): void {
   const { maxclients } = config.values;
   const limit = openFileLimit();

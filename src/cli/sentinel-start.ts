@@ -1,20 +1,21 @@
-/** Where the start of a Sentinel differs from that of a server. */
+/** The differences between the startup of a Sentinel and that of a server. */
 import { accessSync, constants } from 'node:fs';
 import type { Config } from '../server/config/config.js';
 import { systemErrorText } from '../text/system-error.js';
 
 const SENTINEL_PORT = 26379;
 
-/** Before the file is read. */
+/** Call it before the configuration file is read. */
 export function applySentinelDefaults(config: Config): void {
   config.force('port', SENTINEL_PORT);
   config.force('protected-mode', false);
 }
 
 /**
- * A Sentinel has no data, and must not overwrite those of a server in the same folder. It has no threads
- * either: Node.js would let its scripts inherit their sockets.
- * @returns warnings
+ * Resets the directives that a Sentinel must not use. It has no data, and must not overwrite the
+ * files of a server in the same directory. It has no I/O threads either, because its scripts would
+ * inherit their sockets.
+ * @returns a warning for each directive that was set
  */
 export function dropServerDirectives(config: Config): string[] {
   const given = (
@@ -28,7 +29,7 @@ export function dropServerDirectives(config: Config): string[] {
   return given.map((name) => `${name} has no effect on a Sentinel.`);
 }
 
-/** Why it can't keep its state; undefined: it can. */
+/** The reason why the Sentinel cannot save its state; undefined if it can. */
 export function sentinelFileRefusal(path: string | undefined): string | undefined {
   if (path === undefined) return 'Sentinel needs config file on disk to save state. Exiting...';
   try {

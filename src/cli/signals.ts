@@ -1,11 +1,12 @@
 /**
- * Signals, as Redis takes them.
+ * Signal handling, as in Redis.
  *
- * SIGTERM and SIGINT end the server as SHUTDOWN does, with the words of `shutdown-on-sigterm` and
- * `shutdown-on-sigint`. A SIGINT while that is under way ends the process at once.
+ * SIGTERM and SIGINT act like SHUTDOWN, with the options in `shutdown-on-sigterm` and
+ * `shutdown-on-sigint`. A SIGINT during a shutdown ends the process at once.
  *
- * SIGHUP and SIGALRM do nothing. Nor do SIGQUIT and others, which end a Redis server unless whoever
- * started it has them ignored: Node.js forgets about that, and nobody shall lose data by it.
+ * SIGHUP and SIGALRM are ignored. So are SIGQUIT and a few others, with a log line. They would end
+ * a Redis server unless its parent had set them to be ignored. Node.js resets that disposition at
+ * startup, and no data should be lost because of it.
  */
 
 import type { Server } from '../app/server.js';

@@ -1,14 +1,17 @@
-/** `respd cli` and `respd cluster`. Their code is loaded only for them. */
+/** Dispatches to `respd cli` and `respd cluster`, whose code is loaded only when they run. */
 import { statSync } from 'node:fs';
 import { UsageError } from './usage-error.js';
 
-/** Each gives its exit status. */
+/** Each resolves to its exit status. */
 const SUBPROGRAMS = new Map<string, (args: readonly string[]) => Promise<number>>([
   ['cli', async (args) => (await import('./client/run-client.js')).runClient(args)],
   ['cluster', async (args) => (await import('./cluster/run-cluster.js')).runCluster(args)],
 ]);
 
-/** @returns false: the arguments are a server's. A file of that name is its configuration. */
+/**
+ * @returns false if the arguments are for a server, as they are when a configuration file has that
+ *   name
+ */
 export async function runSubprogram([name = '', ...args]: readonly string[]): Promise<boolean> {
   const run = SUBPROGRAMS.get(name);
   if (run === undefined || statSync(name, { throwIfNoEntry: false })?.isFile()) return false;

@@ -1,10 +1,10 @@
 /**
- * `supervised`: telling a service manager that the server is ready.
+ * `supervised`: notifies a service manager that the server is ready.
  *
- * systemd wants a datagram on the Unix socket named by NOTIFY_SOCKET; Node has no datagrams over
- * Unix sockets, so its own tool, systemd-notify, sends it. systemd hears it only from processes that
- * the unit's NotifyAccess names, and only root's tool may speak in the name of another. upstart wants the process to stop itself
- * with SIGSTOP once it is ready.
+ * systemd expects a datagram on the Unix socket in NOTIFY_SOCKET. Node.js has no Unix datagram
+ * sockets, so systemd-notify sends it. systemd accepts it only from processes that the unit's
+ * NotifyAccess allows, and only root may notify on behalf of another process. upstart expects the
+ * process to stop itself with SIGSTOP once it is ready.
  */
 import { spawnSync } from 'node:child_process';
 import type { Log } from '../server/api/log.js';
@@ -12,7 +12,7 @@ import type { Log } from '../server/api/log.js';
 export type SupervisorKind = 'no' | 'systemd' | 'upstart';
 
 export class Supervisor {
-  /** Who supervises; `auto` has become what the environment says. */
+  /** The supervisor, with `auto` resolved from the environment. */
   readonly kind: SupervisorKind;
 
   constructor(

@@ -1,4 +1,7 @@
-/** The arguments of `respd cli` or `respd cluster` can't be meant, or what they ask for can't be done. */
+/**
+ * The error for invalid arguments of `respd cli` or `respd cluster`, or for a request that they
+ * cannot carry out.
+ */
 export class UsageError extends Error {}
 
 /** @throws UsageError */

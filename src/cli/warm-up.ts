@@ -1,14 +1,15 @@
 /**
- * Warming the just-in-time compiler up, once the server is in real use.
+ * JIT warm-up, once the server is in real use.
  *
- * V8 interprets a function the first thousands of times and compiles it only then: a request costs
- * 20 µs at first and under 1 µs later, so the first pipelines of a busy client would make turns of
- * the event loop of 10 ms and more. Here a second server, without sockets or data of note, is sent
- * the common commands through a stream in memory, a pipeline per turn, has keys expire and snapshots
- * taken that go nowhere, until the shared code is compiled. Clients that come meanwhile wait a
- * millisecond at most.
+ * V8 interprets a function for its first few thousand calls, and only then optimizes it. A request
+ * costs 20 µs at first and under 1 µs later, so the first pipelines of a busy client would block
+ * the event loop for 10 ms and more. To avoid that, a second server without sockets gets the common
+ * commands through an in-memory stream, one pipeline per turn. It also expires keys and takes
+ * snapshots that are discarded, until the shared code is optimized. Real clients wait at most a
+ * millisecond meanwhile.
  *
- * It takes a second of CPU time and 20 MiB that stay. A server that has little to do does not pay for that.
+ * This costs a second of CPU time and 20 MiB that stay allocated, so a server with little traffic
+ * skips it.
  */
 import { Duplex, Writable } from 'node:stream';
 import { Server } from '../app/server.js';
@@ -22,27 +23,28 @@ import { Config } from '../server/config/config.js';
 import { nodeFiles } from '../server/config/node-files.js';
 import { silentLog } from '../server/silent-log.js';
 
-/** Pipelines sent, and requests of each. */
+/** The number of pipelines, and of requests in each. */
 const PIPELINES = 300;
 const DEPTH = 64;
-/** It begins when the server has run so many commands, or has so much data. */
+/** The warm-up starts when the server has run this many commands, or holds this much data. */
 export const USED_COMMANDS = 1000;
 const USED_BYTES = 1024 * 1024;
-/** It ends after this time at the latest. */
+/** The time limit of the warm-up. */
 const LIMIT_MS = 800;
-/** Values of this size make the arena open its second segment, which is code of its own. */
+/** Values of this size make the arena open its second segment, which has its own code path. */
 const BIG_VALUE = 'x'.repeat(2000);
-/** So many different keys. */
+/** The number of distinct keys. */
 const KEYS = 1000;
 /**
- * V8 takes a field for constant until it first changes, and then throws away all code that uses it. So a
- * database is flushed early, and a set grows by so many members a pipeline until it has an arena of its own.
+ * V8 treats a field as constant until it first changes, and then deoptimizes all code that uses it.
+ * So a database is flushed early, and a set grows by this many members per pipeline until it gets
+ * its own arena.
  */
 const NEW_MEMBERS = 32;
-/** A snapshot is begun every so many pipelines. */
+/** A snapshot starts once in this many pipelines. */
 const SNAPSHOT_EVERY = 40;
 
-/** No process: takes what a snapshot's worker is sent, and says that all is well. */
+/** A fake snapshot worker, without a process: it discards its input and reports success. */
 const NOWHERE: WorkerLauncher = {
   launch(events: WorkerEvents) {
     const input = new Writable({
@@ -60,7 +62,7 @@ const NOWHERE: WorkerLauncher = {
   stop() {},
 };
 
-/** Begins when this server is in real use, and resolves when it is over. */
+/** Starts when the server is in real use, and resolves when the warm-up is over. */
 export function warmUp({ config, cron, keyspace, stats }: Server): Promise<void> {
   let isBegun = false;
   return new Promise((done) => {
@@ -73,9 +75,9 @@ export function warmUp({ config, cron, keyspace, stats }: Server): Promise<void>
 }
 
 function run(workingDirectory: string, done: () => void): void {
-  // A configuration of its own: a CONFIG SET is for the real server alone.
+  // A separate configuration, so that CONFIG SET affects only the real server.
   const config = new Config({ workingDirectory, directories: nodeFiles() });
-  // Its folder is the real server's: it must never save by itself.
+  // It shares the real server's directory, so it must never save by itself.
   config.force('save', []);
   const server = new Server({ config, clock: new RealClock(), log: silentLog, workers: NOWHERE });
   const stream = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
@@ -84,7 +86,7 @@ function run(workingDirectory: string, done: () => void): void {
   let sent = 0;
   const next = () => {
     if (sent === PIPELINES || performance.now() > end) {
-      // Compiled code keeps this server from the garbage collector.
+      // Optimized code keeps this server reachable, so free its data explicitly.
       stream.push(request(['FLUSHDB']));
       setImmediate(() => void free(server).then(done));
       return;
@@ -96,7 +98,7 @@ function run(workingDirectory: string, done: () => void): void {
   setImmediate(next);
 }
 
-/** Leaves its memory to the collector. */
+/** Hands the server's memory to the garbage collector. */
 async function free(server: Server): Promise<void> {
   while (server.keyspace.databases[0]!.trim(abandon));
   await server.stop();

@@ -1,6 +1,6 @@
 /**
- * The largest input and output buffer of any client in the last eight seconds: INFO's
- * `client_recent_max_*`. The cron looks at all clients once a second.
+ * The largest query buffer and output buffer of any client in the last eight seconds, for INFO's
+ * `client_recent_max_*`. The cron samples all clients once a second.
  */
 import type { ClientRegistry } from '../../server/api/client.js';
 import type { Clock } from '../../server/api/clock.js';
@@ -21,7 +21,6 @@ export class ClientPeaks {
     cron.every(1000, () => this.sample());
   }
 
-  /** To be called once a second. */
   sample(): void {
     const slot = Math.floor(this.clock.monotonicNow() / 1000) % SECONDS;
     let input = 0;

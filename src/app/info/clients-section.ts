@@ -1,4 +1,4 @@
-/** INFO clients: how many there are, and how big their buffers. */
+/** INFO clients: the number of clients in each state, and their buffer sizes. */
 import { ClientFlag, type ClientRegistry } from '../../server/api/client.js';
 import type { InfoLine, InfoSection } from './context.js';
 

@@ -1,4 +1,4 @@
-/** INFO commandstats, errorstats, latencystats: what each command and each error adds up to. */
+/** INFO commandstats, errorstats and latencystats. */
 import type { Command, CommandTableApi } from '../../server/api/command-table.js';
 import type { InfoLine, InfoSection } from './context.js';
 
@@ -57,7 +57,7 @@ function trimmed(n: number): string {
   return String(Number(n.toFixed(6)));
 }
 
-/** Without the characters that have a meaning in INFO. */
+/** Replaces the characters that have a meaning in INFO's format. */
 function safe(name: string): string {
   return name.replace(/[#:\r\n]/g, '_');
 }

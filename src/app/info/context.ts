@@ -1,8 +1,6 @@
 /**
- * What INFO's sections read: the server, seen from outside of it.
- *
- * Each section is a function from this to lines. Fields whose subject is not there (replicas, files,
- * scripts) are said truthfully: zero, none, never.
+ * The view of the server that INFO's sections read. Each section is a function from this context to
+ * lines. Fields about something absent (replicas, files, scripts) report zero or none.
  */
 
 import type { Defragmenter } from '../../keyspace/defragmenter.js';
@@ -55,25 +53,25 @@ export interface InfoContext {
   readonly eviction: Eviction;
   readonly defragmenter: Defragmenter;
   readonly identity: ServerIdentity;
-  /** Where the server listens now. */
+  /** The addresses that the server listens on now. */
   listeners(): readonly ListenerFacts[];
-  /** When a shutdown that waits will end, by the monotonic clock; undefined: none is under way. */
+  /** When a pending shutdown times out, by the monotonic clock; undefined if none is pending. */
   shutdownAtMs(): number | undefined;
 }
 
-/** A load that is under way, and what the last one has brought. */
+/** The progress of the current load, and the results of the last one. */
 export interface LoadProgress {
   readonly isActive: boolean;
-  /** Whether clients are served from other data meanwhile. */
+  /** Whether clients are served from the old data meanwhile (async loading). */
   readonly isBeside: boolean;
-  /** When it began, Unix ms. */
+  /** The start of the load, in Unix ms. */
   readonly startedMs: number;
-  /** For how long it has been under way, in whole seconds. */
+  /** Its duration so far, in whole seconds. */
   readonly seconds: number;
-  /** 0: not known. */
+  /** 0 if unknown. */
   readonly totalBytes: number;
   readonly bytesRead: number;
-  /** What the data took where they were saved, in bytes; 0: not known. */
+  /** `used_memory` of the server that saved the data; 0 if unknown. */
   readonly usedMemory: number;
   readonly keysLoaded: number;
   readonly keysExpired: number;
@@ -87,29 +85,29 @@ export interface ScriptCounts {
   readonly functions: number;
   readonly libraries: number;
   readonly functionBytes: number;
-  /** Of the interpreters for scripts, and of those for functions. */
+  /** The memory of the Lua VM for EVAL, and of that for functions. */
   readonly scriptVmBytes: number;
   readonly functionVmBytes: number;
 }
 
-/** Keys that clients wait for. */
+/** The keys that clients are blocked on. */
 export interface AwaitedKeys {
   readonly keyCount: number;
-  /** Those whose going is waited for, too. */
+  /** The number of keys whose deletion also unblocks a client. */
   readonly onDeletionKeyCount: number;
 }
 
-/** What a server is for all its life. */
+/** The facts that stay the same while a server runs. */
 export interface ServerIdentity {
   /** By the monotonic clock. */
   readonly startedMs: number;
-  /** 40 hexadecimal digits, another one at every start. */
+  /** 40 hexadecimal digits, new at every start. */
   readonly runId: string;
-  /** Path of the program; '' where the server is part of another. */
+  /** The path of the program; empty for an embedded server. */
   readonly executable: string;
-  /** Absolute path, '' if none. */
+  /** An absolute path; empty if there is no file. */
   readonly configFile: string;
-  /** Who restarts the process when it ends: `no`, `systemd`, `upstart` or `unknown`. */
+  /** The process supervisor: `no`, `systemd`, `upstart` or `unknown`. */
   readonly supervised: string;
 }
 
@@ -119,9 +117,9 @@ export type InfoLine = readonly [name: string, value: string | number];
 export interface InfoSection {
   /** As in INFO's arguments. */
   readonly name: string;
-  /** Its heading; by default the name with a capital. */
+  /** Its heading; by default the capitalized name. */
   readonly title?: string;
-  /** Other names that INFO takes for it. */
+  /** Other names that INFO accepts for it. */
   readonly aliases?: readonly string[];
   /** `asked`: only when named; `all`: with ALL and EVERYTHING too; `default`: always. */
   readonly shown: 'default' | 'all' | 'asked';

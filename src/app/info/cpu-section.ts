@@ -1,4 +1,4 @@
-/** INFO cpu: seconds of processor time, of the process, its children and its main thread. */
+/** INFO cpu: the CPU time of the process, its children and its main thread, in seconds. */
 
 import { readFileSync } from 'node:fs';
 import { recent } from '../../server/recent.js';
@@ -6,13 +6,13 @@ import type { InfoLine, InfoSection } from './context.js';
 
 /** Ticks per second in /proc. */
 const PROC_TICKS = 100;
-/** Fields of /proc/…/stat, counted from the one behind the program's name. */
+/** Field indexes in /proc/…/stat, counted from the field after the program's name. */
 const USER = 11;
 const SYSTEM = 12;
 const CHILDREN_USER = 13;
 const CHILDREN_SYSTEM = 14;
 
-/** Of the process, whichever of its servers asks. */
+/** Cached per process, not per server. */
 const recentTimes = recent(() => ({
   main: procTimes('/proc/thread-self/stat', SYSTEM, USER),
   children: procTimes('/proc/self/stat', CHILDREN_SYSTEM, CHILDREN_USER),
@@ -35,7 +35,7 @@ export const cpuSection: InfoSection = {
   },
 };
 
-/** Two times in seconds from a stat file; undefined where the system has none (only Linux does). */
+/** Two times in seconds from a stat file; undefined on systems other than Linux. */
 function procTimes(path: string, first: number, second: number): string[] | undefined {
   try {
     const text = readFileSync(path, 'latin1');

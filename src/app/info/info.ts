@@ -1,5 +1,5 @@
 /**
- * INFO: puts the sections that were asked for together.
+ * INFO: renders the requested sections.
  *
  *     # Server
  *     redis_version:7.2.6
@@ -8,7 +8,8 @@
  *     # Clients
  *     …
  *
- * Every line ends with CRLF, the last one too: clients look for it behind a field's value.
+ * Every line ends with CRLF, including the last, because clients search for it after a field's
+ * value.
  */
 
 import type { InfoApi } from '../../server/api/server.js';
@@ -66,7 +67,10 @@ export class Info implements InfoApi {
   }
 }
 
-/** The sections that these words name, in any case; no words: the default ones. */
+/**
+ * The sections that the arguments name, ignoring case; the default sections if there are no
+ * arguments.
+ */
 function chosen(sections: readonly InfoSection[], words: readonly string[]): InfoSection[] {
   const asked = new Set(words.map((word) => word.toLowerCase()));
   const defaults = words.length === 0 || asked.has('default');

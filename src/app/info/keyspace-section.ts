@@ -1,4 +1,4 @@
-/** INFO keyspace: keys, volatile keys and their mean time to live, by database; INFO modules. */
+/** INFO keyspace (keys, keys with a TTL, and their average TTL, per database) and INFO modules. */
 import type { InfoLine, InfoSection } from './context.js';
 
 export const keyspaceSection: InfoSection = {
@@ -9,7 +9,7 @@ export const keyspaceSection: InfoSection = {
       if (db.size === 0) continue;
       const averageTtl = Math.floor(db.avgTtlMs);
       const counts = `keys=${db.size},expires=${db.expires.size},avg_ttl=${averageTtl}`;
-      // As later versions have it, but only once it says something.
+      // A field of later Redis versions, shown only when it is not zero.
       const hashes = db.fieldExpires.size > 0 ? `,subexpiry=${db.fieldExpires.size}` : '';
       yield [`db${db.index}`, counts + hashes];
     }

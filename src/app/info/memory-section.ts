@@ -1,4 +1,4 @@
-/** INFO memory: what is used, for what, and what the process takes beyond that. */
+/** INFO memory: `used_memory`, its breakdown, and the overhead of the process. */
 
 import os from 'node:os';
 import { v8Heap } from '../../platform/v8-heap.js';
@@ -47,7 +47,7 @@ export const memorySection: InfoSection = {
     yield* overhead('allocator_frag', activeBytes, allocatedBytes);
     yield* overhead('allocator_rss', activeBytes, activeBytes);
     yield* overhead('rss_overhead', residentBytes, activeBytes);
-    // What Node.js itself takes is no fragment of the data: that is rss_overhead.
+    // The memory of Node.js itself is not fragmentation; it is reported as rss_overhead.
     yield* overhead('mem_fragmentation', activeBytes, usedBytes);
     yield ['mem_not_counted_for_evict', report.aofBufferBytes + report.replicaBytes];
     yield ['mem_replication_backlog', report.backlogBytes];
@@ -70,7 +70,7 @@ function* withHuman(name: string, bytes: number): Generator<InfoLine> {
   yield [`${name}_human`, humanBytes(bytes)];
 }
 
-/** By how much `outer` exceeds what it holds, as a ratio and in bytes. */
+/** The overhead of `outer` over `inner`, as a ratio and in bytes. */
 function* overhead(name: string, outer: number, inner: number): Generator<InfoLine> {
   yield [`${name}_ratio`, (outer / Math.max(inner, 1)).toFixed(2)];
   yield [`${name}_bytes`, outer - inner];

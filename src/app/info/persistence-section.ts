@@ -1,4 +1,4 @@
-/** INFO persistence: snapshots, the append-only file, and loading. */
+/** INFO persistence: RDB saves, the AOF, and loading. */
 import type { AppendOnly } from '../../server/persistence/aof/append-only.js';
 import type { InfoLine, InfoSection, LoadProgress } from './context.js';
 
@@ -10,7 +10,8 @@ export const persistenceSection: InfoSection = {
     const { copiedBytes, processed, total } = snapshots;
     yield ['loading', loading.isActive && !loading.isBeside ? 1 : 0];
     yield ['async_loading', loading.isBeside ? 1 : 0];
-    // Nothing is copied by the system, but entries are encoded ahead when they are about to change.
+    // There is no fork and no copy-on-write. These report the entries that were encoded early
+    // because a write was about to change them.
     yield ['current_cow_peak', copiedBytes];
     yield ['current_cow_size', copiedBytes];
     yield ['current_cow_size_age', 0];
@@ -59,7 +60,7 @@ function* appendOnlyLines({ file, rewriter }: AppendOnly): Generator<InfoLine> {
   yield ['aof_delayed_fsync', writer.delayedSyncs];
 }
 
-/** How far a load has come, and when it will be done if it goes on like that. */
+/** The progress of a load, and the time left at its current rate. */
 function* progress(loading: LoadProgress): Generator<InfoLine> {
   const { bytesRead, seconds, startedMs, totalBytes, usedMemory } = loading;
   let percent = 0;
@@ -68,7 +69,7 @@ function* progress(loading: LoadProgress): Generator<InfoLine> {
     percent = (bytesRead / totalBytes) * 100;
     left = totalBytes - bytesRead;
   } else if (usedMemory > 0) {
-    // Of data from a socket only that is known, which is no good measure of their length.
+    // A diskless sync has no known length, so estimate it from the master's memory usage.
     percent = Math.min((bytesRead / usedMemory) * 100, ALMOST_ALL);
     left = Math.max(usedMemory - bytesRead, 1);
   }

@@ -1,4 +1,4 @@
-/** What INFO replication says of a server that follows another one. */
+/** The lines of INFO replication that only a replica has. */
 import type { InfoContext, InfoLine } from './context.js';
 
 export function* replicaLines({ clock, config, replication }: InfoContext): Generator<InfoLine> {
@@ -43,7 +43,10 @@ export function* replicaLines({ clock, config, replication }: InfoContext): Gene
   yield ['replica_resync_in_seconds', Math.ceil(resyncInMs / 1000)];
 }
 
-/** Sentinels promote the lowest priority first, and never 0. This is the greatest that they parse. */
+/**
+ * Sentinels promote the replica with the lowest priority first, and never one with 0. This is the
+ * highest value that they parse.
+ */
 const LAST_PRIORITY = 2 ** 31 - 1;
-/** What Redis says while the data are of no place in a history. */
+/** The offset that Redis reports before a replica has ever synced. */
 const NO_OFFSET = 1;

@@ -23,7 +23,7 @@ export const replicationSection: InfoSection = {
         `ip=${ip},port=${port},state=${state},offset=${ackedOffset},lag=${lagSeconds}`,
       ];
     }
-    // As nothing of the kind is known elsewhere, it is told only when it says something.
+    // Redis has no such fields, so they are shown only when they are not zero.
     const { isSlowing, waitedMs } = replication.pace;
     if (waitedMs > 0) {
       yield ['writers_slowed_for_replicas', isSlowing ? 1 : 0];

@@ -1,9 +1,12 @@
-/** The text of one section of INFO. Most lines say the same as the last time, and are not spelled again. */
+/**
+ * Renders one section of INFO. Most lines are unchanged since the last call, so their text is
+ * cached.
+ */
 import type { InfoContext, InfoLine, InfoSection } from './context.js';
 
 export class SectionText {
   private readonly heading: string;
-  /** The lines of the last time, the text of each, and of all. */
+  /** The lines of the last call, the text of each, and the text of the section. */
   private readonly lines: InfoLine[] = [];
   private readonly texts: string[] = [];
   private whole: string | undefined = undefined;
@@ -20,7 +23,7 @@ export class SectionText {
       const last = lines[count];
       if (last === undefined || last[0] !== line[0] || last[1] !== line[1]) {
         lines[count] = line;
-        // Joined, a string is in one piece; added up, it is a tree that each reader has to walk.
+        // `join` makes a flat string. `+` would make a rope that each reader has to traverse.
         texts[count] = [line[0], ':', line[1], '\r\n'].join('');
         this.whole = undefined;
       }

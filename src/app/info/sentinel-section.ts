@@ -1,4 +1,4 @@
-/** INFO sentinel. */
+/** INFO sentinel: TILT, scripts, and the state of each monitored master. */
 import { CRASH_POINTS } from '../../sentinel/state/view.js';
 import type { InfoLine, InfoSection } from './context.js';
 

@@ -1,4 +1,4 @@
-/** INFO server: what runs here, since when, and where it listens. */
+/** INFO server: versions, uptime and listeners. */
 import os from 'node:os';
 import type { ListenerFacts } from '../../server/network/listeners.js';
 import type { InfoContext, InfoLine, InfoSection } from './context.js';
@@ -6,9 +6,9 @@ import type { InfoContext, InfoLine, InfoSection } from './context.js';
 /** 16 hexadecimal digits that stay the same for a version. */
 const REDIS_BUILD_ID = '7265737064070206';
 const DAY_SECONDS = 24 * 3600;
-/** Each kind of listener has a number of its own. */
+/** The fixed number of each kind of listener in `listenerN`. */
 const LISTENER_NUMBERS = { tcp: 0, unix: 1, tls: 2 } as const;
-/** How Node waits for sockets. */
+/** The I/O multiplexing API that libuv uses on each platform. */
 const POLLING: Partial<Record<NodeJS.Platform, string>> = {
   linux: 'epoll',
   darwin: 'kqueue',

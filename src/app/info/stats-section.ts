@@ -1,4 +1,4 @@
-/** INFO stats: what has been done since the start or CONFIG RESETSTAT, and INFO debug. */
+/** INFO stats (counters since startup or CONFIG RESETSTAT) and INFO debug. */
 import type { InfoContext, InfoLine, InfoSection } from './context.js';
 
 export const statsSection: InfoSection = {
@@ -33,7 +33,7 @@ function* trafficLines({ replication, stats }: InfoContext): Generator<InfoLine>
 function* keyspaceLines(context: InfoContext): Generator<InfoLine> {
   const { clients, eviction, expireCycle, keyspace, scripting } = context;
   yield ['expired_keys', keyspace.expired];
-  // As later versions have it, but only once it says something.
+  // A field of later Redis versions, shown only when it is not zero.
   if (keyspace.expiredFields > 0) yield ['expired_subkeys', keyspace.expiredFields];
   yield ['expired_stale_perc', (expireCycle.staleShare * 100).toFixed(2)];
   yield ['expired_time_cap_reached_count', expireCycle.timeLimitReached];

@@ -1,4 +1,4 @@
-/** The arguments of `respd cli`. Options have the names that they have in redis-cli. */
+/** Parses the arguments of `respd cli`. Options have the same names as in redis-cli. */
 import { unescape as decode } from 'node:querystring';
 import { nearest } from '../../server/config/guesses.js';
 import { UsageError, wholeNumber } from '../usage-error.js';
@@ -6,17 +6,17 @@ import { UsageError, wholeNumber } from '../usage-error.js';
 export interface ClientOptions {
   host: string;
   port: number;
-  /** Of a Unix socket; '': none. */
+  /** The path of a Unix socket; empty for TCP. */
   path: string;
   user: string;
   password: string;
   db: number;
   usesTls: boolean;
-  /** Files, by the names of Node's options for TLS. */
+  /** File paths, under the names of Node's TLS options. */
   readonly tlsFiles: { ca?: string; cert?: string; key?: string };
-  /** Undefined: 2, or 3 for JSON. */
+  /** The RESP version. By default 2, or 3 with --json. */
   protocol: number | undefined;
-  /** Undefined: readable in a terminal, else raw. */
+  /** By default `readable` in a terminal, and `raw` otherwise. */
   format: 'readable' | 'raw' | 'json' | undefined;
   wantsHelp: boolean;
   command: readonly string[];
@@ -43,7 +43,7 @@ Cluster redirections are followed. The exit status is 1 if any command failed.
 const MAX_PORT = 65535;
 const MAX_DB = 2 ** 31 - 1;
 
-/** @param value takes the next argument */
+/** @param value consumes the next argument */
 type Option = (value: () => string, options: ClientOptions) => Partial<ClientOptions>;
 
 const OPTIONS = new Map<string, Option>([
@@ -70,7 +70,7 @@ const OPTIONS = new Map<string, Option>([
   ['--raw', () => ({ format: 'raw' })],
   ['--no-raw', () => ({ format: 'readable' })],
   ['--help', () => ({ wantsHelp: true })],
-  // redis-cli follows redirections only with this.
+  // redis-cli needs this to follow redirections; `respd cli` always does.
   ['-c', () => ({})],
 ]);
 const LONG_NAMES = new Map([

@@ -1,4 +1,7 @@
-/** What `respd cli` knows of commands while they are typed. All of it comes from their declarations. */
+/**
+ * Completion, argument hints and `help` for `respd cli`. All of it derives from the command
+ * declarations.
+ */
 import { commandsOf } from '../../app/mode.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { lineWords } from '../../server/config/config-lines.js';
@@ -13,9 +16,9 @@ const COMMANDS = [
 
 interface Found {
   readonly spec: CommandSpec;
-  /** In capitals, with its container's. */
+  /** In upper case, including its container command. */
   readonly name: string;
-  /** The words behind that. */
+  /** The arguments after the name. */
   readonly given: readonly string[];
 }
 
@@ -33,7 +36,7 @@ function find(words: readonly string[]): Found | undefined {
   };
 }
 
-/** As readline wants it: what the last word may become, and that word. */
+/** A readline completer. @returns the completions of the last word, and that word */
 export function complete(line: string): [string[], string] {
   const words = line
     .trimStart()
@@ -49,7 +52,7 @@ export function complete(line: string): [string[], string] {
   return [fitting.sort().map((word) => `${begun}${word.slice(begun.length)} `), begun];
 }
 
-/** The arguments that may still follow; '': none, or it can't be told. */
+/** The arguments that may still follow; empty if there are none or they are unknown. */
 export function hint(line: string): string {
   const found = find(lineWords(line) ?? []);
   if (found === undefined) return '';
@@ -103,7 +106,7 @@ function usageOnce({ args, display, name, token, type }: ArgSpec): string {
   return `${token ?? ''} ${value}`.trim();
 }
 
-/** The words that an argument needs, if it begins with this one. */
+/** The tokens and values that an argument requires when it begins with `first`. */
 function wordsOf({ args, display, name, token, type }: ArgSpec, first: string): string[] {
   const chosen = args?.find((arg) => tokensOf(arg).includes(first)) ?? args?.[0];
   const parts = type === 'oneof' ? [chosen!] : args?.filter((arg, i) => i === 0 || !arg.optional);

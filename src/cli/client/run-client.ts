@@ -1,4 +1,4 @@
-/** `respd cli`: a client for those who have no redis-cli. */
+/** `respd cli`: a command-line client for machines without redis-cli. */
 import { createInterface } from 'node:readline';
 import type { TypedReply } from '../../resp/reply-tagger.js';
 import { jsonReply, rawValues, readableReply } from '../../resp/reply-text.js';
@@ -19,7 +19,7 @@ export async function runClient(args: readonly string[]): Promise<number> {
     stdout.write(CLIENT_HELP);
     return 0;
   }
-  // `respd cli MONITOR | head` has seen enough.
+  // EPIPE is normal, as in `respd cli MONITOR | head`.
   stdout.on('error', ({ code }) => process.exit(code === 'EPIPE' ? 0 : 1));
   const { command, format = stdout.isTTY ? 'readable' : 'raw' } = options;
   const session = new Session(options, (reply, request) => show(format, reply, request));
@@ -38,7 +38,7 @@ export async function runClient(args: readonly string[]): Promise<number> {
   }
 }
 
-/** Lines are run as they come, and their bytes stay as they are. */
+/** Runs each line as it arrives, without changing its bytes. */
 async function runPiped(session: Session): Promise<number> {
   const input = process.stdin.setEncoding('latin1');
   let status = 0;
@@ -52,7 +52,7 @@ async function runPiped(session: Session): Promise<number> {
   return status;
 }
 
-/** @returns whether all went well */
+/** @returns whether the command succeeded */
 async function runLine(session: Session, line: Buffer): Promise<boolean> {
   if (/^\s*(#|$)/.test(line.toString('latin1'))) return true;
   const words = splitArgs(line);

@@ -1,4 +1,7 @@
-/** The connection of `respd cli`. It is made anew when it was lost or redirected, as the same user in the same database. */
+/**
+ * The connection of `respd cli`. After a disconnect or a redirection it reconnects, as the same
+ * user and to the same database.
+ */
 import { readFileSync } from 'node:fs';
 import { connect, isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -7,7 +10,7 @@ import type { TypedReply } from '../../resp/reply-tagger.js';
 import { type Argument, CommandError, Link } from '../../server/network/link.js';
 import type { ClientOptions } from './client-options.js';
 
-/** The command that is answered again and again. */
+/** The commands that are followed by an endless stream of replies. */
 const STREAMS = /^(monitor|[ps]?subscribe)$/;
 /** In RESP3 these have no reply, only pushes. */
 const UNSUBSCRIBES = /^[ps]?unsubscribe$/;
@@ -17,7 +20,7 @@ const MAX_REDIRECTIONS = 16;
 export class Session {
   private link: Link | undefined = undefined;
   private isInTransaction = false;
-  /** What a new connection is sent first, by the command's name. */
+  /** The commands that set up a new connection (AUTH, HELLO, SELECT), by name. */
   private readonly greetings = new Map<string, readonly Argument[]>();
 
   constructor(
@@ -42,8 +45,10 @@ export class Session {
   }
 
   /**
-   * Shows the reply; of MONITOR and SUBSCRIBE all that comes, until the connection ends.
-   * @returns whether it was no error @throws CommandError: there is no connection
+   * Sends a command and shows its reply. For MONITOR and SUBSCRIBE it shows all messages until the
+   * connection ends.
+   * @returns false for an error reply
+   * @throws CommandError if there is no connection
    */
   async run(words: readonly Buffer[]): Promise<boolean> {
     const name = String(words[0]).toLowerCase();
@@ -70,7 +75,7 @@ export class Session {
     }
   }
 
-  /** Ends the connection, and with it a command that waits. */
+  /** Closes the connection, which also ends a blocked command. */
   close(): void {
     const { link } = this;
     this.link = undefined;
@@ -82,7 +87,7 @@ export class Session {
   async connected(): Promise<Link> {
     if (this.link?.isOpen) return this.link;
     if (this.isInTransaction) {
-      // Its other commands would run, each by itself.
+      // After a reconnect, the rest of the transaction would run as separate commands.
       this.close();
       throw new CommandError('CLOSED the connection has ended, and the transaction with it');
     }
@@ -115,13 +120,14 @@ export class Session {
     }
   }
 
-  /** @returns undefined: there is no reply to be shown */
+  /** @returns undefined if there is no reply to show */
   private async ask(
     link: Link,
     name: string,
     words: readonly Buffer[],
   ): Promise<TypedReply | undefined> {
-    // A server that is there ends the connection in place of a reply.
+    // SHUTDOWN closes the connection instead of replying, so check with PING that the server is
+    // there.
     if (name === 'shutdown')
       return link.request(['PING']).then(() => link.request(words).catch(() => undefined));
     try {
@@ -136,7 +142,7 @@ export class Session {
     }
   }
 
-  /** Shows what comes. @returns an error, or the last of so many messages */
+  /** Shows incoming messages. @returns an error, or message number `count` */
   private listen(link: Link, words: readonly Buffer[], count: number): Promise<TypedReply> {
     const { onMessage } = link;
     let left = count;
@@ -161,7 +167,7 @@ export class Session {
   }
 }
 
-/** Why a session has no connection, and what may help. */
+/** The message for a failed connection, with a hint where one helps. */
 export function failureText({ address }: Session, { code, message }: CommandError): string {
   if (code !== 'CLOSED') return message;
   const reason = message.slice(code.length + 1);

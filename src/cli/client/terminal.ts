@@ -1,4 +1,4 @@
-/** `respd cli` where somebody types: prompt, history, completion, and hints behind the cursor. */
+/** Interactive `respd cli`: prompt, history, completion, and hints after the cursor. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { complete, helpText, hint } from './command-help.js';
 import { failureText, type Session } from './session.js';
 
 const HISTORY_LINES = 1000;
-/** Lines that may hold a password are not written to the file. */
+/** Lines that may contain a password are not written to the history file. */
 const SECRET = /^\W*(auth|hello|migrate|acl\W+setuser|config\W+set|sentinel\W+(set|config))\b/i;
 const CLEAR_RIGHT = '\x1b[K';
 
@@ -62,7 +62,7 @@ export async function converse(
   editor.close();
 }
 
-/** A hint is taken away before readline sees a key, and drawn anew afterwards. */
+/** A hint is erased before readline handles a key, and drawn again afterwards. */
 function showHints(editor: Interface): void {
   const { stdin, stdout } = process;
   const isAtEnd = () => editor.cursor === editor.line.length;
@@ -91,6 +91,6 @@ function writeHistory(file: string, lines: readonly string[]): void {
   try {
     writeFileSync(file, `${kept.join('\n')}\n`, { mode: 0o600 });
   } catch {
-    // Without a home, as in many containers, the history lasts as long as the process.
+    // Without a writable home, as in many containers, the history is kept only in memory.
   }
 }

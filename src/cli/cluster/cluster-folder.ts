@@ -1,4 +1,4 @@
-/** The folder of `respd cluster`: one inside it for each node, named by its port. */
+/** The directory of `respd cluster`. Each node has a subdirectory that is named after its port. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,8 +13,8 @@ import { type ClusterShape, MAX_NODES } from './cluster-options.js';
 const FILE = 'nodes.conf';
 
 /**
- * Takes the cluster that is in the folder, or lays out a new one.
- * @param ip at which the nodes reach each other
+ * Reuses the cluster in `dir`, or writes the nodes.conf files of a new one.
+ * @param ip the address at which the nodes reach each other
  * @returns the nodes' ports, and whether they are new
  * @throws UsageError
  */
@@ -55,7 +55,7 @@ export function prepareFolder(
   return { ports, isNew: true };
 }
 
-/** A folder that can't be read throws: its node must not be left out of the cluster. */
+/** Throws for an unreadable directory, because its node must not be silently left out. */
 function isNodeFolder(path: string): boolean {
   return nodeDisk.isFolder(path) && hasFile(nodeDisk, join(path, FILE));
 }

@@ -1,4 +1,4 @@
-/** The arguments of `respd cluster`. */
+/** Parses the arguments of `respd cluster`. */
 import { BUS_PORT_OFFSET } from '../../server/api/cluster/cluster.js';
 import { findDirective } from '../../server/config/directives/index.js';
 import { nearest } from '../../server/config/guesses.js';
@@ -6,20 +6,20 @@ import { UsageError, wholeNumber } from '../usage-error.js';
 
 export interface ClusterShape {
   readonly masters: number;
-  /** Of each master. */
+  /** Per master. */
   readonly replicas: number;
-  /** Of the first node. */
+  /** The port of the first node. */
   readonly port: number;
 }
 
 export interface ClusterOptions {
-  /** As far as it was given. */
+  /** Only the options that were given. */
   readonly shape: Partial<ClusterShape>;
-  /** Undefined: nothing is kept. */
+  /** Undefined if nothing is persisted. */
   readonly dir: string | undefined;
-  /** Of the first node; 0: none. */
+  /** The HTTP port of the first node; 0 for none. */
   readonly httpPort: number;
-  /** The other options with their values, by name: each node gets them. */
+  /** All other options with their values. They are passed to each node. */
   readonly directives: readonly (readonly [name: string, ...values: string[]])[];
 }
 
@@ -39,7 +39,9 @@ Any other option is a directive and applies to every node. Nodes listen on 127.0
 export const MAX_NODES = 100;
 const MAX_PORT = 65535 - MAX_NODES;
 const OWN = ['masters', 'replicas', 'port', 'dir', 'http-port'];
-/** The nodes could not share these, or could not be watched with them. */
+/**
+ * Directives that the nodes cannot share, or that would keep the launcher from supervising them.
+ */
 const REFUSED =
   /^(daemonize|unixsocket|pidfile|tls(-.*)?|cluster-(enabled|port|config-file|announce-.*port))$/;
 

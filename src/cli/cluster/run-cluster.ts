@@ -1,4 +1,7 @@
-/** `respd cluster`: a process for each node, one log, one end. What passes between them is in launched.ts. */
+/**
+ * `respd cluster`: runs one process per node, merges their output, and stops them together.
+ * launched.ts has the protocol between them.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -31,7 +34,7 @@ export async function runCluster(args: readonly string[]): Promise<number> {
     );
     const nodes = new Nodes(options, dir, ports);
     await nodes.run();
-    // Else the next attempt, on other ports, would find a cluster there.
+    // Otherwise the next attempt, with other ports, would find this cluster there.
     if (isNew && !nodes.mayHaveServed) for (const port of ports) remove(join(dir, String(port)));
     return nodes.status;
   } catch (error) {
@@ -56,7 +59,7 @@ class Nodes {
     private readonly ports: readonly number[],
   ) {}
 
-  /** Resolves when all have ended. */
+  /** Resolves when all nodes have exited. */
   async run(): Promise<void> {
     process.on('SIGINT', () => (this.isEnding ? this.killAll() : this.endAll()));
     for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => this.endAll());
@@ -65,7 +68,8 @@ class Nodes {
   }
 
   private runNode(port: number): Promise<void> {
-    // In a group of its own: Ctrl-C is to reach it once, and from here. Windows would open a window for that.
+    // In its own process group, so that Ctrl-C reaches it only through the launcher. On Windows
+    // that would open a window.
     const child = fork(process.argv[1]!, this.argumentsOf(port), {
       detached: process.platform !== 'win32',
       env: { ...process.env, [LAUNCHED]: '1' },
@@ -147,7 +151,7 @@ class Nodes {
   }
 
   private tell(order: 'begin' | 'end'): void {
-    // One that has just ended needs no order.
+    // Ignore the error from a node that has just exited.
     for (const child of this.running) child.send(order, () => {});
   }
 }
