@@ -74,7 +74,7 @@ async function choose(port, policy) {
 }
 
 /**
- * @param {import('./servers.mjs').BenchServer} server @param {number} depth @param {number} total
+ * @param {import('./lib/servers.mjs').BenchServer} server @param {number} depth @param {number} total
  * @returns {Promise<number>} microseconds
  */
 async function cpuPerSet({ pid, port }, depth, total) {

@@ -14,7 +14,7 @@ const KILLS = 20;
 const TIMEOUT_MS = 2000;
 const OPTIONS = ['--cluster-node-timeout', String(TIMEOUT_MS), '--repl-diskless-sync-delay', '0'];
 
-/** @typedef {import('./servers.mjs').BenchServer} BenchServer */
+/** @typedef {import('./lib/servers.mjs').BenchServer} BenchServer */
 
 export async function benchFailover() {
   console.log(`\n## Failover in a cluster\n\n${machineLine(machine())}`);

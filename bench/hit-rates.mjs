@@ -175,7 +175,7 @@ class Side {
   }
 
   /**
-   * @param {import('./servers.mjs').BenchServer} server @param {Connection} connection
+   * @param {import('./lib/servers.mjs').BenchServer} server @param {Connection} connection
    * @param {number} limit
    */
   constructor(server, connection, limit) {

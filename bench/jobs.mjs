@@ -53,9 +53,9 @@ export async function benchJobs({ rounds, requests = JOBS }) {
 }
 
 /**
- * @param {import('./servers.mjs').BenchServer} server
+ * @param {import('./lib/servers.mjs').BenchServer} server
  * @param {number} wanted jobs, at least
- * @returns {Promise<import('./run.mjs').Run>}
+ * @returns {Promise<import('./lib/run.mjs').Run>}
  */
 export async function runJobs({ pid, port }, wanted = JOBS) {
   // The native part of what BullMQ packs its messages with is not installed.

@@ -60,7 +60,7 @@ class Side {
   /** @type {Parser | undefined} */
   parser = undefined;
 
-  /** @param {import('./servers.mjs').BenchServer} server */
+  /** @param {import('./lib/servers.mjs').BenchServer} server */
   constructor(server) {
     this.server = server;
     const buffer = Buffer.allocUnsafe(1 << 20);
@@ -127,7 +127,7 @@ class Side {
 
 /**
  * The requests whose work grows with the value. Of strings, O(1) says nothing: all bytes are moved.
- * @param {import('./data-cases.mjs').Declaration[]} commands
+ * @param {import('./lib/data-cases.mjs').Declaration[]} commands
  * @param {string} family @param {(typeof SIZES)[number]} size @returns {Case[]}
  */
 function casesOf(commands, family, size) {

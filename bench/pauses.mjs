@@ -37,8 +37,8 @@ const LOAD_TIME_EXTRA_MS = 2000;
 const REPORT_DELAY_MS = 100;
 const DRIVER_NICENESS = 10;
 
-/** @typedef {import('./observe.mjs').PhaseSummary} PhaseSummary */
-/** @typedef {import('./probe.mjs').PingSummary} PingSummary */
+/** @typedef {import('./lib/observe.mjs').PhaseSummary} PhaseSummary */
+/** @typedef {import('./lib/probe.mjs').PingSummary} PingSummary */
 /**
  * @typedef {object} Phase
  * @property {string} name
@@ -70,7 +70,7 @@ export async function benchPauses({ keys }) {
   }
 }
 
-/** @param {import('./servers.mjs').BenchServer} server @param {number} keys */
+/** @param {import('./lib/servers.mjs').BenchServer} server @param {number} keys */
 async function probed(server, keys) {
   const probe = startProbe(server);
   try {
@@ -81,8 +81,8 @@ async function probed(server, keys) {
 }
 
 /**
- * @param {import('./servers.mjs').BenchServer} server
- * @param {import('./probe.mjs').Probe} probe
+ * @param {import('./lib/servers.mjs').BenchServer} server
+ * @param {import('./lib/probe.mjs').Probe} probe
  * @param {number} keys
  */
 async function runPhases(server, probe, keys) {

@@ -32,13 +32,13 @@ const MEMORY_POLL_MS = 200;
 const PATIENCE_MS = 300_000;
 const DRIVER_NICENESS = 10;
 
-/** @typedef {import('./servers.mjs').BenchServer} BenchServer */
+/** @typedef {import('./lib/servers.mjs').BenchServer} BenchServer */
 /**
  * @typedef {object} Run
  * @property {string} server
  * @property {string} what
  * @property {number} seconds
- * @property {import('./probe.mjs').PingSummary} ping
+ * @property {import('./lib/probe.mjs').PingSummary} ping
  * @property {number | undefined} turnMs
  * @property {number | undefined} extra as a part of what the server took before
  * @property {number} writesPerSecond
@@ -81,7 +81,7 @@ export async function benchPersist({ keys }) {
 }
 
 /**
- * @param {BenchServer} server @param {import('./probe.mjs').Probe} probe
+ * @param {BenchServer} server @param {import('./lib/probe.mjs').Probe} probe
  * @param {number} keys @param {readonly string[]} looksAt
  * @returns {Promise<Run[]>}
  */

@@ -13,8 +13,8 @@ const SAMPLE_US = 500;
 const SHOWN_FUNCTIONS = 15;
 const JOBS = 20_000;
 
-/** @typedef {import('./servers.mjs').BenchServer} BenchServer */
-/** @typedef {import('./flame-graph.mjs').Frame} Frame */
+/** @typedef {import('./lib/servers.mjs').BenchServer} BenchServer */
+/** @typedef {import('./lib/flame-graph.mjs').Frame} Frame */
 
 /** @param {string} name of a test, a group, or `jobs` @param {import('./main.mjs').Options} options */
 export async function profile(name, { depths, requests, rounds, seconds }) {

@@ -24,7 +24,7 @@ const LONG_QUERIES = [
   'FT.AGGREGATE idx * GROUPBY 1 @tag REDUCE AVG 1 @price',
 ];
 
-/** @param {import('./servers.mjs').BenchServer} server @param {number} total hashes */
+/** @param {import('./lib/servers.mjs').BenchServer} server @param {number} total hashes */
 async function fill({ port }, total) {
   const words = ['HSET', 'd:1#######', 'tag', 't1##', 'price', '###', 'text', 'plain words w#####'];
   const template = new Template(words, [

@@ -25,10 +25,10 @@ import { ask } from './lib/wire.mjs';
 /** The difference to the bare server is small beside the noise: it gets so many times the rounds. */
 const BARE_ROUNDS_FACTOR = 3;
 
-/** @typedef {import('./tests.mjs').BenchTest} BenchTest */
-/** @typedef {import('./servers.mjs').BenchServer} BenchServer */
+/** @typedef {import('./lib/command-cases.mjs').BenchTest} BenchTest */
+/** @typedef {import('./lib/servers.mjs').BenchServer} BenchServer */
 /** @typedef {import('./main.mjs').Options} Options */
-/** @typedef {import('./run.mjs').Run} Run */
+/** @typedef {import('./lib/run.mjs').Run} Run */
 /** @typedef {Awaited<ReturnType<typeof measure>>} Row */
 
 /** @param {Options & { tests: BenchTest[] }} options */

@@ -46,13 +46,13 @@ const SLOW_ATTEMPTS = 3;
 const SETS = 1_000_000;
 const SET_ROUNDS = 5;
 
-/** @typedef {import('./servers.mjs').BenchServer} BenchServer */
+/** @typedef {import('./lib/servers.mjs').BenchServer} BenchServer */
 /**
  * @typedef {object} Run
  * @property {string} master
  * @property {number} seconds until both replicas are in sync
  * @property {number} writesPerSecond
- * @property {import('./probe.mjs').PingSummary | undefined} ping
+ * @property {import('./lib/probe.mjs').PingSummary | undefined} ping
  * @property {number | undefined} turnMs
  * @property {number | undefined} onCoreMs the longest that a turn has computed
  * @property {number | undefined} extra as a part of what the master took before

@@ -17,11 +17,11 @@ const CONNECTING_TRIES = 8;
 const MIN_REQUESTS = 1000;
 const MAX_REQUESTS = 20_000_000;
 
-/** @typedef {import('./tests.mjs').BenchTest} BenchTest */
+/** @typedef {import('./command-cases.mjs').BenchTest} BenchTest */
 /** @typedef {import('./servers.mjs').BenchServer} BenchServer */
 /** @typedef {{ cpuUs: number, perSecond: number }} Run */
 
-/** @param {BenchServer} server @param {import('./tests.mjs').Fill[]} [fills] */
+/** @param {BenchServer} server @param {import('./command-cases.mjs').Fill[]} [fills] */
 export async function fill({ port }, fills = []) {
   for (const { args, count } of fills) {
     await drive({ port, connections: 1, depth: 4096, total: count, template: new Template(args) });

@@ -3,11 +3,6 @@ import type { CommandSpec } from '../../src/server/api/command.js';
 import type { Random } from '../differential/random.js';
 import { encodeCommand } from '../support/resp-client.js';
 
-export interface Stream {
-  bytes: Buffer;
-  chunks: Buffer[];
-}
-
 /** What protocols are made of, and what breaks them. */
 const PIECES = [
   ...['*', '$', '\r', '\n', '\r\n', '\0', '-', '0', '1', '9', ' ', '"', "'", '\\', '\xff', '\v'],

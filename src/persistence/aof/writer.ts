@@ -486,5 +486,3 @@ interface SyncJob {
 const MULTI = encodeRequest('MULTI');
 const EXEC = encodeRequest('EXEC');
 const NO_SPACE = Object.assign(new Error('no space'), { code: 'ENOSPC' });
-
-export { NO_DATABASE };

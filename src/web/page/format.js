@@ -48,11 +48,6 @@ export function ttl(ms) {
   return ms < 0 ? 'none' : duration(ms / 1000);
 }
 
-/** @param {number} ms Unix time */
-export function time(ms) {
-  return new Date(ms).toLocaleTimeString();
-}
-
 const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
 const MAX_INDENT = 20;
 
