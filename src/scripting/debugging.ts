@@ -1,39 +1,40 @@
 /**
- * What a scripting language is to a debugger, and the debugger to it. Nothing here is of one language.
+ * The language-neutral interface between a scripting engine and the debugger.
  *
  *     the script ──probe.onLine(line, script)──> the debugger: stop? ── yes ──> the script pauses
- *     the debugger ──script.frames(), evaluate(…)──> what it shows of the script meanwhile
- *     the debugger ──Execution.resume()──> the script goes on
+ *     the debugger ──script.frames(), evaluate(…)──> inspects the paused script
+ *     the debugger ──Execution.resume()──> the script continues
  *
- * A script that is debugged is compiled anew for it, so that others lose nothing.
+ * A debugged script is compiled separately, with hooks, so that normal scripts pay nothing for
+ * them.
  */
 
-/** What follows a script's steps. */
+/** The debugger's hooks, called by the running script. */
 export interface Probe {
-  /** A line is about to run. @returns whether the script is to pause before it */
+  /** The line hook, called before a line runs. @returns whether the script must pause first */
   onLine(line: number, script: StoppedScript): boolean;
-  /** The script asks to be stopped at its next line. */
+  /** redis.breakpoint(): the script asks to stop at its next line. */
   onBreakpoint(): void;
-  /** The script tells something, as values are shown. */
+  /** redis.debug(): the script prints values, already formatted for display. */
   onMessage(values: readonly string[]): void;
 }
 
-/** A script that has stopped. Texts are latin1, values as they are shown to people. */
+/** A script paused in the debugger. Strings are latin1, and values are formatted for display. */
 export interface StoppedScript {
-  /** The functions that are running, the innermost first. */
+  /** The call stack, innermost frame first. */
   frames(): readonly StackFrame[];
-  /** One of the arguments that all scripts have; undefined: there is none of this name. */
+  /** A predefined argument (KEYS or ARGV in Lua); undefined if there is none of that name. */
   argument(name: string): string | undefined;
-  /** Compiles and runs some code, whose value is shown. */
+  /** Compiles and runs code, and returns its formatted result or error. */
   evaluate(code: string): { readonly text: string; readonly isError: boolean };
-  /** Runs a command of the server as the script would. */
+  /** Runs a server command as if the script had called it. */
   command(words: readonly string[]): void;
 }
 
 export interface StackFrame {
-  /** As it was called; undefined: that is not known. */
+  /** The function's name at its call site; undefined if unknown. */
   readonly name: string | undefined;
   readonly line: number;
-  /** Local variables, the innermost last. */
+  /** Local variables, the innermost scope last. */
   variables(): readonly (readonly [name: string, value: string])[];
 }

@@ -1,16 +1,16 @@
 /**
- * What a scripting language is to the server, and the server to it. Nothing here is of one language.
+ * The language-neutral interface between the server and a scripting engine.
  *
  *     server ──compile(source)──────────> Script
  *            ──start(host, args)────────> Execution ──resume()──> done, or paused ──resume()──> …
  *            <──host.call()── a command, its arguments in host.request, its reply in host.reply
- *            ──writeResult(reply)───────> what the script has returned, as the client gets it
+ *            ──writeResult(reply)───────> the script's return value, as the client's reply
  *
- * One script runs at a time. It runs in slices: `resume` comes back when the script is done, or soon
- * after `host.shouldYield()` has said that others want to run. An engine asks that every some hundred
- * microseconds, wherever the script is: in a loop, a pattern, a sort.
+ * One script runs at a time, in time slices: `resume` returns when the script has finished, or soon
+ * after `host.shouldYield()` has returned true. An engine must poll that every few hundred
+ * microseconds wherever the script is, including inside a loop, a pattern match or a sort.
  *
- * Texts are latin1: one character per byte.
+ * Strings are latin1: one character per byte.
  */
 import type { Args } from '../resp/args.js';
 import type { ReplyWriter } from '../resp/reply-writer.js';
@@ -18,9 +18,9 @@ import type { Probe } from './debugging.js';
 import type { RequestBuffer } from './request-buffer.js';
 
 export interface ScriptEngine {
-  /** As `#!` and FUNCTION LIST name it, in capitals. */
+  /** The name used in shebangs and by FUNCTION LIST, in uppercase. */
   readonly name: string;
-  /** Memory of the interpreters, in bytes. */
+  /** Memory of the interpreters for EVAL and for functions, in bytes. */
   readonly evalBytes: number;
   readonly functionBytes: number;
 
@@ -30,89 +30,89 @@ export interface ScriptEngine {
    */
   compile(source: string): Script;
   /**
-   * Compiles it so that its steps can be followed. It is to be started once.
+   * Compiles a script with debugger hooks. The result can be started only once.
    * @throws ScriptSyntaxError
    */
   compileForDebugging(source: string, probe: Probe): Script;
-  /** Forgets all that compiled scripts have left behind (SCRIPT FLUSH). */
+  /** Discards all state of EVAL scripts (SCRIPT FLUSH). */
   reset(): void;
   /**
-   * Begins to run the code of a library, which registers functions.
+   * Starts the top-level code of a library, which registers its functions.
    * @throws ScriptSyntaxError
    */
   loadLibrary(source: string, host: LibraryHost): Execution;
 }
 
-/** Something that can be run: a script, or a function of a library. */
+/** Compiled code that can be run: an EVAL script, or a function of a library. */
 export interface Script {
-  /** The memory of its compiled code, about; for a function, that of its whole library. */
+  /** Approximate size of the compiled code; for a function, that of its whole library. */
   readonly bytes?: number;
   /**
-   * Begins a run. Nothing of it has run yet when this returns.
-   * @param args a request, whose arguments from `firstKey` on are `keyCount` keys and the rest; they
-   *   are read at once
+   * Creates an execution. No script code runs until it is first resumed.
+   * @param args a request with `keyCount` keys from `firstKey` on, followed by the other arguments;
+   *   they are copied immediately
    */
   start(host: ScriptHost, args: Args, firstKey: number, keyCount: number): Execution;
 }
 
-/** A run of a script. */
+/** One execution of a script. */
 export interface Execution {
-  /** Runs on. @returns whether it is done: if not, it is to be resumed */
+  /** Runs one time slice. @returns true when finished, false if it must be resumed again */
   resume(): boolean;
-  /** Has it end with this error as soon as it is resumed; the script can't prevent it. */
+  /** Makes the script fail with this error when it is next resumed. The script cannot catch it. */
   kill(message: string): void;
-  /** Once it is done: why it has failed; undefined: it has not. */
+  /** After it has finished: the error, or undefined on success. */
   readonly failure: ScriptFailure | undefined;
-  /** Once it is done and has not failed: writes its result. */
+  /** After it has finished successfully: writes its result. */
   writeResult(reply: ReplyWriter): void;
 }
 
-/** An error that has ended a script. */
+/** An uncaught error that ended a script. */
 export interface ScriptFailure {
-  /** Begins with its code. */
+  /** The message, starting with its error code. */
   readonly text: string;
-  /** Where it happened: the chunk's name, and the line; undefined: not known. */
+  /** The chunk name and line where it was raised; undefined if unknown. */
   readonly source: string | undefined;
   readonly line: string | undefined;
-  /** Whether it was counted already, by the command that has failed with it. */
+  /** Whether the command that failed has already counted it in INFO errorstats. */
   readonly isCounted: boolean;
 }
 
-/** The source can't be compiled. */
+/** Thrown when a source does not compile. */
 export class ScriptSyntaxError {
   constructor(readonly message: string) {}
 }
 
 /** The server, as a running script sees it. */
 export interface ScriptHost {
-  /** Where the arguments of a command are put, its name first. */
+  /** Receives the name and arguments of the next command. */
   readonly request: RequestBuffer;
   /**
    * Runs the command in `request`.
-   * @returns the error that it was refused with, its code first where it has one of its own behind
-   *   a `-`; undefined: its reply is in `reply`, from replyStart to replyEnd
+   * @returns the error if the command was rejected, prefixed with `-CODE` if it has a specific
+   *   code; otherwise undefined, with the reply in `reply` from replyStart to replyEnd
    */
   call(): string | undefined;
   readonly reply: Buffer;
   readonly replyStart: number;
   readonly replyEnd: number;
-  /** What the command took, in microseconds; 0: next to nothing. */
+  /** The last command's execution time in microseconds; 0 if negligible. */
   readonly callMicros: number;
-  /** The protocol in which commands reply, 2 or 3; it holds until the script ends. */
+  /** The RESP version of command replies, 2 or 3. A change lasts until the script ends. */
   resp: number;
-  /** Which of ReplicationTarget are told of the commands from now on. */
+  /** Selects where subsequent writes are propagated (redis.set_repl): a ReplicationTarget. */
   setReplication(targets: number): void;
-  /** Whether the user may run the command in `request`; undefined: there is no such command. */
+  /** Whether ACLs allow the command in `request`; undefined if the command is unknown. */
   mayRun(): boolean | undefined;
-  /** @param level of LogLevel */
+  /** Writes to the server log. @param level a LogLevel */
   log(level: number, text: string): void;
-  /** Whether the script should pause. */
+  /** Whether the time slice is over, so that the script should pause. */
   shouldYield(): boolean;
 }
 
-/** The server, as the code of a library sees it while it is loaded. */
+/** The server, as a library's top-level code sees it during loading. */
 export interface LibraryHost {
-  /** @returns an error, if the function can't be registered */
+  /** @returns an error message if the function cannot be registered */
   register(entry: LibraryFunction): string | undefined;
   log(level: number, text: string): void;
   shouldYield(): boolean;
@@ -122,16 +122,16 @@ export interface LibraryFunction {
   readonly name: string;
   readonly body: Script;
   readonly description: string | undefined;
-  /** As scripts write them: `no-writes`. The engine has checked them with `isScriptFlag`. */
+  /** Flag names such as `no-writes`. The engine has validated them with `isScriptFlag`. */
   readonly flags: readonly string[];
 }
 
-/** Bits of `setReplication`. */
+/** Bit flags for `setReplication`. */
 export const ReplicationTarget = { None: 0, Aof: 1, Replicas: 2, All: 3 } as const;
 
 export const LogLevel = { Debug: 0, Verbose: 1, Notice: 2, Warning: 3 } as const;
 
-/** What a script may say of itself, in the order in which FUNCTION LIST shows it. */
+/** The flags that a script may declare, in the order in which FUNCTION LIST shows them. */
 export const SCRIPT_FLAGS = [
   'no-writes',
   'allow-oom',

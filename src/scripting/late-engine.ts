@@ -1,4 +1,4 @@
-/** An engine whose code is read when the first script or library comes. */
+/** Lazy loading of an engine: its code is loaded when the first script or library needs it. */
 import type { Probe } from './debugging.js';
 import type { Execution, LibraryHost, Script, ScriptEngine } from './engine.js';
 

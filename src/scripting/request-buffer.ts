@@ -1,6 +1,6 @@
 /**
- * The arguments of a command that a script runs, gathered one by one into the form in which requests
- * of clients come: bytes, and Args over them. The next command overwrites it.
+ * Collects the arguments of a command that a script calls, in the same form as a client's request:
+ * a byte buffer with Args over it. Each command overwrites the previous one.
  *
  *     begin(); addText('SET'); addText(key); addNumber(7);  ->  args
  *
@@ -12,14 +12,14 @@ import { writeLatin1 } from '../text/latin1.js';
 
 const START_BYTES = 4096;
 const START_COUNT = 32;
-/** A buffer beyond this is not kept, in bytes. */
+/** A buffer larger than this many bytes is released before the next command. */
 const KEEP_BYTES = 1024 * 1024;
 /** Offsets are 32-bit integers. */
 const MAX_BYTES = 0x7fffffff;
 
 export class RequestBuffer {
   readonly args: Args;
-  /** The first argument as it was added: the command's name. */
+  /** The first argument as the script passed it: the command name. */
   name = '';
   private end = 0;
 
@@ -32,7 +32,7 @@ export class RequestBuffer {
     );
   }
 
-  /** Begins a request. */
+  /** Starts a new request. */
   begin(): void {
     this.args.count = 0;
     this.end = 0;
@@ -42,20 +42,21 @@ export class RequestBuffer {
     }
   }
 
-  /** Bytes so far. */
+  /** The bytes added so far. */
   get size(): number {
     return this.end;
   }
 
   /**
-   * Adds an argument. @param text latin1
-   * @returns false: the request is too large
+   * Adds an argument.
+   * @param text latin1
+   * @returns false if the request is too large
    */
   addText(text: string): boolean {
     const { args } = this;
     const { length } = text;
     if (args.count === 0 && text === this.name) {
-      // Scripts often run the same command again, whose name is there still.
+      // Scripts often repeat a command, whose name is then still in the buffer.
       args.count = 1;
       args.lens[0] = length;
       this.end = length;
@@ -74,7 +75,7 @@ export class RequestBuffer {
     return true;
   }
 
-  /** Adds a number: an integer without a fraction or exponent, else as few digits as tell it. */
+  /** Adds a number: an integer without fraction or exponent, otherwise the shortest exact form. */
   addNumber(n: number): boolean {
     return this.addText(formatArgument(n));
   }
@@ -103,7 +104,7 @@ function doubled(table: Int32Array): Int32Array {
 }
 
 function formatArgument(n: number): string {
-  // What is no number has its sign set, as the processor makes it of 0/0.
+  // The NaN that x86-64 produces for 0/0 has its sign bit set.
   if (Number.isNaN(n)) return '-nan';
   return n === 0 ? '0' : formatDouble(n);
 }

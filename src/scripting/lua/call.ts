@@ -1,44 +1,49 @@
 /**
- * How functions are called, and what travels between them and the driver (run.ts).
+ * The calling convention, and the messages that generators yield to the driver (run.ts).
  *
- * Most functions of Lua exist twice: as a generator (`body`), which can pause anywhere, and as a plain
- * function (`raw`), which is several times faster and cannot pause. The plain one gives back BAIL
- * when it meets what it cannot do: call a generator, run for long, nest deep. The compiler makes a
- * plain form only of functions that have changed nothing that others could see wherever they may bail,
- * so that the caller simply calls the generator instead.
+ * Most Lua functions are compiled twice:
+ *
+ *     generator (`body`)   can pause anywhere
+ *     plain form (`raw`)   an ordinary function: several times faster, but cannot pause
+ *
+ * The plain form is a speculative fast path. It bails out by returning BAIL when it would have to
+ * call a generator, run for long or nest deeply. The compiler emits one only if no visible side
+ * effect can precede a bailout (generate/plain-forms.ts), so the caller can simply run the
+ * generator from the start instead.
  */
 import type { Site } from './site.js';
 import type { Coroutine, LuaValue, Results, Steps } from './value.js';
 
-/** From a plain form: call the generator. From an operator: it takes a metamethod. */
+/** From a plain form: run the generator instead. From an operator: a metamethod is needed. */
 export const BAIL = Symbol('bail') as unknown as Results & undefined;
 
-/** In place of a script's result: it is the last command's reply, as it came. */
+/** Stands in for a script's result: pass the last command's reply through unchanged. */
 export const PASSED = Symbol('passed') as unknown as undefined;
 
 /**
- * Counter of plain forms: steps in its low bits, depth from LEAVE on. The generated code adds
- * LEAVE + 1 when a plain form begins, takes LEAVE away when it ends, and asks `mayContinue` when a bit of
- * FULL is set: after STEPS_FULL steps, or 512 deep.
+ * Layout of `plainCount`, the counter of plain forms: steps in the low bits, call depth from the
+ * bit LEAVE up. Generated code adds LEAVE + 1 on entry to a plain form and subtracts LEAVE on exit.
+ * It calls `mayContinue` when a bit of FULL is set: after STEPS_FULL steps, or at depth 512.
  */
 export const LEAVE = 1 << 20;
 export const STEPS_FULL = 1 << 17;
 export const DEPTH_FULL = 1 << 29;
 export const FULL = STEPS_FULL | DEPTH_FULL;
 
-/** What is returned when nothing is: never written to. */
+/** The shared empty result list. Never modified. */
 export const NO_VALUES: LuaValue[] = [];
 
-/** Generators nested so deep, the driver takes over the next: so the stack of V8 stays small. */
+/** Generators nest this deep before the driver starts a new segment, to bound V8's stack. */
 export const SEGMENT = 64;
-/** Calls nested deeper are an error; PUC's LUAI_MAXCALLS. A multiple of SEGMENT. */
+/** The limit on call depth, after PUC Lua's LUAI_MAXCALLS. A multiple of SEGMENT. */
 export const MAX_DEPTH = 312 * SEGMENT;
-/** Calls that libraries and metamethods make, nested deeper, are an error: PUC's LUAI_MAXCCALLS. */
+/** The limit on nested calls made by libraries and metamethods: PUC Lua's LUAI_MAXCCALLS. */
 export const MAX_LIBRARY_DEPTH = 200;
 
 /**
- * `return f(...)` that could not be nested any more: whoever gets it as a result makes the call. It
- * is an array, so that code which looks whether results are an array finds it.
+ * A pending `return f(...)` that could not nest any deeper. The code that receives it as a result
+ * makes the call (a trampoline). It extends Array so that the usual check for multiple results also
+ * catches it.
  */
 export class TailCall extends Array<LuaValue> {
   callee: LuaValue = undefined;
@@ -53,7 +58,7 @@ export class TailCall extends Array<LuaValue> {
   }
 }
 
-/** Yielded to the driver: run this, and give me its result. */
+/** Yielded to the driver: run this generator as a new segment and send back its result. */
 export class Segment {
   constructor(
     readonly steps: Steps,
@@ -61,7 +66,7 @@ export class Segment {
   ) {}
 }
 
-/** Yielded to the driver: go on with a coroutine, and give me what it yields or returns. */
+/** Yielded to the driver: resume a coroutine and send back what it yields or returns. */
 export class Resume {
   constructor(
     readonly coroutine: Coroutine,
@@ -69,17 +74,17 @@ export class Resume {
   ) {}
 }
 
-/** Yielded to the driver: give these to the one who resumed this coroutine. */
+/** Yielded to the driver: coroutine.yield, with the values for the resumer. */
 export class YieldValues {
   constructor(readonly values: LuaValue[]) {}
 }
 
-/** The first of results, nil if there is none. */
+/** The first result, or nil if there is none. */
 export function first(results: Results): LuaValue {
   return Array.isArray(results) ? results[0] : results;
 }
 
-/** Results as a list that may be kept, not written to. */
+/** Results as an array, which may be retained but not modified. */
 export function list(results: Results): LuaValue[] {
   return Array.isArray(results) ? results : [results];
 }

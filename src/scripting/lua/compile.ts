@@ -1,6 +1,6 @@
 /**
- * Source of Lua to a function: parses it, finds out what can be known of its variables, writes
- * JavaScript and has V8 compile that.
+ * The compiler's entry point, from Lua source to a function: parses, infers which variables are
+ * numbers, generates JavaScript and compiles that with `new Function`.
  */
 import { BAIL, NO_VALUES, Segment, TailCall } from './call.js';
 import { enterFrame, leaveByTail } from './frames.js';
@@ -29,30 +29,30 @@ import { type Chunk, chunkTitle, type Site } from './site.js';
 import { parse } from './syntax/parser.js';
 import { type EnvCell, LuaError, LuaFunction, LuaTable } from './value.js';
 
-/** A chunk of bytecode begins so. PUC's parser, which it is given to, says this of it. */
+/** The first byte of a bytecode chunk. It is rejected with the error of PUC Lua's parser. */
 const SIGNATURE = '\x1b';
 
-/** What any chunk takes, and what each character of its JavaScript adds, in bytes (measured). */
+/** Measured memory of a chunk: a fixed part, and bytes per character of its JavaScript. */
 const CHUNK_BYTES = 1000;
 const CODE_FACTOR = 3;
 
-/** A chunk that was compiled: its main function can be made any number of times. */
+/** A compiled chunk. Its main function can be instantiated any number of times. */
 export interface Compiled {
   readonly name: string;
   /** See frames.ts. */
   readonly isFramed: boolean;
-  /** Kept, for messages find it only while somebody does. */
+  /** Keeps the chunk alive: the interpreter, which needs it for errors, holds it only weakly. */
   readonly chunk: Chunk;
   readonly make: (helpers: object, own: ChunkParts) => LuaFunction;
   readonly caches: FieldCache[];
   readonly records: Record[];
   readonly sites: Site[];
-  /** What it takes on V8's heap, about. */
+  /** Approximate size on V8's heap. */
   readonly bytes: number;
 }
 
 /**
- * @param newChunk makes a chunk known, by the title that messages give it, and its name as it is
+ * @param newChunk registers a chunk, given its title in error messages and its raw name
  * @throws LuaError with the parser's message
  */
 export function compile(
@@ -89,9 +89,9 @@ export function compile(
 }
 
 /**
- * The main function of a chunk.
- * @param tracer what code that is traced tells of its steps
- * @throws LuaError: V8 can't compile it
+ * Instantiates the main function of a chunk.
+ * @param tracer receives the debugger hooks of traced code
+ * @throws LuaError if V8 cannot compile the code
  */
 export function makeMain(
   rt: Interpreter,
@@ -116,12 +116,13 @@ export function makeMain(
   }
 }
 
-/** V8's refusal as the parser would put it; any other error as it is. */
+/** Turns a V8 compile error into the parser's "too complex" error. Others are unchanged. */
 function tooComplex(error: unknown, { name }: Chunk): unknown {
   const isRefusal = error instanceof RangeError || error instanceof SyntaxError;
   return isRefusal ? new LuaError(`${name}:1: function or expression too complex`) : error;
 }
 
+/** The runtime helpers, under the names by which generated code refers to them. */
 const HELPERS = {
   $F: LuaFunction,
   $T: LuaTable,
@@ -168,7 +169,7 @@ const HELPERS = {
 
 const HELPER_NAMES = Object.keys(HELPERS).join(', ');
 
-/** What generated code gets that is its chunk's own. */
+/** The per-chunk values that are passed to generated code. */
 interface ChunkParts {
   readonly $rt: Interpreter;
   readonly $D: object | undefined;
@@ -180,7 +181,7 @@ interface ChunkParts {
   readonly $records: Record[];
 }
 
-/** The line of the code that names what it may use. */
+/** The line of generated code that declares the helpers, inline caches and records. */
 function declarations(out: Output): string {
   let line = `const { ${HELPER_NAMES} } = $h, { $rt, $D, $next, $ipairs, $E, $S } = $k`;
   out.fieldNames.forEach((_, i) => {

@@ -1,10 +1,10 @@
 /**
- * Chunks that scripts have compiled (loadstring), since they do it anew each time they run, and often in
- * a loop: compiling takes some ten thousand times as long as finding the source here.
+ * A cache of chunks compiled by loadstring. Scripts recompile them on every run, often in a loop,
+ * and compiling takes about 10,000 times as long as a lookup here.
  */
 import type { Compiled } from './compile.js';
 
-/** Characters of source that are kept, in all and of one chunk. */
+/** The limit on cached source in characters, both in total and for one chunk. */
 const MAX_SOURCE = 256 * 1024;
 const MAX_CHUNKS = 200;
 

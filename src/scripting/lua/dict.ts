@@ -1,41 +1,43 @@
 /**
- * The keys of a table that has no shape: which slot each one has, and where PUC's hash part would have it.
+ * The hash part of a table in dictionary mode (one without a shape): maps each key to its slot, and
+ * tracks the node that it would occupy in PUC Lua's hash part.
  *
- * A large one grows by and by. New nodes are taken at once, and the keys move there some at a time, in
- * the order in which PUC would have moved them; keys that come meanwhile wait behind them:
+ * A large dict rehashes incrementally. The new nodes are allocated at once, and keys move there a
+ * few at a time, in the order in which PUC Lua would move them. Keys added meanwhile queue up
+ * behind them:
  *
- *     old nodes  [. . . . d c b a]         to be placed: a b c d …, then those that came since
+ *     old nodes  [. . . . d c b a]         to be placed: a b c d …, then the keys added since
  *
- * Nobody sees that: keys are looked up by the index, and who wants to know an order (pairs) has all of
- * them moved first (`finishRehash`). What a place depends on is which keys there are; so before one vanishes,
- * all have to have theirs, too.
+ * Scripts cannot observe this. Lookups use the index and not the nodes, and iteration (pairs) first
+ * completes the move with `finishRehash`. A key's node depends on which other keys exist, so the
+ * move is also completed before a key is removed.
  */
 import { KeyIndex } from './key-index.js';
 import { ceilLog2, Nodes, zeroCounts } from './nodes.js';
 
-/** Keys that move when one is added. */
+/** The number of keys moved for each key added during a rehash. */
 const MOVES = 8;
 
 export class Dict {
   readonly index = new KeyIndex();
   readonly keys: unknown[] = [];
-  /** By slot: what hashOf says of its key. */
+  /** The hashOf of each slot's key. */
   readonly hashes: number[] = [];
   readonly free: number[] = [];
-  /** How many keys there are that an array could have, by their power of two; and in all. */
+  /** The keys that could be array indexes: counts per power of two, and the total. */
   readonly counts: number[] = zeroCounts();
   integers = 0;
   private growth: Growth | undefined = undefined;
 
-  /** @param nodes to be looked at only when settled */
+  /** @param nodes valid only while no rehash is in progress */
   constructor(public nodes: Nodes) {}
 
-  /** How many keys there are, those included that are nil by now. */
+  /** The number of keys, including dead keys whose value is now nil. */
   get count(): number {
     return this.keys.length - this.free.length;
   }
 
-  /** A slot for a new key, which is in no node yet. */
+  /** Allocates a slot for a new key, without placing it in a node. */
   add(key: unknown, hash: number): number {
     const slot = this.free.pop() ?? this.keys.length;
     this.keys[slot] = key;
@@ -53,24 +55,24 @@ export class Dict {
     this.integers -= countInteger(key, this.counts, -1);
   }
 
-  /** Whether keys are moving. */
+  /** Whether an incremental rehash is in progress. */
   get isGrowing(): boolean {
     return this.growth !== undefined;
   }
 
-  /** Takes nodes of another size, to which the keys are moved by and by. There must be room for all. */
+  /** Starts an incremental rehash into `size` nodes, which must be enough for all keys. */
   grow(size: number): void {
     this.growth = new Growth(this.nodes);
     this.nodes = new Nodes(size);
   }
 
-  /** Puts a slot into a node when those before it are in theirs. To be called while keys are moving. */
+  /** Queues a slot behind those still to be placed, and advances the rehash in progress. */
   placeLater(slot: number): void {
     this.growth?.late.push(slot);
     this.move(MOVES);
   }
 
-  /** Has all keys in their nodes. */
+  /** Completes the incremental rehash, if there is one. */
   finishRehash(): void {
     if (this.growth !== undefined) this.move(Number.POSITIVE_INFINITY);
   }
@@ -89,19 +91,19 @@ export class Dict {
   }
 }
 
-/** Keys that are on their way to other nodes. */
+/** The state of an incremental rehash. */
 class Growth {
-  /** Slots of keys that came since. */
+  /** Slots of the keys added since it started. */
   readonly late: number[] = [];
   private lateAt = 0;
-  /** Old nodes from here on have been emptied. */
+  /** Old nodes from this index on have been moved. */
   private at: number;
 
   constructor(private readonly old: Nodes) {
     this.at = old.size;
   }
 
-  /** The slot that is to be placed next; -1: there is none. */
+  /** The next slot to place, or -1 if none is left. */
   next(): number {
     while (this.at > 0) {
       const slot = this.old.slotAt(--this.at);
@@ -111,7 +113,7 @@ class Growth {
   }
 }
 
-/** Counts `key` if it could be in an array. @returns 1 if so, else 0 */
+/** Counts `key` if it could be an array index (PUC Lua's countint). @returns 1 if so, else 0 */
 export function countInteger(key: unknown, counts: number[], by = 1): number {
   if (typeof key !== 'number' || key < 1 || key > 2 ** 26 || !Number.isInteger(key)) return 0;
   counts[ceilLog2(key)] += by;

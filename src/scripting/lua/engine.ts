@@ -1,13 +1,13 @@
 /**
- * Lua as a scripting language of the server.
+ * The ScriptEngine for Lua.
  *
- * Scripts (EVAL) and functions (FUNCTION) have an interpreter each, made when it is first needed:
+ * Scripts (EVAL) and functions (FUNCTION) each have their own interpreter, created on first use:
  *
- *     scripts    globals: libraries, redis, KEYS and ARGV of the script that runs
- *     functions  globals: empty, with a metatable that leads to the libraries and redis; while a
- *                library is loaded, to nothing but redis.register_function, redis.log and their like
+ *     scripts    globals: the standard libraries, redis, and the running script's KEYS and ARGV
+ *     functions  globals: an empty table whose __index is the standard libraries and redis; while a
+ *                library loads, only redis.register_function, redis.log and a few constants
  *
- * Source of the behaviour: eval.c and function_lua.c of Redis 7.2.
+ * The behaviour follows eval.c and function_lua.c of Redis 7.2.
  */
 import { Args } from '../../resp/args.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
@@ -34,14 +34,14 @@ import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js'
 
 const SCRIPT_CHUNK = '@user_script';
 const LIBRARY_CHUNK = '@user_function';
-/** What an interpreter with its libraries takes, in bytes (measured: 39 KB of V8's heap). */
+/** Memory of an interpreter with its libraries, in bytes (measured: 39 KB of V8's heap). */
 const INTERPRETER_BYTES = 40 * 1024;
 
 export interface LuaEngineOptions {
   readonly version: ServerVersion;
 }
 
-/** An interpreter, and who it talks to. */
+/** An interpreter with its libraries, and the host of the running script. */
 class State implements HostHolder, ExecutionHome {
   readonly lua = new Lua();
   readonly maker = new ReplyMaker();
@@ -66,10 +66,10 @@ class State implements HostHolder, ExecutionHome {
     reply.raw(host!.reply, host!.replyStart, host!.replyEnd - host!.replyStart);
   }
 
-  /** Begins to run a function: one at a time. */
+  /** Starts a function. Only one can run at a time. */
   begin(host: ScriptHost, fn: LuaFunction, args: LuaValue[]): LuaExecution {
     this.host = host;
-    // A script may have given the interpreter other globals (setfenv(0, …)).
+    // An earlier script may have replaced the thread's globals with setfenv(0, …).
     this.lua.globals = this.globals;
     return this.execution.begin(fn, args);
   }
@@ -95,7 +95,7 @@ export class LuaEngine implements ScriptEngine {
   readonly name = 'LUA';
   private scripts: ScriptState | undefined = undefined;
   private functions: FunctionState | undefined = undefined;
-  /** All interpreters draw from the same numbers, and go on where they were. */
+  /** All interpreters share one random sequence, which is not reseeded between scripts. */
   private readonly random = new LuaRandom();
 
   constructor(private readonly options: LuaEngineOptions) {}
@@ -129,9 +129,9 @@ export class LuaEngine implements ScriptEngine {
   }
 }
 
-/** The interpreter of scripts. */
+/** The interpreter for EVAL scripts. */
 class ScriptState extends State {
-  /** Places of KEYS and ARGV among the globals, which scripts can't change. */
+  /** Slots of KEYS and ARGV in the globals table. They are stable because it is read-only. */
   private readonly keysSlot: number;
   private readonly argvSlot: number;
 
@@ -155,7 +155,7 @@ class ScriptState extends State {
     return new TracedScript(new LuaScript(this, fn), this.redis, tracer);
   }
 
-  /** KEYS and ARGV are `keyCount` arguments from `firstKey` on, and the rest. */
+  /** Sets KEYS to the `keyCount` arguments from `firstKey` on, and ARGV to the rest. */
   setArguments(args: Args, firstKey: number, keyCount: number): void {
     const { slots } = this.globals;
     const { argvSlot, keysSlot } = this;
@@ -165,7 +165,7 @@ class ScriptState extends State {
   }
 }
 
-/** A script that is debugged, once. */
+/** A script compiled for one debugging session. */
 class TracedScript implements Script {
   constructor(
     private readonly inner: Script,
@@ -182,11 +182,11 @@ class TracedScript implements Script {
   }
 }
 
-/** A script of EVAL: its arguments are globals. */
+/** An EVAL script, which receives its arguments as the globals KEYS and ARGV. */
 class LuaScript implements Script {
   readonly bytes: number;
 
-  /** @param fn which has just been compiled */
+  /** @param fn must be the most recently compiled chunk */
   constructor(
     private readonly state: ScriptState,
     private readonly fn: LuaFunction,
@@ -200,13 +200,13 @@ class LuaScript implements Script {
   }
 }
 
-/** The interpreter of functions. */
+/** The interpreter for functions. */
 class FunctionState extends State {
-  /** What libraries find while they are loaded, and otherwise. */
+  /** The API that a library sees while it loads; `api` is the one at all other times. */
   private readonly loading: LibraryApi;
   private readonly metatable = new LuaTable();
   private readonly api = new LuaTable();
-  /** Of the library that is being loaded. */
+  /** Compiled size of the library being loaded. */
   private libraryBytes = 0;
 
   constructor(options: LuaEngineOptions, random: LuaRandom) {
@@ -254,7 +254,7 @@ class FunctionState extends State {
   }
 }
 
-/** A run with something to be done when it has ended. */
+/** Wraps an execution to run a callback when it finishes. */
 class WatchedExecution implements Execution {
   constructor(
     private readonly inner: Execution,
@@ -280,7 +280,7 @@ class WatchedExecution implements Execution {
   }
 }
 
-/** A function of a library: its arguments are the keys and the rest. */
+/** A library function, which receives its keys and other arguments as two parameters. */
 class LuaLibraryFunction implements Script {
   constructor(
     private readonly state: State,
@@ -301,8 +301,8 @@ function nothing(): void {}
 const NO_ARGUMENTS = Args.from([]);
 
 /**
- * Arguments as a table.
- * @param old the one of the script before, which is over: it serves again if it is as it was made
+ * Builds an array of strings from request arguments.
+ * @param old the previous script's table, which is reused if its size and structure still fit
  */
 function texts(old: LuaValue, args: Args, first: number, count: number): LuaTable {
   const { buf } = args;
@@ -322,13 +322,13 @@ function texts(old: LuaValue, args: Args, first: number, count: number): LuaTabl
   return table;
 }
 
-/** Whether a table holds `count` values in a row, and nothing else. */
+/** Whether a table is a plain sequence of `count` values with this capacity. */
 function isAsMade(table: LuaTable, count: number, capacity: number): boolean {
   if (table.array.length !== count || table.arraySize !== capacity) return false;
   return table.slots.length === 0 && table.metatable === undefined && !table.isReadonly;
 }
 
-/** As many places as the table would have made itself: a power of two. */
+/** The size to which the array part would have grown by itself: a power of two. */
 function capacityFor(count: number): number {
   return count === 0 ? 0 : 1 << (32 - Math.clz32(count - 1));
 }

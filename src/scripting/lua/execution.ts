@@ -1,4 +1,4 @@
-/** A run of a script in Lua, as the server sees it. */
+/** The Execution of a Lua script: how the server runs it and gets its result or error. */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import type { Execution, ScriptFailure } from '../engine.js';
 import { BAIL, first, PASSED } from './call.js';
@@ -10,21 +10,21 @@ import { cString, type Place } from './site.js';
 import type { ReplyMaker } from './to-reply.js';
 import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js';
 
-/** What a run needs of its interpreter. */
+/** What an execution needs from its engine. */
 export interface ExecutionHome {
   readonly maker: ReplyMaker;
-  /** Whether the script should pause. */
+  /** Whether the time slice is over, so that the script should pause. */
   readonly shouldYield: () => boolean;
-  /** Whether it has chosen RESP3. */
+  /** Whether the script has selected RESP3 with redis.setresp. */
   readonly isResp3: () => boolean;
   toText(value: LuaValue): string;
-  /** Writes what the script's last command has replied. */
+  /** Copies the reply of the script's last command unchanged: see PASSED. */
   writePassed(reply: ReplyWriter): void;
 }
 
 /**
- * Most scripts are short and are run at once, as plain functions; only what that is not possible for
- * (call.ts) gets a LuaRun.
+ * Most scripts are short and complete in their plain form (call.ts). A LuaRun is created only if
+ * there is no plain form or it bails out.
  */
 export class LuaExecution implements Execution, Run {
   failure: ScriptFailure | undefined = undefined;
@@ -39,7 +39,7 @@ export class LuaExecution implements Execution, Run {
     private readonly home: ExecutionHome,
   ) {}
 
-  /** Begins to run a function. The run before must be over, and its result written. */
+  /** Starts a function. The previous run must have finished and its result been written. */
   begin(fn: LuaFunction, args: LuaValue[]): this {
     this.failure = undefined;
     this.result = undefined;
@@ -75,7 +75,7 @@ export class LuaExecution implements Execution, Run {
     else home.maker.write(result, reply, home.isResp3());
   }
 
-  /** @returns whether it is done */
+  /** Tries the plain form. @returns whether the script has finished */
   private runAtOnce(): boolean {
     const { lua } = this;
     const before = lua.enterRun(this);
@@ -99,7 +99,7 @@ export class LuaExecution implements Execution, Run {
     return true;
   }
 
-  // ---- Run, while it is run at once
+  // ---- Run, while the plain form runs
 
   pausedAt: Place | undefined = undefined;
 

@@ -1,37 +1,37 @@
 /**
- * The functions that are running, for getfenv and setfenv, which mean them by their level.
+ * An explicit call stack for getfenv and setfenv, which address functions by stack level.
  *
  *     lua.frame ──caller──> pcall ──caller──> f ──caller──> the script
  *     level        1          2              3, 4               5
  *                                   (4: f was reached by a tail call, whose caller is lost)
  *
- * Only chunks that may have to do with the two keep account of it: those that name them, or load other
- * chunks, and those that are loaded by these. Their functions have a cell each for their globals, and
- * no plain form (call.ts). In all others `frame` stays undefined, and the functions of a chunk
- * share a cell; a script that gets at getfenv without naming it finds no level at all.
+ * Frames are maintained only by "framed" chunks: those that mention getfenv or setfenv or load
+ * other chunks, and the chunks that these load. Each function in them has its own environment cell
+ * and no plain form (call.ts). In all other chunks `frame` stays undefined and the functions share
+ * one cell, so a script that reaches getfenv without naming it finds no stack levels.
  */
 import { CallFrame, type EnvCell } from './value.js';
 
-/** Also `_G["get" .. "fenv"]`. */
+/** Also matches `_G["get" .. "fenv"]`. */
 const FRAMED = /fenv|loadstring|\bload\s*\(/;
 
-/** Whether a chunk has to keep account of its functions, by what it names. */
+/** Whether a chunk must maintain frames, judging by the names in its source. */
 export function namesEnvironments(source: string): boolean {
   return FRAMED.test(source);
 }
 
-/** Where an interpreter keeps it. */
+/** The interpreter's fields for the frame stack. */
 export interface FrameHolder {
-  /** What runs; undefined: nothing that keeps account. */
+  /** The current frame; undefined if no framed function is running. */
   frame: CallFrame | undefined;
-  /** Callers that are lost to tail calls, of the function that is about to begin. */
+  /** For the function about to be entered: the number of callers elided by tail calls. */
   lostCallers: number;
 }
 
-/** Below the first function of a coroutine; it is no level. */
+/** The sentinel below a coroutine's first function. It does not count as a level. */
 export const BOTTOM = new CallFrame(undefined, undefined, 0);
 
-/** A function of Lua begins. It ends by putting its caller back in `frame`, unless by an error. */
+/** Pushes a Lua function's frame. The function pops it on return, but not on an error. */
 export function enterFrame(rt: FrameHolder, cell: EnvCell): CallFrame {
   const frame = new CallFrame(rt.frame, cell, rt.lostCallers);
   rt.lostCallers = 0;
@@ -39,13 +39,13 @@ export function enterFrame(rt: FrameHolder, cell: EnvCell): CallFrame {
   return frame;
 }
 
-/** A function makes way for another one of Lua. */
+/** Pops the frame of a function that tail-calls another Lua function. */
 export function leaveByTail(rt: FrameHolder, frame: CallFrame): void {
   rt.frame = frame.caller;
   rt.lostCallers = frame.lostCallers + 1;
 }
 
-/** @returns 'lost' to a tail call; undefined: there are not so many */
+/** @returns 'lost' for a level elided by a tail call; undefined if the stack is not that deep */
 export function frameAt(top: CallFrame | undefined, level: number): CallFrame | 'lost' | undefined {
   let frame = top;
   let left = level - 1;

@@ -1,5 +1,6 @@
 /**
- * A command's reply as a Lua value, as redis.call gives it.
+ * Converts a RESP reply to the Lua value that redis.call returns (redisProtocolToLuaType in Redis's
+ * script_lua.c).
  *
  *     $3 foo    "foo"                     *2 …   {…, …}
  *     :5        5                         %1 …   {map = {k = v}}
@@ -8,8 +9,8 @@
  *     $-1 *-1   false                     _      nil        #t   true
  *     (12       {big_number = "12"}       =7 txt:abc   {verbatim_string = {format =, string =}}
  *
- * Attributes are left out. The bytes are the server's own, so that nothing is checked. One value is
- * read at a time; a string costs nothing but itself.
+ * Attributes are skipped. The bytes come from the server itself, so they are not validated. One
+ * reply is read at a time, and a string reply allocates nothing but the string.
  */
 import { latin1Text } from '../../text/latin1.js';
 import type { LuaRuntime } from './runtime.js';
@@ -32,9 +33,9 @@ const CR = 13;
 const MINUS = 45;
 const TRUE = 116; // t
 
-/** Integers of so many digits are exact in doubles. */
+/** Integers with up to this many digits are exact as doubles. */
 const SAFE_DIGITS = 15;
-/** Replies from this size on count as memory that the script takes, in bytes. */
+/** Replies larger than this many bytes are charged to the script's memory limit. */
 const COUNTED_BYTES = 1024;
 
 export class ReplyReader {
@@ -43,7 +44,7 @@ export class ReplyReader {
 
   constructor(private readonly lua: Pick<LuaRuntime, 'charge'>) {}
 
-  /** @throws LuaError when there is no memory for it */
+  /** @throws LuaError if the reply exceeds the script's memory limit */
   read(buf: Buffer, start: number, end: number): LuaValue {
     if (end - start > COUNTED_BYTES) this.lua.charge(end - start);
     this.buf = buf;
@@ -181,12 +182,12 @@ function single(name: string, value: LuaValue): LuaTable {
   return table;
 }
 
-/** The error of a command, which was counted when it replied. */
+/** The error table for a command's error reply, which errorstats has already counted. */
 function errorTable(line: string): LuaTable {
   return countedError(line.includes(' ') ? line : `ERR ${line}`);
 }
 
-/** An error that INFO's counters know of. @param text begins with its code */
+/** An error table marked as already counted in errorstats. @param text starts with the code */
 export function countedError(text: string): LuaTable {
   const table = single('err', text);
   table.setString('ignore_error_stats_update', true);
@@ -194,8 +195,8 @@ export function countedError(text: string): LuaTable {
 }
 
 /**
- * What scripts get for an error of the server's.
- * @param error with its code behind a `-`; without one, it has none
+ * The text that scripts see for a server error.
+ * @param error `-CODE message`, or a bare message, which gets the code ERR
  */
 export function errorText(error: string): string {
   if (!error.startsWith('-')) return `ERR ${trimBreaks(error)}`;
@@ -204,7 +205,7 @@ export function errorText(error: string): string {
   return `${error.slice(1, blank)} ${trimBreaks(error.slice(blank + 1))}`;
 }
 
-/** An error table for what the server itself refuses. */
+/** An error table for an error raised by the scripting layer itself. */
 export function newError(error: string): LuaTable {
   return single('err', errorText(error));
 }

@@ -1,6 +1,6 @@
 /**
- * The interpreter as its own parts see it: operators, generated code, the driver, the libraries that
- * are part of the language. lua.ts implements it.
+ * The interpreter's internal interface, for operators, generated code, the driver and the core
+ * libraries. lua.ts implements it.
  */
 import type { FrameHolder } from './frames.js';
 import type { Replay } from './replay.js';
@@ -17,42 +17,42 @@ import type {
 } from './value.js';
 
 export interface Interpreter extends LuaRuntime, FrameHolder {
-  /** Of the thread that runs: setfenv(0, table) gives it another table. */
+  /** The globals of the running thread; setfenv(0, table) replaces them. */
   globals: LuaTable;
   /** Set by openBase. */
   iterators: Iterators;
-  /** What a script's reply may be passed on by. */
+  /** The shortcut for `return redis.call(…)`. */
   passing: Passing;
   readonly replay: Replay;
-  /** Steps until the next look at the clock. */
+  /** Steps left until the next clock check. */
   budget: number;
-  /** The clock is about to be looked at: sets the budget up to the next time. */
+  /** Called at a clock check: sets the budget for the interval until the next one. */
   refill(): void;
-  /** A script that was left goes on. */
+  /** Called when a suspended script resumes. */
   resume(): void;
-  /** Calls of generators that are nested now, and calls that libraries and metamethods have made. */
+  /** Nesting depth of generator calls, and of calls made by libraries and metamethods. */
   depth: number;
   libraryDepth: number;
-  /** Bytes allocated since the heap was last looked at. */
+  /** Bytes allocated since the last heap check. */
   charged: number;
-  /** Long texts that are put together until one is made flat. */
+  /** Long concatenations left until the next result is flattened: see operators.ts. */
   untilFlat: number;
 
   /**
    * Calls any value, as generated code does.
-   * @param site of the call; undefined: it is made by a library
+   * @param site the call site; undefined for a call from a library function
    */
   enter(callee: LuaValue, args: LuaValue[], site: Site | undefined): Steps;
-  /** Runs what a tail call couldn't nest, until there is a result. */
+  /** The trampoline: performs pending tail calls until there is a result. */
   finishTail(results: Results): Steps;
-  /** The plain form of a function, if it has one and it can do it; else BAIL. */
+  /** Calls a function's plain form. Returns BAIL if there is none or it bails out. */
   tryPlain(fn: LuaValue, args: LuaValue[]): Results;
 
-  /** "user_script:1: " for a level of the stack (1: what called the library); '' for none. */
+  /** luaL_where: "user_script:1: " for a stack level (1 is the library's caller), or ''. */
   where(level: number): string;
-  /** What runs; undefined: nothing does. */
+  /** The current run, if there is one. */
   readonly run: Run | undefined;
-  /** Has `run` run from now on. @returns the one before */
+  /** Makes `run` the current run. @returns the previous one */
   enterRun(run: Run | undefined): Run | undefined;
 
   /** Bytes in use, for collectgarbage('count'). */
@@ -62,27 +62,28 @@ export interface Interpreter extends LuaRuntime, FrameHolder {
   asLuaError(thrown: unknown): LuaError;
 }
 
-/** The iterators that the compiler knows, so that it needs not call them. */
+/** The iterator functions that generated code recognizes and inlines. */
 export interface Iterators {
   readonly next?: LuaFunction;
   readonly ipairs?: LuaFunction;
 }
 
 /**
- * A function whose result, where it is a script's own (`return redis.call(…)`), need not become a value
- * of Lua first: `body` is called in its place, and gives PASSED if the reply is to be taken as it is.
+ * Reply pass-through. When a script ends with `return redis.call(…)`, the reply need not be
+ * converted to a Lua value and back. `body` is then called in place of `fn`, and returns PASSED if
+ * the reply can be copied unchanged.
  */
 export interface Passing {
   readonly fn: LuaFunction | undefined;
   readonly body: PlainBody;
 }
 
-/** What is known of a run while it goes on (run.ts). */
+/** The state of a run in progress (run.ts). */
 export interface Run {
   isTime: () => boolean;
-  /** Set where it is going to pause. */
+  /** The source position, set just before the run pauses. */
   pausedAt: Place | undefined;
-  /** The running coroutine; undefined: the main thread runs. */
+  /** The running coroutine; undefined in the main thread. */
   readonly coroutine: LuaValue;
   segmentSites(): Site[];
 }

@@ -1,18 +1,19 @@
 /**
- * The hashes by which PUC Lua places keys in a table's hash part. That of strings is the one of
- * Redis's Lua, which takes all bytes of a string; Lua 5.1 itself skips some of those over 31.
+ * The hash functions by which PUC Lua places keys in a table's hash part. The string hash is that
+ * of Redis's Lua, which covers every byte; stock Lua 5.1 skips some bytes of strings longer than
+ * 31.
  */
 import { ODD_MODULUS } from './nodes.js';
 
 const double = new Float64Array(1);
 const words = new Uint32Array(double.buffer);
 
-/** @returns 32 bits; ODD_MODULUS is added where the hash is to be taken modulo an odd number */
+/** @returns a 32-bit hash, plus ODD_MODULUS if it is to be reduced modulo an odd number */
 export function hashOf(key: unknown, serial: number): number {
   if (typeof key === 'string') return hashOfString(key);
   if (typeof key === 'number') return hashOfNumber(key);
   if (typeof key === 'boolean') return key ? 1 : 0;
-  // PUC takes the address. Any number will do: nobody can know the address.
+  // PUC Lua hashes the address. Scripts cannot predict that, so any number will do.
   return ODD_MODULUS + serial;
 }
 

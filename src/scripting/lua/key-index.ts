@@ -1,16 +1,16 @@
 /**
- * Which slot a key of a large table has. V8's Map doubles in one step, which takes a tenth of a second
- * for some millions of keys: so that from WHOLE_MAX on, names and numbers are spread over PARTS maps, each
- * of which grows by itself.
+ * Maps the keys of a dict to their slots. V8's Map doubles in a single step, which blocks for about
+ * 100 ms with a few million keys. Above WHOLE_MAX keys, strings and numbers are therefore sharded
+ * over PARTS maps that grow independently.
  */
 
 const WHOLE_MAX = 1 << 13;
 const PARTS = 64;
-/** Characters that are looked at, from the end: there names differ that are numbered. */
+/** The number of trailing characters that select the shard: numbered keys differ at the end. */
 const LOOKED_AT = 6;
 
 export class KeyIndex {
-  /** All keys, or those that are neither names nor numbers. */
+  /** All keys; after sharding, only those that are neither strings nor numbers. */
   private whole = new Map<unknown, number>();
   private parts: Map<unknown, number>[] | undefined = undefined;
 

@@ -1,6 +1,6 @@
 /**
- * What the code of a library finds while it is loaded: `redis` with register_function, the log and the
- * version, and nothing else.
+ * The API that a function library sees while it loads: a `redis` table with only register_function,
+ * logging and the version (Redis's function_lua.c).
  *
  *     redis.register_function('name', callback)
  *     redis.register_function{function_name = 'name', callback = …, description = …, flags = {…}}
@@ -17,10 +17,10 @@ type Parts = { -readonly [K in keyof LibraryFunction]?: LibraryFunction[K] };
 export class LibraryApi {
   readonly globals = new LuaTable();
   readonly redis = new LuaTable();
-  /** Set while a library is loaded. */
+  /** Set while a library is loading. */
   host: LibraryHost | undefined = undefined;
 
-  /** @param asScript makes a function one that the server can run */
+  /** @param asScript wraps a Lua function as a Script that the server can run */
   constructor(
     private readonly lua: LuaRuntime,
     private readonly asScript: (fn: LuaFunction) => Script,
@@ -130,7 +130,7 @@ export class LibraryApi {
     return flags;
   }
 
-  /** Strings, and numbers, which serve as such. */
+  /** Accepts strings, and numbers by coercion. */
   private textOf(value: LuaValue): string | undefined {
     if (typeof value === 'string') return value;
     return typeof value === 'number' ? this.lua.rawToString(value) : undefined;

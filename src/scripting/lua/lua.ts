@@ -1,11 +1,26 @@
 /**
- * An interpreter of Lua 5.1: its globals, how its functions are called, its errors, its limits.
+ * A Lua 5.1 interpreter state: globals, calls, errors and limits (PUC Lua's lua_State and ldo.c).
+ * Start reading here. Comments in this folder say "PUC Lua" for the reference implementation, which
+ * Redis embeds and whose observable behaviour this one reproduces.
  *
- *     source --parser.ts--> tree --generate--> JavaScript --compile.ts--> LuaFunction
- *     lua.start(function, args) --> LuaRun, to be resumed until it is done (run.ts)
+ * There is no bytecode VM. Lua source is compiled to JavaScript, which V8 then compiles:
  *
- * One interpreter runs one script at a time. Scripts that are done leave nothing behind but what they
- * put into globals.
+ *     source ──syntax/──> AST ──generate/──> JavaScript ──compile.ts──> LuaFunction
+ *     lua.start(function, args) ──> LuaRun, resumed until it has finished (run.ts)
+ *
+ * A script must not block the event loop, so each Lua function becomes a JavaScript generator that
+ * can pause anywhere. Generators are slow, so a simple function also gets a "plain form": an
+ * ordinary function that is tried first and bails out to the generator (call.ts).
+ *
+ * Work is counted in steps, each roughly one Lua operation. When `budget` runs out, the script
+ * yields PAUSE and the driver checks the clock (pace.ts). Allocations are counted in `charged` and
+ * checked against a memory limit (memory.ts).
+ *
+ * No Lua call stack is maintained. An error message that needs a position reads it from V8's stack
+ * trace (stack.ts, site.ts). Values are described in value.ts, tables in table.ts.
+ *
+ * An interpreter runs one script at a time. A finished script leaves nothing behind except what it
+ * stored in globals.
  */
 import { getHeapStatistics } from 'node:v8';
 import { stackOf } from '../../platform/stack-trace.js';
@@ -50,31 +65,31 @@ import {
 } from './value.js';
 
 export interface LuaOptions {
-  /** Bytes that a script may have allocated at a time. */
+  /** The most memory that a script may hold at one time, in bytes. */
   memoryLimit?: number;
   heap?: Heap;
   /** Monotonic microseconds. */
   micros?: () => number;
 }
 
-/** What a look at V8's stack costs, and compiling a character, in steps. */
+/** The cost in steps of capturing V8's stack trace, and of compiling one character. */
 const LEVELS_STEPS = 300;
 const COMPILE_STEPS = 20;
-/** Bytes for a script where nobody says how many; less where V8's heap is small. */
+/** The default memory limit of a script in bytes; lower if V8's heap is small. */
 const DEFAULT_MEMORY_LIMIT = Math.min(1024 ** 3, getHeapStatistics().heap_size_limit * 0.4);
 
-/** A plain form may go on so many times before its work is begun anew as a generator. */
+/** How often a plain form may refill its step counter before it restarts as a generator. */
 const MAX_REFILLS = 16;
-/** Calls that are not tried as plain forms after one had to be given up for its length. */
+/** The number of calls that skip plain forms after one has bailed out for running too long. */
 const CALLS_AFTER_REFILL = 200_000;
-/** A function whose plain form gave up so often is not tried again. */
+/** A plain form that has bailed out this often is disabled. */
 const MAX_BAILS = 8;
 
 const NOTHING_PASSES: Passing = { fn: undefined, body: () => BAIL };
 
 /**
- * The site of operators that libraries use. Messages name no place, as PUC has it of what fails in C; the
- * client is told where the library was called from.
+ * The site for operators that library functions apply. Their error messages carry no position, like
+ * errors raised in C in PUC Lua; the client is given the library function's call site.
  */
 class LibrarySite extends Site {
   constructor(private readonly lua: Lua) {
@@ -90,19 +105,19 @@ export class Lua implements Interpreter {
   globals = new LuaTable();
   stringMetatable: LuaTable | undefined = undefined;
 
-  /** Steps until the next look at the clock. */
+  /** Steps left until the next clock check. */
   budget = FIRST_STEPS;
-  /** Calls of generators that are nested now, and calls that libraries and metamethods have made. */
+  /** Nesting depth of generator calls, and of calls made by libraries and metamethods. */
   depth = 0;
   libraryDepth = 0;
-  /** Bytes allocated since the heap was last looked at. */
+  /** Bytes allocated since the last heap check. */
   charged = 0;
   untilFlat = 0;
-  /** See LEAVE in call.ts. */
+  /** Step and depth counter of plain forms: see LEAVE in call.ts. */
   plainCount = 0;
   private refills = 0;
   private callsWithoutPlain = 0;
-  /** The run that is going on. */
+  /** The current run. */
   run: Run | undefined = undefined;
 
   iterators: Iterators = {};
@@ -117,7 +132,7 @@ export class Lua implements Interpreter {
   private readonly chunks = new Map<string, WeakRef<Chunk>>();
   private readonly forgotten = new FinalizationRegistry<string>((name) => this.chunks.delete(name));
   private readonly compiled = new CompiledCache();
-  /** The memory of the chunk that was compiled last. */
+  /** Estimated memory of the most recently compiled chunk. */
   compiledBytes = 0;
   private chunkCount = 0;
   private readonly librarySite = new LibrarySite(this);
@@ -130,19 +145,19 @@ export class Lua implements Interpreter {
     this.memory = new MemoryLimit(options.memoryLimit ?? DEFAULT_MEMORY_LIMIT, this.heap);
   }
 
-  /** Begins to run a function: see LuaRun. */
+  /** Creates a run of a function: see LuaRun. */
   start(fn: LuaFunction, args: LuaValue[] = []): LuaRun {
     this.begin();
     return new LuaRun(this, fn, args, true);
   }
 
-  /** As `start`, for a function that was tried as a plain one (`tryPlain`) and could not be. */
+  /** Like `start`, for a function whose plain form (`tryPlain`) has already bailed out. */
   startStepped(fn: LuaFunction, args: LuaValue[]): LuaRun {
     this.begin();
     return new LuaRun(this, fn, args, false);
   }
 
-  /** Forgets what the script before has taken. */
+  /** Resets the counters and limits for a new script. */
   begin(): void {
     this.memory.reset();
     this.pace.begin();
@@ -174,7 +189,7 @@ export class Lua implements Interpreter {
     return this.callFromLibrary(callee, args);
   }
 
-  /** As `call`. Its name marks a level of the stack: see stack.ts. */
+  /** Like `call`. stack.ts recognizes this method's name in stack traces as a level. */
   *callFromLibrary(callee: LuaValue, args: LuaValue[]): Steps {
     if (++this.libraryDepth >= MAX_LIBRARY_DEPTH) {
       throw new LuaError('C stack overflow', false, this.libraryPlace());
@@ -187,7 +202,7 @@ export class Lua implements Interpreter {
     return results;
   }
 
-  /** Runs what a function of a library has called, where that function counts as a level. */
+  /** Runs a callee of a library function, with a frame for that function as a stack level. */
   private *withinLibrary<T>(steps: Steps<T>): Steps<T> {
     const { frame } = this;
     if (frame !== undefined) this.frame = new CallFrame(frame, undefined, 0);
@@ -198,14 +213,14 @@ export class Lua implements Interpreter {
 
   /**
    * Calls any value, as generated code does.
-   * @param site of the call; undefined: it is made by a library
+   * @param site the call site; undefined for a call from a library function
    */
   *enter(callee: LuaValue, args: LuaValue[], site: Site | undefined): Steps {
     const results = yield* this.enterOnce(callee, args, site);
     return results instanceof TailCall ? yield* this.finishTail(results) : results;
   }
 
-  /** As enter; the result may be a TailCall. */
+  /** Like `enter`, but the result may be a TailCall. */
   private *enterOnce(callee: LuaValue, args: LuaValue[], site: Site | undefined): Steps {
     if (!(callee instanceof LuaFunction)) {
       return yield* this.enterOnce(this.callHandler(callee, site), [callee, ...args], site);
@@ -218,7 +233,7 @@ export class Lua implements Interpreter {
     return results;
   }
 
-  /** The metamethod __call of a value. @throws LuaError if it has none */
+  /** The __call metamethod of a value. @throws LuaError if it has none */
   private callHandler(callee: LuaValue, site: Site | undefined): LuaFunction {
     const handler = metamethod(this, callee, '__call');
     if (handler instanceof LuaFunction) return handler;
@@ -228,8 +243,9 @@ export class Lua implements Interpreter {
   }
 
   /**
-   * A generator's body; at a multiple of SEGMENT in depth, or with many arguments, by the driver.
-   * It counts in `depth`: who has run it takes that back.
+   * Starts a function's generator. At depths that are multiples of SEGMENT, or with many arguments,
+   * the driver runs it as a new segment. Increments `depth`, which the caller must decrement
+   * afterwards.
    */
   private beginStepped(callee: LuaFunction, args: LuaValue[], site: Site | undefined): Steps {
     const depth = ++this.depth;
@@ -239,7 +255,7 @@ export class Lua implements Interpreter {
     return isNested ? steps : byDriver(new Segment(steps, site));
   }
 
-  /** As enter, from generated code that has not found a shorter way. */
+  /** Like `enter`: the slow path of a call in generated code. */
   *enterDeep(callee: LuaValue, args: LuaValue[], site: Site): Steps {
     let results: Results;
     if (callee instanceof LuaFunction && callee.isStepped) {
@@ -249,13 +265,13 @@ export class Lua implements Interpreter {
     return results instanceof TailCall ? yield* this.finishTail(results) : results;
   }
 
-  /** As enterDeep, where a function has been counted in `depth` already. */
+  /** Like `enterDeep`, where the generated code has already incremented `depth`. */
   enterDeepCounted(callee: LuaValue, args: LuaValue[], site: Site): Steps {
     if (callee instanceof LuaFunction) this.depth--;
     return this.enterDeep(callee, args, site);
   }
 
-  /** Runs what a tail call couldn't nest, until there is a result. */
+  /** The trampoline: performs pending tail calls until there is a result. */
   *finishTail(results: Results): Steps {
     let now = results;
     while (now instanceof TailCall)
@@ -263,7 +279,7 @@ export class Lua implements Interpreter {
     return now;
   }
 
-  /** The plain form of a function, if it has one and it can do it; else BAIL. */
+  /** Calls a function's plain form. Returns BAIL if there is none or it bails out. */
   tryPlain(fn: LuaValue, args: LuaValue[]): Results {
     if (!(fn instanceof LuaFunction) || fn.raw === undefined) return BAIL;
     if (this.callsWithoutPlain > 0) return this.noPlain();
@@ -273,7 +289,7 @@ export class Lua implements Interpreter {
     return results === BAIL ? this.plainFailed(fn) : results;
   }
 
-  /** As tryPlain, for so many arguments; likewise below. */
+  /** `tryPlain` specialized for 0 arguments, and below for 1 to 3, to avoid an array. */
   tryPlain0(fn: LuaValue): Results {
     if (!(fn instanceof LuaFunction) || fn.raw === undefined) return BAIL;
     if (this.callsWithoutPlain > 0) return this.noPlain();
@@ -324,7 +340,7 @@ export class Lua implements Interpreter {
     return BAIL;
   }
 
-  /** Whether a plain form whose counter is FULL may go on all the same. */
+  /** Whether a plain form whose counter has reached FULL may continue. */
   mayContinue(): boolean {
     if (this.plainCount >= DEPTH_FULL) return false;
     this.refills++;
@@ -342,7 +358,7 @@ export class Lua implements Interpreter {
     this.pace.resume();
   }
 
-  /** Whether a plain form that has run a command must make way for the generator, which can pause. */
+  /** Whether a plain form that has run a command must bail out, so that the script can pause. */
   mustPause(): boolean {
     if (this.budget >= 0) return false;
     if (this.run?.isTime() !== false) return true;
@@ -350,7 +366,8 @@ export class Lua implements Interpreter {
     return false;
   }
 
-  // --- what libraries ask --------------------------------------------------------------------------
+  // --- services for libraries
+  // ----------------------------------------------------------------------
 
   *tostring(value: LuaValue): Steps<string> {
     const handler = metamethod(this, value, '__tostring');
@@ -380,7 +397,7 @@ export class Lua implements Interpreter {
     }
   }
 
-  /** A number that stays the object's, in the manner of an address. */
+  /** A stable fake address for an object, for tostring. */
   private addressOf(object: object): number {
     let address = this.addresses.get(object);
     if (address === undefined) {
@@ -431,9 +448,10 @@ export class Lua implements Interpreter {
     return this.argError(n, `${expected} expected, got ${got}`);
   }
 
-  // --- where things are ----------------------------------------------------------------------------
+  // --- source positions
+  // ----------------------------------------------------------------------------
 
-  /** "user_script:1: " for the function at a level (1: the one that called the library); '' for none. */
+  /** luaL_where: "user_script:1: " for a stack level (1 is the library's caller), or ''. */
   where(level: number): string {
     return this.levels(level)[level - 1]?.site.position ?? '';
   }
@@ -442,7 +460,7 @@ export class Lua implements Interpreter {
     return this.levels(1)[0]?.site;
   }
 
-  /** Where the library was called from that fails, whether or not it was about to call something. */
+  /** The call site of the failing library function, even if that was about to make a call. */
   libraryPlace(): Place | undefined {
     return this.levels(2).find((level) => level !== undefined)?.site;
   }
@@ -454,7 +472,7 @@ export class Lua implements Interpreter {
     return levels;
   }
 
-  /** Makes a chunk's sites known, and gives it a name for V8. */
+  /** Registers a chunk under a unique script name, by which V8's stack traces lead to its sites. */
   private newChunk(title: string, source: string): Chunk {
     const name = `${SCRIPT_PREFIX}${++this.chunkCount}`;
     const chunk = new Chunk(name, title, source);
@@ -487,7 +505,7 @@ export class Lua implements Interpreter {
     if (this.budget >= 0) return false;
     const { run } = this;
     if (run?.isTime() === true) run.pausedAt = this.place();
-    // Plain forms, which can't pause, are to look at the clock.
+    // Plain forms cannot pause, so make them check the clock.
     this.plainCount |= STEPS_FULL;
     return true;
   }
@@ -499,7 +517,7 @@ export class Lua implements Interpreter {
     isReply = false,
     tracer?: object,
   ): LuaFunction {
-    // Whoever compiles scripts of clients keeps them.
+    // EVAL scripts are cached by the server, and debugged ones run only once.
     const isKept = !isReply && tracer === undefined;
     const isFramed = this.frame !== undefined || namesEnvironments(source);
     let compiled = isKept ? this.compiled.find(source, chunkName, isFramed) : undefined;
@@ -518,7 +536,7 @@ export class Lua implements Interpreter {
     return makeMain(this, compiled, env, tracer);
   }
 
-  /** What was thrown, as an error of Lua. */
+  /** Converts any thrown value into a Lua error. */
   asLuaError(thrown: unknown): LuaError {
     if (thrown instanceof LuaError) return thrown;
     if (thrown instanceof RangeError) {

@@ -1,6 +1,7 @@
 /**
- * How much a script may have in memory. What it allocates is only counted; when the count has grown by
- * CHECK bytes, the heap itself is looked at, for most of what was counted may be garbage by then.
+ * The memory limit of a script. Allocations are only counted. Each time the count passes
+ * CHECK_BYTES, the actual heap usage is measured, because most of what was counted may already be
+ * garbage.
  */
 import { getHeapStatistics } from 'node:v8';
 import { HeapMark, processHeap } from '../../platform/heap-gauge.js';
@@ -9,22 +10,22 @@ import { v8Heap } from '../../platform/v8-heap.js';
 export interface Heap {
   /** Bytes in use. */
   used(): number;
-  /** Collects garbage, all of it. */
+  /** Runs a full garbage collection. */
   collect(): void;
-  /** Whether so many bytes more keep clear of V8's limit, whoever has filled the heap. */
+  /** Whether this many more bytes stay clear of V8's heap limit, whatever else fills the heap. */
   hasRoomFor(bytes: number): boolean;
 }
 
-/** Bytes counted after which the heap is looked at. */
+/** The bytes counted between two heap checks. */
 export const CHECK_BYTES = Math.min(16 * 1024 * 1024, v8Heap.limitBytes / 64);
 
 export class MemoryLimit {
-  /** Bytes in use when the script began; negative: not known yet. */
+  /** Bytes in use when the script started; negative until the first check. */
   private before = -1;
-  /** Bytes added at which garbage is collected, to see what is left. */
+  /** The heap growth, in bytes, at which a garbage collection is forced to measure live data. */
   private collectAt: number;
 
-  /** @param limit bytes that a script may add */
+  /** @param limit the bytes by which a script may grow the heap */
   constructor(
     private readonly limit: number,
     private readonly heap: Heap,
@@ -32,16 +33,16 @@ export class MemoryLimit {
     this.collectAt = limit;
   }
 
-  /** To be called when another script begins. */
+  /** Called when a new script starts. */
   reset(): void {
     this.before = -1;
     this.collectAt = this.limit;
   }
 
   /**
-   * @param counted bytes since the last call
-   * @param wanted bytes that are about to be allocated at once
-   * @returns whether it has what it may have
+   * @param counted the bytes charged since the last call
+   * @param wanted the size of the allocation about to be made
+   * @returns whether the script would exceed its limit
    */
   isExceeded(counted: number, wanted: number): boolean {
     if (wanted > this.limit || !this.heap.hasRoomFor(wanted)) return true;
@@ -50,7 +51,7 @@ export class MemoryLimit {
     if (used + wanted - this.before <= this.collectAt) return false;
     this.heap.collect();
     const left = this.heap.used() + wanted - this.before;
-    // Collecting takes long: not again before as much garbage can be there as half of the rest.
+    // A full collection is slow, so allow half the remaining headroom as garbage until the next.
     this.collectAt = this.limit + Math.max(0, this.limit - left) / 2;
     return left > this.limit;
   }

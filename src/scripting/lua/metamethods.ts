@@ -1,5 +1,6 @@
 /**
- * Operators that have to call a metamethod, to the end of what they do: see operators.ts.
+ * The metamethod paths of the operators. These generators complete an operation after its function
+ * in operators.ts has found that it must call a metamethod.
  */
 import { first, MAX_LIBRARY_DEPTH } from './call.js';
 import type { Interpreter } from './interpreter.js';
@@ -8,7 +9,7 @@ import { errorAt } from './placed-error.js';
 import type { Site } from './site.js';
 import { LuaFunction, LuaTable, type LuaValue, type Steps, typeName } from './value.js';
 
-/** Calls a metamethod for its first result. */
+/** Calls a metamethod and returns its first result. */
 export function* callMeta(
   rt: Interpreter,
   site: Site | undefined,
@@ -26,7 +27,7 @@ export function* callMeta(
   return first(results);
 }
 
-/** t[key], which takes a function in __index. */
+/** t[key], where the __index chain ends in a function. */
 export function* indexMeta(
   rt: Interpreter,
   start: LuaValue,
@@ -43,7 +44,7 @@ export function* indexMeta(
   }
 }
 
-/** t[key] = value, which takes a function in __newindex. */
+/** t[key] = value, where the __newindex chain ends in a function. */
 export function* setMeta(
   rt: Interpreter,
   start: LuaValue,

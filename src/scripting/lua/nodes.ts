@@ -1,43 +1,47 @@
 /**
- * The places that PUC's hash part gives to keys: it decides the order of `pairs` and when a table is
- * full. Each node holds a slot (whose key is known elsewhere) and the next node of its chain.
+ * A model of the node array in PUC Lua's hash part (ltable.c): a chained scatter table with Brent's
+ * variation. It determines the iteration order of `pairs` and when a table is full. Each node holds
+ * a slot number (the key is stored elsewhere) and the next node of its collision chain.
  *
- *     node    0   1   2   3         A key belongs at its main position, hash mod size. If another key
- *     slot    2   -   0   1         that belongs there holds it, the new one goes to the last free
- *     next    -   -   3   -         node and into the chain; if the other one doesn't belong there, it
- *                         ^free     has to move to that node itself. None free: the table is full.
+ *     node    0   1   2   3         A key belongs at its main position, hash mod size. If that node
+ *     slot    2   -   0   1         holds a key with the same main position, the new key takes the last
+ *     next    -   -   3   -         free node and joins the chain. Otherwise the colliding key moves to
+ *                         ^free     the free node. With no free node left, the table is full.
  */
 
-/** Least n such that 2^n >= x. */
+/** The smallest n such that 2^n >= x. */
 export function ceilLog2(x: number): number {
   return x <= 1 ? 0 : 32 - Math.clz32(x - 1);
 }
 
-/** Added to the hashes of numbers and objects, which are taken modulo an odd number. */
+/** Added to mark the hashes of numbers and objects, which are reduced modulo an odd number. */
 export const ODD_MODULUS = 2 ** 32;
 
 type Numbers = Int32Array | number[];
 
-/** Up to this length, a plain array is made much faster than a typed one. */
+/** Up to this length, a plain array is much faster to create than a typed array. */
 const ZEROS: readonly number[] = Array.from({ length: 64 }, () => 0);
 
 function zeros(length: number): Numbers {
   return length <= ZEROS.length ? ZEROS.slice(0, length) : new Int32Array(length);
 }
 
-/** A count for each power of two. */
+/** A zeroed counter for each power of two. */
 export function zeroCounts(): number[] {
   return ZEROS.slice(0, 32);
 }
 
 export class Nodes {
-  /** Slots and nodes plus one, 0 for none: so that a large table's memory is taken as it is used. */
+  /** Slot and node numbers plus one, with 0 for none, so that zeroed memory is committed lazily. */
   private readonly slots: Numbers;
   private readonly next: Numbers;
-  /** No node from here on is free. */
+  /** No node at or above this index is free (PUC Lua's lastfree). */
   private free: number;
 
-  /** @param size a power of two, or 0 @param from of that size: whose copy these are */
+  /**
+   * @param size a power of two, or 0
+   * @param from nodes of the same size to copy
+   */
   constructor(
     readonly size: number,
     from?: Nodes,
@@ -51,27 +55,27 @@ export class Nodes {
     return new Nodes(this.size, this);
   }
 
-  /** @param hash as key-hash.ts makes it */
+  /** @param hash a hash from key-hash.ts */
   mainPosition(hash: number): number {
     if (hash < ODD_MODULUS) return (hash & (this.size - 1)) >>> 0;
     return (hash - ODD_MODULUS) % ((this.size - 1) | 1);
   }
 
-  /** The slot that a node holds; -1: none. */
+  /** The slot that a node holds, or -1. */
   slotAt(node: number): number {
     return this.slots[node] - 1;
   }
 
-  /** Puts a slot into a node in place of the one that it holds, which keeps the chain. */
+  /** Replaces the slot in a node, leaving its chain intact. */
   replace(node: number, slot: number): void {
     this.slots[node] = slot + 1;
   }
 
   /**
-   * Puts a slot into a node.
+   * Inserts a slot, as PUC Lua's newkey does.
    * @param main the main position of its key
-   * @param hashes by slot
-   * @returns false: there is no free node
+   * @param hashes the hash of each slot's key
+   * @returns false if there is no free node
    */
   place(slot: number, main: number, hashes: readonly number[]): boolean {
     const { slots, next } = this;
@@ -107,14 +111,14 @@ export class Nodes {
     return -1;
   }
 
-  /** Node of a slot. */
+  /** The node that holds a slot. */
   find(slot: number, hash: number): number {
     let node = this.mainPosition(hash);
     while (node >= 0 && this.slots[node] - 1 !== slot) node = this.next[node] - 1;
-    // Reuse of nodes may have cut a chain; it is there all the same.
+    // Reusing a dead key's node can break a chain, so fall back to a linear search.
     return node >= 0 ? node : this.slots.indexOf(slot + 1);
   }
 }
 
-/** Those of a table without hash part. */
+/** The nodes of a table without a hash part. */
 export const NO_NODES = new Nodes(0);

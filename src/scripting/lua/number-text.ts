@@ -1,8 +1,6 @@
-/**
- * Numbers as text and back, as C does it for Lua 5.1: "%.14g" one way, strtod the other.
- */
+/** Conversion between numbers and strings as Lua 5.1 does it in C: "%.14g" and strtod. */
 
-/** As "%.14g", which is what tostring, print and `..` make of a number. */
+/** Formats as "%.14g", the format of tostring, print and `..`. */
 export function numberToString(x: number): string {
   if (Number.isInteger(x) && x < 1e14 && x > -1e14) return x === 0 && 1 / x < 0 ? '-0' : String(x);
   if (Number.isNaN(x)) return '-nan';
@@ -11,7 +9,7 @@ export function numberToString(x: number): string {
   return tidy(digits14(x));
 }
 
-/** 14 significant digits, a tie rounded to the even digit as C does (toPrecision rounds it up). */
+/** 14 significant digits, rounding ties to even as C does (toPrecision rounds them up). */
 function digits14(x: number): string {
   const text = x.toPrecision(14);
   const longer = x.toPrecision(15);
@@ -29,11 +27,11 @@ function isTie(x: number): boolean {
   return /^\d{15}0*$/.test(mantissa);
 }
 
-/** C's form of what toPrecision gives: no zeros at the end, an exponent of two digits at least. */
+/** Converts toPrecision's output to C's: no trailing zeros, at least two exponent digits. */
 function tidy(text: string): string {
   let [mantissa, exponent] = text.split('e');
   if (exponent === undefined) {
-    // JavaScript turns to exponents below 1e-6, C below 1e-4.
+    // JavaScript switches to exponent notation below 1e-6, C below 1e-4.
     const small = /^(-?)0\.0000(0*)([1-9]\d*)$/.exec(mantissa);
     if (small === null) return trimZeros(mantissa);
     const digits = small[3];
@@ -55,8 +53,8 @@ const HEX =
 const SPECIAL = /^[ \t\n\v\f\r]*([+-]?)(inf(?:inity)?|nan(?:\(\w*\))?)[ \t\n\v\f\r]*(?:\0|$)/i;
 
 /**
- * The number that a string stands for; undefined: none. As strtod of C99 (hexadecimal, "inf"), with
- * blanks around it; a zero byte ends the string.
+ * Parses a number as C99's strtod does (including hexadecimal and "inf"), with optional surrounding
+ * whitespace. A NUL byte ends the string. Returns undefined if it is not a number.
  */
 export function stringToNumber(text: string): number | undefined {
   const decimal = DECIMAL.exec(text);
@@ -89,7 +87,7 @@ function scale(mantissa: bigint, shift: number): number {
   if (shift >= 0) return shift > 1100 ? Infinity : Number(mantissa << BigInt(shift));
   const length = mantissa.toString(2).length;
   if (length + shift < -1080) return 0;
-  // Number() rounds to 53 bits; numbers below the normal ones have fewer.
+  // Number() rounds to 53 bits, but subnormal numbers have fewer.
   const spare = Math.max(0, -1074 - (shift + Math.max(0, length - 53)));
   if (spare === 0)
     return Number(mantissa) * 2 ** Math.max(shift, -1074) * 2 ** Math.min(0, shift + 1074);
@@ -107,7 +105,7 @@ function roundShift(mantissa: bigint, n: bigint): number {
 }
 
 /**
- * As tonumber(text, base): C's strtoul, so 64 bits without sign, where "-1" wraps around.
+ * tonumber(text, base), as C's strtoul: unsigned 64 bits, so "-1" wraps around.
  * @param base 2 to 36
  */
 export function stringToUnsigned(text: string, base: number): number | undefined {

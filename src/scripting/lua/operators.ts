@@ -1,6 +1,7 @@
 /**
- * What Lua's operators do where the generated code doesn't do it itself. Functions that give back BAIL
- * do so where a metamethod has to be called, which is for those in metamethods.ts.
+ * Lua's operators, for the cases that generated code does not handle inline (the counterpart of PUC
+ * Lua's lvm.c). These functions never call a metamethod: they return BAIL, and the generated code
+ * continues in metamethods.ts.
  */
 import { BAIL } from './call.js';
 import type { Interpreter } from './interpreter.js';
@@ -17,14 +18,14 @@ import {
   Userdata,
 } from './value.js';
 
-/** What a place in the code remembers of a name: where it was in the last table. */
+/** A monomorphic inline cache for a field access: the last shape seen, and the key's slot in it. */
 export class FieldCache {
   shape: Shape = UNKNOWN_SHAPE;
   slot = 0;
   constructor(readonly key: string) {}
 }
 
-/** Following __index and __newindex from table to table ends after so many. */
+/** The limit on chains of __index or __newindex tables: PUC Lua's MAXTAGLOOP. */
 const MAX_CHAIN = 100;
 
 export function metatableOf(rt: Interpreter, value: LuaValue): LuaTable | undefined {
@@ -37,13 +38,13 @@ export function metamethod(rt: Interpreter, value: LuaValue, event: string): Lua
   return metatableOf(rt, value)?.getString(event);
 }
 
-/** As luaV_tonumber: numbers and strings that look like one; undefined: it is none. */
+/** luaV_tonumber: a number or a numeric string; undefined for anything else. */
 export function toNumber(value: LuaValue): number | undefined {
   if (typeof value === 'number') return value;
   return typeof value === 'string' ? stringToNumber(value) : undefined;
 }
 
-/** Whether a call of this value begins a function that is written in Lua. */
+/** Whether calling this value enters a Lua function, as opposed to a library function. */
 export function isOfLua(rt: Interpreter, value: LuaValue): boolean {
   const callee = value instanceof LuaFunction ? value : metamethod(rt, value, '__call');
   return callee instanceof LuaFunction && callee.cell !== undefined;
@@ -59,7 +60,7 @@ export function callError(site: Site, value: LuaValue): LuaError {
   return typeError(site, site.left, 'call', value);
 }
 
-/** t.name, where the name is the cache's. */
+/** t.name through an inline cache, which also holds the name. */
 export function field(rt: Interpreter, t: LuaValue, cache: FieldCache, site: Site): LuaValue {
   if (t instanceof LuaTable) {
     let value: LuaValue;
@@ -89,7 +90,7 @@ export function index(rt: Interpreter, t: LuaValue, key: LuaValue, site: Site): 
   return indexThrough(rt, t, key, site);
 }
 
-/** Where the key is not in the table itself. */
+/** Follows the __index chain, for a key that is not in the table itself. */
 function indexThrough(rt: Interpreter, start: LuaValue, key: LuaValue, site: Site): LuaValue {
   let t = start;
   for (let i = 0; i < MAX_CHAIN; i++) {
@@ -109,7 +110,7 @@ function indexThrough(rt: Interpreter, start: LuaValue, key: LuaValue, site: Sit
   throw errorAt(site, 'loop in gettable');
 }
 
-/** t.name = value. @returns whether it is done; else setMeta has to do it */
+/** t.name = value through an inline cache. @returns false if setMeta must complete it */
 export function setField(
   rt: Interpreter,
   t: LuaValue,
@@ -141,7 +142,7 @@ export function setField(
   return setThrough(rt, t, cache.key, value, site);
 }
 
-/** t[key] = value. @returns as setField */
+/** t[key] = value. @returns false if setMeta must complete it */
 export function setIndex(
   rt: Interpreter,
   t: LuaValue,
@@ -184,7 +185,8 @@ function setThrough(
       if (Number.isNaN(key)) throw errorAt(site, 'table index is NaN');
       handler = t.get(key) !== undefined ? undefined : t.metatable?.getString('__newindex');
       rt.charged += 32;
-      // PUC makes the key's place even if it then calls __newindex: it shows in the order of pairs.
+      // PUC Lua creates the key's node even if it then calls __newindex; the order of pairs shows
+      // it.
       t.set(key, handler === undefined ? value : undefined);
       if (handler === undefined) return true;
     } else {
@@ -197,14 +199,14 @@ function setThrough(
   throw errorAt(site, 'loop in settable');
 }
 
-/** Metamethods of arithmetic, by the number of the operator. */
+/** The arithmetic metamethods, indexed by operator number. */
 export const ARITHMETIC = ['__add', '__sub', '__mul', '__div', '__mod', '__pow'];
 
 export function mod(a: number, b: number): number {
   return a - Math.floor(a / b) * b;
 }
 
-/** C's pow: 1 to any power is 1, where JavaScript's NaN would come out. */
+/** C's pow: 1 to any power is 1, even where JavaScript returns NaN. */
 export function pow(a: number, b: number): number {
   if (a === 1 || (a === -1 && (b === Infinity || b === -Infinity))) return 1;
   return a ** b;
@@ -227,7 +229,7 @@ function compute(op: number, a: number, b: number): number {
   }
 }
 
-/** @param op position in ARITHMETIC */
+/** @param op an index into ARITHMETIC */
 export function arith(rt: Interpreter, op: number, a: LuaValue, b: LuaValue, site: Site): LuaValue {
   const x = toNumber(a);
   const y = toNumber(b);
@@ -252,15 +254,15 @@ export function lengthOf(rt: Interpreter, a: LuaValue, site: Site): LuaValue {
   throw typeError(site, site.left, 'get length of', a);
 }
 
-/** Texts from here on are flattened now and then. */
+/** Concatenation results longer than this are flattened periodically. */
 const LONG_TEXT = 4096;
-/** So many are put together in between. */
+/** The number of long concatenations between two flattenings. */
 const FLATTEN_EVERY = 1024;
 
 /**
- * V8 keeps what was put together as a tree of its parts, until somebody looks at a character. A text that
- * a script makes longer bit by bit would become a tree of millions of parts, which its collector has to
- * walk again and again.
+ * V8 represents a concatenation as a rope until a character is read. A string that a script extends
+ * piece by piece would become a rope of millions of nodes, which the garbage collector would have
+ * to traverse repeatedly.
  */
 function flatten(rt: Interpreter, text: string): void {
   rt.untilFlat = FLATTEN_EVERY + (text.charCodeAt(0) & 1);
@@ -288,7 +290,7 @@ export function concat(rt: Interpreter, a: LuaValue, b: LuaValue, site: Site): L
 function orderError(site: Site, a: LuaValue, b: LuaValue): LuaError {
   const left = typeName(a);
   const right = typeName(b);
-  // So PUC tells whether two types are the same.
+  // PUC Lua decides whether the types are equal by the third letter of their names.
   const what =
     left[2] === right[2]
       ? `attempt to compare two ${left} values`
@@ -296,7 +298,7 @@ function orderError(site: Site, a: LuaValue, b: LuaValue): LuaError {
   return errorAt(site, what);
 }
 
-/** The metamethod that two values share; undefined: they don't. */
+/** The metamethod of two values, if both have the same one. */
 export function sharedMetamethod(
   rt: Interpreter,
   a: LuaValue,
@@ -329,7 +331,7 @@ export function lessEqual(rt: Interpreter, a: LuaValue, b: LuaValue, site: Site)
   throw orderError(site, a, b);
 }
 
-/** Whether `a == b` takes a metamethod; they are not the same object. */
+/** Whether `a == b` needs the __eq metamethod, given that they are different objects. */
 export function takesEq(a: LuaValue, b: LuaValue): boolean {
   return eqHandler(a, b) !== undefined;
 }

@@ -1,41 +1,42 @@
 /**
- * How many steps a script goes between two looks at the clock, so that they are about LOOK_US apart.
+ * Adapts the step budget so that a script checks the clock about every LOOK_US.
  *
- * A step is about an operation of Lua; but one that inserts into a large table takes a hundred times as
- * long as an addition. So each interval is measured, and the next one made shorter or longer by it:
+ * A step is roughly one Lua operation, but an insert into a large table takes a hundred times as
+ * long as an addition. Each interval is therefore timed, and the next one is shortened or
+ * lengthened accordingly:
  *
  *     2000 steps took 2500 us  ->  next 400    400 steps took 120 us  ->  next 800
  */
 
-/** The clock is to be looked at so often, in microseconds. */
+/** The target interval between clock checks, in microseconds. */
 const LOOK_US = 500;
-/** Steps of the first interval, whose length nobody knows. */
+/** The steps in a script's first interval, which is not timed. */
 export const FIRST_STEPS = 2000;
 const MIN_STEPS = 50;
 const MAX_STEPS = 20_000;
 const UNKNOWN = -1;
 
 export class Pace {
-  /** Steps of the present interval. */
+  /** The steps in the current interval. */
   private steps = FIRST_STEPS;
-  /** When it began. */
+  /** The start time of the current interval. */
   private since = UNKNOWN;
 
   /** @param micros monotonic microseconds */
   constructor(private readonly micros: () => number) {}
 
-  /** A script begins. */
+  /** Called when a script starts. */
   begin(): void {
     this.steps = FIRST_STEPS;
     this.since = UNKNOWN;
   }
 
-  /** A script goes on that was left. */
+  /** Called when a suspended script resumes. */
   resume(): void {
     this.since = this.micros();
   }
 
-  /** An interval is over. @returns the steps of the next one */
+  /** Ends an interval. @returns the step budget of the next one */
   next(): number {
     const now = this.micros();
     const took = now - this.since;

@@ -1,20 +1,20 @@
 /**
- * Errors that know where they were raised. If nobody catches one, the client is told: "… script:
- * <name>, on @user_script:1."
+ * Creates errors that carry their source position. If one is not caught, the client's reply ends
+ * with "… script: <name>, on @user_script:1."
  *
- * Most messages begin with their place as well ("user_script:1: …"), as Lua has it; what is raised as
- * a table, or by a function that is written in C there, does not.
+ * As usual in Lua, most messages also start with their position ("user_script:1: …"). Errors raised
+ * as tables, or raised inside a C function in PUC Lua, do not.
  */
 import type { LuaRuntime } from './runtime.js';
 import type { Site } from './site.js';
 import { LuaError, type LuaValue } from './value.js';
 
-/** An error that is raised by the function of a library that is running. */
+/** An error raised by the running library function. The value gets no position prefix. */
 export function placedError(lua: Pick<LuaRuntime, 'place'>, value: LuaValue): LuaError {
   return new LuaError(value, false, lua.place());
 }
 
-/** An error of an operator; its message begins with the place. */
+/** An operator's error, whose message starts with the position. */
 export function errorAt(site: Site | undefined, message: string): LuaError {
   return new LuaError((site?.position ?? '') + message, false, site?.place);
 }

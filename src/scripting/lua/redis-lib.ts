@@ -1,13 +1,14 @@
 /**
- * The table `redis`: what scripts can ask of the server. Scripts written for Valkey call it `server`.
+ * The `redis` table: the server's API for scripts. It is also available as `server`, for scripts
+ * written for Valkey.
  *
- *     redis.call('GET', key)    the reply as a value (from-reply.ts); an error is raised
- *     redis.pcall('GET', key)   an error is returned, as a table {err = …}
+ *     redis.call('GET', key)    returns the reply as a Lua value (from-reply.ts); raises errors
+ *     redis.pcall('GET', key)   returns an error as a table {err = …} instead
  *
- * Errors are tables; an uncaught one is completed by where it was raised: see PlacedError.
+ * Errors are tables. An uncaught one is reported with its source position: see placed-error.ts.
  *
- * Source: https://redis.io/docs/latest/develop/interact/programmability/lua-api/ and Redis 7.2's
- * script_lua.c.
+ * The behaviour follows https://redis.io/docs/latest/develop/interact/programmability/lua-api/ and
+ * Redis 7.2's script_lua.c.
  */
 import { createHash } from 'node:crypto';
 import { LogLevel, ReplicationTarget, type ScriptHost } from '../engine.js';
@@ -34,22 +35,22 @@ const BAD_ARGUMENTS = 'Lua redis lib command arguments must be strings or intege
 const TOO_LARGE = 'Lua redis lib command arguments are too large';
 const ONE_STRING = 'wrong number or type of arguments';
 
-/** Which server a script talks to: set while one runs. */
+/** Holds the host of the running script. */
 export interface HostHolder {
   host: ScriptHost | undefined;
 }
 
-/** The version that scripts are told. */
+/** The server version that scripts see. */
 export interface ServerVersion {
   readonly text: string;
   /** 0x00MMmmpp */
   readonly number: number;
 }
 
-/** The globals that are this table. */
+/** The global names of this table. */
 export const API_NAMES = ['redis', 'server'] as const;
 
-/** What all of a server's `redis` tables have: versions and the log. */
+/** Adds the members that every `redis` table has: logging and the version. */
 export function addCommon(
   table: LuaTable,
   lua: LuaRuntime,
@@ -65,10 +66,10 @@ export function addCommon(
   table.setString('REDIS_VERSION', version.text);
 }
 
-/** The table for running scripts. */
+/** The `redis` table of running scripts and functions. */
 export class RedisLibrary {
   readonly table = new LuaTable();
-  /** Follows the script that runs, if that is debugged. */
+  /** Set while the running script is being debugged. */
   tracer: Tracer | undefined = undefined;
   private readonly reader: ReplyReader;
 
@@ -111,7 +112,7 @@ export class RedisLibrary {
     add('acl_check_cmd', (...args: LuaValue[]) => this.mayRun(args));
   }
 
-  /** What only scripts of EVAL have. */
+  /** Adds the functions that only EVAL scripts have. */
   addEvalOnly(): void {
     const { lua, table } = this;
     table.setString(
@@ -137,9 +138,9 @@ export class RedisLibrary {
   }
 
   /**
-   * redis.call and redis.pcall. On the path of every command of every script: `arguments` is never
-   * handed on, so that V8 makes no array of them.
-   * @param passes whether it may give PASSED
+   * Builds redis.call or redis.pcall. This is the hot path of every script: `arguments` never
+   * escapes, so that V8 does not allocate an array for it.
+   * @param passes whether the function may return PASSED
    */
   private caller(raises: boolean, passes: boolean): PlainBody {
     const library = this;
@@ -158,13 +159,13 @@ export class RedisLibrary {
     };
   }
 
-  /** The arguments of a call are no command. */
+  /** Raises or returns the error for invalid arguments. */
   private wrong(text: string, raises: boolean): LuaValue {
     if (raises) throw this.raised(newError(text));
     return newError(text);
   }
 
-  /** Runs the command in the request. */
+  /** Runs the command in the request buffer. */
   private run(raises: boolean, passes: boolean): LuaValue {
     const { host } = this;
     const refusal = host.call();
@@ -199,7 +200,7 @@ export class RedisLibrary {
     return createHash('sha1').update(text, 'latin1').digest('hex');
   }
 
-  /** As sha1hex, of a text that takes long. */
+  /** The generator form of sha1hex, for long strings. */
   private *sha1hexInPieces(args: LuaValue[]): Steps {
     const text = this.stringOf(args[0]) ?? '';
     const hash = createHash('sha1');
@@ -240,34 +241,34 @@ export class RedisLibrary {
     return placedError(this.lua, error);
   }
 
-  /** As lua_tolstring: numbers are strings, too. */
+  /** As lua_tolstring: numbers are coerced to strings. */
   private stringOf(value: LuaValue): string | undefined {
     if (typeof value === 'string') return value;
     return typeof value === 'number' ? this.lua.rawToString(value) : undefined;
   }
 }
 
-/** Bytes that sha1hex hashes at once; and as long as a step. */
+/** The bytes that sha1hex hashes without pausing, and the bytes that count as one step. */
 const HASHED_AT_ONCE = 64 * 1024;
 const BYTES_PER_STEP = 32;
 const BULK = 36; // $
 const INTEGER = 58; // :
 const ERROR = 45; // -
 const MINUS = 45;
-/** Bytes of a reply whose integer a double holds exactly. */
+/** The longest integer reply, in bytes, whose value is certain to be exact as a double. */
 const SHORT_INTEGER = 18;
-/** What a short command costs, in steps; and a microsecond of a long one. */
+/** The cost in steps of any command, and of each microsecond that it runs. */
 const COMMAND_STEPS = 20;
 const STEPS_PER_MICRO = 40;
 
-/** Whether a reply would be the same if it were made a value of Lua, and that a reply again. */
+/** Whether a reply would be unchanged by conversion to a Lua value and back. */
 function isPassed(reply: Buffer, start: number, end: number): boolean {
   const type = reply[start];
   if (type === BULK) return reply[start + 1] !== MINUS;
   return type === INTEGER && end - start <= SHORT_INTEGER;
 }
 
-/** Puts a command's arguments into the request. @returns what is wrong with them, if anything is */
+/** Puts a command's arguments into the request. @returns an error message if they are invalid */
 function putArguments({ request }: ScriptHost, args: LuaValue[]): string | undefined {
   if (args.length === 0) return NO_ARGUMENTS;
   request.begin();
@@ -278,7 +279,7 @@ function putArguments({ request }: ScriptHost, args: LuaValue[]): string | undef
   return undefined;
 }
 
-/** @returns as putArguments */
+/** Adds one argument. @returns an error message if it is invalid */
 function put(request: RequestBuffer, value: LuaValue): string | undefined {
   if (typeof value === 'string') return request.addText(value) ? undefined : TOO_LARGE;
   if (typeof value !== 'number') return BAD_ARGUMENTS;
@@ -300,7 +301,7 @@ function statusReply(args: LuaValue[]): LuaValue {
   return table;
 }
 
-/** redis.log(level, …): what is no string or number is left out. */
+/** redis.log(level, …). Arguments other than strings and numbers are skipped. */
 function logFunction(lua: LuaRuntime, log: (level: number, text: string) => void): PlainBody {
   return (...args: LuaValue[]): Results => {
     if (args.length < 2) {
@@ -330,7 +331,7 @@ function numberOf(value: LuaValue): number | undefined {
   return typeof value === 'string' ? stringToNumber(value) : undefined;
 }
 
-/** As C casts lua_tonumber to an int. */
+/** C's (int) cast of lua_tonumber. */
 function toInteger(value: LuaValue): number {
   const n = numberOf(value);
   return n === undefined ? 0 : Math.trunc(n) | 0;

@@ -1,36 +1,37 @@
 /**
- * What redis.call has given a script that began as a plain function and has to be begun anew.
+ * Records the results of redis.call during a script's plain form, and replays them if the script
+ * has to restart as a generator.
  *
- *     plain form      redis.call -> 1    redis.call -> "x"    meets what it cannot do: gives up
- *     generator            again: 1           again: "x"      goes on, and its next call runs a command
+ *     plain form      redis.call -> 1    redis.call -> "x"    bails out
+ *     generator         replayed: 1        replayed: "x"      continues; its next call runs a command
  *
- * A plain form (call.ts) that gives up must have changed nothing. A command has changed something, but
- * nothing in Lua: so the generator need not run it again if it gets the same values, in the same order.
- * Since nothing else has happened in between, it comes by the same calls.
+ * A plain form (call.ts) must have had no side effects when it bails out. A command changes the
+ * dataset but no Lua state, so the generator can skip it if it receives the same results in the
+ * same order. Nothing else happens in between, so the generator makes exactly the same calls.
  */
 import type { LuaValue } from './value.js';
 
 export class Replay {
-  /** Results that are to be given again. */
+  /** The number of results still to be replayed. */
   left = 0;
   private isKeeping = false;
   private count = 0;
   private readonly results: LuaValue[] = [];
 
-  /** A plain form begins. */
+  /** Starts recording, when a plain form starts. */
   begin(): void {
     this.isKeeping = true;
     this.left = 0;
     this.count = 0;
   }
 
-  /** A command was run. */
+  /** Records a command's result. */
   keep(result: LuaValue): LuaValue {
     if (this.isKeeping) this.results[this.count++] = result;
     return result;
   }
 
-  /** The plain form has ended; nothing is kept any more. */
+  /** Discards the recording, when the plain form has finished. */
   end(): void {
     this.isKeeping = false;
     const { results } = this;
@@ -38,13 +39,13 @@ export class Replay {
     this.count = 0;
   }
 
-  /** The plain form has given up: what it got is given again. */
+  /** Switches to replay, when the plain form has bailed out. */
   rewind(): void {
     this.isKeeping = false;
     this.left = this.count;
   }
 
-  /** The next result. To be called while there are some `left`. */
+  /** The next recorded result. Requires `left` > 0. */
   next(): LuaValue {
     const at = this.count - this.left--;
     const result = this.results[at];

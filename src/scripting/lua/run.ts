@@ -1,11 +1,13 @@
 /**
- * Runs a function of Lua from begin to end, with pauses: the driver of its generators.
+ * The driver: runs a Lua function's generators to completion, pausing when the time slice is over.
+ * It also implements coroutines (lua_resume and lua_yield in PUC Lua's ldo.c).
  *
- *     threads   main, and the coroutines that were resumed from it, the running one last
- *     segments  of a thread: generators, each waiting for the result of the one behind it
+ *     threads   the main thread and the chain of resumed coroutines, the running one last
+ *     segments  per thread: a stack of generators, each waiting for the result of the next
  *
- * Generators call each other by `yield*`, SEGMENT deep; a deeper call, a coroutine's resume and yield
- * come here as requests (call.ts), so that V8's stack never holds more than one segment.
+ * Generators call each other with `yield*`, up to SEGMENT deep. A deeper call, coroutine.resume and
+ * coroutine.yield are yielded to the driver as requests (call.ts), so V8's stack never holds more
+ * than one segment.
  */
 import {
   BAIL,
@@ -29,7 +31,7 @@ import {
   type Steps,
 } from './value.js';
 
-/** What resuming a coroutine costs, in steps; and an error that ends a segment. */
+/** The cost in steps of resuming a coroutine, and of unwinding a segment on an error. */
 const RESUME_STEPS = 30;
 const FAILED_STEPS = 300;
 
@@ -39,18 +41,18 @@ function never(): boolean {
 
 export class LuaRun implements Run {
   isDone = false;
-  /** What the function returned, once it is done without error. */
+  /** The function's results, once it has finished without an error. */
   result: LuaValue[] = NO_VALUES;
   error: LuaError | undefined = undefined;
-  /** Where it was when it paused last, as far as it is known. */
+  /** The source position of the last pause, if known. */
   pausedAt: Place | undefined = undefined;
-  /** Whether it is time to pause, as resume's caller says. */
+  /** The callback passed to `resume`: whether it is time to pause. */
   isTime: () => boolean = never;
 
   private readonly threads: Coroutine[] = [];
-  /** Sites of the calls that began segments, by the segment's generator. */
+  /** The call site that started each segment. */
   private sites: Map<Steps, Site | undefined> | undefined = undefined;
-  /** What the generator gets when it goes on, and whether that is an error. */
+  /** The value to send into the generator next, and whether to throw it instead. */
   private value: unknown = undefined;
   private isError = false;
 
@@ -58,13 +60,14 @@ export class LuaRun implements Run {
     private readonly lua: Interpreter,
     private readonly fn: LuaFunction,
     private readonly args: LuaValue[],
-    /** Whether it may be a plain function that is done at once. */
+    /** Whether to try the function's plain form first. */
     private readonly mayBePlain: boolean,
   ) {}
 
   /**
-   * Runs until it is done or it is time to pause, which is asked every half a millisecond or so.
-   * @returns whether it is done
+   * Runs until the function finishes or `isTime` returns true, which is polled about every half
+   * millisecond.
+   * @returns whether it has finished
    */
   resume(isTime: () => boolean = never): boolean {
     if (this.isDone) return true;
@@ -82,17 +85,17 @@ export class LuaRun implements Run {
     return this.isDone;
   }
 
-  /** Ends it with an error that it can't catch. */
+  /** Ends the run with an error that the script cannot catch. */
   kill(error: LuaError): void {
     if (!this.isDone) this.end(error);
   }
 
-  /** The running coroutine; undefined: the main thread runs. */
+  /** The running coroutine; undefined in the main thread. */
   get coroutine(): Coroutine | undefined {
     return this.threads.length > 1 ? this.threads[this.threads.length - 1] : undefined;
   }
 
-  /** Where the segments of the running thread were called from, the last first. */
+  /** The call sites of the running thread's segments, innermost first. */
   segmentSites(): Site[] {
     const segments = this.threads[this.threads.length - 1]?.segments ?? [];
     const sites: Site[] = [];
@@ -142,7 +145,7 @@ export class LuaRun implements Run {
         step = isError ? steps.throw(value) : steps.next(value);
       } catch (thrown) {
         this.failed(thread, this.lua.asLuaError(thrown));
-        // An error that many segments let pass takes its time.
+        // Unwinding through many segments takes time, so it is charged to the budget too.
         this.lua.budget -= FAILED_STEPS;
         if (this.lua.budget < 0 && !this.isDone && this.shouldYield()) return;
         continue;
@@ -154,7 +157,7 @@ export class LuaRun implements Run {
     }
   }
 
-  /** Looks at the clock. @returns whether to pause */
+  /** Checks the clock. @returns whether to pause */
   private shouldYield(): boolean {
     this.lua.refill();
     return this.isTime();
@@ -240,7 +243,7 @@ export class LuaRun implements Run {
     } else this.value = args;
   }
 
-  /** The running coroutine has ended or yielded: back to who resumed it. */
+  /** Switches back to the resumer after the running coroutine has ended or yielded. */
   private giveToResumer(results: LuaValue[]): void {
     const { lua } = this;
     const coroutine = this.threads.pop();

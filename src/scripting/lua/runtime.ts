@@ -1,6 +1,4 @@
-/**
- * What the libraries may ask of the interpreter: src/scripting/lua/lua.ts implements it.
- */
+/** The interpreter's API for libraries, comparable to lua.h and lauxlib.h. lua.ts implements it. */
 import type { Place } from './site.js';
 import type {
   LuaError,
@@ -18,44 +16,44 @@ export interface LuaRuntime {
   /** The metatable of all strings. */
   stringMetatable: LuaTable | undefined;
 
-  /** A function of a library, not written in Lua. */
+  /** Creates a library function (PUC Lua's "C function"): `plain` cannot pause, `stepped` can. */
   plain(name: string, body: PlainBody): LuaFunction;
   stepped(name: string, body: SteppedBody): LuaFunction;
 
-  /** Calls any value (metamethod __call included). */
+  /** Calls any value, honouring the __call metamethod. */
   call(callee: LuaValue, ...args: LuaValue[]): Steps;
-  /** Calls a function's plain form, which is quicker: BAIL if it has none or needs `call` (call.ts). */
+  /** Calls a function's faster plain form (call.ts). On BAIL, use `call` instead. */
   tryPlain(fn: LuaFunction, args: LuaValue[]): Results;
-  /** As tostring(): by __tostring if there is one. */
+  /** tostring(), honouring the __tostring metamethod. */
   tostring(value: LuaValue): Steps<string>;
-  /** As tostring() without metamethods: 'nil', 'table: 0x…', numbers by %.14g. */
+  /** tostring() without metamethods: 'nil', 'table: 0x…', numbers as %.14g. */
   rawToString(value: LuaValue): string;
-  /** As the operators: numbers and strings are compared, else by metamethods. */
+  /** The < operator, honouring the __lt metamethod. */
   lessThan(a: LuaValue, b: LuaValue): Steps<boolean>;
-  /** As the operator []: a table's value, else by the metamethod __index. */
+  /** The [] operator, honouring the __index metamethod. */
   index(value: LuaValue, key: LuaValue): Steps<LuaValue>;
 
-  /** An error at the place in the script that called the function which is running (level 1). */
+  /** luaL_error: an error with the position of the running function's caller (level 1). */
   error(message: string): LuaError;
-  /** "bad argument #n to 'function' (message)", where the function's name is that of the call. */
+  /** luaL_argerror: "bad argument #n to 'function' (message)", named as at the call site. */
   argError(n: number, message: string): LuaError;
-  /** Where the function was called that is running; undefined: not known. */
+  /** The call site of the running library function; undefined if unknown. */
   place(): Place | undefined;
-  /** As argError: "string expected, got nil". @param value undefined and n > count: "no value" */
+  /** luaL_typerror: "string expected, got nil", or "got no value" if n > count. */
   typeError(n: number, expected: string, value: LuaValue, count: number): LuaError;
 
   /**
-   * To be called before so many bytes are allocated, by whatever makes strings or tables from a
-   * script's values.
+   * Charges an allocation to the script's memory limit. Call it before creating a string or table
+   * whose size the script controls.
    * @throws LuaError "not enough memory"
    */
   charge(bytes: number): void;
   /**
-   * Counts so many steps of work, each about as long as an operation of Lua.
-   * @returns whether it is time to pause: `if (lua.spend(n)) yield PAUSE;`
+   * Charges steps to the budget. A step takes about as long as one Lua operation.
+   * @returns whether the budget is used up: `if (lua.spend(n)) yield PAUSE;`
    */
   spend(steps: number): boolean;
 }
 
-/** What a generator yields to pause. */
+/** The value that a generator yields to let the driver check the clock and pause. */
 export const PAUSE = Symbol('pause');

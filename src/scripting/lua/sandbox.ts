@@ -1,12 +1,13 @@
 /**
- * The world that a script finds: libraries, `redis`, and globals that it can only read.
+ * The sandbox: opens the libraries that scripts may use, and makes the globals read-only (as
+ * Redis's script_lua.c does).
  *
- * Scripts share one interpreter. What one could leave behind for another is closed: globals, the
- * tables that they lead to and those tables' metatables are read-only, and a global that is not there
- * is an error and not nil, since it is a forgotten `local` or a slip of the pen.
+ * Scripts share one interpreter, so none may leave state behind for another. The globals, every
+ * table reachable from them and those tables' metatables are read-only. Reading an undefined global
+ * is an error instead of nil, because it is usually a typo or a forgotten `local`.
  *
- * One function is not Lua's own: pcall gives an error table's text, as scripts expect that were written
- * for Redis before 7.
+ * pcall differs from stock Lua: it returns the message of an error table, as scripts written for
+ * Redis before 7 expect.
  */
 import { openBase } from './lib/base.js';
 import { bitLibrary } from './lib/bit.js';
@@ -29,10 +30,10 @@ import {
   type Steps,
 } from './value.js';
 
-/** What the language has and scripts have not. */
+/** Standard functions that scripts must not have. */
 const REMOVED = ['print', 'dofile', 'loadfile', 'require', 'module'] as const;
 
-/** Opens the libraries into the interpreter's globals, which are not yet read-only. */
+/** Loads the libraries into the interpreter's globals, which must still be writable. */
 export function openLibraries(lua: Lua, random: LuaRandom): void {
   const { globals } = lua;
   openBase(lua);
@@ -55,7 +56,7 @@ function functionOf(table: LuaTable, name: string): LuaFunction {
   return value;
 }
 
-/** pcall, which gives an error table's text instead of the table. */
+/** Wraps pcall to return an error table's `err` field instead of the table. */
 function pcallWithTexts(pcall: LuaFunction): SteppedBody {
   return function* (...args: LuaValue[]): Steps {
     const results = yield* (pcall.body as SteppedBody)(...args);
@@ -67,7 +68,7 @@ function pcallWithTexts(pcall: LuaFunction): SteppedBody {
   };
 }
 
-/** Has a table complain of names that it does not have. */
+/** Makes reading a missing key of the table an error. */
 export function forbidUnknown(lua: LuaRuntime, table: LuaTable): void {
   const metatable = new LuaTable();
   metatable.setString('__index', lua.plain('__index', unknownGlobal(lua)));
@@ -88,7 +89,7 @@ function unknownGlobal(lua: LuaRuntime): PlainBody {
   };
 }
 
-/** Makes a table read-only, with all that it leads to. */
+/** Makes a table read-only, recursively and including metatables. */
 export function protect(table: LuaTable): void {
   if (table.isReadonly) return;
   table.isReadonly = true;

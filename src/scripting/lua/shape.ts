@@ -1,35 +1,36 @@
 /**
- * Shapes: which names a table's hash part has, in which slots and nodes, shared by all tables that got
- * the same names in the same order (V8 calls its own kind hidden classes or maps).
+ * Shapes (hidden classes, which V8 calls maps). A shape describes the string keys in a table's hash
+ * part, with their slots and nodes. Tables that received the same keys in the same order share one
+ * shape, which is what makes inline caches work (FieldCache in operators.ts).
  *
  *     root(0) --x--> (x: 0) --y--> (x: 0, y: 1)         {x = .., y = ..} and t.x = ..; t.y = ..
  *                         \--z--> (x: 0, z: 1)
  *
- * Shapes are values that never change, and the tree of them only saves work: it is built anew when it
- * has grown too large, so that scripts that make up names don't fill the memory.
+ * Shapes are immutable, and the tree of transitions (Step) between them is only a cache. It is
+ * discarded when it grows too large, so that scripts that generate key names cannot exhaust memory.
  */
 import { hashOfString } from './key-hash.js';
 import { ceilLog2, NO_NODES, Nodes } from './nodes.js';
 
-/** A shape with more names would be worth less than it costs. */
+/** Beyond this many keys, a shape costs more than it saves. */
 const MAX_NAMES = 64;
-/** How many shapes may follow one; more say that the names are data. */
+/** The most transitions from one shape. More suggest that the keys are data. */
 const MAX_STEPS = 64;
 const MAX_SHAPES = 20_000;
 
-/** Of a shape with more names, a number has too few bits to say which are nil. */
+/** The most keys for which a bit mask of the nil slots fits in a small integer. */
 const MAX_NIL_NAMES = 30;
-/** More steps over nils say that names come and go: they are data. */
+/** The most transitions over nil slots on one path. More suggest that the keys are data. */
 const MAX_NIL_STEPS = 8;
 
-/** What adding a name to a table of a shape leads to. */
+/** A transition: the effect of adding a key to a table of some shape. */
 export interface Step {
   readonly key: string;
-  /** … where no value is nil. */
+  /** The resulting shape, if no value is nil. */
   readonly shape: Shape;
-  /** Slot at the new name's main position: if its value is nil, the name takes it. -1: none. */
+  /** The slot at the new key's main position, or -1. If its value is nil, the key reuses it. */
   readonly mainSlot: number;
-  /** Whether the hash part is full, so that the table would have to be measured. */
+  /** Whether the hash part is full, so that adding the key causes a rehash. */
   readonly isRehash: boolean;
   /** See `stepOverNils`. */
   overNils: Map<number, Shape> | undefined;
@@ -37,7 +38,7 @@ export interface Step {
 
 type Layout = Pick<Shape, 'keys' | 'hashes' | 'nodes'>;
 
-/** The steps and roots there are, and how many: the part of a tree that is thrown away as one. */
+/** The transition tree's roots and its size. It is discarded as a whole. */
 class Tree {
   count = 0;
   readonly roots: Shape[] = [];
@@ -51,10 +52,10 @@ export class Shape {
     private readonly forest: { tree: Tree },
     private tree: Tree,
     readonly keys: readonly string[],
-    /** By slot. */
+    /** The hash of each slot's key. */
     readonly hashes: readonly number[],
     readonly nodes: Nodes,
-    /** Steps over nils that have led here. */
+    /** The number of transitions over nil slots on the path to this shape. */
     private readonly nilSteps = 0,
   ) {}
 
@@ -64,13 +65,13 @@ export class Shape {
     return this.index.get(key);
   }
 
-  /** Shape of an empty table whose hash part has room for 2^log keys. */
+  /** The shape of an empty table whose hash part has a capacity of 2^log keys. */
   root(log: number): Shape {
     const { roots } = this.forest.tree;
     return (roots[log] ??= new Shape(this.forest, this.forest.tree, [], [], new Nodes(2 ** log)));
   }
 
-  /** What adding a name leads to, which the shape must not have; undefined: a table needs a dict. */
+  /** The transition for adding a new key; undefined if the table must switch to a dict. */
   step(key: string): Step | undefined {
     if (this.tree !== this.forest.tree) {
       this.tree = this.forest.tree;
@@ -88,10 +89,11 @@ export class Shape {
   }
 
   /**
-   * What a step leads to where values are nil. If that of its main slot is, the name takes that slot.
-   * Else it must be a rehash: that leaves their names out, and the other slots close up.
-   * @param nils a bit for each such slot
-   * @returns undefined: a table needs a dict
+   * The result of a transition when some values are nil. If the value in the main slot is nil, the
+   * new key reuses that slot. Otherwise the transition must be a rehash, which drops the dead keys
+   * and compacts the remaining slots.
+   * @param nils a bit mask of the nil slots
+   * @returns undefined if the table must switch to a dict
    */
   stepOverNils(step: Step, nils: number): Shape | undefined {
     if (this.keys.length > MAX_NIL_NAMES || this.nilSteps >= MAX_NIL_STEPS) return undefined;
@@ -130,7 +132,7 @@ export class Shape {
     return { keys: this.keys.with(slot, key), hashes, nodes: this.nodes };
   }
 
-  /** The names of the slots that are not nil, and a new one, in a hash part that is made for them. */
+  /** The layout after a rehash: the live keys and the new one, in a hash part sized for them. */
   private rehashed(key: string, isNil: (slot: number) => boolean): Layout {
     const slots = [...this.keys.keys()].filter((slot) => !isNil(slot));
     const keys = [...slots.map((slot) => this.keys[slot]), key];
@@ -151,14 +153,14 @@ export class Shape {
   }
 }
 
-/** The one tree of the process: it is a memo, and nothing shows whose tables it was grown by. */
+/** The process-wide transition tree. It is only a cache, so sharing it is unobservable. */
 const forest = { tree: new Tree() };
 
-/** Shape of a table that has no hash part. */
+/** The shape of a table without a hash part. */
 export const EMPTY_SHAPE = new Shape(forest, forest.tree, [], [], NO_NODES);
 
-/** Stands for no shape at all: the table has a dict. */
+/** Marks a table in dictionary mode. */
 export const NO_SHAPE = new Shape(forest, forest.tree, [], [], NO_NODES);
 
-/** No table has it: what a place in the code begins with that remembers no shape yet. */
+/** The initial shape of an inline cache. No table has it, so the first access misses. */
 export const UNKNOWN_SHAPE = new Shape(forest, forest.tree, [], [], NO_NODES);

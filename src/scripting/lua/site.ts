@@ -1,50 +1,51 @@
 /**
- * Sites: the places in a script where something can fail or call, with what messages say about them.
+ * Debug information. A site is a point in a script that can fail or make a call (a call site),
+ * together with what error messages say about it.
  *
- * A site costs nothing while nothing fails. Slow paths of operators are handed theirs; where a
- * function was called from is read off V8's stack (stack.ts), whose line numbers of the generated
- * code lead to the sites.
+ * Sites cost nothing until an error occurs. The slow paths of operators receive their site as an
+ * argument. Call sites are recovered from V8's stack trace (stack.ts), whose line numbers in the
+ * generated code map to sites.
  */
 
-/** What is known of a compiled script. */
+/** The debug information of a compiled chunk. */
 export class Chunk {
-  /** Site of each line of the generated code. */
+  /** The site of each line of generated code. */
   readonly sites: (Site | undefined)[] = [];
 
   constructor(
-    /** The name under which V8 knows the generated code. */
+    /** The script name (sourceURL) of the generated code in V8's stack traces. */
     readonly scriptName: string,
-    /** As it is in messages: "user_script", '[string "return 1"]'. */
+    /** The name in error messages: "user_script", '[string "return 1"]'. */
     readonly name: string,
-    /** As it was compiled: "@user_script". */
+    /** The raw chunk name: "@user_script". */
     readonly source: string,
   ) {}
 }
 
-/** A line of a chunk, as the client is told of an error that nobody has caught. */
+/** A source position, as reported to the client for an uncaught error. */
 export interface Place {
   readonly source: string;
   readonly line: number;
 }
 
-/** How a function was named by its call, as messages about it say. */
+/** How a call site refers to its function, for error messages (PUC Lua's namewhat). */
 export type NameKind = '' | 'global' | 'local' | 'upvalue' | 'field' | 'method';
 
 export class Site implements Place {
   constructor(
     readonly chunk: Chunk,
     readonly line: number,
-    /** The operands, or what is called or indexed: "local 'x'"; '' if there is no name for it. */
+    /** Names of the operands, or of the value called or indexed: "local 'x'"; '' if unnamed. */
     readonly left: string,
     readonly right: string,
-    /** Of a call: what is called. */
+    /** For a call: the kind and name of the callee. */
     readonly kind: NameKind,
     readonly callName: string,
-    /** Whether it is `return f()`: in PUC the caller is gone by then. */
+    /** Whether this is a tail call, where PUC Lua has already dropped the caller's frame. */
     readonly isTail: boolean,
   ) {}
 
-  /** What the client is told of an error here that nobody has caught. */
+  /** The position reported to the client for an uncaught error here. */
   get place(): Place | undefined {
     return this;
   }
@@ -53,13 +54,13 @@ export class Site implements Place {
     return this.chunk.source;
   }
 
-  /** "user_script:1: ", which messages begin with; '' within a library. */
+  /** The prefix of error messages, "user_script:1: "; '' inside a library function. */
   get position(): string {
     return this.line === 0 ? '' : `${this.chunk.name}:${this.line}: `;
   }
 }
 
-/** What messages call a chunk: '=name' and '@name' as they are, else '[string "its first line"]'. */
+/** luaO_chunkid: the name for '=name' and '@name', otherwise '[string "the first line"]'. */
 export function chunkTitle(name: string): string {
   const MAX = 60;
   if (name[0] === '=') return cString(name.slice(1)).slice(0, MAX - 1);
@@ -75,7 +76,7 @@ export function chunkTitle(name: string): string {
   return shown.length < source.length ? `[string "${shown}..."]` : `[string "${shown}"]`;
 }
 
-/** C's strings end at the first zero byte. */
+/** Truncates at the first NUL byte, like a C string. */
 export function cString(text: string): string {
   const end = text.indexOf('\0');
   return end < 0 ? text : text.slice(0, end);

@@ -1,41 +1,41 @@
 /**
- * Who called whom, read off V8's stack when a message needs it.
+ * Reconstructs Lua's stack levels from V8's stack trace, when an error message needs them.
  *
- *     body of string.rep          the function that fails: level 0
- *     lua:7, line 12              a frame of generated code: level 1, its line leads to the site
- *     callFromLibrary             a function of a library called that: level 2, which has no line
+ *     body of string.rep          the failing function: level 0
+ *     lua:7, line 12              a frame of generated code: level 1; its line maps to the site
+ *     callFromLibrary             a library function made that call: level 2, without a line
  *     body of pcall
  *     lua:7, line 30              level 3
- *     LuaRun.resume               the driver: here a stack of its own begins
+ *     LuaRun.resume               the driver: the segment's stack starts here
  *
- * A frame at a tail call that was made by another one of Lua's counts as level without a line: in
- * PUC it has made way for the function it called.
+ * A frame that has tail-called another Lua function counts as a level without a line, because PUC
+ * Lua would have replaced it with the callee's frame.
  */
 import type { Chunk, Site } from './site.js';
 
-/** Names of the scripts that generated code is known by begin so. */
+/** The prefix of the script names of generated code. */
 export const SCRIPT_PREFIX = 'respd-lua:';
 
-/** Name of the function through which libraries call: see Lua.callFromLibrary. */
+/** The name of the function through which libraries make calls: see Lua.callFromLibrary. */
 const LIBRARY_CALL = 'callFromLibrary';
-/** Frames that are looked at first, for each level. */
+/** The V8 frames captured per requested level on the first attempt. */
 const FRAMES_PER_LEVEL = 5;
-/** `new Function` puts so many lines before the code. */
+/** The number of lines that `new Function` inserts before the code. */
 const LINES_BEFORE = 2;
 
-/** undefined: a function of a library, or one lost by a tail call. */
+/** Undefined for a library function, or for a frame elided by a tail call. */
 export type Level = { readonly site: Site } | undefined;
 
 /**
- * The levels above the function of a library that is running.
- * @param chunks those that a script name leads to
- * @param count how many levels are wanted; there may be fewer, and more
+ * The stack levels above the running library function.
+ * @param chunks finds a chunk by its script name
+ * @param count the number of levels wanted; the result may have fewer or more
  */
 export function stackLevels(
   chunks: (scriptName: string) => Chunk | undefined,
   count: number,
 ): Level[] {
-  // Frames are costly: first as many as will do nearly always.
+  // Capturing frames is expensive, so start with a limit that nearly always suffices.
   for (let limit = FRAMES_PER_LEVEL * (count + 1); ; limit *= 8) {
     const found = frames(limit);
     const levels = levelsOf(found, chunks);

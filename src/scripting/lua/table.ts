@@ -1,48 +1,51 @@
 /**
- * Lua's table: an array and a hash part, whose keys `pairs` gives in the order of PUC Lua 5.1.
+ * Lua's table, with an array part and a hash part (PUC Lua's ltable.c). `pairs` yields keys in the
+ * same order as PUC Lua 5.1.
  *
- *     array   1 .. arraySize, of which `array` holds those up to the last one set
- *     slots   the values of the hash part; which key has which slot is known either by a Shape, which
- *             tables share that got the same names in the same order, or by a Dict of the table's own
+ *     array   the array part, indexes 1 .. arraySize; `array` ends at the last one that is set
+ *     slots   the values of the hash part. Keys map to slots either through a Shape, shared by tables
+ *             that received the same keys in the same order, or through the table's own Dict
  *
  *     {10, 20, x = 1}    array: [10, 20]    shape: x -> 0    slots: [1]
  *
- * A table begins with a shape, so that code can remember "x is slot 0 of this shape" and look no key
- * up at all. It gets a dict when a key comes that is no string, when there are many, or when names
- * come and go. Both keep Nodes (nodes.ts): the places that PUC's hash part would give to the keys.
- * They say when the hash part is full, which is when the array part is measured anew, and so what
- * # says of arrays with holes.
+ * A table starts with a shape, so that an inline cache can remember "x is slot 0 of this shape" and
+ * skip the lookup. It switches to a dict (dictionary mode) when its hash part gets a non-string
+ * key, when it has many keys, or when keys are often added and removed.
  *
- * Source: lua.org's "The Implementation of Lua 5.0" (section 4), and the behaviour of lua5.1.
+ * Both representations maintain Nodes (nodes.ts), the positions that the keys would have in PUC
+ * Lua's hash part. The nodes determine when the hash part is full. That triggers a rehash, which
+ * resizes the array part and so determines the result of # for an array with holes.
+ *
+ * Sources: lua.org's "The Implementation of Lua 5.0" (section 4), and the behaviour of lua5.1.
  */
 import { countInteger, Dict } from './dict.js';
 import { hashOf } from './key-hash.js';
 import { ceilLog2, NO_NODES, Nodes, zeroCounts } from './nodes.js';
 import { EMPTY_SHAPE, NO_SHAPE, type Shape, type Step } from './shape.js';
 
-/** A hash part with so many nodes grows by and by. */
+/** A hash part with at least this many nodes is rehashed incrementally. */
 const LARGE = 1 << 13;
 
-/** Arrays and slots of tables that have none yet; never written to. */
+/** The shared initial value of `array` and `slots`. Never modified. */
 const NOTHING: never[] = [];
 
-/** A table of values of type V; keys are of that type as well, but for nil and NaN. */
+/** A table with values and keys of type V. A key cannot be nil or NaN. */
 export class Table<V> {
-  /** Values of 1, 2, ...; those behind its end are nil, up to arraySize. */
+  /** The values at indexes 1, 2, ... Those from its end up to arraySize are nil. */
   array: V[] = NOTHING;
-  /** Values of the hash part. */
+  /** The values of the hash part. */
   slots: V[] = NOTHING;
-  /** NO_SHAPE: see `dict`. */
+  /** NO_SHAPE in dictionary mode: see `dict`. */
   shape: Shape = EMPTY_SHAPE;
-  /** How many keys PUC's array part would have room for. */
+  /** The size that the array part would have in PUC Lua (sizearray). */
   arraySize = 0;
-  /** Whether `array` may hold nil. */
+  /** Whether `array` may contain nil. */
   private mayHaveHoles = false;
-  /** Counts what moves keys to other positions. */
+  /** Incremented whenever keys move to other iteration positions. */
   version = 0;
   private dict: Dict | undefined = undefined;
 
-  /** As rawget. */
+  /** rawget. */
   get(key: V): V {
     if (typeof key === 'string') return this.getString(key);
     if (typeof key === 'number') return this.getIndex(key);
@@ -51,18 +54,18 @@ export class Table<V> {
     return slot === undefined ? (undefined as V) : this.slots[slot];
   }
 
-  /** As `get`, for a string key that is known to be one. */
+  /** `get` for a string key. */
   getString(key: string & V): V {
     const slot = this.slotOf(key);
     return slot === undefined ? (undefined as V) : this.slots[slot];
   }
 
-  /** Slot of a string key; undefined: it has none. */
+  /** The slot of a string key, if it has one. */
   slotOf(key: string): number | undefined {
     return this.dict === undefined ? this.shape.slotOf(key) : this.dict.index.get(key);
   }
 
-  /** As `get`, for a number. */
+  /** `get` for a numeric key. */
   getIndex(n: number): V {
     const value = this.array[n - 1];
     if (value !== undefined || this.dict === undefined) return value;
@@ -70,27 +73,27 @@ export class Table<V> {
     return slot === undefined ? (undefined as V) : this.slots[slot];
   }
 
-  /** As rawset. The key must be neither nil nor NaN. */
+  /** rawset. The key must be neither nil nor NaN. */
   set(key: V, value: V): void {
     if (typeof key === 'string') this.setString(key, value);
     else if (typeof key === 'number') this.setIndex(key, value);
     else this.setInHash(key, value);
   }
 
-  /** As `set`, for a string. */
+  /** `set` for a string key. */
   setString(key: string & V, value: V): void {
     const slot = this.slotOf(key);
     if (slot !== undefined) this.setSlot(slot, value);
     else if (this.dict !== undefined || !this.addToShape(key, value)) this.setInHash(key, value);
   }
 
-  /** Gives a key that has a slot another value. */
+  /** Replaces the value of an existing key. */
   setSlot(slot: number, value: V): void {
     if (value === undefined) this.dict?.finishRehash();
     this.slots[slot] = value;
   }
 
-  /** As `set`, for a number. */
+  /** `set` for a numeric key. */
   setIndex(n: number, value: V): void {
     const array = this.array;
     const count = array.length;
@@ -117,10 +120,10 @@ export class Table<V> {
     if (array.length === 0) this.mayHaveHoles = false;
   }
 
-  /** Sets what the array part has room for and `array` ends before. */
+  /** Sets an index that is within the array part but past the end of `array`. */
   private setBehind(n: number, value: V): void {
     if (value === undefined) return;
-    // An array whose kind of elements is that of all tables' arrays: see `elements`.
+    // All tables' arrays must have the same V8 elements kind: see `elements`.
     if (this.array === (NOTHING as V[])) this.array = elements();
     const array = this.array;
     if (n > array.length + 1) this.mayHaveHoles = true;
@@ -128,7 +131,7 @@ export class Table<V> {
     array.push(value);
   }
 
-  /** A border, as the operator #. */
+  /** The # operator: a border of the table (luaH_getn). */
   get length(): number {
     const size = this.arraySize;
     const count = this.array.length;
@@ -169,8 +172,8 @@ export class Table<V> {
   }
 
   /**
-   * Position of the first pair at or behind `position` (0 to begin); -1: there is none. Pairs may be
-   * changed and removed meanwhile, and none be added.
+   * Iteration: the position of the first entry at or after `position` (start with 0), or -1.
+   * Entries may be changed or removed during an iteration, but not added.
    */
   seek(position: number): number {
     const size = this.arraySize;
@@ -189,7 +192,7 @@ export class Table<V> {
     return -1;
   }
 
-  /** Key and value at a position that `seek` has given. */
+  /** The key, and below the value, at a position that `seek` returned. */
   keyAt(position: number): V {
     if (position < this.arraySize) return (position + 1) as V;
     const slot = this.nodes.slotAt(position - this.arraySize);
@@ -201,7 +204,7 @@ export class Table<V> {
     return this.slots[this.nodes.slotAt(position - this.arraySize)];
   }
 
-  /** Position of a key, for `next`; -1: it is no key of the table. */
+  /** The iteration position of a key, for `next`; -1 if the table has no such key. */
   positionOf(key: V): number {
     if (typeof key === 'number' && key >= 1 && key <= this.arraySize && Number.isInteger(key)) {
       return key - 1;
@@ -223,20 +226,20 @@ export class Table<V> {
     return this.dict.nodes;
   }
 
-  /** Makes room, as a constructor with so many items does. The table must be empty. */
+  /** Preallocates both parts, as a constructor does. The table must be empty. */
   presize(arraySize: number, hashSize: number): void {
     this.arraySize = arraySize;
     if (hashSize > 0) this.shape = EMPTY_SHAPE.root(ceilLog2(hashSize));
   }
 
-  /** Makes the array part at least so large: for a constructor that ends with f() or `...`. */
+  /** Grows the array part to at least this size, for a constructor that ends with f() or `...`. */
   growArray(arraySize: number): void {
     if (arraySize <= this.arraySize) return;
     if (this.nodes.size > 0) this.resize(arraySize, this.nodes.size);
     else this.arraySize = arraySize;
   }
 
-  /** Adds a name that is new to the shape; false: it needs a dict. */
+  /** Adds a new key by a shape transition. Returns false if the table must switch to a dict. */
   addToShape(key: string, value: V): boolean {
     const step = this.shape.step(key);
     if (step === undefined) return false;
@@ -259,7 +262,7 @@ export class Table<V> {
     return true;
   }
 
-  /** As `addToShape`, where the hash part is full and some of its values are nil. */
+  /** `addToShape` for a full hash part in which some values are nil. */
   private dropNils(step: Step, value: V): boolean {
     const { slots } = this;
     let nils = 0;
@@ -272,7 +275,7 @@ export class Table<V> {
     return true;
   }
 
-  /** A record whose keys are those of a shape that was built from an empty table. */
+  /** Initializes an empty table as a record with a known shape. */
   fill(shape: Shape, slots: V[]): void {
     this.shape = shape;
     this.slots = slots;
@@ -299,7 +302,7 @@ export class Table<V> {
         return;
       }
     } else if (this.shape.nodes.size === 0) {
-      // With no hash part at all a key makes the table measure itself; numbers need no dict then.
+      // Without a hash part, any new key causes a rehash, so array indexes never need a dict.
       this.rehash(key);
       this.set(key, value);
       return;
@@ -307,7 +310,7 @@ export class Table<V> {
     this.insert(dict ?? this.makeDict(), key, value);
   }
 
-  /** Puts a key that has no node into one: the heart of PUC's hash part (Brent's variation). */
+  /** Inserts a new key into the hash part: PUC Lua's newkey, with Brent's variation. */
   private insert(dict: Dict, key: V, value: V): void {
     const hash = hashOf(key, dict.keys.length);
     if (dict.isGrowing) {
@@ -323,7 +326,7 @@ export class Table<V> {
     const main = nodes.mainPosition(hash);
     const held = nodes.slotAt(main);
     if (held >= 0 && this.slots[held] === undefined) {
-      // The node of a key that is nil by now: it keeps its place in the chain.
+      // Reuse the node of a dead key (its value is nil). The node keeps its place in the chain.
       dict.remove(held);
       const slot = dict.add(key, hash);
       nodes.replace(main, slot);
@@ -333,19 +336,19 @@ export class Table<V> {
     const slot = dict.add(key, hash);
     this.slots[slot] = value;
     if (nodes.place(slot, main, dict.hashes)) return;
-    // Full. The key doesn't count as one while the table measures itself.
+    // The hash part is full. Remove the key again, so that the rehash does not count it twice.
     this.slots[slot] = undefined as V;
     dict.remove(slot);
     this.rehash(key);
     this.set(key, value);
   }
 
-  /** Measures both parts anew, with `key` to come. */
+  /** Recomputes the sizes of both parts, allowing for the new `key`. */
   private rehash(key: V): void {
     const next = this.array.length + 1;
     const isFull = next > this.arraySize && !this.mayHaveHoles;
     if (key === next && isFull && this.dict === undefined && this.slots.length === 0) {
-      // Nothing but an array to which one more is added: what is below would come to the same.
+      // Fast path for appending to a pure array. The general case below gives the same result.
       this.resize(1 << ceilLog2(next), 0);
       return;
     }
@@ -371,8 +374,9 @@ export class Table<V> {
   }
 
   /**
-   * Has a large hash part grow without a long stop, if nothing is to come of it but that it grows.
-   * @returns whether that is so
+   * Starts an incremental rehash of a large hash part, to avoid a long pause. This is possible only
+   * if the rehash would do nothing but grow the hash part.
+   * @returns whether it was started
    */
   private growsByAndBy(dict: Dict, key: V): boolean {
     if (dict.nodes.size < LARGE || this.mayHaveHoles) return false;
@@ -434,7 +438,7 @@ export class Table<V> {
     }
   }
 
-  /** Puts the key of a slot into a node of the new size, or into the array; drops it if it is nil. */
+  /** Reinserts a slot's key into the resized hash part or the array part, or drops it if dead. */
   private insertAgain(dict: Dict, slot: number): void {
     const value = this.slots[slot];
     const key = dict.keys[slot];
@@ -451,8 +455,8 @@ export class Table<V> {
 }
 
 /**
- * An empty array whose elements V8 keeps as values of any type: were some tables' arrays of integers
- * only and others' of doubles, each access to a table would have to tell them apart.
+ * An empty array with V8's generic elements kind. If some tables had arrays of small integers and
+ * others arrays of doubles, every table access would be polymorphic.
  */
 function elements<V>(): V[] {
   const array: unknown[] = [undefined];
@@ -460,7 +464,7 @@ function elements<V>(): V[] {
   return array as V[];
 }
 
-/** The largest power of two of which more than half would be used. */
+/** The largest power of two that would be more than half full (PUC Lua's computesizes). */
 function bestArraySize(counts: number[], integers: number): { size: number; used: number } {
   let sum = 0;
   let used = 0;

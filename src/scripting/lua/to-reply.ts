@@ -1,5 +1,5 @@
 /**
- * A Lua value as a reply: what a script returns, as its client gets it.
+ * Converts a script's return value to a RESP reply (luaReplyToRedisReply in Redis's script_lua.c).
  *
  *     "foo"          bulk string           {err = "ERR no"}        error
  *     5.9            integer 5             {ok = "fine"}           status
@@ -7,44 +7,45 @@
  *     false, nil     null                  {map = {k = v}}         map
  *     {1, 2, nil, 4} array of 1 and 2      {set = {m = true}}      set
  *
- * Tables nest as deep as the script likes, so that what is open is kept in a list and not on the
- * stack; deeper than Redis's interpreter has room for (MAX_STACK_SLOTS values), there is an error in place of
- * the value. A reply that grows beyond all bounds (a table that contains itself twice) is an error.
+ * Tables can nest arbitrarily deep, so the conversion uses an explicit stack instead of recursion.
+ * Where Redis would overflow its Lua stack (MAX_STACK_SLOTS values), an error is written in place
+ * of the value. A reply that exceeds MAX_BYTES, as a table that contains itself twice does, is
+ * replaced by an error.
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 import { LuaTable, type LuaValue } from './value.js';
 
-/** Values that PUC's stack has room for, and those that a conversion needs. */
+/** The capacity of PUC Lua's C stack, and the free slots that a conversion needs. */
 const MAX_STACK_SLOTS = 8000;
 const NEEDED_SLOTS = 4;
-/** Values on it when the conversion begins. */
+/** The slots in use when the conversion starts. */
 const INITIAL_SLOTS = 2;
-/** A larger reply is an error, in bytes. */
+/** The largest reply, in bytes. */
 const MAX_BYTES = 512 * 1024 * 1024;
 const TOO_DEEP = 'ERR reached lua stack limit';
 const TOO_LARGE = 'ERR the reply of the script is too large';
-/** Doubles that are 64-bit integers. */
+/** Doubles in [-INT64_LIMIT, INT64_LIMIT) fit in a 64-bit integer. */
 const INT64_LIMIT = 2 ** 63;
-/** What C makes of others. */
+/** The result of C's cast for all other doubles on x86-64. */
 const NOT_AN_INT64 = -(2n ** 63n);
 
 type Kind = 'array' | 'map' | 'set';
-/** Values that stand on PUC's stack for an aggregate while it converts one within. */
+/** The Lua stack slots that Redis holds for an aggregate while it converts an element. */
 const KEY_SLOTS = { array: 1, map: 4, set: 3 } as const;
 const VALUE_SLOTS = 3;
 
-/** A table that is being written. */
+/** A table whose conversion is in progress. */
 class Open {
-  /** The next position (seek) or index. */
+  /** The next iteration position (`seek`), or the next array index. */
   position: number;
-  /** Whether the key was written and its value is next: of a map. */
+  /** For a map: the key has been written and its value is next. */
   isAtValue = false;
 
   constructor(
     readonly table: LuaTable,
     readonly kind: Kind,
     readonly stackSlots: number,
-    /** Elements that are still to come: of an array. */
+    /** For an array: the number of elements left. */
     public left: number,
   ) {
     this.position = kind === 'array' ? 1 : 0;
@@ -54,7 +55,7 @@ class Open {
 export class ReplyMaker {
   private readonly open: Open[] = [];
   private reply: ReplyWriter = undefined!;
-  /** Whether the script has chosen RESP3. */
+  /** Whether the script has selected RESP3 with redis.setresp. */
   private resp3 = false;
 
   write(value: LuaValue, reply: ReplyWriter, resp3: boolean): void {
@@ -107,7 +108,7 @@ export class ReplyMaker {
     this.value(key, stackSlots + KEY_SLOTS[kind]);
   }
 
-  /** Writes a value, or its header and leaves the rest to `writeOpen`. */
+  /** Writes a scalar, or the header of an aggregate whose elements `writeOpen` writes later. */
   private value(value: LuaValue, stackSlots: number): void {
     const { reply } = this;
     if (typeof value === 'string') reply.bulkText(value);
@@ -125,7 +126,7 @@ export class ReplyMaker {
   }
 
   private table(table: LuaTable, stackSlots: number): void {
-    // Most tables are arrays and have no names.
+    // Most tables are arrays with an empty hash part.
     const hasNames = table.seek(table.arraySize) >= 0;
     if (hasNames && this.named(table, stackSlots)) return;
     let length = 0;
@@ -134,7 +135,7 @@ export class ReplyMaker {
     if (length > 0) this.open.push(new Open(table, 'array', stackSlots, length));
   }
 
-  /** @returns whether the table stands for something else than an array */
+  /** Handles {err = …}, {ok = …} and similar tables. @returns false for an ordinary array */
   private named(table: LuaTable, stackSlots: number): boolean {
     const { reply } = this;
     const err = table.getString('err');
@@ -190,7 +191,7 @@ export class ReplyMaker {
   }
 }
 
-/** A number without its fraction, as C converts it. */
+/** Truncates a number to an integer, as C's cast does. */
 function writeInteger(reply: ReplyWriter, n: number): void {
   const whole = Math.trunc(n);
   if (Number.isSafeInteger(whole)) reply.int(whole === 0 ? 0 : whole);
@@ -198,7 +199,7 @@ function writeInteger(reply: ReplyWriter, n: number): void {
   else reply.int64(NOT_AN_INT64);
 }
 
-/** C's strings end at the first zero byte. */
+/** Truncates at the first NUL byte, like a C string. */
 function cString(text: string): string {
   const end = text.indexOf('\0');
   return end < 0 ? text : text.slice(0, end);

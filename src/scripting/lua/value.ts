@@ -1,5 +1,6 @@
 /**
- * Lua's values as JavaScript's, and what all parts of the Lua engine agree on.
+ * The representation of Lua values in JavaScript (the counterpart of PUC Lua's lobject.h), and the
+ * conventions that the whole engine shares.
  *
  *     nil       undefined
  *     boolean   boolean
@@ -10,14 +11,15 @@
  *     thread    Coroutine
  *     userdata  Userdata (light: cjson.null)
  *
- * A call gives its arguments one by one, `fn(a, b, c)`: how many there are is `arguments.length`. It
- * returns one value as it is, and none or several as an array: a Lua value is never an array.
+ * Arguments are passed as JavaScript arguments, `fn(a, b, c)`, so their count is
+ * `arguments.length`. A single result is returned as is, and zero or multiple results as an array.
+ * This is unambiguous because a Lua value is never an array.
  *
- * A function is plain or a generator. A plain one runs to its end at once: it must be short. A
- * generator pauses by `yield`, wherever it is: in a loop, in a function called by another, in a
- * comparison made by table.sort; whoever drives the outermost one goes on when he likes. A function
- * that calls others (pcall, gsub with a function, sort with a comparator, anything that may meet a
- * metamethod) must be a generator and delegate to them (`yield*`).
+ * A function is either plain or "stepped" (a generator). A plain function runs to completion, so it
+ * must be short. A generator can pause with `yield` at any depth: in a loop, in a nested call, in a
+ * comparator called by table.sort. The driver (run.ts) resumes the outermost one later. A function
+ * that calls other functions (pcall, gsub with a function, sort with a comparator, anything that
+ * may invoke a metamethod) must be a generator and delegate to them with `yield*`.
  */
 import type { Chunk, Place } from './site.js';
 import { Table } from './table.js';
@@ -32,17 +34,17 @@ export type LuaValue =
   | Coroutine
   | Userdata;
 
-/** A table: see table.ts. */
+/** A table with a metatable: see table.ts. */
 export class LuaTable extends Table<LuaValue> {
   metatable: LuaTable | undefined = undefined;
-  /** Whether scripts may not change it (redis, KEYS of the sandbox's globals). */
+  /** Whether the sandbox forbids changes to it, as for the globals and `redis`. */
   isReadonly = false;
 }
 
-/** What a call returns: one value, or an array of none or several. */
+/** The results of a call: a single value, or an array of zero or multiple values. */
 export type Results = LuaValue | LuaValue[];
 
-/** What a generator yields: PAUSE, or the values of coroutine.yield (coroutine.ts). */
+/** A running generator. It yields PAUSE, or a request to the driver (call.ts). */
 export type Steps<T = Results> = Generator<unknown, T, unknown>;
 
 // biome-ignore lint/suspicious/noExplicitAny: functions of any number of parameters
@@ -50,36 +52,36 @@ export type PlainBody = (...args: any[]) => Results;
 // biome-ignore lint/suspicious/noExplicitAny: functions of any number of parameters
 export type SteppedBody = (...args: any[]) => Steps;
 
-/** The globals of functions, which share it while setfenv doesn't part them. */
+/** A function environment (its globals). Functions share a cell unless setfenv may split them. */
 export interface EnvCell {
   env: LuaTable;
-  /** The chunk, which is known as long as a function of it is. */
+  /** Keeps the chunk's debug information alive for as long as any of its functions is. */
   readonly chunk?: Chunk;
-  /** The only function that has this cell, if it has one of its own. */
+  /** The function that owns this cell, if it is not shared. */
   fn?: LuaFunction;
 }
 
 export class LuaFunction {
   /**
-   * The same as a plain function that has to be called with care (call.ts): it gives back BAIL where
-   * it cannot go on without pausing, and nothing has happened then. A plain function's is its body.
+   * The plain form (call.ts). It returns BAIL, without side effects, if it cannot finish without
+   * pausing. For a plain function it is the same as `body`.
    */
   raw: PlainBody | undefined;
-  /** How often `raw` has given up. */
+  /** How often `raw` has bailed out. */
   bails = 0;
-  /** Whether `raw` changes nothing that others could see. */
+  /** Whether `raw` has no visible side effects. */
   isPure = false;
-  /** Whether `raw` changes nothing in Lua, and its results are kept: see replay.ts. */
+  /** Whether `raw` changes no Lua state and records its results: see replay.ts. */
   isReplayed = false;
-  /** Where a function written in Lua has its globals. */
+  /** The environment of a Lua function; undefined for a library function. */
   cell: EnvCell | undefined;
 
   constructor(
-    /** To be called as `isStepped` says. */
+    /** A SteppedBody if `isStepped`, otherwise a PlainBody. */
     readonly body: PlainBody | SteppedBody,
     /** Whether `body` is a generator. */
     readonly isStepped: boolean,
-    /** For messages, where the call doesn't tell the name; '' for none. */
+    /** The name for error messages if the call site provides none; may be ''. */
     readonly name: string,
     env: LuaTable | undefined = undefined,
   ) {
@@ -87,66 +89,66 @@ export class LuaFunction {
     this.cell = env === undefined ? undefined : { env };
   }
 
-  /** Its globals (getfenv); undefined: it is not written in Lua. */
+  /** The function's globals (getfenv); undefined for a library function. */
   get env(): LuaTable | undefined {
     return this.cell?.env;
   }
 }
 
-/** A function that is running: see frames.ts. */
+/** The frame of an active function: see frames.ts. */
 export class CallFrame {
   constructor(
     readonly caller: CallFrame | undefined,
-    /** undefined: a function of a library. */
+    /** Undefined for a library function. */
     readonly cell: EnvCell | undefined,
-    /** Levels between this one and its caller. */
+    /** The number of levels that tail calls have elided between this frame and its caller. */
     readonly lostCallers: number,
   ) {}
 }
 
-/** A coroutine: a function's generators, and where they stand (run.ts). */
+/** A coroutine: its stack of generators and its saved interpreter state (run.ts). */
 export class Coroutine {
   status: 'suspended' | 'running' | 'normal' | 'dead' = 'suspended';
-  /** Its generators, each of which waits for the one behind it (run.ts); empty: not begun. */
+  /** Its generators, each waiting for the next (run.ts). Empty until it is first resumed. */
   readonly segments: Steps[] = [];
-  /** How deep calls were nested when it paused, and how deep those through libraries. */
+  /** The interpreter's `depth` and `libraryDepth`, saved while it is not running. */
   depth = 0;
   libraryDepth = 0;
 
   constructor(
     readonly body: LuaFunction,
-    /** The globals of functions that it loads (setfenv(0, …)). */
+    /** The thread's globals, used by the chunks that it loads and replaced by setfenv(0, …). */
     public globals: LuaTable,
-    /** What was running in it when it paused: see frames.ts. */
+    /** Its top frame, saved while it is not running: see frames.ts. */
     public frame: CallFrame | undefined,
   ) {}
 }
 
-/** A value that Lua can only hand around and compare. */
+/** An opaque value, which Lua code can only pass around and compare. */
 export class Userdata {
   constructor(
     readonly name: string,
     public metatable: LuaTable | undefined = undefined,
-    /** Whether it is C's null pointer, which tostring shows as `(nil)`: cjson.null. */
+    /** Whether it is a NULL light userdata (cjson.null), which tostring shows as `(nil)`. */
     readonly isNull = false,
   ) {}
 }
 
 /**
- * An error on its way through Lua: any value, usually a string. It is no Error of JavaScript, so
- * that throwing one is cheap.
+ * A thrown Lua error, which carries any value, usually a string. It does not extend Error, so
+ * throwing it captures no stack trace and is cheap.
  */
 export class LuaError {
   constructor(
     readonly value: LuaValue,
-    /** Whether pcall and coroutines must let it pass: the script was killed. */
+    /** Whether pcall and coroutines must not catch it, as when the script is killed. */
     readonly isFinal = false,
-    /** Where it was raised; undefined: not known. */
+    /** The position where it was raised; undefined if unknown. */
     readonly place: Place | undefined = undefined,
   ) {}
 }
 
-/** A value's type, as type() names it. */
+/** The name of a value's type, as type() returns it. */
 export function typeName(value: LuaValue): string {
   switch (typeof value) {
     case 'undefined':

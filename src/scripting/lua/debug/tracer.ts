@@ -1,19 +1,20 @@
 /**
- * Follows a script that was compiled for the debugger.
+ * The runtime side of the debugger's hooks: tracks the frames and the current line of a script
+ * compiled for debugging. The generated code looks like this:
  *
  *     function* (L1) {
- *       const $d = $D.enter(); try {                       a frame of its own
- *       if ($D.isNew($d, 3)) {                             before each operation: is its line a new one?
- *         $d.variables = () => [['x', L1]];                what can be seen from here
+ *       const $d = $D.enter(); try {                       push a frame
+ *       if ($D.isNew($d, 3)) {                             before each operation: a new line?
+ *         $d.variables = () => [['x', L1]];                the locals in scope here
  *         if ($D.stops($d)) yield $P;
  *       }
  *       …
- *       $d.back();                                         a loop begins anew: any line is new
+ *       $d.back();                                         a loop repeats: any line counts as new
  *       } finally { $D.leave($d); }
  *     }
  *
- * Lines are new as PUC's line hook has it: at a function's begin, behind a jump back, and where the
- * line changes.
+ * The hook fires when PUC Lua's line hook does: on function entry, after a backward jump, and when
+ * the line changes.
  */
 import type { Probe, StackFrame, StoppedScript } from '../../debugging.js';
 import { first } from '../call.js';
@@ -21,19 +22,19 @@ import type { Lua } from '../lua.js';
 import { LuaError, LuaFunction, LuaTable, type LuaValue } from '../value.js';
 import { valueText } from './value-text.js';
 
-/** Name of the code that `evaluate` compiles. */
+/** The chunk name of code that `evaluate` compiles. */
 const EVALUATED = '@ldb_eval';
-/** No line has this number. */
+/** Differs from every real line number. */
 const NO_LINE = -1;
 
 type Variables = () => readonly (readonly [name: string, value: LuaValue])[];
 
-/** A function that is running. */
+/** The frame of an active function. */
 class Frame {
   line = NO_LINE;
-  /** As it was called. */
+  /** The function's name at its call site. */
   readonly name: string | undefined;
-  /** What it calls now. */
+  /** The name of the function that it is calling. */
   call: string | undefined = undefined;
   variables: Variables = () => [];
   private isBehindJump = false;
@@ -53,7 +54,7 @@ class Frame {
     this.isBehindJump = false;
   }
 
-  /** @returns whether it is a new line */
+  /** @returns whether the line hook fires */
   moveTo(line: number): boolean {
     if (line === this.line && !this.isBehindJump) return false;
     this.isBehindJump = false;
@@ -63,9 +64,9 @@ class Frame {
 }
 
 export class Tracer implements StoppedScript {
-  /** By coroutine. */
+  /** The call stack of each coroutine. */
   private readonly stacks = new Map<LuaValue, Frame[]>();
-  /** That of the coroutine which has stopped. */
+  /** The call stack of the coroutine that has stopped. */
   private stopped: readonly Frame[] = [];
 
   constructor(
@@ -74,7 +75,7 @@ export class Tracer implements StoppedScript {
     private readonly source: string,
   ) {}
 
-  // ---- what the code calls
+  // ---- called by generated code
 
   enter(): Frame {
     const { lua, stack } = this;
@@ -114,7 +115,7 @@ export class Tracer implements StoppedScript {
     return stack;
   }
 
-  // ---- what scripts call
+  // ---- called by redis.breakpoint and redis.debug
 
   onBreakpoint(): void {
     this.probe.onBreakpoint();
@@ -158,7 +159,7 @@ export class Tracer implements StoppedScript {
       this.run(call, [...words]);
     } catch (thrown) {
       if (!(thrown instanceof LuaError)) throw thrown;
-      // The debugger has seen it.
+      // The debugger has already shown the error.
     }
   }
 
@@ -166,7 +167,7 @@ export class Tracer implements StoppedScript {
     return valueText(value, (each) => this.lua.rawToString(each));
   }
 
-  /** As an expression if it is one. @throws LuaError */
+  /** Compiles code as an expression if possible, otherwise as statements. @throws LuaError */
   private compiled(code: string): LuaFunction {
     try {
       return this.lua.compile(`return ${code}`, EVALUATED);
@@ -176,7 +177,7 @@ export class Tracer implements StoppedScript {
     }
   }
 
-  /** Runs a function while the script waits. @throws LuaError */
+  /** Runs a function to completion while the script is paused. @throws LuaError */
   private run(fn: LuaFunction, args: LuaValue[]): LuaValue {
     const { lua } = this;
     const { depth, frame, libraryDepth } = lua;

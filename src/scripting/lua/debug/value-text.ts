@@ -1,5 +1,5 @@
 /**
- * Values as the debugger shows them.
+ * Formats Lua values for the debugger.
  *
  *     "text"  1.5  nil  {1; 2}  {["a"]=1; ["b"]={}}  "function@0x55d000000040"
  */
@@ -7,7 +7,7 @@ import { quoteBytes } from '../../../text/quote.js';
 import { formatDouble } from '../lib/format-number.js';
 import { Coroutine, LuaFunction, LuaTable, type LuaValue } from '../value.js';
 
-/** As %g. */
+/** The format %g. */
 const SIX_DIGITS = {
   isLeft: false,
   hasPlus: false,
@@ -17,10 +17,10 @@ const SIX_DIGITS = {
   width: 0,
   precision: 6,
 };
-/** Tables within tables are shown so deep. */
+/** The deepest nesting of tables that is shown. */
 const MAX_DEPTH = 10;
 
-/** @param addressOf a value's text as tostring gives it: "function: 0x…" */
+/** @param addressOf formats a value as tostring does: "function: 0x…" */
 export function valueText(
   value: LuaValue,
   addressOf: (value: LuaValue) => string,

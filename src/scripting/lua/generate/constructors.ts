@@ -1,12 +1,10 @@
-/**
- * What is known of a table's constructor before it runs.
- */
+/** Compile-time analysis of table constructors. */
 import type { TableNode } from '../syntax/tree.js';
 
-/** A record with more names is made step by step. */
+/** A constructor with more fields is not compiled as a record, but field by field. */
 const MAX_RECORD = 30;
 
-/** Keys of a constructor that has but names, each once. */
+/** The keys of a record: a constructor with only distinct constant string keys. */
 export function recordKeys({ items }: TableNode): string[] | undefined {
   if (items.length > MAX_RECORD) return undefined;
   const keys: string[] = [];
@@ -17,7 +15,7 @@ export function recordKeys({ items }: TableNode): string[] | undefined {
   return keys;
 }
 
-/** Sizes in PUC's instruction have five bits, three of them behind the point: they are rounded up. */
+/** Rounds a size up as PUC Lua's NEWTABLE does: a "floating point byte" (luaO_int2fb). */
 export function floatingByte(size: number): number {
   let mantissa = size;
   let exponent = 0;

@@ -1,13 +1,27 @@
 /**
- * Expressions as JavaScript: each operation becomes a statement of its own, which puts its value into
- * a variable; what is left is the name of that variable, or something as simple.
+ * Code generation for expressions (the counterpart of PUC Lua's lcode.c).
+ *
+ * The output is three-address code: each operation becomes a JavaScript statement that stores its
+ * value in a temporary. Generating an expression returns the name of that temporary, or something
+ * equally simple, such as a local or a literal.
  *
  *     a + f(b) * 2       $1 = the call of f
  *                        if (typeof $1 === 'number') $2 = $1 * 2; else $2 = ...
  *                        if (typeof L1 === 'number' && typeof $2 === 'number') $3 = L1 + $2; else ...
  *
- * When operands are read matters: PUC reads a function's own variables when it operates on them, all
- * else when it comes by.
+ * An operation has an inline fast path, a slow path in operators.ts, and a metamethod path in
+ * metamethods.ts, where a plain form bails out instead.
+ *
+ * Names in generated code:
+ *
+ *     L1, L2 …     Lua locals and upvalues        $1, $2 …   temporaries
+ *     $r           the results of the last call   $V         the varargs
+ *     $rt          the interpreter (lua.ts)       $E         the environment cell
+ *     $S[0]        a site (site.ts)               $C0, $R0   an inline cache, a record
+ *     $B, $P, $N   BAIL, PAUSE, NO_VALUES         others     see HELPERS in compile.ts
+ *
+ * Evaluation order is observable: PUC Lua reads a function's own locals only when it applies the
+ * operator, but every other operand as soon as it reaches it.
  */
 import { FULL, LEAVE } from '../call.js';
 import type { NameKind } from '../site.js';
@@ -29,39 +43,40 @@ import type { PlainForm } from './plain-forms.js';
 
 const JS_OPERATOR: Record<string, string> = { '+': '+', '-': '-', '*': '*', '/': '/' };
 const COMPARISONS = new Set(['==', '~=', '<', '<=', '>', '>=']);
-/** Positions in ARITHMETIC of operators.ts. */
+/** The operators in the order of ARITHMETIC in operators.ts. */
 const ARITHMETIC = '+-*/%^';
-/** Items of a table that are stored at once, as PUC does. */
+/** Constructor items stored per batch: PUC Lua's LFIELDS_PER_FLUSH. */
 const ITEMS_PER_FLUSH = 50;
 
-/** How a chunk is written. */
+/** Options of code generation for a chunk. */
 export interface ChunkOptions {
-  /** Whether each function has a cell of its own for its globals, and says that it runs: frames.ts. */
+  /** Whether each function has its own environment cell and pushes a frame: see frames.ts. */
   readonly isFramed: boolean;
-  /** Whether what the main function returns is the reply: see Passing. */
+  /** Whether the main function's result is the client's reply: see Passing. */
   readonly isReply: boolean;
-  /** Whether it tells of its steps: debug/tracer.ts. */
+  /** Whether to emit debugger hooks: see debug/tracer.ts. */
   readonly isTraced: boolean;
 }
 
 export abstract class ExpressionWriter {
   private temps = 0;
   maxTemps = 0;
-  /** Loops around what is being written. */
+  /** Loop nesting depth at the current point. */
   protected loops = 0;
 
   constructor(
     protected readonly out: Output,
     protected readonly node: FunctionNode,
-    /** undefined: the generator is written. */
+    /** Undefined when generating the generator form. */
     protected readonly plain: PlainForm | undefined,
     protected readonly options: ChunkOptions,
   ) {}
 
-  /** Writes a function and has it put into a variable. */
+  /** Emits a closure and assigns it to `target`. */
   protected abstract closure(node: FunctionNode, target: string): void;
 
-  // --- variables of the code -----------------------------------------------------------------------
+  // --- temporaries
+  // ---------------------------------------------------------------------------------
 
   protected temp(): string {
     this.temps++;
@@ -69,28 +84,30 @@ export abstract class ExpressionWriter {
     return `$${this.temps}`;
   }
 
-  /** Runs `write`, whose variables may be used again behind it. */
+  /** Runs `write`, then frees the temporaries that it allocated. */
   protected scoped(write: () => void): void {
     const before = this.temps;
     write();
     this.temps = before;
   }
 
-  /** What the code does where it takes a metamethod: `target = meta`, or the plain form gives up. */
+  /**
+   * Emits the metamethod path: if `test` holds, a generator runs `meta`; a plain form bails out.
+   */
   protected otherwise(test: string, meta: string, site: number): void {
     if (this.plain !== undefined) this.out.line(`if (${test}) return $B;`, site);
     else this.out.line(`if (${test}) ${meta};`, site);
   }
 
   /**
-   * Whether this code runs once at most in a run of its script. Then its rare ways are short rather than fast:
-   * a `yield*` is 250 bytes of bytecode, and V8 optimizes no function of more than 60 KiB.
+   * Whether this code runs at most once per script run. Its rare paths are then optimized for size:
+   * a `yield*` takes 250 bytes of bytecode, and V8 does not optimize functions larger than 60 KiB.
    */
   private get runsOnce(): boolean {
     return this.options.isReply && this.node.parent === undefined && this.loops === 0;
   }
 
-  /** The code for `object[key]` by a function in __index. */
+  /** The code for `object[key]` when __index is a function. */
   private indexMeta(object: string, key: string, site: number): string {
     const steps = `$indexMeta($rt, ${object}, ${key}, $S[${site}])`;
     return this.runsOnce ? `yield new $Segment(${steps}, $S[${site}])` : `yield* ${steps}`;
@@ -98,12 +115,12 @@ export abstract class ExpressionWriter {
 
   // --- values --------------------------------------------------------------------------------------
 
-  /** A name or literal for a value, which stays the same until it is used. */
+  /** Emits an expression. Returns a name or literal that holds its value until it is used. */
   operand(e: Expression): string {
     return this.value(e, undefined);
   }
 
-  /** As operand, where PUC would copy a variable at once: arguments, items. */
+  /** Like `operand`, where PUC Lua copies a variable at once: arguments and constructor items. */
   copy(e: Expression): string {
     this.load(e);
     const value = this.operand(e);
@@ -113,19 +130,19 @@ export abstract class ExpressionWriter {
     return target;
   }
 
-  /** Tells whoever follows the script of a value that takes no work here, but an instruction in PUC. */
+  /** Emits the line hook for a value that needs no code here but an instruction in PUC Lua. */
   private load(e: Expression): void {
     if (isLoaded(e) && e.line !== undefined) this.out.onLine?.(e.line);
   }
 
-  /** Puts a value into a variable that no expression can see meanwhile. */
+  /** Evaluates an expression into `target`, which no expression may observe in the meantime. */
   into(target: string, e: Expression): void {
     this.load(e);
     const value = this.value(e, target);
     if (value !== target) this.out.line(`${target} = ${value};`);
   }
 
-  /** @param target where to put it, if there is need to put it somewhere */
+  /** @param target the preferred variable, if the value needs to be stored at all */
   private value(e: Expression, target: string | undefined): string {
     switch (e.kind) {
       case 'nil':
@@ -197,7 +214,7 @@ export abstract class ExpressionWriter {
     if (e.key.kind === 'string') return this.fieldOf(object, e.key.value, site, target);
     const key = this.operand(e.key);
     const variable = target ?? this.temp();
-    // The variable may be one of the operands.
+    // The target may alias an operand, which the metamethod path still needs.
     const result = variable === object || variable === key ? this.temp() : variable;
     const test = `(${result} = $index($rt, ${object}, ${key}, $S[${site}])) === $B`;
     this.otherwise(test, `${result} = ${this.indexMeta(object, key, site)}`, site);
@@ -216,7 +233,7 @@ export abstract class ExpressionWriter {
   }
 
   private shortCircuit(e: Expression & { kind: 'and' | 'or' }, target: string | undefined): string {
-    // The variable must not change before all of it is known.
+    // The target must not change until the whole expression has been evaluated.
     const result = this.temp();
     this.chain(
       e,
@@ -229,9 +246,7 @@ export abstract class ExpressionWriter {
     return target === undefined ? result : this.assigned(result, target);
   }
 
-  /**
-   * `a or b or c`: writes the first, and the others each within what `test` says of those before.
-   */
+  /** Emits `a or b or c` flat: each operand after the first runs only while `test` holds. */
   private chain(
     e: Expression & { kind: 'and' | 'or' },
     write: (part: Expression) => void,
@@ -255,7 +270,7 @@ export abstract class ExpressionWriter {
 
   // --- conditions ----------------------------------------------------------------------------------
 
-  /** A test for JavaScript, to be used at once. */
+  /** Emits an expression as a JavaScript condition, which must be used immediately. */
   condition(e: Expression): string {
     switch (e.kind) {
       case 'nil':
@@ -300,7 +315,7 @@ export abstract class ExpressionWriter {
   private binary(e: Binary, target: string | undefined): string {
     if (e.operator === '..') return this.concat(e, target);
     if (isComparison(e.operator)) return this.compare(e, target);
-    // Sums may be long: down the left side by a loop.
+    // Iterate down the left spine instead of recursing, because sums can be very long.
     const spine: Binary[] = [];
     let left: Expression = e;
     while (left.kind === 'binary' && ARITHMETIC.includes(left.operator)) {
@@ -339,7 +354,7 @@ export abstract class ExpressionWriter {
     return variable;
   }
 
-  /** The `else` of a fast way. */
+  /** Emits the `else` of a fast path: the slow path, then the metamethod path. */
   private otherwiseElse(result: string, slow: string, meta: string, site: number): void {
     this.out.line(`else if ((${result} = ${slow}) === $B)`, site);
     if (this.plain !== undefined) this.out.line('return $B;', site);
@@ -357,7 +372,7 @@ export abstract class ExpressionWriter {
     const values = parts.map((part) => this.copy(part));
     let result = values[values.length - 1];
     for (let i = parts.length - 2; i >= 0; i--) {
-      // PUC keeps the right side's result where its first operand was, and calls it by that name.
+      // PUC Lua keeps a partial result in its first operand's register, so errors use that name.
       const site = this.out.site(e.line, title(parts[i]), title(parts[i + 1]));
       const args = `$rt, ${values[i]}, ${result}, $S[${site}]`;
       const next = this.temp();
@@ -439,13 +454,14 @@ export abstract class ExpressionWriter {
     return variable;
   }
 
-  // --- several values ------------------------------------------------------------------------------
+  // --- multiple values
+  // -----------------------------------------------------------------------------
 
   protected isMulti(e: Expression | undefined): e is Call | (Expression & { kind: 'vararg' }) {
     return e !== undefined && (e.kind === 'call' || e.kind === 'vararg');
   }
 
-  /** An array of values, the last of which may stand for several. */
+  /** An expression list as an array. The last expression may expand to multiple values. */
   protected listOf(values: readonly Expression[]): string {
     const last = values[values.length - 1];
     if (!this.isMulti(last)) return `[${values.map((e) => this.copy(e)).join(', ')}]`;
@@ -459,13 +475,13 @@ export abstract class ExpressionWriter {
 
   // --- calls ---------------------------------------------------------------------------------------
 
-  /** Writes a call, whose results are in $r then. */
+  /** Emits a call, leaving its results in $r. */
   protected call(e: Call): void {
     const { callee, args } = this.callParts(e);
     this.emitCall(e, callee, args, this.callSite(e, false));
   }
 
-  /** `return f(x)` */
+  /** Emits a tail call: `return f(x)`. */
   protected tailCall(e: Call): void {
     const { callee, args } = this.callParts(e);
     const site = this.callSite(e, true);
@@ -512,7 +528,7 @@ export abstract class ExpressionWriter {
     return this.out.site(e.line, left, '', kind, name, isTail);
   }
 
-  /** What is called, and its arguments: a list, or the code of an array. */
+  /** Evaluates the callee and the arguments: a list of operands, or the name of an array. */
   private callParts(e: Call): { callee: string; args: string[] | string } {
     const before: string[] = [];
     let callee: string;
@@ -535,12 +551,12 @@ export abstract class ExpressionWriter {
     return { callee: this.named(callee), args: array };
   }
 
-  /** A literal can't be called by its own name: `("x")()`. */
+  /** Puts a literal callee, as in `("x")()`, into a temporary. */
   private named(value: string): string {
     return /^[$L]/.test(value) ? value : this.assigned(value, undefined);
   }
 
-  /** The ways of a call that need no generator; an `else` is left open. */
+  /** Emits the call paths that need no generator. The caller completes the last `else if`. */
   private emitFast(callee: string, args: string[] | string, site: number): void {
     const spread = Array.isArray(args) ? args.join(', ') : `...${args}`;
     this.out.line(
@@ -591,7 +607,7 @@ export abstract class ExpressionWriter {
     this.out.line('}');
   }
 
-  /** The end of a plain form that counts its depth, or of a function that says that it runs. */
+  /** Emits the epilogue: pops the frame, or decrements a plain form's depth counter. */
   protected leave(): void {
     if (this.options.isFramed) this.out.line('$rt.frame = $fr.caller;');
     if (this.plain?.hasCalls) this.out.line(`$rt.plainCount -= ${LEAVE};`);
@@ -674,7 +690,7 @@ function arithmeticCode(operator: string, left: string, right: string): string {
   return `${left} ${JS_OPERATOR[operator]} ${right}`;
 }
 
-/** The test whether a value counts as true. */
+/** The JavaScript test for Lua truthiness. */
 export function isTrue(value: string): string {
   return `(${value} !== undefined && ${value} !== false)`;
 }

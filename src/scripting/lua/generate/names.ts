@@ -1,12 +1,12 @@
 /**
- * What messages call the operands of an operation: "local 'x'", "field 'y'". PUC finds out from the
- * instruction that has loaded the operand; the tree says the same, but for constants that decide an
- * `and` or `or`, of which PUC makes no code.
+ * Names operands for error messages: "local 'x'", "field 'y'". PUC Lua derives the name from the
+ * instruction that loaded the operand (getobjname in ldebug.c). The AST gives the same answer,
+ * except where a constant decides an `and` or `or` and PUC Lua folds it away.
  */
 import { cString, type NameKind } from '../site.js';
 import type { Expression } from '../syntax/tree.js';
 
-/** Name and kind by which messages call an expression. */
+/** The kind and name that error messages use for an expression. */
 export function describe(start: Expression): { kind: NameKind; name: string } {
   let e = start;
   for (let inner = sameAs(e); inner !== undefined; inner = sameAs(e)) e = inner;
@@ -29,7 +29,7 @@ function constantKey(key: Expression): string {
   return e.kind === 'string' ? cString(e.value) : '?';
 }
 
-/** What is left of an expression when constants have decided it, if they have. */
+/** What remains of an expression after constant folding; undefined if nothing folds. */
 function foldedInto(e: Expression): Expression | undefined {
   if (e.kind === 'paren') return e.inner;
   if (e.kind === 'and' && isTrueConstant(e.left)) return e.right;
@@ -46,7 +46,7 @@ function isTrueConstant(start: Expression): boolean {
   return e.kind === 'string' || e.kind === 'true' || isNumeral(e);
 }
 
-/** Whether PUC computes an expression when it compiles it. */
+/** Whether PUC Lua folds the expression to a numeric constant at compile time. */
 function isNumeral(e: Expression): boolean {
   if (e.kind === 'number') return true;
   if (e.kind === 'paren') return isNumeral(e.inner);
@@ -57,7 +57,7 @@ function isNumeral(e: Expression): boolean {
   return isNumeral(e.left) && isNumeral(e.right);
 }
 
-/** The part of an expression that PUC makes code of, where it is not the whole: `1 and x`. */
+/** The subexpression after which PUC Lua names the whole, if there is one: x in `1 and x`. */
 function sameAs(e: Expression): Expression | undefined {
   if (e.kind === 'paren') return e.inner;
   if (e.kind === 'and') {
@@ -72,8 +72,9 @@ function sameAs(e: Expression): Expression | undefined {
 }
 
 /**
- * Whether the first jump in the code of `e` leads behind it: in `p and q or r`, that of p leads to r.
- * PUC follows jumps when it looks for what has loaded a value, and so finds r.
+ * Whether the first jump in the bytecode of `e` leads past `e`: in `p and q or r`, the jump after p
+ * leads to r. PUC Lua follows jumps when it searches for the instruction that loaded a value, and
+ * so finds r.
  */
 function beginsWithJump(e: Expression, kind: 'and' | 'or'): boolean {
   let inner = e;
@@ -84,10 +85,10 @@ function beginsWithJump(e: Expression, kind: 'and' | 'or'): boolean {
   return !WITHOUT_JUMP.has(first.kind);
 }
 
-/** Constants make no code here; for operands that are `and` or `or` themselves it is not known. */
+/** Constants emit no jump here; for nested `and` or `or` operands the outcome is unknown. */
 const WITHOUT_JUMP = new Set(['number', 'string', 'true', 'nil', 'false', 'and', 'or']);
 
-/** As messages have it: "local 'x'"; '': there is no name. */
+/** The operand as error messages show it, such as "local 'x'"; '' if it has no name. */
 export function title(e: Expression): string {
   const { kind, name } = describe(e);
   return kind === '' ? '' : `${kind} '${name}'`;

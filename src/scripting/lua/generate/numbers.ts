@@ -1,13 +1,14 @@
 /**
- * Finds the variables that can only hold numbers, so that no code has to look.
+ * Type inference: finds the variables that can only hold numbers, so that generated code can omit
+ * their type checks.
  *
  *     local s = 0                a number
  *     for i = 1, n do            i: a number
- *       s = s + i * 2            number + number * number: s stays one
+ *       s = s + i * 2            number + number * number: s stays a number
  *     end
  *
- * All variables that are given some value are taken for numbers at first; then those that may be given
- * something else are struck out, until no more are.
+ * The analysis is an optimistic fixed-point iteration. Every initialized variable is first assumed
+ * to be a number; those that may be assigned anything else are then removed until nothing changes.
  */
 import type { Expression, FunctionNode, Statement, TableItem, Variable } from '../syntax/tree.js';
 
@@ -16,7 +17,7 @@ interface Assignment {
   readonly value: Expression;
 }
 
-/** Sets `isNumber` of all variables of a chunk. */
+/** Sets `isNumber` on all variables of a chunk. */
 export function findNumbers(main: FunctionNode): void {
   const found: Assignment[] = [];
   const others = new Set<Variable>();
@@ -32,9 +33,9 @@ export function findNumbers(main: FunctionNode): void {
   }
 }
 
-/** Whether an expression's value is a number for sure. */
+/** Whether an expression is certain to evaluate to a number. */
 export function isNumber(start: Expression): boolean {
-  // Along the left side by a loop: sums may be long.
+  // Iterate down the left spine instead of recursing, because sums can be very long.
   for (let e = start; ; ) {
     switch (e.kind) {
       case 'number':
@@ -59,7 +60,7 @@ export function isNumber(start: Expression): boolean {
   }
 }
 
-/** Whether an expression is nil, true, false, a number or a string as such. */
+/** Whether an expression is a literal: nil, true, false, a number or a string. */
 export function isConstant({ kind }: Expression): boolean {
   return (
     kind === 'nil' || kind === 'true' || kind === 'false' || kind === 'number' || kind === 'string'
@@ -69,7 +70,7 @@ export function isConstant({ kind }: Expression): boolean {
 class Collector {
   constructor(
     private readonly found: Assignment[],
-    /** Variables that get what nobody knows. */
+    /** Variables that receive a value of unknown type. */
     private readonly others: Set<Variable>,
   ) {}
 
@@ -153,12 +154,12 @@ class Collector {
     for (const value of values) this.expression(value);
   }
 
-  /** Only functions within expressions matter. */
+  /** Expressions matter only for the functions nested in them. */
   private expression(start: Expression): void {
     for (let e: Expression | undefined = start; e !== undefined; ) e = this.step(e);
   }
 
-  /** @returns what is left to visit: the left side, which may be deep */
+  /** @returns the left operand, which the caller visits in a loop because it may nest deeply */
   private step(e: Expression): Expression | undefined {
     switch (e.kind) {
       case 'function':

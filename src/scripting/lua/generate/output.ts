@@ -1,14 +1,14 @@
 /**
- * Where generated JavaScript is gathered: a line per operation, and for each line the site that it
- * belongs to.
+ * The buffer for generated JavaScript: one line per operation, with a map from each line to its
+ * site.
  *
- * Nothing of a script's text gets into the code but by `text` and `number`, which write literals that
- * cannot end early: all bytes but letters, digits and blanks are escaped. Variables are called L and
- * a number.
+ * To rule out code injection, text from a script reaches the output only through `text` and
+ * `number`. Their literals cannot be terminated early, because every byte except letters, digits,
+ * space and underscore is escaped. Lua variables are renamed to L plus a number.
  */
 import { type Chunk, type NameKind, Site } from '../site.js';
 
-/** What is known of an operation beside its line: see Site. */
+/** The details of a site other than its line: see Site. */
 type SiteParts = [
   left?: string,
   right?: string,
@@ -19,15 +19,15 @@ type SiteParts = [
 
 export class Output {
   private readonly lines: string[] = [];
-  /** Sites, caches and records that the code refers to as $S[0], $C[0], $R[0]. */
+  /** The sites, inline caches and records that the code refers to as $S[0], $C0 and $R0. */
   readonly sites: Site[] = [];
   readonly fieldNames: string[] = [];
   readonly records: string[][] = [];
-  /** Write what stands at the chunk's top level, behind its main function. */
+  /** Callbacks that emit lambda-lifted generators at top level, after the main function. */
   readonly lifted: (() => void)[] = [];
   private readonly caches = new Map<string, number>();
   private labels = 0;
-  /** Told of the line of each operation that is about to be written: the code is traced. */
+  /** Set for traced code: called with the line of each operation before it is emitted. */
   onLine: ((line: number) => void) | undefined = undefined;
 
   constructor(private readonly chunk: Chunk) {}
@@ -37,7 +37,7 @@ export class Output {
     this.lines.push(code);
   }
 
-  /** A line to be filled in later, by `fill`. */
+  /** Reserves a line that `fill` completes later. */
   reserve(): number {
     this.lines.push('');
     return this.lines.length - 1;
@@ -51,26 +51,26 @@ export class Output {
     return this.lines.join('\n');
   }
 
-  /** @returns the number of a new site, where an operation is about to be written */
+  /** Creates the site of the operation about to be emitted. @returns its index */
   site(line: number, ...parts: SiteParts): number {
     this.onLine?.(line);
     return this.laterSite(line, ...parts);
   }
 
-  /** As `site`, for an operation that comes later. */
+  /** Like `site`, for an operation that is emitted later: does not call `onLine`. */
   laterSite(line: number, ...parts: SiteParts): number {
     const [left = '', right = '', kind = '', callName = '', isTail = false] = parts;
     this.sites.push(new Site(this.chunk, line, left, right, kind, callName, isTail));
     return this.sites.length - 1;
   }
 
-  /** Name of the variable that has a new cache for a field of this name. */
+  /** Allocates an inline cache for a field. @returns the name of its variable */
   cache(name: string): string {
     this.fieldNames.push(name);
     return `$C${this.fieldNames.length - 1}`;
   }
 
-  /** As `cache`; the global variable of this name shares it within the chunk. */
+  /** Like `cache`, but all accesses to a global within the chunk share one cache. */
   globalCache(name: string): string {
     let at = this.caches.get(name);
     if (at === undefined) {
@@ -86,13 +86,13 @@ export class Output {
     return `$R${this.records.length - 1}`;
   }
 
-  /** A number for a label or variable that no other has. */
+  /** A unique number for a label or variable. */
   unique(): number {
     return ++this.labels;
   }
 }
 
-/** A literal of a string of bytes. */
+/** A JavaScript literal for a byte string. */
 export function text(value: string): string {
   const escaped = value.replace(
     /[^A-Za-z0-9 _]/g,

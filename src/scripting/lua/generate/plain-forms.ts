@@ -1,39 +1,41 @@
 /**
- * Finds the functions that get a plain form beside the generator: see call.ts.
+ * Effect analysis: decides which functions get a plain form in addition to the generator (see
+ * call.ts).
  *
- * A plain form that meets what it cannot do gives up, and the generator does all of it again. So it
- * must have changed nothing by then. From the end of the function backwards: once something has been
- * passed that may make it give up, nothing before that may have an effect.
+ * When a plain form bails out, the generator runs the function again from the start, so the plain
+ * form must have had no side effect by then. The analysis walks the function backwards: once it has
+ * passed an operation that may bail out, no earlier operation may have an effect.
  *
  *     function f(t, x)
- *       local y = x + 1        may meet a metamethod: gives up
- *       t.n = y                may give up, else has an effect
- *       return y               so: nothing behind the effect gives up. A plain form it gets.
+ *       local y = x + 1        may need a metamethod: may bail out
+ *       t.n = y                either bails out or has an effect
+ *       return y               nothing after the effect can bail out, so f gets a plain form
  *     end
  *
- * A call may do both. Where something behind it may give up, the plain form calls only functions
- * that are pure; in a script's main function also redis.call, whose results are kept (replay.ts).
- * Functions with loops or functions in them get no plain form.
+ * A call can both bail out and have effects. If a later operation may bail out, the plain form
+ * therefore calls only pure functions, and in a script's main function also redis.call, whose
+ * results are recorded (replay.ts). Functions that contain loops or other functions get no plain
+ * form.
  */
 import type { Call, Expression, FunctionNode, Statement } from '../syntax/tree.js';
 import { isConstant, isNumber } from './numbers.js';
 
 export interface PlainForm {
-  /** Whether it has no effect at all. */
+  /** Whether the function has no side effects at all. */
   readonly isPure: boolean;
-  /** Calls that only pure functions may answer. */
+  /** Calls whose callee must be pure, which is checked at run time. */
   readonly pureCalls: ReadonlySet<Call>;
   readonly hasCalls: boolean;
-  /** Whether those calls may also be answered by functions whose results are kept. */
+  /** Whether those calls may also go to functions whose results are recorded for replay. */
   readonly isReplayed: boolean;
 }
 
-/** Functions larger than so many nodes of the tree get none: the code is there twice. */
+/** Functions with more AST nodes get no plain form, because it doubles the code. */
 const MAX_NODES = 400;
 
 /**
- * @param isReplayed whether its calls of redis.call need not be made again by the generator
- * @returns undefined: it can have none
+ * @param isReplayed whether the results of redis.call are replayed to the generator
+ * @returns undefined if the function cannot have a plain form
  */
 export function findPlainForm(node: FunctionNode, isReplayed: boolean): PlainForm | undefined {
   if (node.hasLoops || node.hasFunctions) return undefined;
@@ -44,7 +46,7 @@ export function findPlainForm(node: FunctionNode, isReplayed: boolean): PlainFor
   return { isPure, pureCalls, hasCalls, isReplayed };
 }
 
-/** Whether an operation takes no metamethod for sure. */
+/** Whether an operation is certain not to need a metamethod. */
 function isSure(e: Expression & { kind: 'binary' }): boolean {
   if (e.operator === '==' || e.operator === '~=') {
     if (isConstant(e.left) || isConstant(e.right)) return true;
@@ -58,7 +60,7 @@ class Finder {
   hasCalls = false;
   nodes = 0;
   readonly pureCalls = new Set<Call>();
-  /** Whether something behind this point may give up. */
+  /** Whether an operation after the current point may bail out. */
   private givesUpLater = false;
 
   visitAll(body: readonly Statement[]): void {
@@ -137,7 +139,7 @@ class Finder {
     }
   }
 
-  /** @returns what is evaluated before it */
+  /** @returns the subexpression that is evaluated first, for the caller to visit next */
   private step(e: Expression): Expression | undefined {
     this.nodes++;
     switch (e.kind) {

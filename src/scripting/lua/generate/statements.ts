@@ -1,6 +1,11 @@
 /**
- * Statements and functions as JavaScript. A block of Lua is one of JavaScript, a local variable a
- * `let`: so each turn of a loop has its own, as closures expect.
+ * Code generation for statements and functions; expressions.ts lists the names used in generated
+ * code.
+ *
+ * A Lua block becomes a JavaScript block, and a local becomes a `let`. Upvalues are therefore
+ * ordinary JavaScript closure variables, and each loop iteration has fresh ones, as Lua requires.
+ * Generators check the step budget on function entry and at loop back edges, and yield PAUSE when
+ * it is used up.
  */
 
 import type {
@@ -20,21 +25,21 @@ import { type Output, text } from './output.js';
 import { findPlainForm, type PlainForm } from './plain-forms.js';
 
 const LOOPS: readonly Statement['kind'][] = ['while', 'repeat', 'numericfor', 'genericfor'];
-/** Turns of loops between two looks at the budget. */
+/** Loop iterations between two charges to the step budget. */
 const TURNS = 200;
 
-/** Where an assignment goes, once what it needs is known. */
+/** Emits the store to an assignment target whose table and key are already evaluated. */
 type Target = (value: string) => void;
 
-/** Writes a function that makes the chunk's main function. */
+/** Emits the body of a JavaScript function that instantiates the chunk's main function. */
 export function writeChunk(out: Output, main: FunctionNode, options: ChunkOptions): void {
   new StatementWriter(out, main, undefined, options).chunk(main);
 }
 
 class StatementWriter extends ExpressionWriter {
-  /** Whether anything of the function has been traced. */
+  /** Whether a line hook has been emitted in this function yet. */
   private hasTraced = false;
-  /** Variables that the code which is written now can see, as the debugger shows them, and where. */
+  /** For the debugger: the variables in scope, each with its Lua name and JavaScript expression. */
   private readonly visible: (readonly [name: string, place: string])[] = [];
 
   chunk(main: FunctionNode): void {
@@ -57,7 +62,7 @@ class StatementWriter extends ExpressionWriter {
     if (usesRest) parameters.push('...$V');
     const list = parameters.join(', ');
     const maker = `$fn($E, ${plain?.isPure === true}, ${isFramed}, `;
-    // A function in parentheses is compiled at once by V8: that which is called first.
+    // V8 compiles a parenthesized function eagerly, so wrap the form that is called first.
     const [open, close] = isMain && plain === undefined ? ['(', ')'] : ['', ''];
     const [openPlain, closePlain] = isMain ? ['(', ')'] : ['', ''];
     if (
@@ -81,15 +86,17 @@ class StatementWriter extends ExpressionWriter {
   }
 
   /**
-   * Has a function's generator written once for the chunk, with its upvalues as parameters. V8 makes a
-   * prototype and a hidden class for each new generator function, which takes microseconds; and scripts
-   * make their functions anew in every run. Guarded by `npm run bench -- jobs`.
-   * @param node whose upvalues never change @returns the call of it
+   * Lambda lifting: emits a function's generator once per chunk, with its upvalues as parameters.
+   * V8 creates a prototype and a hidden class for each new generator function, which takes
+   * microseconds, and scripts recreate their closures on every run. Guarded by `npm run bench --
+   * jobs`.
+   * @param node a function whose upvalues are never reassigned
+   * @returns the code that calls the lifted generator
    */
   private lift(node: FunctionNode, parameters: readonly string[]): string {
     const name = `$G${this.out.unique()}`;
     const list = [...Array.from(node.upvalues, ({ id }) => `L${id}`), ...parameters].join(', ');
-    // The rest is handed on as one array.
+    // The varargs are passed as a single array.
     const names = list.replace('...', '');
     this.out.lifted.push(() => {
       this.out.line(`const ${name} = function* (${names}) {`);
@@ -111,7 +118,7 @@ class StatementWriter extends ExpressionWriter {
     this.out.fill(variables, `${names};`);
   }
 
-  /** The body of a function for the debugger. */
+  /** Emits a function body with debugger hooks. */
   private tracedBody(): void {
     const { arg, parameters } = this.node;
     for (const { name, id } of parameters) this.visible.push([name, `L${id}`]);
@@ -125,7 +132,7 @@ class StatementWriter extends ExpressionWriter {
     this.out.line('} finally { $D.leave($d); }');
   }
 
-  /** Something is about to happen in a line. */
+  /** Emits the line hook. */
   private trace(line: number): void {
     this.hasTraced = true;
     const list = this.visible.map(([name, place]) => `[${text(name)}, ${place}]`).join(', ');
@@ -134,12 +141,12 @@ class StatementWriter extends ExpressionWriter {
     this.out.line('}');
   }
 
-  /** A loop's turn begins. */
+  /** Tells the tracer of a backward jump: a loop iteration starts. */
   private traceTurn(): void {
     if (this.options.isTraced) this.out.line('$d.back();');
   }
 
-  /** A loop has ended, and not by a jump back. */
+  /** Tells the tracer that the loop has exited instead of jumping back. */
   private traceEnd(): void {
     if (this.options.isTraced) this.out.line('$d.forth();');
   }
@@ -151,7 +158,8 @@ class StatementWriter extends ExpressionWriter {
         'if (--$rt.budget < 0 && $rt.spend(0)) yield $P;',
         this.out.laterSite(node.line),
       );
-    else if (plain.hasCalls) this.out.line(`if (${this.fullTest} && !$rt.mayContinue()) return $B;`);
+    else if (plain.hasCalls)
+      this.out.line(`if (${this.fullTest} && !$rt.mayContinue()) return $B;`);
     if (this.options.isFramed) this.out.line('const $fr = $enter($rt, $E);');
     const { arg } = node;
     if (arg?.isUsed) {
@@ -179,7 +187,7 @@ class StatementWriter extends ExpressionWriter {
   private statement(statement: Statement): void {
     switch (statement.kind) {
       case 'local':
-        // At a function's begin PUC needs no instruction for variables that are nil.
+        // At the start of a function, PUC Lua emits no instruction for locals that are nil.
         if (statement.values.length > 0 ? !isLoaded(statement.values[0]!) : this.hasTraced) {
           this.out.onLine?.(statement.line);
         }
@@ -234,7 +242,7 @@ class StatementWriter extends ExpressionWriter {
     }
   }
 
-  /** The end of a loop's body: pauses if it is time. */
+  /** Emits the end of a loop body, with the budget check at the back edge. */
   private endLoop(line: number): void {
     this.out.line('}');
     this.out.line(
@@ -260,12 +268,12 @@ class StatementWriter extends ExpressionWriter {
     });
   }
 
-  /** Only for what it does. */
+  /** Evaluates an expression for its side effects only. */
   private evaluate(e: Expression): void {
     this.operand(e);
   }
 
-  /** Gives the values of a call or `...` to variables that nothing can see yet. */
+  /** Assigns the multiple values of a call or `...` to variables that are not yet in scope. */
   private spread(e: Expression, names: readonly string[]): void {
     if (names.length === 1) {
       this.into(names[0], e);
@@ -307,7 +315,7 @@ class StatementWriter extends ExpressionWriter {
     for (let i = stores.length - 1; i >= 0; i--) stores[i](results[i]);
   }
 
-  /** Values for so many targets, in variables of the code. */
+  /** Evaluates an expression list into temporaries, adjusted to `count` values. */
   private temporaries(values: readonly Expression[], count: number): string[] {
     const last = values[values.length - 1];
     const results: string[] = [];
@@ -328,7 +336,7 @@ class StatementWriter extends ExpressionWriter {
     return results;
   }
 
-  /** @param later targets of the same assignment: a variable among them is copied where it is used */
+  /** @param later the statement's remaining targets; a local among them is copied before use */
   private target(target: Expression, line: number, later: readonly Expression[]): Target {
     switch (target.kind) {
       case 'local':
@@ -399,7 +407,7 @@ class StatementWriter extends ExpressionWriter {
     this.out.line('}');
   }
 
-  /** Flat, for there may be many clauses: each leaves the whole by its label. */
+  /** Clauses are emitted flat, because there may be many: each exits by a labelled break. */
   private if(statement: Statement & { kind: 'if' }): void {
     const { clauses, otherwise } = statement;
     const label = `$b${this.out.unique()}`;
@@ -444,7 +452,7 @@ class StatementWriter extends ExpressionWriter {
 
   // --- for -----------------------------------------------------------------------------------------
 
-  /** The body of a loop with variables, and the end of its turn, where only its own are seen. */
+  /** Emits a `for` body and its back edge, where only the hidden control variables are in scope. */
   private loopBody(
     { body, line }: NumericFor | GenericFor,
     variables: readonly Variable[],
@@ -483,7 +491,7 @@ class StatementWriter extends ExpressionWriter {
     check(to, end, 'limit');
     check(step, by, 'step');
     if (step !== undefined || from.kind !== 'number' || !Number.isInteger(from.value)) {
-      // As PUC, which steps before the first turn too.
+      // PUC Lua's FORPREP subtracts the step and FORLOOP adds it back, which can round.
       this.out.line(`${index} = ${index} - ${by} + ${by};`);
     }
     let test = `${by} > 0 ? ${index} <= ${end} : ${end} <= ${index}`;
@@ -515,7 +523,7 @@ class StatementWriter extends ExpressionWriter {
     this.out.line('{');
     this.out.line(`let ${f}, ${s}, ${c}, ${way} = 0, ${at} = 0, ${version} = 0;`);
     this.local3(statement.values, [f, s, c]);
-    // pairs and ipairs need no calls.
+    // Iteration by pairs and ipairs is inlined, without calls to the iterator.
     this.out.line(`if (${s} instanceof $T) {`);
     this.out.line(
       `if (${f} === $next && ${c} === undefined) { ${way} = 1; ${version} = ${s}.version; }`,

@@ -1,6 +1,4 @@
-/**
- * What generated code calls besides the operators.
- */
+/** Runtime helpers that generated code calls, other than the operators (operators.ts). */
 import type { Interpreter } from '../interpreter.js';
 import { toNumber } from '../operators.js';
 import { errorAt } from '../placed-error.js';
@@ -16,13 +14,13 @@ import {
   type SteppedBody,
 } from '../value.js';
 
-/** Bytes that a table is counted for, and each of its items. */
+/** The bytes charged to the memory limit for a table, and for each of its items. */
 const TABLE_BYTES = 120;
 const ITEM_BYTES = 16;
 
 /**
- * Makes a function of its two forms.
- * @param isOwn whether it has the cell to itself
+ * Creates a closure from its generator and its optional plain form.
+ * @param isOwn whether the environment cell belongs to this function alone
  */
 export function makeFunction(
   cell: EnvCell,
@@ -51,13 +49,13 @@ export function sizedTable(rt: Interpreter, arraySize: number, hashSize: number)
   return table;
 }
 
-/** A constructor's names, and the shape to which they lead. */
+/** The keys of a record constructor, with a cache of the resulting shape. */
 export class Record {
   shape: Shape | undefined = undefined;
   constructor(readonly keys: readonly string[]) {}
 }
 
-/** {a = .., b = ..} */
+/** Builds a record: {a = .., b = ..} */
 export function makeRecord(rt: Interpreter, record: Record, values: LuaValue[]): LuaTable {
   const { keys } = record;
   rt.charged += TABLE_BYTES + ITEM_BYTES * keys.length;
@@ -76,7 +74,7 @@ export function makeRecord(rt: Interpreter, record: Record, values: LuaValue[]):
   return table;
 }
 
-/** Items of a constructor, from index `from` + 1 on. */
+/** Stores a constructor's positional items from index `from` + 1 on (SETLIST). */
 export function setItems(
   rt: Interpreter,
   table: LuaTable,
@@ -89,7 +87,7 @@ export function setItems(
   for (let i = 0; i < values.length; i++) table.setIndex(from + i + 1, values[i]);
 }
 
-/** {[key] = value} */
+/** Stores a constructor's keyed item: {[key] = value} */
 export function setItem(
   rt: Interpreter,
   table: LuaTable,
@@ -103,7 +101,7 @@ export function setItem(
   table.set(key, value);
 }
 
-/** The variable `arg`. */
+/** The implicit `arg` table of a vararg function. */
 export function argTable(values: LuaValue[]): LuaTable {
   const table = new LuaTable();
   table.presize(values.length, 1);
@@ -112,14 +110,14 @@ export function argTable(values: LuaValue[]): LuaTable {
   return table;
 }
 
-/** A number that a loop begins, ends or goes on by. */
+/** Coerces the initial value, limit or step of a numeric `for`. */
 export function forNumber(value: LuaValue, what: string, site: Site): number {
   const number = toNumber(value);
   if (number === undefined) throw errorAt(site, `'for' ${what} must be a number`);
   return number;
 }
 
-/** Where a loop over pairs goes on, after keys have moved. */
+/** The position at which an inlined pairs loop continues after the table was rehashed. */
 export function positionBehind(table: LuaTable, key: LuaValue): number {
   if (key === undefined) return 0;
   const position = table.positionOf(key);

@@ -1,10 +1,11 @@
 /**
- * The arguments of library functions, read as PUC Lua's luaL_check* do: a number serves where a
- * string is expected and a string that spells a number where a number is; integers are what C's
- * casts on x86-64 make of a double.
+ * Argument checks for library functions, like luaL_check* and luaL_opt* in PUC Lua's lauxlib.c.
+ * Numbers are coerced to strings and numeric strings to numbers. Integers are converted as C's
+ * casts convert a double on x86-64.
  *
- * `n` is the argument's position from 1, `count` how many were given: they tell "no value" from nil
- * in messages. Callers test for the expected type first, so that these are off the hot path.
+ * `n` is the argument's 1-based position and `count` the number of arguments passed; together they
+ * distinguish "no value" from nil in error messages. Callers test for the expected type first, so
+ * these functions are off the hot path.
  */
 import { stringToNumber } from '../number-text.js';
 import type { LuaRuntime } from '../runtime.js';
@@ -27,7 +28,7 @@ export function checkNumber(lua: LuaRuntime, value: LuaValue, n: number, count: 
   throw lua.typeError(n, 'number', value, count);
 }
 
-/** A 64-bit integer, as a double. */
+/** A 64-bit integer, represented as a double. */
 export function checkInteger(lua: LuaRuntime, value: LuaValue, n: number, count: number): number {
   return toInt64(checkNumber(lua, value, n, count));
 }
@@ -36,7 +37,7 @@ export function optInteger(lua: LuaRuntime, value: LuaValue, n: number, fallback
   return value === undefined ? fallback : checkInteger(lua, value, n, n);
 }
 
-/** A 32-bit integer: the low half of the 64-bit one. */
+/** A 32-bit integer: the low half of the 64-bit value. */
 export function checkInt(lua: LuaRuntime, value: LuaValue, n: number, count: number): number {
   return toInt32(checkNumber(lua, value, n, count));
 }
@@ -60,13 +61,13 @@ export function checkFunction(
   throw lua.typeError(n, 'function', value, count);
 }
 
-/** C's (int64_t) of a double on x86-64: what doesn't fit, and NaN, becomes the least integer. */
+/** C's (int64_t) cast of a double on x86-64: NaN and out-of-range values become INT64_MIN. */
 export function toInt64(value: number): number {
   if (value >= -TWO_63 && value < TWO_63) return Math.trunc(value) + 0;
   return -TWO_63;
 }
 
-/** C's (int)(int64_t) of a double. */
+/** C's (int)(int64_t) cast of a double. */
 export function toInt32(value: number): number {
   if (value >= -TWO_63 && value < TWO_63) return value | 0;
   return 0;

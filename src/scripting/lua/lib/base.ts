@@ -1,6 +1,4 @@
-/**
- * The functions of Lua that belong to no table: assert, error, pcall, pairs, tostring, ...
- */
+/** Lua's base library: assert, error, pcall, pairs, tostring, ... (PUC Lua's lbaselib.c). */
 import { first, NO_VALUES } from '../call.js';
 import type { Interpreter, Iterators } from '../interpreter.js';
 import { stringToNumber, stringToUnsigned } from '../number-text.js';
@@ -22,11 +20,11 @@ import { checkInt, checkString, checkTable } from './arguments.js';
 import { openEnvironments } from './environment.js';
 import { checkWritable } from './table-access.js';
 
-/** As many values as a function of C may return. */
+/** The most values that a C function can return in PUC Lua. */
 const MAX_UNPACK = 8000;
 
 export interface BaseOptions {
-  /** Where print writes: a line without its end. */
+  /** Receives each line that print writes, without the newline. */
   print?: (line: string) => void;
 }
 
@@ -81,7 +79,7 @@ function openErrors(lua: Interpreter, plain: Plain, stepped: Stepped): void {
   });
 }
 
-/** Calls a function and gives back true and its results, or false and the error. */
+/** A protected call: returns true and the results, or false and the error. */
 function* guarded(
   lua: Interpreter,
   callee: LuaValue,
@@ -155,7 +153,7 @@ function openConversions(
   });
 }
 
-/** As tostring: what __tostring gives is given on, whatever it is. */
+/** tostring. The result of __tostring is returned as is, whatever its type. */
 function* toText(lua: Interpreter, value: LuaValue): Steps<LuaValue> {
   const handler = metatableOf(lua, value)?.getString('__tostring');
   if (handler === undefined) return lua.rawToString(value);
@@ -254,7 +252,7 @@ function select(lua: Interpreter, args: LuaValue[]): Results {
   return args.slice(from);
 }
 
-/** newproxy: a userdata, alone or with a metatable, of its own or another's. */
+/** newproxy creates a userdata with no metatable, a new one, or that of another proxy. */
 function openProxies(lua: Interpreter, plain: Plain): void {
   const metatables = new WeakSet<LuaTable>();
   plain('newproxy', (model: LuaValue) => {
@@ -341,7 +339,7 @@ function openChunks(lua: Interpreter, plain: Plain, stepped: Stepped): void {
     const name = checkString(lua, option, 1, 1);
     if (!known.includes(name)) throw lua.argError(1, `invalid option '${name}'`);
     checkInt(lua, arg, 2, 2);
-    // What a script could do with the numbers is nothing: the collector is V8's.
+    // The tuning options have no effect, because the garbage collector is V8's.
     if (name === 'count') return lua.memoryInUse() / 1024;
     if (name === 'step') return true;
     return name === 'setpause' || name === 'setstepmul' ? 200 : 0;
@@ -349,7 +347,7 @@ function openChunks(lua: Interpreter, plain: Plain, stepped: Stepped): void {
   plain('gcinfo', () => Math.floor(lua.memoryInUse() / 1024));
 }
 
-/** What the reader of `load` gives, or the error with which it fails. */
+/** Calls the reader function of `load`, and returns its result or its error. */
 function* protectedPiece(lua: Interpreter, reader: LuaFunction): Steps<LuaValue | LuaError> {
   const { depth, frame, libraryDepth } = lua;
   try {

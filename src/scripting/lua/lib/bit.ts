@@ -1,10 +1,10 @@
 /**
- * The library bit of Redis's scripts: operations on 32 bits (Lua BitOp 1.0.2).
+ * The `bit` library of Redis scripts: 32-bit bitwise operations (Lua BitOp 1.0.2).
  *
- * A number becomes 32 bits by being rounded to the nearest integer, ties to even, of which the low
- * half is kept; results are signed. BitOp rounds by adding 2^52 + 2^51 and taking the low bits of
- * the double, so that a number of 2^51 and more gives what is left of it there: the same is done
- * here. A string that spells a number will do for one.
+ * An operand is rounded to the nearest integer, ties to even, and its low 32 bits are used. Results
+ * are signed. BitOp rounds by adding 2^52 + 2^51 and taking the low bits of the double. This code
+ * does the same, so that numbers of 2^51 and above give the same results too. Numeric strings are
+ * coerced to numbers.
  */
 import { stringToNumber } from '../number-text.js';
 import type { LuaRuntime } from '../runtime.js';
@@ -13,7 +13,7 @@ import { pure } from './finished.js';
 
 const ROUNDER = 2 ** 52 + 2 ** 51;
 
-/** To see the bits of a double; little-endian or not, the low half is where 1 leaves only zeros. */
+/** For reading a double's bits. The low word of 1.0 is zero, which reveals the byte order. */
 const scratch = new Float64Array([1]);
 const halves = new Uint32Array(scratch.buffer);
 const LOW = halves[0] === 0 ? 0 : 1;
@@ -30,7 +30,7 @@ export function bitLibrary(lua: LuaRuntime): LuaTable {
   const library = new LuaTable();
   const add = (name: string, body: PlainBody) => library.set(name, pure(lua.plain(name, body)));
 
-  /** Argument n of a call with `count` of them. */
+  /** Converts argument n of `count`. */
   const bits = (value: LuaValue, n: number, count: number): number => {
     if (typeof value === 'number') return toBits(value);
     const number = typeof value === 'string' ? stringToNumber(value) : undefined;
@@ -50,7 +50,7 @@ export function bitLibrary(lua: LuaRuntime): LuaTable {
     add(name, (...args: LuaValue[]) => {
       const count = args.length;
       let result = bits(args[0], 1, count);
-      // From the last one on: of several that are no numbers, BitOp names the last.
+      // Last argument first: if several are not numbers, BitOp reports the last.
       for (let i = count - 1; i > 0; i--) result = operation(result, bits(args[i], i + 1, count));
       return result;
     });
@@ -76,7 +76,7 @@ export function bitLibrary(lua: LuaRuntime): LuaTable {
 
 const MAX_DIGITS = 8;
 
-/** @param digits how many of the low digits; negative: in capitals */
+/** @param digits the number of low hex digits; negative for uppercase */
 function toHex(b: number, digits: number): string {
   const count = Math.min(Math.abs(digits), MAX_DIGITS);
   const hex = (b >>> 0)

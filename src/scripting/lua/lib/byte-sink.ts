@@ -1,24 +1,24 @@
 /**
- * Where a library writes the bytes of a long string, piece by piece.
+ * A string builder for libraries that produce long byte strings.
  *
- *     whole: what was written before, a string  |  buffer: the bytes since, `n` of them
+ *     whole: the string flushed so far  |  buffer: the `n` bytes written since
  *
- * A writer asks for room once (`reserve`) and then puts bytes into `buffer` at `n` by itself: no
- * call per byte. A full buffer becomes a piece of the string, so that a result of any size is never
- * copied as a whole, and no time is spent on it at the end. Memory is charged to the script before
- * it is taken.
+ * A writer calls `reserve` once and then stores bytes directly into `buffer` at `n`, with no call
+ * per byte. A full buffer is appended to the string, so a result of any size is never copied as a
+ * whole and finishing it takes no extra time. Memory is charged to the script before it is
+ * allocated.
  *
- * A sink belongs to one library of one interpreter and is used again; `begin` forgets what a writer
- * that failed or was killed has left.
+ * A sink belongs to one library of one interpreter and is reused. `begin` discards anything left by
+ * a writer that failed or was killed.
  */
 import { writeLatin1 } from '../../../text/latin1.js';
 import type { LuaRuntime } from '../runtime.js';
 
 const FIRST_BYTES = 512;
-/** Size of a full piece: as long as it takes to copy is what a pause may be late. */
+/** The largest buffer. The time to copy it bounds how late a pause can be. */
 const MAX_BYTES = 64 * 1024;
 
-/** The most that `reserve` gives. */
+/** The largest size that `reserve` accepts. */
 export const MAX_RESERVED = MAX_BYTES / 2;
 
 export class ByteSink {
@@ -33,7 +33,7 @@ export class ByteSink {
     this.whole = '';
   }
 
-  /** Makes room for so many bytes, MAX_RESERVED at most. */
+  /** Ensures capacity for this many more bytes, at most MAX_RESERVED. */
   reserve(bytes: number): void {
     if (this.n + bytes > this.buffer.length) this.makeRoom(bytes);
   }
@@ -61,7 +61,7 @@ export class ByteSink {
     this.buffer[this.n++] = byte;
   }
 
-  /** All of a string, as it is. */
+  /** Appends a string unchanged. */
   string(text: string): void {
     const length = text.length;
     if (length > MAX_RESERVED) {
@@ -74,7 +74,7 @@ export class ByteSink {
     this.n += length;
   }
 
-  /** All that was written since `begin`. */
+  /** Returns everything written since `begin`. */
   finish(): string {
     this.flush();
     const { whole } = this;

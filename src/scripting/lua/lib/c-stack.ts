@@ -1,6 +1,6 @@
 /**
- * Lua gives a function written in C a stack of so many values, arguments included. What the
- * libraries of Redis keep there (tables within tables, results) ends with it, in errors that their
- * twins here raise at the same count.
+ * The size of a C function's stack in PUC Lua, including its arguments (LUAI_MAXCSTACK). Redis's
+ * libraries keep nested tables and results there and fail when it is full. Their counterparts here
+ * count slots in order to raise the same errors at the same point.
  */
 export const MAX_C_STACK = 8000;

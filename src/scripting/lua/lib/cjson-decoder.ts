@@ -1,17 +1,17 @@
 /**
- * JSON as Lua's values, as cjson reads it.
+ * cjson.decode: parses JSON into Lua values.
  *
- * The text is a row of tokens; what the decoder expects next is its state, and the tables that are
- * open stand on a stack:
+ * The parser is a state machine over tokens. Its state is the token that it expects next, and the
+ * open tables are on an explicit stack:
  *
  *     { "a" : [ 1 ,        state: an element or ']'      stack: {a = (here)}, {1}
  *
- * It is a loop and not a recursion, so that it can stop anywhere, within one long string or number
- * too. cjson reads more than JSON: numbers are whatever C's strtod takes (hexadecimal, infinity,
- * nan, zeros in front); control characters may stand in strings; a NUL byte is the end of the text.
- * Strings stay bytes, and \u escapes become UTF-8.
+ * It uses a loop instead of recursion so that it can pause anywhere, even inside a long string or
+ * number. cjson accepts more than JSON: a number is anything that C's strtod accepts (hexadecimal,
+ * infinity, nan, leading zeros), strings may contain control characters, and a NUL byte ends the
+ * input. Strings stay bytes, and \u escapes become UTF-8.
  *
- * The messages name tokens by the names of lua-cjson's enum: "T_OBJ_END".
+ * Error messages use the token names of lua-cjson's enum, such as "T_OBJ_END".
  */
 import type { LuaRuntime } from '../runtime.js';
 import { type LuaError, LuaTable, type LuaValue, type Userdata } from '../value.js';
@@ -20,15 +20,15 @@ import { MAX_C_STACK } from './c-stack.js';
 import type { JsonOptions } from './cjson-options.js';
 import { JsonTokens, TOKEN_NAMES, Token } from './cjson-tokens.js';
 
-/** Tokens between two looks at the time. */
+/** Tokens between two budget checks. */
 const BATCH = 128;
-/** What a token costs, in steps of Lua. */
+/** The cost of a token, in steps. */
 const STEPS_PER_TOKEN = 3;
-/** Memory of a table, and of an entry in one. */
+/** The memory charged for a table, and for each entry. */
 const TABLE_BYTES = 192;
 const VALUE_BYTES = 40;
 
-/** What comes next. */
+/** The parser's states: what it expects next. */
 const VALUE = 0;
 const ELEMENT_OR_END = 1;
 const KEY_OR_END = 2;
@@ -37,7 +37,7 @@ const COLON = 4;
 const COMMA_OR_OBJECT_END = 5;
 const COMMA_OR_ARRAY_END = 6;
 const END = 7;
-/** As messages call it. */
+/** What each state expects, as error messages describe it. */
 const EXPECTED = [
   'value',
   'value',
@@ -49,7 +49,7 @@ const EXPECTED = [
   'the end',
 ];
 
-/** The token that closes a table there; none closes it at once behind a comma or a colon. */
+/** The token that closes a table in each state. Token.More where none may, as after a comma. */
 const CLOSING = [
   Token.More,
   Token.ArrayEnd,
@@ -60,16 +60,16 @@ const CLOSING = [
   Token.ArrayEnd,
 ];
 
-/** A table that is open. */
+/** A table whose closing bracket has not been read yet. */
 class Frame {
   readonly table = new LuaTable();
-  /** Of an object: the key of the value that comes. */
+  /** For an object: the key of the next value. */
   key = '';
 
   constructor(
-    /** Of a list: the index of its last element; -1: it is an object. */
+    /** For an array: the index of its last element. -1 for an object. */
     public index: number,
-    /** That of the table around it. */
+    /** The frame of the enclosing table. */
     readonly outer: Frame | undefined,
     readonly depth: number,
   ) {}
@@ -80,9 +80,9 @@ export class JsonDecoder {
   private frame: Frame | undefined = undefined;
   private state = VALUE;
   private result: LuaValue = undefined;
-  /** Values that lua-cjson would have on its stack. */
+  /** The number of Lua stack slots that lua-cjson would be using. */
   private slots = 1;
-  /** Tokens since time was looked at, and memory taken since. */
+  /** Tokens read and bytes allocated since the last budget check. */
   private work = 0;
   private bytes = 0;
 
@@ -95,7 +95,7 @@ export class JsonDecoder {
     this.tokens = new JsonTokens(sink);
   }
 
-  /** Then `run` until it has returned true, then `finish`. */
+  /** Starts decoding. Call `run` until it returns true, then `finish`. */
   begin(text: string): void {
     this.forget();
     if (text.length >= 2 && (text.charCodeAt(0) === 0 || text.charCodeAt(1) === 0)) {
@@ -114,12 +114,12 @@ export class JsonDecoder {
     return result;
   }
 
-  /** Steps that were not yet spent. */
+  /** Steps not yet charged to the budget. */
   get steps(): number {
     return this.work * STEPS_PER_TOKEN;
   }
 
-  /** So that nothing is kept alive; after a failure there may be some. */
+  /** Drops references, including any left by a failed call, so that they can be collected. */
   private forget(): void {
     this.frame = undefined;
     this.result = undefined;
@@ -173,7 +173,7 @@ export class JsonDecoder {
     else throw this.unexpected(token);
   }
 
-  /** A value is complete. */
+  /** Stores a completed value in the enclosing table, or as the result. */
   private put(value: LuaValue): void {
     const { frame } = this;
     this.bytes += VALUE_BYTES;
@@ -189,7 +189,7 @@ export class JsonDecoder {
     }
   }
 
-  /** @param slots that lua-cjson wants to have on its stack */
+  /** @param slots the free Lua stack slots that lua-cjson requires here */
   private open(slots: number, index: number, state: number): void {
     const { frame } = this;
     if (frame !== undefined) this.slots += slotsWithin(frame);
@@ -217,7 +217,7 @@ export class JsonDecoder {
   }
 }
 
-/** What lua-cjson has on its stack for a table while it is at a value in it: it, maybe the key. */
+/** The stack slots that lua-cjson holds for an enclosing table: the table, and an object's key. */
 function slotsWithin(frame: Frame): number {
   return frame.index < 0 ? 2 : 1;
 }

@@ -1,15 +1,15 @@
 /**
- * Lua's values as JSON, as cjson writes them.
+ * cjson.encode: serializes Lua values as JSON.
  *
- * A table is a list if all its keys are positive integers (holes become null), else an object; that
- * takes a walk over its keys before the first byte is written. Strings are bytes: what is not ASCII
- * goes through untouched, valid UTF-8 or not. Metamethods are not asked.
+ * A table becomes an array if all its keys are positive integers (holes become null), and an object
+ * otherwise. Deciding that takes a scan of its keys before any output. Strings are bytes: non-ASCII
+ * bytes pass through unchanged, whether or not they are valid UTF-8. Metamethods are ignored.
  *
- *     {"a":[1,{"b":…     three tables that are being written; of each: what it is (list or object),
- *     ^    ^  ^          the position of its next pair or index, and where a list ends
+ *     {"a":[1,{"b":…     three open tables. Each Frame records the kind (array or object), the
+ *     ^    ^  ^          position of the next entry or index, and an array's last index
  *
- * `run` is a loop over that stack (Frame) and not a recursion, so that it can stop anywhere: within a
- * list of a million numbers, within one long string, while it looks at the keys of a table.
+ * `run` loops over that stack instead of recursing, so that it can pause anywhere: in an array of a
+ * million numbers, inside a long string, or while it scans a table's keys.
  */
 import { formatG } from '../../../text/format-g.js';
 import type { LuaRuntime } from '../runtime.js';
@@ -18,26 +18,26 @@ import type { ByteSink } from './byte-sink.js';
 import { MAX_C_STACK } from './c-stack.js';
 import { InvalidNumbers, type JsonOptions } from './cjson-options.js';
 
-/** Characters of a string that are written at once. */
+/** The characters of a string that are written in one step. */
 const PIECE = 2048;
-/** Work between two looks at the time, in values or keys. */
+/** Values or keys processed between two budget checks. */
 const BATCH = 64;
-/** What a value and its share of the table costs, in steps of Lua. */
+/** The cost in steps of a value, including its share of the table. */
 const STEPS_PER_VALUE = 4;
-/** What costs as much as a value does. */
+/** The number of characters, and of scanned keys, that cost as much as one value. */
 const CHARS_PER_VALUE = 32;
 const KEYS_PER_VALUE = 4;
 
 /** The longest escape, `\u001f`. */
 const MAX_ESCAPE_BYTES = 6;
 const INT_MAX = 2 ** 31 - 1;
-/** What C makes of a number too big for an int. */
+/** The result of C's (int) cast for a number that is too large. */
 const INT_MIN = -(2 ** 31);
 
 const QUOTE = 34;
 const COMMA = 44;
 const COLON = 58;
-/** The opening ones; those that close come two later. */
+/** Opening brackets. The code of each closing bracket is 2 higher. */
 const BRACKET = 91;
 const BRACE = 123;
 const BACKSLASH = 92;
@@ -45,7 +45,7 @@ const ZERO = 48;
 const LETTER_U = 117;
 const HEX = Buffer.from('0123456789abcdef');
 
-/** By byte: 0 if it stands for itself, else the letter behind the backslash; `u` for \u00xx. */
+/** For each byte: 0 if it needs no escape, otherwise the escape letter (`u` for \u00xx). */
 const ESCAPES = new Uint8Array(256);
 ESCAPES.fill(LETTER_U, 0, 32);
 ESCAPES[127] = LETTER_U;
@@ -53,25 +53,25 @@ for (const [byte, letter] of ['""', '\\\\', '//', '\bb', '\tt', '\nn', '\ff', '\
   ESCAPES[byte!.charCodeAt(0)] = letter!.charCodeAt(0);
 }
 
-/** What a table is at. */
+/** The states of a Frame. */
 const SCANNING = 0;
 const LIST = 1;
 const OBJECT = 2;
-/** An object whose key is written, and its value is not. */
+/** In an object, between a key and its value. */
 const OBJECT_VALUE = 3;
 
-/** A table that is being written. */
+/** A table whose serialization is in progress. */
 class Frame {
   state = SCANNING;
-  /** Of the next pair; of a list, the next index. */
+  /** The position of the next entry; for an array, the next index. */
   position = 0;
-  /** Last index of a list; while scanning, the greatest so far; of an object, pairs so far. */
+  /** Array: the last index. While scanning: the largest key so far. Object: entries written. */
   end = 0;
   keyCount = 0;
 
   constructor(
     readonly table: LuaTable,
-    /** That of the table around it. */
+    /** The frame of the enclosing table. */
     readonly outer: Frame | undefined,
     readonly depth: number,
   ) {}
@@ -79,13 +79,13 @@ class Frame {
 
 export class JsonEncoder {
   private frame: Frame | undefined = undefined;
-  /** Values that lua-cjson would have on its stack. */
+  /** The number of Lua stack slots that lua-cjson would be using. */
   private slots = 1;
 
-  /** A long string that is being written, and how far. */
+  /** A long string that is partly written, and the offset reached. */
   private text: string | undefined = undefined;
   private textAt = 0;
-  /** Work done since time was looked at. */
+  /** Work done since the last budget check. */
   private work = 0;
 
   constructor(
@@ -95,7 +95,7 @@ export class JsonEncoder {
     private readonly nothing: Userdata,
   ) {}
 
-  /** Then `run` until it has returned true, then `finish`. */
+  /** Starts encoding. Call `run` until it returns true, then `finish`. */
   begin(value: LuaValue): void {
     this.forget();
     this.sink.begin();
@@ -109,12 +109,12 @@ export class JsonEncoder {
     return this.sink.finish();
   }
 
-  /** Steps that were not yet spent. */
+  /** Steps not yet charged to the budget. */
   get steps(): number {
     return this.work * STEPS_PER_VALUE;
   }
 
-  /** So that no table is kept alive; after a failure there may be some. */
+  /** Drops references, including any left by a failed call, so that they can be collected. */
   private forget(): void {
     this.frame = undefined;
     this.text = undefined;
@@ -159,7 +159,7 @@ export class JsonEncoder {
       frame.position = position;
       frame.state = OBJECT_VALUE;
       this.key(table.keyAt(position));
-      // A long key goes first.
+      // A long key must be finished before the colon.
       if (this.text !== undefined) return;
     }
     this.sink.byte(COLON);
@@ -189,7 +189,7 @@ export class JsonEncoder {
     this.sink.string(Number.isFinite(n) ? formatG(n, this.options.precision) : this.noNumber(n));
   }
 
-  /** Infinity and NaN. */
+  /** Formats Infinity or NaN. */
   private noNumber(n: number): string {
     const how = this.options.encodeInvalidNumbers;
     if (how === InvalidNumbers.Refuse) throw this.refusal(n, 'must not be NaN or Inf');
@@ -221,7 +221,7 @@ export class JsonEncoder {
     this.sink.byte(QUOTE);
   }
 
-  /** Hot. There must be room. */
+  /** Hot path. The caller must have reserved enough capacity. */
   private escape(text: string, from: number, to: number): void {
     const { buffer } = this.sink;
     let n = this.sink.n;
@@ -260,7 +260,7 @@ export class JsonEncoder {
     if (frame.outer !== undefined) this.slots -= slotsWithin(frame.outer);
   }
 
-  /** Looks at some more keys, to see whether the table is a list. */
+  /** Scans the next batch of keys to decide whether the table is an array. */
   private scan(frame: Frame): void {
     const { table } = frame;
     let at = frame.position;
@@ -283,7 +283,7 @@ export class JsonEncoder {
     this.work += BATCH / KEYS_PER_VALUE;
   }
 
-  /** All keys are positive integers. */
+  /** Called when the scan has found only positive integer keys. */
   private scanned(frame: Frame): void {
     const { sparseRatio, sparseSafe, sparseConvert } = this.options;
     const { end, keyCount } = frame;
@@ -309,7 +309,7 @@ export class JsonEncoder {
   }
 }
 
-/** What lua-cjson has on its stack for a table while it is at a value in it: maybe a key, the value. */
+/** The stack slots that lua-cjson holds for an enclosing table: the value, and an object's key. */
 function slotsWithin(frame: Frame): number {
   return frame.state === LIST ? 1 : 2;
 }

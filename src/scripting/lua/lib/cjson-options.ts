@@ -1,23 +1,24 @@
-/** What cjson may be told about the JSON it writes and reads; the defaults are Redis's. */
+/** The options of cjson for encoding and decoding, with Redis's defaults. */
 
-/** What becomes of numbers that JSON has no way to write. */
+/** How to encode numbers that JSON cannot represent. */
 export const InvalidNumbers = { Refuse: 0, Allow: 1, Null: 2 } as const;
 
 export class JsonOptions {
   /**
-   * A table whose keys are positive integers is a list, up to the greatest of them. If that is over
-   * `sparseSafe` and over `sparseRatio` times the number of keys (0: however much), it is refused,
-   * or written as an object with `sparseConvert`.
+   * A table whose keys are all positive integers is an array up to its largest key. It is
+   * excessively sparse if that key exceeds both `sparseSafe` and `sparseRatio` times the number of
+   * keys (a ratio of 0 disables the check). It is then rejected, or encoded as an object if
+   * `sparseConvert` is set.
    */
   sparseConvert = false;
   sparseRatio = 2;
   sparseSafe = 10;
-  /** How many lists and objects may be within each other. */
+  /** The maximum nesting depth of arrays and objects. */
   encodeMaxDepth = 1000;
   decodeMaxDepth = 1000;
   /** One of InvalidNumbers. */
   encodeInvalidNumbers: number = InvalidNumbers.Refuse;
-  /** Whether Infinity, NaN, hexadecimal numbers, and a plus or zeros in front, are read. */
+  /** Whether to accept Infinity, NaN, hexadecimal numbers, a leading plus and leading zeros. */
   decodeInvalidNumbers = true;
   /** Significant digits of numbers. */
   precision = 14;

@@ -1,17 +1,18 @@
 /**
- * The tokens of JSON, as cjson tells them apart.
+ * The JSON tokenizer, with the same tokens as lua-cjson.
  *
- * `next` looks at a few thousand characters at most. A token that is longer (a string, a number, a
- * desert of blanks) makes it return Token.More: the caller looks at the time and calls it again.
+ * One call of `next` examines at most a few thousand characters. For a longer token (a string, a
+ * number or a run of whitespace) it returns Token.More, so that the caller can check the budget
+ * before calling it again.
  *
- *     "abc\u00e9…           plain stretches and escapes of a string go to the sink by turns;
- *      ^  ^                  a string without escapes is cut out of the text as it is
- *      from                  `from`: where the stretch began that isn't in the sink yet
+ *     "abc\u00e9…           literal runs and decoded escapes are written to the sink alternately;
+ *      ^  ^                  a string without escapes is simply sliced from the input
+ *      from                  `from`: the start of the run that is not yet in the sink
  */
 import { NumberReader } from '../../../text/strtod.js';
 import type { ByteSink } from './byte-sink.js';
 
-/** The order is that of lua-cjson's enum; More has no name there. */
+/** In the order of lua-cjson's enum, plus More. */
 export const Token = {
   ObjectBegin: 0,
   ObjectEnd: 1,
@@ -30,7 +31,7 @@ export const Token = {
   More: 14,
 } as const;
 
-/** As messages show them. */
+/** The names used in error messages. */
 export const TOKEN_NAMES = [
   'T_OBJ_BEGIN',
   'T_OBJ_END',
@@ -45,7 +46,7 @@ export const TOKEN_NAMES = [
   'T_END',
 ] as const;
 
-/** What a character begins, or is. */
+/** The token that each character is or starts. */
 const KINDS = new Uint8Array(256).fill(Token.Error);
 for (const [characters, token] of [
   ['{', Token.ObjectBegin],
@@ -61,15 +62,15 @@ for (const [characters, token] of [
   for (const character of characters) KINDS[character.charCodeAt(0)] = token;
 }
 
-/** What a letter behind a backslash stands for; 0: it may not stand there. */
+/** The byte that each escape letter stands for; 0 for an invalid escape. */
 const ESCAPED = new Uint8Array(256);
 for (const [letter, byte] of ['""', '\\\\', '//', 'b\b', 't\t', 'n\n', 'f\f', 'r\r']) {
   ESCAPED[letter!.charCodeAt(0)] = byte!.charCodeAt(0);
 }
 
-/** Characters that `next` looks at before it comes back. */
+/** The most characters that one call of `next` examines. */
 const PIECE = 4096;
-/** Decimals of so many digits are exact as doubles, and so are these powers of ten. */
+/** Integers with this many digits are exact as doubles, and so are these powers of ten. */
 const EXACT_DIGITS = 15;
 const POWERS_OF_TEN = Float64Array.from({ length: EXACT_DIGITS + 1 }, (_, i) => 10 ** i);
 
@@ -86,20 +87,20 @@ const LOWER = 0x20;
 
 const NAME_OF_NO_NUMBER = /inf|nan/iy;
 
-/** What `next` is in the middle of. */
+/** The kind of token that `next` left unfinished. */
 const NOTHING = 0;
 const IN_STRING = 1;
 const IN_NUMBER = 2;
 
 export class JsonTokens {
-  /** What the last token has brought. */
+  /** The value of the last token. */
   string = '';
   number = 0;
   boolean = false;
   error = '';
-  /** Where the last token began; of an error, where it is. */
+  /** The offset of the last token, or of the error. */
   index = 0;
-  /** Behind the last token. */
+  /** The offset after the last token. */
   at = 0;
 
   private text = '';
@@ -118,13 +119,13 @@ export class JsonTokens {
     this.inside = NOTHING;
   }
 
-  /** Lets go of the text. */
+  /** Releases the input. */
   end(): void {
     this.text = this.string = '';
     this.reader.begin('', 0);
   }
 
-  /** Hot: the next token; More: it is to be called again. */
+  /** Hot path. Returns the next token, or Token.More if it must be called again. */
   next(): number {
     if (this.inside !== NOTHING)
       return this.inside === IN_STRING ? this.inString() : this.inNumber();
@@ -216,7 +217,7 @@ export class JsonTokens {
     if (at > this.from) this.sink.string(this.text.slice(this.from, at));
   }
 
-  /** @returns behind the escape; -1: it is none, and `error` is set */
+  /** Decodes an escape. @returns the offset after it, or -1 with `error` set if it is invalid */
   private escape(at: number): number {
     const letter = this.text.charCodeAt(at + 1);
     if (letter === LETTER_U) return this.unicode(at);
@@ -242,7 +243,7 @@ export class JsonTokens {
     return isPair ? at + 12 : at + 6;
   }
 
-  /** @param at of a backslash, if it is one @returns -1 if that is not the escape of a code unit */
+  /** The code unit of the \uXXXX escape at `at`, or -1 if there is none. */
   private hex4(at: number): number {
     const six = this.text.slice(at, at + 6);
     return /^\\u[\da-fA-F]{4}$/.test(six) ? Number.parseInt(six.slice(2), 16) : -1;
@@ -261,7 +262,7 @@ export class JsonTokens {
     if (point >= 0x80) sink.byte(0x80 | (point & 0x3f));
   }
 
-  /** Hot: a decimal of a few digits, without an exponent. */
+  /** The fast path for a short decimal number without an exponent. */
   private ordinaryNumber(): number {
     const { text } = this;
     const isNegative = text.charCodeAt(this.at) === MINUS;
@@ -282,7 +283,7 @@ export class JsonTokens {
     if (digits === 0 || digits > EXACT_DIGITS || last === LETTER_X || last === 101) {
       return this.anyNumber();
     }
-    // Two exact doubles: the division rounds once, to the double nearest to the decimal.
+    // Both operands are exact, so the division rounds once, to the nearest double.
     if (pointAt > 0) value /= POWERS_OF_TEN[at - pointAt - 1]!;
     this.number = isNegative ? -value : value;
     this.at = at;
@@ -305,7 +306,7 @@ export class JsonTokens {
     return Token.Number;
   }
 
-  /** Whether what stands here, if it is a number for C, is none for JSON. */
+  /** Whether the input here is a form of number that strtod accepts but JSON does not. */
   private isInvalidNumber(): boolean {
     const { text } = this;
     const first = text.charCodeAt(this.at);

@@ -1,15 +1,15 @@
 /**
- * The library cjson of Redis's scripts: JSON text and Lua's values (lua-cjson 2.1.0).
+ * The `cjson` library of Redis scripts: converts between JSON and Lua values (lua-cjson 2.1.0).
  *
  *     {"a":[1,null]}   <->   {a = {1, cjson.null}}
  *
- * Null is a value of its own in Lua, since a nil would take its key out of a table. An empty table
- * becomes `{}`: nothing tells that it was meant as a list. What encode and decode allow is a set of
- * options (JsonOptions) that belongs to the table `cjson`; `cjson.new()` gives another table with
- * options of its own. The options stay as they are set when a script ends, as in Redis.
+ * JSON null is a distinct Lua value, because nil would remove its key from a table. An empty table
+ * is encoded as `{}`, because nothing marks it as an array. Each `cjson` table has its own options
+ * (JsonOptions), and `cjson.new()` returns another one. As in Redis, changed options persist after
+ * the script ends.
  *
- * Encoding (cjson-encoder.ts) and decoding (cjson-decoder.ts) are loops over a stack of their own,
- * that stop and go on; here is the face of them, and the options.
+ * This file holds the Lua-facing functions and the option setters. The encoder (cjson-encoder.ts)
+ * and decoder (cjson-decoder.ts) are resumable loops over an explicit stack.
  */
 import { untilNul } from '../../../text/c-string.js';
 import type { LuaRuntime } from '../runtime.js';
@@ -27,7 +27,7 @@ const MAX_PRECISION = 14;
 const SWITCH = ['off', 'on'];
 const INVALID_NUMBERS = ['off', 'on', 'null'];
 
-/** What all tables of the library in one interpreter share. */
+/** State shared by all cjson tables of one interpreter. `nothing` is cjson.null. */
 interface Shared {
   readonly nothing: Userdata;
   readonly sink: ByteSink;
@@ -95,7 +95,7 @@ function addOptions(lua: LuaRuntime, options: JsonOptions, to: LuaTable): void {
   add('encode_number_precision', 1, ([digits]) => {
     return (options.precision = integer(digits, 1, options.precision, 1, MAX_PRECISION));
   });
-  // Nothing here has a buffer of its own to keep.
+  // The option is stored but has no effect: there is no per-instance buffer to keep.
   add('encode_keep_buffer', 1, ([keep]) => {
     options.keepBuffer = choice(lua, keep, 1, Number(options.keepBuffer), SWITCH) === 1;
     return options.keepBuffer;
@@ -112,7 +112,7 @@ function addOptions(lua: LuaRuntime, options: JsonOptions, to: LuaTable): void {
   });
 }
 
-/** Which of `words` an argument names (a boolean: off and on); nil leaves it as it is `now`. */
+/** The index in `words` of an enum option. Booleans mean off and on; nil keeps `now`. */
 function choice(
   lua: LuaRuntime,
   value: LuaValue,
@@ -139,6 +139,6 @@ function integerOption(
   if (value === undefined) return now;
   const integer = checkInt(lua, value, n, n);
   if (integer >= min && integer <= max) return integer;
-  // Whichever argument it is: cjson always blames the first.
+  // lua-cjson always reports argument 1, whichever one is wrong.
   throw lua.argError(1, `expected integer between ${min} and ${max}`);
 }

@@ -1,22 +1,22 @@
 /**
- * MessagePack as Lua's values, as cmsgpack reads it.
+ * cmsgpack.unpack: decodes MessagePack into Lua values.
  *
- * The first byte of a value says what it is. Those of an array or a map follow it, and while they
- * do it stands on a stack:
+ * The first byte of a value gives its type. The elements of an array or map follow its header, and
+ * it stays on an explicit stack until all are read:
  *
- *     93 01 81 a1 61 02 …       stack:  array, 1 to come;  map, complete
+ *     93 01 81 a1 61 02 …       stack:  array, 1 element left;  map, complete
  *        1  {  "a"  2  ^
  *
- * An array whose announced length is a lie costs nothing: it ends where the bytes end. Integers
- * without sign of 64 bits are read as with one, and what MessagePack has added since 2012 (binary,
- * extensions) is a bad format.
+ * Nothing is preallocated, so a false length costs no memory: decoding stops where the input ends.
+ * Unsigned 64-bit integers are read as signed. The bin and ext types, which MessagePack added after
+ * 2012, are rejected as a bad format.
  */
 import { placedError } from '../placed-error.js';
 import type { LuaRuntime } from '../runtime.js';
 import { LuaTable, type LuaValue } from '../value.js';
 import { MAX_C_STACK } from './c-stack.js';
 
-/** Values between two looks at the time. */
+/** Values between two budget checks. */
 const BATCH = 64;
 const STEPS_PER_VALUE = 4;
 const TABLE_BYTES = 192;
@@ -28,19 +28,19 @@ const TOO_MANY_VALUES = 'too many return values at once; use unpack_one or unpac
 
 const scratch = new DataView(new ArrayBuffer(8));
 
-/** A table that is open. */
+/** A table whose elements are still being read. */
 class Frame {
   readonly table = new LuaTable();
-  /** Of a map, the key that has come and waits for its value. */
+  /** For a map: the key that is waiting for its value. */
   key: LuaValue = undefined;
   hasKey = false;
 
   constructor(
-    /** Of an array, the index of its last element; -1: it is a map. */
+    /** For an array: the index of its last element. -1 for a map. */
     public index: number,
-    /** Elements or pairs to come. */
+    /** The number of elements or pairs left. */
     public left: number,
-    /** That of the table around it. */
+    /** The frame of the enclosing table. */
     readonly outer: Frame | undefined,
   ) {}
 }
@@ -49,19 +49,19 @@ export class MsgpackDecoder {
   private text = '';
   private at = 0;
   private limit = 0;
-  /** Whether the place where to go on is wanted in front of the results. */
+  /** Whether to prepend the next offset to the results (unpack_one, unpack_limit). */
   private tellsOffset = false;
   private results: LuaValue[] = [];
 
   private frame: Frame | undefined = undefined;
-  /** Values that lua-cmsgpack would have on its stack. */
+  /** The number of Lua stack slots that lua-cmsgpack would be using. */
   private slots = 0;
   private work = 0;
   private bytes = 0;
 
   constructor(private readonly lua: LuaRuntime) {}
 
-  /** All values. @param slots how many arguments the call has */
+  /** Starts decoding all values. @param slots the number of arguments of the call */
   begin(text: string, slots: number): void {
     this.reset(text, slots);
     this.limit = INT_MAX;
@@ -69,7 +69,7 @@ export class MsgpackDecoder {
     this.tellsOffset = false;
   }
 
-  /** At most `limit` values from `offset` on. */
+  /** Starts decoding at most `limit` values from `offset` on. */
   beginSome(text: string, limit: number, offset: number): void {
     this.reset(text, 1);
     this.limit = limit;
@@ -95,12 +95,12 @@ export class MsgpackDecoder {
     return results.length === 1 ? results[0] : results;
   }
 
-  /** Steps that were not yet spent. */
+  /** Steps not yet charged to the budget. */
   get steps(): number {
     return this.work * STEPS_PER_VALUE;
   }
 
-  /** So that nothing is kept alive; after a failure there may be some. */
+  /** Drops references, including any left by a failed call, so that they can be collected. */
   private forget(): void {
     this.frame = undefined;
     this.results = [];
@@ -138,7 +138,7 @@ export class MsgpackDecoder {
     else this.put(first - 0x100);
   }
 
-  /** A value whose first byte says nothing but its form. */
+  /** Reads a value whose first byte is only a type tag, with no embedded value or length. */
   private form(first: number): void {
     switch (first) {
       case 0xc0:
@@ -199,7 +199,7 @@ export class MsgpackDecoder {
     if (this.text.length - this.at < bytes) throw this.lua.error('Missing bytes in input.');
   }
 
-  /** A big-endian number of so many bytes, 4 at most. */
+  /** Reads a big-endian unsigned integer of up to 4 bytes. */
   private unsigned(bytes: number): number {
     this.need(bytes);
     let value = 0;
@@ -230,7 +230,7 @@ export class MsgpackDecoder {
     this.put(frame.table);
   }
 
-  /** A value is complete. */
+  /** Stores a completed value in the enclosing table, or as a result. */
   private put(value: LuaValue): void {
     const { frame } = this;
     this.bytes += VALUE_BYTES;
@@ -257,7 +257,7 @@ export class MsgpackDecoder {
   }
 }
 
-/** The errors are Lua's own, which names no place for them. */
+/** PUC Lua's core raises these errors, so they have no position prefix. */
 function setPair(lua: LuaRuntime, table: LuaTable, key: LuaValue, value: LuaValue): void {
   if (key === undefined) throw placedError(lua, 'table index is nil');
   if (typeof key === 'number' && Number.isNaN(key)) throw placedError(lua, 'table index is NaN');

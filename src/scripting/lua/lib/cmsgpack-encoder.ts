@@ -1,14 +1,14 @@
 /**
- * Lua's values as MessagePack, as cmsgpack writes them.
+ * cmsgpack.pack: encodes Lua values as MessagePack.
  *
- * A number that is a 64-bit integer becomes the shortest integer, any other a float if nothing is
- * lost, else a double. A table whose keys are exactly 1 to n becomes an array (so an empty one
- * does), any other a map, in the order of its pairs. What MessagePack has no form for is nil:
- * functions, cjson.null, and tables that are MAX_NESTING deep, so that one that contains itself has
- * an end.
+ * A number that is a 64-bit integer uses the shortest integer format. Any other number becomes a
+ * float if that is lossless, and otherwise a double. A table whose keys are exactly 1 to n,
+ * including an empty table, becomes an array; any other table becomes a map in iteration order.
+ * Functions, cjson.null and tables nested deeper than MAX_NESTING are encoded as nil, so a cyclic
+ * table terminates.
  *
- * A map says how many pairs it has before the first of them: so the keys of a table are looked at
- * twice, first to see what it is and to count. As in cjson-encoder.ts the work is a loop over a
+ * A map's header contains its size, so each table is traversed twice: first to classify it and
+ * count its keys, then to write it. As in cjson-encoder.ts, the work is a resumable loop over a
  * stack of open tables.
  */
 import type { LuaRuntime } from '../runtime.js';
@@ -17,7 +17,7 @@ import type { ByteSink } from './byte-sink.js';
 
 const MAX_NESTING = 16;
 
-/** Work between two looks at the time, in values; and what costs as much. */
+/** Values between two budget checks; and a value's cost in steps, keys and characters. */
 const BATCH = 64;
 const STEPS_PER_VALUE = 4;
 const KEYS_PER_VALUE = 4;
@@ -26,34 +26,34 @@ const CHARS_PER_VALUE = 256;
 const TWO_32 = 2 ** 32;
 const TWO_63 = 2 ** 63;
 const INT_MAX = 2 ** 31 - 1;
-/** Of a form, its first byte and eight of its number. */
+/** The largest encoded number: a type byte and eight bytes of payload. */
 const MAX_NUMBER_BYTES = 9;
 
 const NIL = 0xc0;
 
-/** What a table is at. */
+/** The states of a Frame. */
 const SCANNING = 0;
-/** It is no array, and its keys are counted. */
+/** The table is not an array, and its remaining keys are being counted. */
 const COUNTING = 1;
 const ARRAY = 2;
 const MAP = 3;
-/** A map whose key is written, and its value is not. */
+/** In a map, between a key and its value. */
 const MAP_VALUE = 4;
 
 const NO_ARGS: readonly LuaValue[] = [];
 
-/** A table that is being written. */
+/** A table whose encoding is in progress. */
 class Frame {
   state = SCANNING;
-  /** Of the next pair; of an array, the next index. */
+  /** The position of the next entry; for an array, the next index. */
   position = 0;
-  /** Pairs that the table has, or that were counted so far. */
+  /** The number of entries, or the count so far while scanning. */
   count = 0;
   greatestKey = 0;
 
   constructor(
     readonly table: LuaTable,
-    /** That of the table around it. */
+    /** The frame of the enclosing table. */
     readonly outer: Frame | undefined,
     readonly depth: number,
   ) {}
@@ -70,7 +70,7 @@ export class MsgpackEncoder {
     private readonly sink: ByteSink,
   ) {}
 
-  /** Then `run` until it has returned true, then `finish`. */
+  /** Starts encoding. Call `run` until it returns true, then `finish`. */
   begin(args: readonly LuaValue[]): void {
     this.forget();
     this.args = args;
@@ -84,12 +84,12 @@ export class MsgpackEncoder {
     return this.sink.finish();
   }
 
-  /** Steps that were not yet spent. */
+  /** Steps not yet charged to the budget. */
   get steps(): number {
     return this.work * STEPS_PER_VALUE;
   }
 
-  /** So that no table is kept alive; after a failure there may be some. */
+  /** Drops references, including any left by a failed call, so that they can be collected. */
   private forget(): void {
     this.frame = undefined;
     this.args = NO_ARGS;
@@ -151,13 +151,13 @@ export class MsgpackEncoder {
     this.work += (length / CHARS_PER_VALUE) | 0;
   }
 
-  /** A form that has two lengths of its size: 16 bits, or 32 with the next first byte. */
+  /** Writes a header with a 16-bit size, or with type byte `first` + 1 and a 32-bit size. */
   private sized(first: number, size: number): void {
     if (size < 0x10000) this.header(first, size, 2);
     else this.header(first + 1, size, 4);
   }
 
-  /** A first byte, and a number of so many bytes, 4 at most. */
+  /** Writes a type byte and a big-endian integer of up to 4 bytes. */
   private header(first: number, number: number, bytes: number): void {
     this.sink.reserve(MAX_NUMBER_BYTES);
     const { buffer } = this.sink;
@@ -189,7 +189,7 @@ export class MsgpackEncoder {
     else this.wide(0xd3, n);
   }
 
-  /** 64 bits. */
+  /** Writes a 64-bit integer. */
   private wide(first: number, n: number): void {
     this.header(first, Math.floor(n / TWO_32), 4);
     this.sink.n = this.sink.buffer.writeUInt32BE(n >>> 0, this.sink.n);
@@ -205,7 +205,7 @@ export class MsgpackEncoder {
     } else {
       buffer[at] = 0xcb;
       this.sink.n = buffer.writeDoubleBE(n, at + 1);
-      // Lua's 0/0 is x86-64's NaN, whose sign is set.
+      // In PUC Lua on x86-64, 0/0 is a NaN with the sign bit set.
       if (Number.isNaN(n)) buffer[at + 1] = 0xff;
     }
   }
@@ -216,7 +216,7 @@ export class MsgpackEncoder {
     else this.frame = new Frame(table, this.frame, depth);
   }
 
-  /** Looks at some more keys, to see whether the table is an array. */
+  /** Scans the next batch of keys to decide whether the table is an array. */
   private scan(frame: Frame): void {
     const { table } = frame;
     let at = frame.position;

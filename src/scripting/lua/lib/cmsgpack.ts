@@ -1,10 +1,11 @@
 /**
- * The library cmsgpack of Redis's scripts: MessagePack and Lua's values (lua-cmsgpack 0.4.0).
+ * The `cmsgpack` library of Redis scripts: converts between MessagePack and Lua values
+ * (lua-cmsgpack 0.4.0).
  *
  *     cmsgpack.pack({1, 'a'}, true)  ->  "\x92\x01\xa1a\xc3"      unpack  ->  {1, 'a'}, true
  *
- * Several values go one behind the other into one string, and unpack gives them all back;
- * unpack_one and unpack_limit read some, and say where to go on. See cmsgpack-encoder.ts and
+ * pack concatenates multiple values into one string, and unpack returns them all. unpack_one and
+ * unpack_limit read only some, and also return the offset of the next. See cmsgpack-encoder.ts and
  * cmsgpack-decoder.ts.
  */
 import type { LuaRuntime } from '../runtime.js';
@@ -53,7 +54,7 @@ export function cmsgpackLibrary(lua: LuaRuntime): LuaTable {
   return library;
 }
 
-/** At most `limit` values from `offset` on; 0 and 0 mean all of them, without an offset in front. */
+/** Unpacks up to `limit` values from `offset`. If both are 0: all values, and no next offset. */
 function unpackSome(
   lua: LuaRuntime,
   decoder: MsgpackDecoder,
@@ -64,7 +65,7 @@ function unpackSome(
   const text = checkString(lua, args[0], 1, args.length);
   const from = toInt32(offset);
   if (offset < 0 || limit < 0) {
-    // The length stands where the limit should.
+    // As in lua-cmsgpack, the message shows the input's length in place of the limit.
     const request = `Invalid request to unpack with offset of ${from} and limit of ${text.length}.`;
     throw lua.error(request);
   }

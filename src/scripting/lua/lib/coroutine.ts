@@ -1,5 +1,5 @@
 /**
- * The table `coroutine`. What its functions ask for is done by the driver: see run.ts.
+ * Lua's `coroutine` library. resume and yield are requests that the driver performs: see run.ts.
  */
 import { Resume, YieldValues } from '../call.js';
 import { BOTTOM } from '../frames.js';

@@ -1,6 +1,7 @@
 /**
- * getfenv and setfenv: the table in which a function finds its globals. A function is meant by itself or
- * by its level: 0 is the thread, 1 the caller, 2 its caller (frames.ts).
+ * getfenv and setfenv, which access a function's environment: the table that holds its globals. The
+ * function is given directly or by stack level: 0 is the thread, 1 the caller, 2 the caller's
+ * caller (frames.ts).
  */
 import { frameAt } from '../frames.js';
 import type { Interpreter } from '../interpreter.js';

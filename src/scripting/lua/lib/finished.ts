@@ -1,20 +1,22 @@
 /**
- * Functions that nearly always get done at once, and now and then take long.
+ * Support for library functions that nearly always finish immediately but occasionally run long.
  *
- * What may take long must be a generator, but making one costs some 50 ns, more than most calls of
- * string.find do. So such a function has two forms, as most functions written in Lua have (call.ts):
+ * A function that may run long must be a generator, but creating one costs about 50 ns, more than
+ * most calls of string.find take. Such a function therefore has two forms, like most Lua functions
+ * (call.ts):
  *
- *     quick   a plain function: the result, or BAIL if it would take long; nothing has happened then
- *     slow    the generator that does it all, with pauses
+ *     quick   a plain function: returns the result, or BAIL without side effects if it would run long
+ *     slow    a generator that does the whole work and can pause
  *
- * Callers who know of `raw` call the quick form themselves. For the others the body tries it, and
- * returns a Finished: it answers `next()` with its value, like a generator that is at its end.
+ * Callers that know about `raw` call the quick form directly. For other callers, `body` tries it
+ * and wraps the result in a Finished, an iterator that behaves like a generator that has already
+ * returned.
  */
 import { BAIL } from '../call.js';
 import { type LuaRuntime, PAUSE } from '../runtime.js';
 import type { LuaFunction, LuaValue, PlainBody, Results, SteppedBody, Steps } from '../value.js';
 
-/** It is its own result of `next()`, to save an object. */
+/** Serves as its own iterator result, to save an allocation. */
 export class Finished<T = Results> implements Iterator<unknown, T> {
   readonly done = true;
 
@@ -29,18 +31,18 @@ export class Finished<T = Results> implements Iterator<unknown, T> {
   }
 }
 
-/** The steps of a call that is done. */
+/** Wraps the result of a completed call as Steps. */
 export function finished<T extends Results>(value: T): Steps<T> {
   return new Finished(value) as unknown as Steps<T>;
 }
 
-/** The steps of a call that is done, but has used up the caller's time. */
+/** Like `finished`, but pauses first because the call has used up the budget. */
 export function* finishedAfterPause<T extends Results>(value: T): Steps<T> {
   yield PAUSE;
   return value;
 }
 
-/** A function of both forms. */
+/** Creates a library function with a quick and a slow form. */
 export function quickFunction(
   lua: LuaRuntime,
   name: string,
@@ -56,7 +58,7 @@ export function quickFunction(
   return fn;
 }
 
-/** Says that a function changes nothing that others could see (its quick form, if it has two). */
+/** Marks a function (its quick form, if it has two) as free of visible side effects. */
 export function pure(fn: LuaFunction): LuaFunction {
   fn.isPure = true;
   return fn;

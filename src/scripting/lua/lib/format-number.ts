@@ -1,16 +1,15 @@
 /**
- * Numbers as C's printf writes them: %d %u %o %x, and %e %f %g to the last digit.
+ * Formats numbers exactly as C's printf does: %d %u %o %x, and %e %f %g to the last digit.
  *
- *     [blanks] sign prefix [zeros] digits [blanks]       width counts all of it
+ *     [spaces] sign prefix [zeros] digits [spaces]       the width covers all of it
  *
- * JavaScript's toFixed and toExponential are exact as well, with one difference: where the number
- * lies just in the middle of two decimals they take the greater, C the one with the even last digit
- * (%.0f of 2.5 is 2). Being just in the middle is a rare and exact thing, a property of the binary
- * number: scaled by a power of two it is an odd integer. Such results are put right afterwards.
+ * JavaScript's toFixed and toExponential are also exact, but they round ties up, whereas C rounds
+ * ties to even (%.0f of 2.5 is 2). Ties are rare and can be detected exactly: the binary value,
+ * scaled by a power of two, is an odd integer. Those results are corrected afterwards.
  */
 import { toInt64 } from './arguments.js';
 
-/** One item of a format: %-+ #0width.precision. */
+/** One conversion specification: %-+ #0width.precision. */
 export interface NumberFormat {
   readonly isLeft: boolean;
   readonly hasPlus: boolean;
@@ -18,14 +17,14 @@ export interface NumberFormat {
   readonly isAlternate: boolean;
   readonly hasZeros: boolean;
   readonly width: number;
-  /** -1: none was given. */
+  /** -1 if not specified. */
   readonly precision: number;
 }
 
 const TWO_63 = 2 ** 63;
-/** From here on toFixed gives up being exact. */
+/** From this value on, toFixed switches to exponent notation. */
 const FIXED_LIMIT = 1e21;
-/** 10^22 is the greatest power of ten that is a double, and 5^22 the greatest below 2^53. */
+/** 10^22 is the largest power of ten that is exact as a double, since 5^22 is below 2^53. */
 const POWERS_OF_TEN = Float64Array.from({ length: 23 }, (_, i) => Number(`1e${i}`));
 
 /** %d and %i. */
@@ -47,7 +46,7 @@ export function formatUnsigned(value: number, base: number, format: NumberFormat
   return padInteger('', digits.length < format.precision ? digits : `0${digits}`, format);
 }
 
-/** Digits of C's (uint64_t) of a double, as x86-64 makes it. */
+/** The digits of C's (uint64_t) cast of a double on x86-64. */
 function unsignedDigits(value: number, base: number): string {
   if (value >= 0 && value <= Number.MAX_SAFE_INTEGER) return Math.trunc(value).toString(base);
   if (value >= 2 * TWO_63) return '0';
@@ -62,9 +61,9 @@ function padInteger(prefix: string, digits: string, format: NumberFormat): strin
   return pad(prefix, digits.padStart(precision, '0'), format, false);
 }
 
-/** %e, %f and %g, lower case. */
+/** %e, %f and %g, in lowercase. */
 export function formatDouble(value: number, style: 'e' | 'f' | 'g', format: NumberFormat): string {
-  // A NaN's sign can't be seen here: nearly all have one, as 0/0 has on x86-64.
+  // JavaScript hides the sign of a NaN. It is nearly always set, as for 0/0 on x86-64.
   if (Number.isNaN(value)) return pad('-', 'nan', format, false);
   const sign = signOf(value < 0 || Object.is(value, -0), format);
   const magnitude = Math.abs(value);
@@ -85,7 +84,7 @@ function signOf(isNegative: boolean, format: NumberFormat): string {
   return format.hasSpace ? ' ' : '';
 }
 
-/** Text of any kind, brought to its width. */
+/** Pads formatted text to the field width. */
 export function pad(
   prefix: string,
   body: string,
@@ -113,7 +112,7 @@ function fixedDigits(value: number, precision: number): string {
   return (value * 2 ** (precision + 1)) % 2 === 1 ? toEven(text) : text;
 }
 
-/** Takes back the rounding of a number in the middle, if it went to an odd digit. */
+/** Corrects a tie that was rounded up to an odd digit. */
 function toEven(text: string): string {
   const last = text.charCodeAt(text.length - 1) - 48;
   return last % 2 === 1 ? text.slice(0, -1) + (last - 1) : text;
@@ -130,7 +129,7 @@ function exponentText(exponent: number): string {
   return `e${exponent < 0 ? '-' : '+'}${digits}`;
 }
 
-/** @param count digits that are written, from 1 */
+/** %g. @param count the number of significant digits, at least 1 */
 function general(value: number, count: number, keepsZeros: boolean): string {
   const { digits, exponent } = significantDigits(value, count);
   const kept = keepsZeros ? digits : withoutZeros(digits);
@@ -150,18 +149,18 @@ function withoutZeros(digits: string): string {
   return digits.slice(0, end);
 }
 
-/** The first digits of a number, rounded: d.ddd × 10^exponent. */
+/** Rounds a number to `count` significant digits: d.ddd × 10^exponent. */
 function significantDigits(value: number, count: number): { digits: string; exponent: number } {
   const text = value.toExponential(count - 1);
   const mark = text.indexOf('e');
   const exponent = Number(text.slice(mark + 1));
   const digits = text[0] + text.slice(2, mark);
   if (!isMiddle(value, count - 1 - exponent)) return { digits, exponent };
-  // A single digit 1 came from 9.5: 10 is the even one.
+  // A single digit 1 comes from rounding 9.5, and 10 is already the even neighbour.
   return { digits: digits === '1' ? digits : toEven(digits), exponent };
 }
 
-/** Whether a number is just in the middle of two decimals with so many places (negative: 10s, …). */
+/** Whether a number is an exact tie when rounded to `places` decimals (negative: to tens, …). */
 function isMiddle(value: number, places: number): boolean {
   if (places >= 0) return (value * 2 ** (places + 1)) % 2 === 1;
   if (-places >= POWERS_OF_TEN.length) return false;

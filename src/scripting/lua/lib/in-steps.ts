@@ -1,18 +1,18 @@
-/** Work that stops when it is time to, and goes on where it was: encoding and decoding. */
+/** Runs resumable work, such as encoding or decoding, as a library function that can pause. */
 import { type LuaRuntime, PAUSE } from '../runtime.js';
 import type { Results, Steps } from '../value.js';
 import { finished, finishedAfterPause } from './finished.js';
 
 export interface Resumable<T extends Results> {
-  /** Goes on. @returns false if it is time to pause, true if it is done */
+  /** Continues the work. @returns true when done, false if it is time to pause */
   run(): boolean;
-  /** Once it is done: the result. */
+  /** Returns the result, once the work is done. */
   finish(): T;
-  /** Steps of work that were not yet spent. */
+  /** Steps not yet charged to the budget. */
   readonly steps: number;
 }
 
-/** The call of a stepped function that does the work, which has begun. */
+/** Runs started work to completion. A generator is created only if the work has to pause. */
 export function inSteps<T extends Results>(lua: LuaRuntime, work: Resumable<T>): Steps<T> {
   if (!work.run()) return resumed(work);
   const result = work.finish();

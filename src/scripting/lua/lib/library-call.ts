@@ -1,14 +1,13 @@
-/** How the functions of a library call functions that scripts hand them. */
+/** Calls from library functions to the callbacks that scripts pass them. */
 import type { LuaRuntime } from '../runtime.js';
 import type { LuaFunction, LuaValue, Results } from '../value.js';
 
-/** Steps that a call takes beside those of the function called. */
+/** The overhead of a call in steps, excluding the callee's own. */
 export const CALL_STEPS = 20;
 
 /**
- * Calls a function at once, without a generator; BAIL if that can't be: `lua.call` does it then.
- *
- * Its name marks a level of the stack: see stack.ts.
+ * Calls a function's plain form, without a generator. On BAIL, use `lua.call` instead. stack.ts
+ * recognizes this function's name in stack traces as a level.
  */
 export function callFromLibrary(lua: LuaRuntime, fn: LuaFunction, args: LuaValue[]): Results {
   return lua.tryPlain(fn, args);

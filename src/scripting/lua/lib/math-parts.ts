@@ -1,10 +1,10 @@
-/** Taking doubles apart and putting them together, as C's frexp, ldexp and modf do; and its pow. */
+/** C's frexp, ldexp, modf and pow, which JavaScript lacks or defines differently. */
 
-/** Scratch: its contents mean nothing between calls. */
+/** Scratch space for reading and writing a double's bits. */
 const double = new Float64Array(1);
 const words = new Uint32Array(double.buffer);
 double[0] = 1;
-/** Which of the two words holds sign and exponent. */
+/** The index of the word that holds the sign and exponent. */
 const UPPER = words[0] === 0 ? 1 : 0;
 
 const EXPONENT_MASK = 0x7ff00000;
@@ -29,7 +29,7 @@ export function ldexp(x: number, exponent: number): number {
     value *= 2 ** 1023;
     rest -= 1023;
   }
-  // Steps that leave 53 bits of room above the subnormals, so that only the last one rounds.
+  // Each step stays 53 bits above the subnormal range, so that only the last one rounds.
   while (rest < -1022) {
     value *= 2 ** -969;
     rest += 969;
@@ -44,12 +44,12 @@ export function modf(x: number): [integer: number, fraction: number] {
   return [integer, x - integer];
 }
 
-/** Powers of ten from here on are not exact, and JavaScript's are not always the nearest doubles. */
+/** Larger powers of ten are inexact, and JavaScript's ** does not always round them correctly. */
 const EXACT_POWERS = 22;
-/** Beyond these powers of ten there is nothing but 0 and infinity. */
+/** Powers of ten beyond this exponent are 0 or infinity. */
 const LAST_POWER = 400;
 
-/** x^y as C has it: 1 to any power is 1, even NaN, and powers of ten are what 1e23 is. */
+/** C's pow: 1 to any power is 1, even NaN, and powers of ten equal literals such as 1e23. */
 export function pow(x: number, y: number): number {
   if (x === 10 && (y < 0 || y > EXACT_POWERS) && Math.abs(y) < LAST_POWER && Number.isInteger(y)) {
     return Number(`1e${y}`);

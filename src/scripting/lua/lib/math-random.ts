@@ -1,11 +1,11 @@
 /**
- * The random numbers of math.random in Redis: the same on every machine, so that a script gives the
- * same results everywhere.
+ * The generator behind math.random in Redis: a linear congruential generator that is identical on
+ * every platform, so that a script gives the same results everywhere.
  *
- *     x' = (0x5DEECE66D × x + 0xB) mod 2^48        a number is the upper 31 bits of x'
+ *     x' = (0x5DEECE66D × x + 0xB) mod 2^48        the output is the upper 31 bits of x'
  *
- * These are the constants of drand48. A seed is the upper 32 bits of x, the lower ones being 0x330E.
- * (Facts: upstream's rand.c.)
+ * These are the constants of drand48. The seed sets the upper 32 bits of x, and the lower 16 are
+ * 0x330E. The behaviour follows Redis's rand.c.
  */
 
 const TWO_24 = 2 ** 24;
@@ -14,7 +14,7 @@ const MULTIPLIER_LOW = 0xece66d;
 const INCREMENT = 0xb;
 const LOW_BITS = 0x330e;
 
-/** Where the sequence begins as long as nobody has seeded it. */
+/** The seed until math.randomseed is called. */
 const FIRST_SEED = 0x1234abcd;
 
 export class LuaRandom {
@@ -26,7 +26,7 @@ export class LuaRandom {
     this.seed(seed);
   }
 
-  /** @param seed its lower 32 bits count */
+  /** @param seed only its low 32 bits are used */
   seed(seed: number): void {
     this.high = (seed >>> 8) & 0xffffff;
     this.low = (seed & 0xff) * 0x10000 + LOW_BITS;

@@ -1,6 +1,4 @@
-/**
- * Lua's math library, with math.random as Redis has it (math-random.ts).
- */
+/** Lua's `math` library (PUC Lua's lmathlib.c), with Redis's math.random (math-random.ts). */
 import type { LuaRuntime } from '../runtime.js';
 import { type LuaFunction, LuaTable, type LuaValue } from '../value.js';
 import { checkInt, checkNumber } from './arguments.js';
@@ -11,7 +9,7 @@ import type { LuaRandom } from './math-random.js';
 const RADIANS_PER_DEGREE = Math.PI / 180;
 const MAX_RANDOM = 2 ** 31 - 1;
 
-/** @param random whoever owns it decides what scripts share */
+/** @param random the generator; the caller decides which interpreters share it */
 export function mathLibrary(lua: LuaRuntime, random: LuaRandom): LuaTable {
   const library = new LuaTable();
   const one = (name: string, of: (x: number) => number): void => {
@@ -20,7 +18,7 @@ export function mathLibrary(lua: LuaRuntime, random: LuaRandom): LuaTable {
   const two = (name: string, of: (x: number, y: number) => number): void => {
     library.set(name, pure(twoNumbersFunction(lua, name, of)));
   };
-  // In PUC Lua's order, which shows in pairs(math).
+  // Registered in PUC Lua's order, which pairs(math) reveals.
   one('abs', Math.abs);
   one('acos', Math.acos);
   one('asin', Math.asin);
@@ -65,7 +63,7 @@ function numberFunction(lua: LuaRuntime, name: string, of: (x: number) => number
   return lua.plain(name, (...args: LuaValue[]) => of(checkNumber(lua, args[0], 1, args.length)));
 }
 
-/** The second is checked first, as C compilers arrange it; it shows in messages. */
+/** Argument 2 is checked first, as in compiled PUC Lua; error messages reveal the order. */
 function twoNumbersFunction(
   lua: LuaRuntime,
   name: string,
@@ -106,7 +104,7 @@ function minFunction(lua: LuaRuntime): LuaFunction {
   });
 }
 
-/** A call takes a number from the sequence even if its arguments are wrong. */
+/** A call advances the generator even if its arguments are invalid. */
 function randomFunction(lua: LuaRuntime, random: LuaRandom): LuaFunction {
   return lua.plain('random', (...args: LuaValue[]) => {
     const fraction = (random.next() % MAX_RANDOM) / MAX_RANDOM;
@@ -122,7 +120,7 @@ function randomFunction(lua: LuaRuntime, random: LuaRandom): LuaFunction {
         const low = checkInt(lua, args[0], 1, 2);
         const high = checkInt(lua, args[1], 2, 2);
         if (low > high) throw lua.argError(2, 'interval is empty');
-        // The size of the interval is an int of C, and may wrap around.
+        // The size of the interval is a C int and may overflow.
         return Math.floor(fraction * ((high - low + 1) | 0)) + low;
       }
       default:

@@ -1,6 +1,7 @@
 /**
- * The classes of bytes in patterns (%a, %d …), as tables of 256 flags: C's isalpha and its like in
- * the "C" locale, so no byte from 128 on belongs to one of them (but does to its complement, %A).
+ * The character classes of Lua patterns (%a, %d …), as lookup tables of 256 flags. They follow
+ * isalpha and its relatives in the "C" locale, so bytes from 128 up belong to no class, only to
+ * complements such as %A.
  */
 
 export const ANY_BYTE = new Uint8Array(256).fill(1);
@@ -26,14 +27,14 @@ function matching(expression: RegExp): Uint8Array {
   );
 }
 
-/** The set of one byte. */
+/** The set that contains a single byte. */
 export function byteSet(byte: number): Uint8Array {
   const bytes = new Uint8Array(256);
   bytes[byte] = 1;
   return bytes;
 }
 
-/** Adds what `%` and a letter stand for: a class, its complement (a capital), or the byte itself. */
+/** Adds what `%` plus a character matches: a class, its complement if uppercase, or that byte. */
 export function addClass(bytes: Uint8Array, letter: number): void {
   const name = String.fromCharCode(letter);
   const members = CLASSES.get(name.toLowerCase());

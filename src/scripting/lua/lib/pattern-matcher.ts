@@ -1,50 +1,51 @@
 /**
- * Matches patterns, a bounded number of steps at a time.
+ * A backtracking matcher for compiled Lua patterns (pattern.ts) that runs a bounded number of steps
+ * at a time.
  *
- * PUC Lua matches by recursion. Here what is to be tried if the rest of the pattern fails is on a
- * stack of frames, three cells each, so that matching can stop anywhere and be resumed: a pattern
- * like (.-.-.-)x, which takes for ever, doesn't hold up whoever else is served by this thread.
+ * PUC Lua's matcher (lstrlib.c) is recursive. This one keeps its backtrack points on an explicit
+ * stack, three cells per frame, so that it can pause anywhere. A pattern with catastrophic
+ * backtracking, such as (.-.-.-)x, then does not block the event loop.
  *
- *     frame   pc of the item   position        low
- *     a?      what is next     to go on from
- *     a* a+                    of the last try the least that it may be
- *     a-                       of the last try
- *     ( ()    the capture begun, to be undone
- *     )       the capture      its index
+ *     item    pc         position                         low
+ *     a?      the item   where to continue without it
+ *     a* a+   the item   the end of the last attempt      the lowest end allowed
+ *     a-      the item   the end of the last attempt
+ *     ( ()    the item   (undoes opening the capture)
+ *     )       the item   the capture's index, to reopen it
  *
- * An item has at most one frame, so that the stack is never longer than the pattern. Frames that
- * only undo captures are left out while there is nothing below to go back to.
+ * An item has at most one frame, so the stack is never longer than the pattern. Frames that only
+ * undo captures are omitted while there is no backtrack point below them.
  *
- * Hot: nothing is allocated per step. A step is about as long as one operation of Lua.
+ * Hot path: a step allocates nothing, and takes about as long as one Lua operation.
  */
 import type { LuaRuntime } from '../runtime.js';
 import { OP_SIZE, Op, type Pattern } from './pattern.js';
 import { ANY_BYTE } from './pattern-class.js';
 
-/** What `search` says. */
+/** The result of `search`. */
 export const Outcome = { NOT_FOUND: 0, FOUND: 1, PAUSED: 2 } as const;
 export type Outcome = (typeof Outcome)[keyof typeof Outcome];
 
-/** Steps that are tried before a call becomes a generator, and from one pause to the next. */
+/** The steps tried before a call falls back to a generator, and between two budget checks. */
 export const STRIDE = 1000;
 
 const MAX_CAPTURES = 32;
-/** Length of a capture that has not ended, and of one that is a position. */
+/** Special capture lengths: a capture that is still open, and a position capture. */
 const UNFINISHED = -1;
 const POSITION = -2;
 
 const FRAME_SIZE = 3;
 
-/** Bytes that one step may skip when it goes back. */
+/** The most bytes that one backtracking step may skip. */
 const MAX_SKIP = 32;
 
 export class Matcher {
-  /** Where the match begins, and the position behind it. */
+  /** The start of the match, and the position after its end. */
   start = 0;
   matchEnd = 0;
-  /** How many captures there are. */
+  /** The number of captures. */
   level = 0;
-  /** Steps that `search` left of its budget; negative: it took a few more. */
+  /** The unused part of the last `search` budget; negative if it overran slightly. */
   left = 0;
 
   private source = '';
@@ -55,20 +56,20 @@ export class Matcher {
   private top = 0;
   private pc = 0;
   private position = 0;
-  /** Where within an instruction the search was stopped: -1 at its beginning. */
+  /** The progress within the instruction at which the search paused; -1 at its start. */
   private inside = -1;
   private depth = 0;
 
   constructor(private readonly lua: LuaRuntime) {}
 
-  /** Prepares for a search from a position (from 0). */
+  /** Prepares a search from a 0-based position. */
   begin(source: string, pattern: Pattern, start: number): void {
     this.source = source;
     this.pattern = pattern;
     this.goTo(start);
   }
 
-  /** Prepares for another search in the same string. */
+  /** Prepares another search in the same string. */
   goTo(start: number): void {
     this.start = start;
     this.position = start;
@@ -78,16 +79,15 @@ export class Matcher {
     this.inside = -1;
   }
 
-  /** Forgets the string, so that it can be collected. */
+  /** Drops the string, so that it can be garbage collected. */
   release(): void {
     this.source = '';
     this.pattern = undefined;
   }
 
   /**
-   * Searches, or goes on searching after PAUSED, for the first match.
-   *
-   * @param budget steps that it may take
+   * Searches for the first match, or resumes the search after PAUSED.
+   * @param budget the most steps to take
    * @throws LuaError for a malformed pattern
    */
   search(budget: number): Outcome {
@@ -147,7 +147,7 @@ export class Matcher {
           const low = code[pc] === Op.PLUS ? from + 1 : from;
           if (position < low) break;
           pc += OP_SIZE;
-          // Nothing shorter gets to the end, and nothing is tried again behind the pattern's end.
+          // No backtrack point is needed if the match cannot get shorter or the pattern ends here.
           if (position === low || code[pc] === Op.AT_END || code[pc] === Op.MATCHED) continue;
           this.push(pc - OP_SIZE, position, low);
           continue;
@@ -222,7 +222,7 @@ export class Matcher {
         default:
           throw this.lua.error(pattern.message(operand));
       }
-      // The item failed: back to the last one that can be matched otherwise.
+      // The item failed: backtrack to the last item that has an alternative.
       pc = this.backtrack(code, sets, end);
       if (pc >= 0) {
         position = this.position;
@@ -244,15 +244,14 @@ export class Matcher {
     }
   }
 
-  /** The text that matched. */
+  /** The matched text. */
   whole(): string {
     return this.source.substring(this.start, this.matchEnd);
   }
 
   /**
    * A capture, or the whole match if the pattern has none.
-   *
-   * @param index from 0
+   * @param index 0-based
    */
   capture(index: number): string | number {
     if (index >= this.level) {
@@ -301,7 +300,7 @@ export class Matcher {
     this.top = top + FRAME_SIZE;
   }
 
-  /** @returns where the code goes on, with `position` set; -1: nothing is left to try */
+  /** @returns the pc to continue at, with `position` set; -1 if no alternative is left */
   private backtrack(code: Int32Array, sets: Uint8Array[], end: number): number {
     const { stack } = this;
     let { top } = this;
@@ -343,7 +342,7 @@ export class Matcher {
     return -1;
   }
 
-  /** Goes back to where a byte is, or some way there, so that it isn't tried in vain. */
+  /** Skips back toward the previous occurrence of `byte`, past positions that cannot match. */
   private skipBack(position: number, low: number, byte: number): number {
     const { source } = this;
     const limit = Math.max(low, position - MAX_SKIP);
@@ -352,7 +351,7 @@ export class Matcher {
     return at;
   }
 
-  /** The next position where a match may begin, looking no further than `steps` bytes. */
+  /** The next position where a match could start, scanning at most `steps` bytes. */
   private nextStart(first: Uint8Array | undefined, end: number, steps: number): number {
     const { source } = this;
     let start = this.start + 1;
@@ -362,7 +361,7 @@ export class Matcher {
     return start;
   }
 
-  /** Goes to the end of a %b, or to `limit`; `depth` is 0 if it ended. */
+  /** Scans to the end of a %b item, or to `limit`. `depth` is 0 if the end was found. */
   private balance(from: number, limit: number, operand: number): number {
     const { source } = this;
     const open = operand >> 8;
@@ -385,7 +384,7 @@ export class Matcher {
     throw this.lua.error('invalid pattern capture');
   }
 
-  /** Length of a capture that %1 … %9 refer to; negative: it is a position. */
+  /** The length of the capture for a back-reference (%1 … %9); negative for a position capture. */
   private finishedLength(index: number): number {
     if (index < 0 || index >= this.level || this.captureLength[index] === UNFINISHED) {
       throw this.lua.error('invalid capture index');
@@ -402,10 +401,10 @@ export class Matcher {
   }
 }
 
-/** Matchers that are kept for the next call. */
+/** The most idle matchers kept for reuse. */
 const POOL_LIMIT = 8;
 
-/** Matchers not in use: a call takes one, and may call others before it gives it back. */
+/** A pool of matchers. One is not enough, because a callback can start another match. */
 export class MatcherPool {
   private readonly free: Matcher[] = [];
 

@@ -1,61 +1,62 @@
 /**
- * Lua's patterns, compiled: a pattern is a sequence of items, and each becomes one instruction.
+ * Compiles Lua patterns. A pattern is a sequence of items, and each item becomes one instruction.
  *
  *     pattern   "^(%a+)%s*=%s*(.-)$"           (the ^ is not compiled: `isAnchored`)
  *     code      OPEN  PLUS %a  CLOSE  STAR %s  CHAR =  STAR %s  OPEN  MINUS any  CLOSE  AT_END
  *
- * There is neither alternation nor repetition of groups, so the code has no jumps, and what the
- * matcher has to remember in order to backtrack is at most one thing per item (pattern-matcher.ts).
+ * Patterns have neither alternation nor repeated groups, so the code has no jumps, and the matcher
+ * needs at most one backtrack point per item (pattern-matcher.ts).
  *
- * Lua 5.1 reads the pattern while it matches: a malformed item is an error only when the matcher
- * comes to it ("b[" finds nothing in "aaa", and fails in "b"). So an error is an instruction too.
- * For the same reason a pattern is compiled only as far as matching gets, MORE standing for the
- * rest: a pattern of a megabyte costs nothing before it is used.
+ * Lua 5.1 interprets a pattern while matching, so a malformed item is an error only when the
+ * matcher reaches it: "b[" finds nothing in "aaa" but fails in "b". Errors are therefore compiled
+ * as instructions. Compilation is also lazy, with MORE standing for the uncompiled rest, so a
+ * pattern of a megabyte costs nothing until it is used.
  *
- * A pattern ends at its first zero byte, as C's strings do. A class of bytes is a table of 256
- * flags. (Behaviour: Lua 5.1 reference manual 5.4.1, and lua5.1 itself where that is silent.)
+ * A pattern ends at its first NUL byte, like a C string. A character class is a table of 256 flags.
+ * The behaviour follows section 5.4.1 of the Lua 5.1 reference manual, and lua5.1 itself where the
+ * manual is silent.
  */
 import { ANY_BYTE, addClass, byteSet } from './pattern-class.js';
 
-/** What an instruction does. It is followed by one operand, or by none where nothing is said. */
+/** The opcodes. Each is followed by one operand cell, which is unused unless described here. */
 export const Op = {
-  /** One byte: its code. */
+  /** A literal byte. Operand: its code. */
   CHAR: 0,
-  /** Any one byte. */
+  /** Any byte. */
   ANY: 1,
-  /** One byte of a class: index in `sets`, here and below. */
+  /** A byte of a class. Operand, also for the quantifiers below: an index into `sets`. */
   SET: 2,
-  /** Class, then ?, *, + or -. */
+  /** A class followed by ?, *, + or -. */
   OPTIONAL: 3,
   STAR: 4,
   PLUS: 5,
   MINUS: 6,
-  /** Begins a capture. */
+  /** Opens a capture. */
   OPEN: 7,
-  /** A capture of the position. */
+  /** A position capture: (). */
   POSITION: 8,
-  /** Ends the capture begun last. */
+  /** Closes the innermost open capture. */
   CLOSE: 9,
-  /** %bxy: x * 256 + y. */
+  /** %bxy. Operand: x * 256 + y. */
   BALANCE: 10,
-  /** %f and a class. */
+  /** %f[set]. Operand: an index into `sets`. */
   FRONTIER: 11,
-  /** %1: index of the capture from 0. */
+  /** %1 … %9. Operand: the 0-based index of the capture. */
   BACK_REFERENCE: 12,
   /** $ at the end of the pattern. */
   AT_END: 13,
-  /** The pattern's end. */
+  /** The end of the pattern. */
   MATCHED: 14,
-  /** Malformed from here on: index in `messages`. */
+  /** The pattern is malformed here. Operand: an index into `messages`. */
   ERROR: 15,
-  /** Not compiled yet from here on. */
+  /** The rest is not compiled yet. */
   MORE: 16,
 } as const;
 
 /** Cells per instruction. */
 export const OP_SIZE = 2;
 
-/** Instructions that are compiled at a time. */
+/** The number of instructions compiled at a time. */
 const STEP = 64;
 
 const SPECIALS = /[\^$*+?.([%-]/;
@@ -92,20 +93,20 @@ const QUANTIFIERS = new Map<string, number>([
 ]);
 
 export class Pattern {
-  /** Whether it begins with ^: it matches at the first position only. */
+  /** Whether it starts with ^, and so matches only at the initial position. */
   readonly isAnchored: boolean;
-  /** Whether it has no special character: string.find searches for it as it is. */
+  /** Whether it has no special characters, so that string.find does a plain substring search. */
   readonly isPlain: boolean;
-  /** Whether each of its bytes matches itself (string.find takes a lone `)` for that too). */
+  /** Whether every byte matches itself. Stricter than `isPlain`, which allows a lone `)`. */
   readonly isLiteral: boolean;
-  /** The pattern as far as it counts: to its first zero byte. */
+  /** The pattern up to its first NUL byte. */
   readonly text: string;
   code = new Int32Array(16);
   readonly sets: Uint8Array[] = [];
-  /** What a match must begin with, if that is one byte of a class; undefined: anything. */
+  /** The set of bytes that can start a match; undefined if unknown. */
   first: Uint8Array | undefined;
 
-  /** How far the text is compiled, and the code written. */
+  /** The compiler's position in `text`, and the length of the code so far. */
   private at: number;
   private codeLength = 0;
   private readonly setsByText = new Map<string, number>();
@@ -121,12 +122,12 @@ export class Pattern {
     this.first = this.firstBytes();
   }
 
-  /** Text of an error that the instruction ERROR names. */
+  /** The message for the operand of an ERROR instruction. */
   message(index: number): string {
     return messages[index]!;
   }
 
-  /** Replaces MORE, the last instruction, by what comes next. */
+  /** Compiles the next batch of items, replacing the trailing MORE. */
   compileMore(): void {
     if (this.codeLength > 0) this.codeLength -= OP_SIZE;
     for (let i = 0; i < STEP; i++) {
@@ -135,7 +136,7 @@ export class Pattern {
     this.emit(Op.MORE, 0);
   }
 
-  /** @returns whether the pattern goes on behind it */
+  /** @returns whether more items follow */
   private compileItem(): boolean {
     const { text, at } = this;
     if (at >= text.length) return this.emitLast(Op.MATCHED, 0);
@@ -158,7 +159,7 @@ export class Pattern {
     }
   }
 
-  /** An item that begins with %. @param next what follows; NaN: nothing */
+  /** Compiles an item that starts with %. @param next the next byte, or NaN at the end */
   private compileEscape(next: number): boolean {
     const { text, at } = this;
     if (next === LOWER_B) {
@@ -183,7 +184,7 @@ export class Pattern {
     return this.compileSingle();
   }
 
-  /** One byte or class, and the quantifier behind it. */
+  /** Compiles a single byte or class, with its optional quantifier. */
   private compileSingle(): boolean {
     const { text, at } = this;
     const first = text.charCodeAt(at);
@@ -201,12 +202,12 @@ export class Pattern {
     return this.emit(Op.SET, this.setIndex(single));
   }
 
-  /** Position behind the ] of a set that begins at `at`; -1: there is none. */
+  /** The position after the ] that closes the set at `at`, or -1 if there is none. */
   private setEnd(at: number): number {
     const { text } = this;
     let i = at + 1;
     if (text.charCodeAt(i) === CARET) i++;
-    // A ] that comes first is one of the set's characters.
+    // A ] in first position is a member of the set.
     do {
       if (i >= text.length) return -1;
       i += text.charCodeAt(i) === PERCENT && i + 1 < text.length ? 2 : 1;
@@ -214,7 +215,7 @@ export class Pattern {
     return i + 1;
   }
 
-  /** Index in `sets` of the class that an item without quantifier spells. */
+  /** The index in `sets` of the class for an item's text, without its quantifier. */
   private setIndex(single: string): number {
     let index = this.setsByText.get(single);
     if (index === undefined) {
@@ -280,12 +281,12 @@ function bytesOfSet(set: string): Uint8Array {
   return bytes;
 }
 
-/** Patterns that are kept compiled. */
+/** The capacity of the pattern cache. */
 const CACHE_LIMIT = 200;
-/** Longer patterns are not kept. */
+/** Longer patterns are not cached. */
 const CACHED_LENGTH_LIMIT = 100;
 
-/** Compiled patterns by text: scripts use few, and use them again and again. */
+/** A cache of compiled patterns: scripts use a few patterns many times. */
 export class PatternCache {
   private readonly patterns = new Map<string, Pattern>();
 

@@ -1,8 +1,8 @@
 /**
  * string.find, string.match and string.gmatch.
  *
- * Nearly all searches end within some hundred steps: the quick forms do these. One that proves long
- * is begun again by the slow form, which pauses (finished.ts).
+ * Nearly all searches finish within a few hundred steps, and the quick forms handle those. A longer
+ * search is restarted by the slow form, which can pause (finished.ts).
  */
 import { BAIL } from '../call.js';
 import { type LuaRuntime, PAUSE } from '../runtime.js';
@@ -12,10 +12,10 @@ import { pure, quickFunction } from './finished.js';
 import type { Pattern, PatternCache } from './pattern.js';
 import { type Matcher, type MatcherPool, Outcome, STRIDE } from './pattern-matcher.js';
 
-/** Steps that are not worth counting. */
+/** Searches up to this many steps are not charged to the budget. */
 const FEW_STEPS = 32;
 
-/** A plain search of that much, the product of both lengths, is done at once: 0.1 ms at worst. */
+/** A plain search runs without pausing up to this product of both lengths: 0.1 ms at worst. */
 const PLAIN_SEARCH_LIMIT = 500_000;
 
 export interface Patterns {
@@ -23,16 +23,16 @@ export interface Patterns {
   readonly pool: MatcherPool;
 }
 
-/** What a call is to search for: `pattern` is undefined for `text` as it is. */
+/** The arguments of a search. `pattern` is undefined for a plain substring search for `text`. */
 interface Search {
   readonly source: string;
   readonly text: string;
   readonly pattern: Pattern | undefined;
-  /** Position from 0 where it begins. */
+  /** The 0-based start position. */
   readonly init: number;
 }
 
-/** What a function makes of a match. */
+/** Builds a function's results from a match. */
 type Answer = (matcher: Matcher) => Results;
 
 export function findFunction(lua: LuaRuntime, patterns: Patterns): LuaFunction {
@@ -71,7 +71,7 @@ export function matchFunction(lua: LuaRuntime, patterns: Patterns): LuaFunction 
   return pure(quickFunction(lua, 'match', quick, slow));
 }
 
-/** Position from 0 that an `init` argument means. */
+/** Converts an `init` argument to a 0-based position. */
 function startOf(lua: LuaRuntime, init: LuaValue, length: number): number {
   if (init === undefined) return 0;
   const position = checkInteger(lua, init, 3, 3);
@@ -101,7 +101,7 @@ function* slowSearch(lua: LuaRuntime, { pool }: Patterns, search: Search, answer
   return result;
 }
 
-/** Searches until there is a match or none. */
+/** Runs a search to completion, pausing as needed. */
 export function* searchInSteps(lua: LuaRuntime, matcher: Matcher): Steps<Outcome> {
   for (;;) {
     const outcome = matcher.search(STRIDE);
@@ -110,7 +110,7 @@ export function* searchInSteps(lua: LuaRuntime, matcher: Matcher): Steps<Outcome
   }
 }
 
-/** A search for text as it is, where that could take long: in overlapping parts of the string. */
+/** A plain substring search that could take long: searches overlapping parts of the string. */
 function* findInParts(lua: LuaRuntime, { source, text, init }: Search): Steps {
   const step = Math.max(1, Math.floor(PLAIN_SEARCH_LIMIT / text.length));
   const last = source.length - text.length;
@@ -152,9 +152,9 @@ export function gmatchFunction(lua: LuaRuntime, patterns: Patterns): LuaFunction
   return pure(gmatch);
 }
 
-/** The matches that string.gmatch iterates over. */
+/** The iterator state of string.gmatch. */
 class Matches {
-  /** Where the next search begins. */
+  /** The start of the next search. */
   private position = 0;
   private readonly text: string;
 
@@ -164,7 +164,7 @@ class Matches {
     private readonly source: string,
     text: string,
   ) {
-    // Here ^ stands for itself.
+    // In gmatch, a leading ^ is a literal character and not an anchor.
     this.text = text.startsWith('^') ? `%${text}` : text;
   }
 

@@ -1,8 +1,8 @@
 /**
- * string.format: a format is taken apart once and kept, for scripts use the same ones over and over.
+ * string.format. Format strings are parsed once and cached, because scripts reuse the same ones.
  *
- * An item is checked only when it is its turn, after its argument is known to be there, as in PUC
- * Lua; so a fault in it is kept with the item.
+ * PUC Lua validates a conversion specification only when it reaches it and has found its argument.
+ * A parse error is therefore stored in its item and raised at that point.
  */
 import type { LuaRuntime } from '../runtime.js';
 import type { LuaFunction, LuaValue } from '../value.js';
@@ -16,19 +16,19 @@ import {
 } from './format-number.js';
 
 interface FormatItem extends NumberFormat {
-  /** Text in front of it. */
+  /** The literal text before the item. */
   readonly before: string;
-  /** The letter; '' where the format ends. */
+  /** The conversion letter; '' for an invalid item, where formatting stops. */
   readonly conversion: string;
-  /** Whether nothing but the letter was given. */
+  /** Whether it has no flags, width or precision. */
   readonly isBare: boolean;
-  /** What is wrong with it; '': nothing. */
+  /** The error message if the item is invalid, otherwise ''. */
   readonly fault: string;
 }
 
 interface Format {
   readonly items: readonly FormatItem[];
-  /** Text behind the last item. */
+  /** The literal text after the last item. */
   readonly after: string;
 }
 
@@ -36,7 +36,7 @@ const FLAGS = '-+ #0';
 const ITEM = /^([-+ #0]*)(\d?\d?)(\.\d?\d?)?/;
 const CONVERSIONS = 'cdiouxXeEfgGqs';
 
-/** A string of that length is put in as it is, its width and its zero bytes notwithstanding. */
+/** Without a precision, a string this long is inserted whole, ignoring width and NUL bytes. */
 const LONG_STRING = 100;
 
 const CACHE_LIMIT = 200;
@@ -113,7 +113,7 @@ function formatString(text: string, item: FormatItem): string {
   return pad('', item.precision < 0 ? seen : seen.slice(0, item.precision), item, false);
 }
 
-/** %c: what comes with a zero byte ends there. */
+/** %c. A NUL byte truncates the item's output, as in C. */
 function formatByte(value: number, item: FormatItem): string {
   const code = Math.abs(value) < 2 ** 31 ? value & 255 : 0;
   const text = pad('', String.fromCharCode(code), item, false);
@@ -128,7 +128,7 @@ const QUOTED: Record<string, string> = {
   '\0': '\\000',
 };
 
-/** %q: so that Lua reads it back. */
+/** %q: quotes a string so that Lua can read it back. */
 function quote(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: a zero byte is to be escaped
   return `"${text.replace(/["\\\n\r\x00]/g, (byte) => QUOTED[byte]!)}"`;
@@ -154,7 +154,7 @@ function parseFormat(text: string): Format {
   return { items, after: before + text.slice(from) };
 }
 
-/** @param at position behind the % */
+/** @param at the position after the % */
 function parseItem(text: string, at: number, before: string): { item: FormatItem; end: number } {
   const [all, flags = '', width = '', precision] = ITEM.exec(text.slice(at, at + 20))!;
   const end = at + all.length;
@@ -176,7 +176,7 @@ function parseItem(text: string, at: number, before: string): { item: FormatItem
   return { item, end: end + 1 };
 }
 
-/** @param next the byte behind flags, width and precision */
+/** @param next the character after the flags, width and precision */
 function faultOf(flags: string, next: string): string {
   if (flags.length > FLAGS.length) return 'invalid format (repeated flags)';
   if (next >= '0' && next <= '9') return 'invalid format (width or precision too long)';

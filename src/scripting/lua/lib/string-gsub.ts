@@ -1,15 +1,16 @@
 /**
  * string.gsub.
  *
- * The result grows as a string of JavaScript does by +=, from pieces of the source and what replaces
- * the matches:
+ * The result is built by JavaScript string concatenation, from pieces of the source and the
+ * replacements:
  *
  *     source   hello world from Lua      copied = end of the last match that was replaced
  *                    ^     ^ match
  *     out      "h3llo "                  then out += source[copied .. match) + replacement
  *
- * What calls nothing (a string as replacement, a table without metatable) is made in a plain loop, at
- * once if it is short; what may call is a generator's work (finished.ts).
+ * A replacement that calls no Lua code (a string, or a table without a metatable) runs in a plain
+ * loop, and in the quick form if the work is short. One that may make calls needs the generator
+ * (finished.ts).
  */
 import { BAIL, first } from '../call.js';
 import { type LuaRuntime, PAUSE } from '../runtime.js';
@@ -31,16 +32,16 @@ import { Template } from './string-template.js';
 
 type Replacement = string | Template | LuaTable | LuaFunction;
 
-/** Bytes that are gathered before they are charged. */
+/** Output bytes accumulated before they are charged to the memory limit. */
 const CHARGE_UNIT = 4096;
 
-/** The product of both lengths up to which text is replaced without a pattern's help. */
+/** Literal text is replaced by indexOf, without the matcher, up to this product of both lengths. */
 const LITERAL_LIMIT = 20_000;
 
-/** Steps that are not worth counting. */
+/** Work up to this many steps is not charged to the budget. */
 const FEW_STEPS = 32;
 
-/** What `run` says. */
+/** The result of `run`. */
 const Stop = { DONE: 0, PAUSED: 1, CALL: 2 } as const;
 type Stop = (typeof Stop)[keyof typeof Stop];
 
@@ -87,7 +88,7 @@ class Substitution {
     this.matcher.begin(source, pattern, 0);
   }
 
-  /** All of it at once, or BAIL. */
+  /** Does the whole substitution without pausing, or returns BAIL. */
   quick(): Results {
     if (this.limit <= 0) return this.finish();
     const stop = this.isLiteral() ? this.runLiteral() : this.run(STRIDE);
@@ -112,14 +113,14 @@ class Substitution {
     return this.finish();
   }
 
-  /** Whether text is to be replaced by text, in a string that is not long. */
+  /** Whether pattern and replacement are both literal, and the source is short. */
   private isLiteral(): boolean {
     const { pattern, source } = this;
     if (!pattern.isLiteral || typeof this.replacement !== 'string') return false;
     return source.length * pattern.text.length <= LITERAL_LIMIT;
   }
 
-  /** As `run`, where no pattern has to be matched. */
+  /** Like `run`, for a literal pattern. */
   private runLiteral(): Stop {
     const { source, limit } = this;
     const { text } = this.pattern;
@@ -132,7 +133,7 @@ class Substitution {
     return Stop.DONE;
   }
 
-  /** Replaces until it is done, `budget` is used up, or a function must be called. */
+  /** Replaces matches until done, `budget` is used up, or a function must be called. */
   private run(budget: number): Stop {
     const { matcher, replacement } = this;
     let left = budget;
@@ -155,7 +156,7 @@ class Substitution {
     }
   }
 
-  /** Prepares for the next match. @returns false if there is none to be looked for */
+  /** Moves past the current match. @returns false if no further match is to be searched for */
   private advance(): boolean {
     const { matcher } = this;
     const next = matcher.matchEnd > matcher.start ? matcher.matchEnd : matcher.start + 1;
@@ -165,7 +166,7 @@ class Substitution {
     return true;
   }
 
-  /** What a function or a metamethod makes of the match. */
+  /** Gets the replacement from the callback or the table's __index metamethod. */
   private *called(): Steps<LuaValue> {
     const { replacement, lua, matcher } = this;
     if (replacement instanceof LuaTable) {
@@ -186,7 +187,7 @@ class Substitution {
     }
   }
 
-  /** Puts text in place of the match. */
+  /** Replaces the current match with `text`. */
   private put(text: string): void {
     this.putAt(this.matcher.start, this.matcher.matchEnd, text);
   }

@@ -1,14 +1,13 @@
-/** The bound on strings that a library makes. */
+/** The size limit on strings that library functions create. */
 import type { LuaRuntime } from '../runtime.js';
 import { LuaError } from '../value.js';
 
-/** Longest string that V8 makes; PUC Lua's are bounded by memory alone. */
+/** V8's maximum string length. PUC Lua's strings are limited only by memory. */
 export const MAX_STRING_LENGTH = 2 ** 29 - 24;
 
 /**
- * To be called before a string of that length is made.
- *
- * @throws LuaError "not enough memory", which as in PUC Lua names no place
+ * Call before creating a string of this length.
+ * @throws LuaError "not enough memory", without a position, as in PUC Lua
  */
 export function chargeString(lua: LuaRuntime, length: number): void {
   lua.charge(length);

@@ -1,14 +1,14 @@
-/** The replacement string of string.gsub, where %0 to %9 stand for the match and its captures. */
+/** The parsed replacement string of string.gsub: %0 is the match, %1 to %9 are its captures. */
 import type { Matcher } from './pattern-matcher.js';
 
 const ZERO = 48;
 const NINE = 57;
 
-/** The whole match, as a part of a template. */
+/** The template part for %0, the whole match. */
 const WHOLE = -1;
 
 export class Template {
-  /** Text as it is, or index of a capture. */
+  /** Literal text, or the index of a capture. */
   private readonly parts: (string | number)[] = [];
 
   constructor(text: string) {
@@ -22,7 +22,8 @@ export class Template {
         literal = '';
         this.parts.push(byte - ZERO - 1);
       } else {
-        // PUC Lua takes what ends a string in C, a zero byte, for the character behind a last %.
+        // After a trailing %, PUC Lua reads the C string's terminating NUL as the escaped
+        // character.
         literal += text[at + 1] ?? '\0';
       }
       from = at + 2;
@@ -31,7 +32,7 @@ export class Template {
     if (literal !== '') this.parts.push(literal);
   }
 
-  /** The text for a match that was just found. */
+  /** Expands the template for the matcher's current match. */
   fill(matcher: Matcher): string {
     let text = '';
     for (const part of this.parts) {

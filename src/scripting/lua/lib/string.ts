@@ -1,8 +1,9 @@
 /**
- * Lua's string library, but for searching (string-find.ts), string.gsub and string.format.
+ * Lua's `string` library (PUC Lua's lstrlib.c). Searching, gsub and format are in string-find.ts,
+ * string-gsub.ts and string-format.ts.
  *
- * Strings are of bytes, so that what JavaScript knows of letters beyond ASCII must not show: upper
- * and lower change A to Z alone, as C does in the "C" locale.
+ * Strings are bytes, so JavaScript's Unicode case mapping must not apply: upper and lower change
+ * only ASCII letters, as in the "C" locale.
  */
 import { BAIL } from '../call.js';
 import { type LuaRuntime, PAUSE } from '../runtime.js';
@@ -16,24 +17,24 @@ import { formatFunction } from './string-format.js';
 import { gsubFunction } from './string-gsub.js';
 import { chargeString } from './string-limits.js';
 
-/** Values that a C function may put on PUC Lua's stack, its arguments included. */
+/** The size of a C function's stack in PUC Lua, including its arguments. */
 const STACK_LIMIT = 8000;
 
-/** Strings up to here are changed at once, longer ones in pieces of that length. */
+/** Strings up to this length are transformed at once, longer ones in pieces of this length. */
 const PIECE_LENGTH = 8192;
-/** Bytes that string.rep makes in the time of a step. */
+/** The bytes of string.rep output that count as one step. */
 const REPEATED_PER_STEP = 64;
 
-/** Repeated texts are made in one piece if they are so long, and of pieces if longer. */
+/** Results from FLAT_FROM bytes on are built from flat pieces of up to FLAT_LENGTH bytes. */
 const FLAT_FROM = 512;
 const FLAT_LENGTH = 1024 * 1024;
 
-/** Makes the library, and makes it what strings are indexed by: ('x'):rep(3). */
+/** Creates the library and sets it as the __index of the string metatable: ('x'):rep(3). */
 export function stringLibrary(lua: LuaRuntime): LuaTable {
   const patterns: Patterns = { cache: new PatternCache(), pool: new MatcherPool(lua) };
   const gmatch = gmatchFunction(lua, patterns);
   const library = new LuaTable();
-  // In PUC Lua's order, which shows in pairs(string).
+  // Registered in PUC Lua's order, which pairs(string) reveals.
   library.set('byte', pure(byteFunction(lua)));
   library.set('char', pure(charFunction(lua)));
   library.set('dump', pure(dumpFunction(lua)));
@@ -61,7 +62,7 @@ function lenFunction(lua: LuaRuntime): LuaFunction {
   );
 }
 
-/** Hot: as short as can be for numbers that are small integers. */
+/** Hot path: kept minimal for small integer arguments. */
 function subFunction(lua: LuaRuntime): LuaFunction {
   return lua.plain('sub', (...args: LuaValue[]) => {
     const text = checkString(lua, args[0], 1, args.length);
@@ -91,7 +92,7 @@ function byteFunction(lua: LuaRuntime): LuaFunction {
   });
 }
 
-/** A position counted from the front; negative ones count from the end. */
+/** Resolves a position; negative ones count from the end (PUC Lua's posrelat). */
 function position(given: number, length: number): number {
   return given >= 0 ? given : Math.max(given + length + 1, 0);
 }
@@ -108,12 +109,12 @@ function charFunction(lua: LuaRuntime): LuaFunction {
   });
 }
 
-/** How bytecode begins, which is refused wherever it is loaded. */
+/** The signature of a bytecode chunk. Loading bytecode is always rejected. */
 const BYTECODE = '\x1bLua';
 
 function dumpFunction(lua: LuaRuntime): LuaFunction {
   return lua.plain('dump', (...args: LuaValue[]) => {
-    // What nothing reads needs no content: only that functions of libraries have none is told.
+    // The result can never be loaded, so it needs no content. Library functions still fail.
     const { env } = checkFunction(lua, args[0], 1, args.length);
     if (env === undefined) throw lua.error('unable to dump given function');
     return BYTECODE;
@@ -133,22 +134,21 @@ function repFunction(lua: LuaRuntime): LuaFunction {
 }
 
 /**
- * V8 makes `repeat` of halves that are put together, and keeps a tree of some twenty of them until
- * somebody looks at a character. A script that gathers such texts would fill the heap with parts, which
- * live on and which its collector copies, instead of with bytes.
+ * V8 implements `repeat` by doubling, and keeps the result as a rope of about twenty nodes until a
+ * character is read. A script that accumulates such strings would fill the heap with long-lived
+ * rope nodes, which the garbage collector has to copy, instead of flat bytes.
  */
 function repeated(lua: LuaRuntime, text: string, times: number): string {
   const count = Math.max(1, Math.floor(FLAT_LENGTH / text.length));
   const piece = text.repeat(Math.min(times, count));
-  // A look at a character; what comes of it must be used, or V8 leaves it out.
+  // Reading a character flattens the rope. The result must be used, or V8 drops the read.
   lua.charge(piece.charCodeAt(0) & 1);
   return times <= count ? piece : piece.repeat(times / count) + text.repeat(times % count);
 }
 
 /**
- * A function that goes over all bytes of a string, whole or, if it is long, in pieces.
- *
- * @param isBackward whether it begins with the last piece
+ * Creates a function that transforms every byte of a string, in pieces if the string is long.
+ * @param isBackward whether the pieces are joined in reverse order
  */
 function mapFunction(
   lua: LuaRuntime,

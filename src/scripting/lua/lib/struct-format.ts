@@ -1,26 +1,28 @@
 /**
- * The format of struct.pack and struct.unpack: a row of options, each with its size.
+ * Parses the format string of struct.pack and struct.unpack: a sequence of options, each with a
+ * size.
  *
- *     >  <  !n       big endian; little endian (at first); align to n bytes at most (1 at first)
- *     b h l i  B H L T I    integers of 1, 2, 8, 4 bytes, in capitals unsigned; T is 8; i and I may
- *                    have a size: i3, up to 32
+ *     >  <  !n       big endian; little endian (the default); maximum alignment n (default 1)
+ *     b h l i  B H L T I    integers of 1, 2, 8, 4 bytes, unsigned in uppercase; T is 8; i and I
+ *                    take an optional size: i3, up to 32
  *     f d            a float, a double
- *     s              a string and a NUL byte;  cn: n bytes of one;  x: a byte of padding
- *     ' '            nothing
+ *     s              a NUL-terminated string;  cn: a string of n bytes;  x: a padding byte
+ *     ' '            ignored
  *
- * An option is aligned to its own size, or less if `!` says so. (Lua: lua_struct.c 0.2.)
+ * An option is aligned to its own size, capped by the `!` setting. The behaviour follows
+ * lua_struct.c 0.2.
  */
 import type { LuaRuntime } from '../runtime.js';
 
-/** Options between two looks at the time, and what one costs in steps of Lua. */
+/** Options between two budget checks, and the cost of one option in steps. */
 export const BATCH = 64;
 export const STEPS_PER_OPTION = 4;
 
 const INT_MAX = 2 ** 31 - 1;
 const MAX_INTEGER_BYTES = 32;
-/** What `!` alone means: a double's alignment. */
+/** The alignment for `!` without a number: that of a double. */
 const DEFAULT_ALIGNMENT = 8;
-/** What `i` alone means. */
+/** The size of `i` without a number. */
 const INT_BYTES = 4;
 
 const SIZES: Readonly<Record<string, number>> = {
@@ -37,9 +39,9 @@ const SIZES: Readonly<Record<string, number>> = {
 };
 
 export class StructFormat {
-  /** The option that `next` has read. */
+  /** The option that `next` read last. */
   option = '';
-  /** Its size in bytes; 0 where it has none, and for `c0`. */
+  /** Its size in bytes; 0 for `c0` and for options without a fixed size. */
   size = 0;
   isLittle = true;
 
@@ -56,7 +58,7 @@ export class StructFormat {
     this.alignment = 1;
   }
 
-  /** Reads the next option. @returns false if there is none */
+  /** Reads the next option. @returns false at the end of the format */
   next(): boolean {
     if (this.at >= this.format.length) return false;
     const option = this.format[this.at++]!;
@@ -74,7 +76,7 @@ export class StructFormat {
     throw this.lua.error(message);
   }
 
-  /** The number that stands here, if there is one. */
+  /** Reads an optional number, with `otherwise` as the default. */
   private number(otherwise: number): number {
     let at = this.at;
     let value = 0;
@@ -89,15 +91,15 @@ export class StructFormat {
     return value;
   }
 
-  /** Bytes of padding that the option needs at a position, from 0. */
+  /** The padding bytes that the option needs at a 0-based position. */
   padding(position: number): number {
     if (this.size === 0 || this.option === 'c') return 0;
     const unit = Math.min(this.size, this.alignment);
-    // As C does it, for sizes that are no powers of two as well.
+    // The same bit mask as in C, even for sizes that are not powers of two.
     return (unit - (position & (unit - 1))) & (unit - 1);
   }
 
-  /** Does what an option says that stands for no value. */
+  /** Applies an option that has no value: byte order, alignment or a space. */
   control(): void {
     if (this.option === '>') this.isLittle = false;
     else if (this.option === '<') this.isLittle = true;

@@ -1,4 +1,4 @@
-/** The work of struct.pack: values as the bytes that a format says. See struct.ts. */
+/** The resumable implementation of struct.pack: encodes values by a format. See struct.ts. */
 import type { LuaRuntime } from '../runtime.js';
 import type { LuaValue } from '../value.js';
 import { checkNumber, checkString, toInt64 } from './arguments.js';
@@ -14,9 +14,9 @@ const CHARS_PER_OPTION = 128;
 export class StructPacker {
   private readonly format: StructFormat;
   private args: readonly LuaValue[] = [];
-  /** Index of the next argument. */
+  /** The index of the next argument. */
   private next = 1;
-  /** Bytes so far. */
+  /** The bytes written so far. */
   private size = 0;
   private work = 0;
 
@@ -27,7 +27,7 @@ export class StructPacker {
     this.format = new StructFormat(lua);
   }
 
-  /** @param args the format is the first of them */
+  /** @param args all arguments, starting with the format */
   begin(format: string, args: readonly LuaValue[]): void {
     this.format.begin(format);
     this.args = args;
@@ -91,7 +91,7 @@ export class StructPacker {
     this.size += size;
   }
 
-  /** Of arguments that are missing, messages say that they are nil. */
+  /** Error messages report a missing argument as nil, not as "no value". */
   private nextNumber(): number {
     const n = ++this.next;
     return checkNumber(this.lua, this.args[n - 1], n, n);
@@ -120,7 +120,7 @@ export class StructPacker {
       else buffer.writeDoubleBE(number, n);
     } else if (isLittle) buffer.writeFloatLE(number, n);
     else buffer.writeFloatBE(number, n);
-    // Lua's 0/0 is x86-64's NaN, whose sign is set.
+    // In PUC Lua on x86-64, 0/0 is a NaN with the sign bit set.
     if (Number.isNaN(number)) buffer[isLittle ? n + size - 1 : n] = 0xff;
     this.sink.n = n + size;
   }
@@ -130,7 +130,7 @@ export class StructPacker {
     const n = ++this.next;
     const text = checkString(this.lua, this.args[n - 1], n, n);
     const length = size === 0 ? text.length : size;
-    // It is the next argument that lua_struct.c blames.
+    // lua_struct.c reports the following argument's number here.
     if (text.length < length) throw this.lua.argError(n + 1, 'string too short');
     this.sink.string(length === text.length ? text : text.slice(0, length));
     this.work += (length / CHARS_PER_OPTION) | 0;
@@ -140,7 +140,7 @@ export class StructPacker {
   }
 }
 
-/** C's cast to a 64-bit integer with a sign if the number is negative, else to one without. */
+/** C's cast to a 64-bit integer: signed for a negative number, otherwise unsigned. */
 function toBits64(n: number): number {
   if (n >= TWO_63) return n < TWO_64 ? n : 0;
   return toInt64(n);

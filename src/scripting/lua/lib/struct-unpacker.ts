@@ -1,4 +1,4 @@
-/** The work of struct.unpack: what a format says of the bytes of a string. See struct.ts. */
+/** The resumable implementation of struct.unpack: decodes a string by a format. See struct.ts. */
 import { stringToNumber } from '../number-text.js';
 import type { LuaRuntime } from '../runtime.js';
 import type { LuaError, LuaValue } from '../value.js';
@@ -15,7 +15,7 @@ const scratch = new DataView(new ArrayBuffer(8));
 export class StructUnpacker {
   private readonly format: StructFormat;
   private data = '';
-  /** Of the next byte, from 0; negative is beyond any end, as C takes it. */
+  /** The 0-based offset of the next byte. A negative one is past the end, as C's size_t is. */
   private position = 0;
   private results: LuaValue[] = [];
   private argumentCount = 0;
@@ -25,7 +25,7 @@ export class StructUnpacker {
     this.format = new StructFormat(lua);
   }
 
-  /** @param args the format, the data, maybe where to begin, from 1 */
+  /** @param args the format, the data and an optional 1-based start position */
   begin(format: string, args: readonly LuaValue[]): void {
     this.data = checkString(this.lua, args[1], 2, args.length);
     const start = optInteger(this.lua, args[2], 3, 1);
@@ -37,7 +37,7 @@ export class StructUnpacker {
     this.work = 0;
   }
 
-  /** The values, and where the next byte is, from 1. */
+  /** Returns the values, followed by the 1-based position of the next byte. */
   finish(): LuaValue | LuaValue[] {
     const { results } = this;
     this.results = [];
@@ -118,7 +118,7 @@ export class StructUnpacker {
   private integer(size: number, isSigned: boolean): number {
     let low = 0;
     let high = 0;
-    // The least significant bytes; of integers over 64 bits the rest is lost.
+    // Only the 8 least significant bytes of a wider integer are read.
     for (let i = 0; i < Math.min(size, 8); i++) {
       if (i < 4) low |= this.byte(i, size) << (8 * i);
       else high |= this.byte(i, size) << (8 * (i - 4));
@@ -150,13 +150,13 @@ export class StructUnpacker {
     return length;
   }
 
-  /** For `c0`: the last result, which is none any more. */
+  /** For `c0`: removes the previous result and uses it as the length. */
   private previousSize(): number {
     const last = this.results.at(-1);
     const size = typeof last === 'string' ? stringToNumber(last) : last;
     if (typeof size !== 'number') throw this.lua.error("format 'c0' needs a previous size");
     this.results.pop();
-    // C makes it a size, of which there are no negative ones but very great ones.
+    // C casts it to size_t, so a negative number becomes a huge length.
     if (size >= TWO_63) {
       if (size < TWO_64) throw this.tooShort();
       return 0;
@@ -175,8 +175,8 @@ export class StructUnpacker {
 }
 
 /**
- * An integer of more than 64 bits with a sign. Its sign is looked for at a bit that a 64-bit integer
- * doesn't have; the processor counts it modulo 64, and all from there on is filled with ones.
+ * Reads a signed integer wider than 64 bits. The C code locates the sign bit with a shift of 64 or
+ * more, which the processor takes modulo 64, and sign-extends from that bit.
  */
 function wideInteger(low: number, high: number, size: number): number {
   const bits = (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);

@@ -1,14 +1,15 @@
 /**
- * The library struct of Redis's scripts: C's structures as strings (lua_struct.c 0.2).
+ * The `struct` library of Redis scripts: packs values into binary strings like C structs
+ * (lua_struct.c 0.2).
  *
  *     struct.pack('>Hs', 258, 'ab')  ->  "\1\2ab\0"      struct.unpack  ->  258, 'ab', 6
  *
- * struct-format.ts reads the options. A format may be of any length, so each of the functions is a
- * loop that can stop and go on.
+ * struct-format.ts parses the options. A format can be arbitrarily long, so each function is a
+ * resumable loop.
  *
- * Integers are 64-bit, whatever their size: a wider one has zeros in front when it is packed, and
- * when it is unpacked only its last 64 bits count. They pass through C's casts of doubles, whose
- * results beyond the limits are x86-64's (see toInt64).
+ * Integers are handled as 64-bit values whatever their size: a wider one is zero-extended when
+ * packed, and only its low 64 bits are used when unpacked. Conversions follow C's casts of doubles,
+ * with x86-64's results for out-of-range values (see toInt64).
  */
 import { untilNul } from '../../../text/c-string.js';
 import type { LuaRuntime } from '../runtime.js';
@@ -47,7 +48,7 @@ function formatArgument(lua: LuaRuntime, args: readonly LuaValue[]): string {
   return untilNul(checkString(lua, args[0], 1, args.length));
 }
 
-/** The size of a format that has one, which is the work of struct.size. */
+/** The resumable implementation of struct.size, for formats with a fixed size. */
 class StructSizer {
   private readonly format: StructFormat;
   private size = 0;
@@ -88,7 +89,7 @@ class StructSizer {
     if (option === 'c' && format.size === 0) {
       throw this.lua.argError(1, "option 'c0' has no fixed size");
     }
-    // Letters and digits that mean nothing pass for options without size.
+    // Unknown letters and digits are accepted as options of size 0.
     const { size } = format;
     if (!/[0-9A-Za-z]/.test(option)) format.control();
     this.size += size;

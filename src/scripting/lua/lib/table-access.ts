@@ -1,4 +1,4 @@
-/** Raw access to a table's elements by any integer; tables that may not be written. */
+/** Raw table access by any integer index, and the check for read-only tables. */
 import { placedError } from '../placed-error.js';
 import type { LuaRuntime } from '../runtime.js';
 import type { LuaTable, LuaValue } from '../value.js';
@@ -12,7 +12,7 @@ export function rawSet(table: LuaTable, i: number, value: LuaValue): void {
   else table.set(i, value);
 }
 
-/** @throws LuaError if scripts may not change the table. It names no place: Lua says so in C. */
+/** @throws LuaError if the table is read-only; without a position, since Redis raises it in C */
 export function checkWritable(lua: LuaRuntime, table: LuaTable): void {
   if (table.isReadonly) throw placedError(lua, 'Attempt to modify a readonly table');
 }

@@ -1,18 +1,18 @@
 /**
- * table.sort: quicksort as in Sedgewick's "Algorithms", median of three, which is what PUC Lua does.
+ * table.sort: the median-of-three quicksort from Sedgewick's "Algorithms", as in PUC Lua's
+ * ltablib.c.
  *
- * Scripts see more of the algorithm than that it sorts: in which order equal elements end, which
- * pairs the order function is asked about, and what happens when it contradicts itself. So it must be
- * the same one:
+ * The algorithm must be the same because scripts can observe it: the final order of equal elements,
+ * the pairs passed to the comparator, and the effect of an inconsistent comparator.
  *
- *     l        m        u      a[l] <= a[m] <= a[u] are put in order first; up to three: done
- *     l        …   P    u      the middle one, the pivot P, changes places with a[u - 1]
- *       i ->     <- j          i stops at what is not less than P, j at what is not greater: they
- *                              change places, until i and j have passed each other
- *     l … i-1  P  i+1 … u      P goes to i; the shorter side is sorted first, then the other
+ *     l        m        u      order a[l] <= a[m] <= a[u] first; a range of up to three is done
+ *     l        …   P    u      swap the median, the pivot P, with a[u - 1]
+ *       i ->     <- j          i stops at an element not less than P, j at one not greater; swap
+ *                              them, and repeat until i and j have crossed
+ *     l … i-1  P  i+1 … u      move P to i; sort the shorter side first, then the other
  *
- * An order function that says yes where it cannot be makes i or j run over the end: an error then.
- * Elements are read and written in the table itself, for an order function may look at it.
+ * An inconsistent comparator can make i or j run out of the range, which raises an error. Elements
+ * are sorted in place, because the comparator may inspect the table.
  */
 import { BAIL, first, NO_VALUES } from '../call.js';
 import { type LuaRuntime, PAUSE } from '../runtime.js';
@@ -22,14 +22,14 @@ import { quickFunction } from './finished.js';
 import { CALL_STEPS, callFromLibrary } from './library-call.js';
 import { checkWritable, rawGet, rawSet } from './table-access.js';
 
-/** Steps between two looks at the time, and what comparing and swapping takes. */
+/** Steps between two budget checks, and the cost of a comparison and swap. */
 const STRIDE = 1000;
 const COMPARISON_STEPS = 4;
 
-/** Elements that are sorted at once, if no function has to be called for it. */
+/** The most elements that the quick form sorts, when there is no comparator. */
 const FEW = 500;
 
-/** Steps that sorting takes per element, about. */
+/** The approximate cost of sorting, in steps per element. */
 const STEPS_PER_ELEMENT = 8;
 
 export function sortFunction(lua: LuaRuntime): LuaFunction {
@@ -52,9 +52,9 @@ export function sortFunction(lua: LuaRuntime): LuaFunction {
 }
 
 /**
- * Sorts numbers or strings, where it doesn't show how: equal ones can't be told apart.
- *
- * @returns false if there are others, and nothing was done
+ * Sorts an array of only numbers or only strings with the built-in sort. The algorithm is
+ * unobservable here, because equal values are indistinguishable.
+ * @returns false, with the table unchanged, if it holds any other values
  */
 function sortAlike(table: LuaTable, count: number): boolean {
   const values: LuaValue[] = [];
@@ -62,7 +62,7 @@ function sortAlike(table: LuaTable, count: number): boolean {
   if (type !== 'number' && type !== 'string') return count === 0;
   for (let i = 1; i <= count; i++) {
     const value = table.getIndex(i);
-    // NaN and -0 break the rule.
+    // NaN is unordered, and -0 equals 0 but can be distinguished from it.
     if (typeof value !== type || Number.isNaN(value) || Object.is(value, -0)) return false;
     values.push(value);
   }
@@ -73,7 +73,7 @@ function sortAlike(table: LuaTable, count: number): boolean {
 }
 
 class Sort {
-  /** Steps that were not yet spent. */
+  /** Steps not yet charged to the budget. */
   private steps = 0;
 
   constructor(
@@ -84,7 +84,7 @@ class Sort {
 
   /** Sorts the elements 1 … last. */
   *run(last: number): Steps<void> {
-    // Ranges still to be sorted: the longer sides, so there are never more than log2(last).
+    // The ranges left to sort. Only longer sides are pushed, so there are at most log2(last).
     const pending: number[] = [1, last];
     while (pending.length > 0) {
       let high = pending.pop()!;
@@ -103,7 +103,7 @@ class Sort {
     }
   }
 
-  /** @returns where the pivot is; -1: the range was so short that it is sorted */
+  /** @returns the pivot's index, or -1 if the range was so short that it is now sorted */
   private *partition(low: number, high: number): Steps<number> {
     const { table } = this;
     yield* this.putInOrder(low, high);
@@ -150,7 +150,7 @@ class Sort {
     rawSet(table, j, value);
   }
 
-  /** Compares at once; undefined: it takes the slow way, or is time to pause. */
+  /** Compares without a generator. Returns undefined if the slow path or a pause is needed. */
   private isLess(a: LuaValue, b: LuaValue): boolean | undefined {
     if (this.steps > STRIDE) return undefined;
     this.steps += COMPARISON_STEPS;

@@ -1,7 +1,8 @@
 /**
- * Lua's table library, but for table.sort (table-sort.ts). All of it is raw: no metamethod is called.
+ * Lua's `table` library (PUC Lua's ltablib.c), except table.sort (table-sort.ts). All access is
+ * raw: no metamethods are called.
  *
- * What moves or visits many elements does so in strides, between which it may pause.
+ * Functions that move or visit many elements work in batches and may pause between them.
  */
 import { BAIL, first, NO_VALUES } from '../call.js';
 import { type LuaRuntime, PAUSE } from '../runtime.js';
@@ -20,18 +21,18 @@ import { chargeString } from './string-limits.js';
 import { checkWritable, rawGet, rawSet } from './table-access.js';
 import { sortFunction } from './table-sort.js';
 
-/** Elements that are moved or visited at once. */
+/** The number of elements moved or visited per batch. */
 const STRIDE = 500;
 
-/** Elements that are not worth counting. */
+/** Work on up to this many elements is not charged to the budget. */
 const FEW = 16;
 
-/** What an element adds to a table, at most. */
+/** The most memory that one element adds to a table. */
 const ELEMENT_BYTES = 16;
 
 export function tableLibrary(lua: LuaRuntime): LuaTable {
   const library = new LuaTable();
-  // In PUC Lua's order, which shows in pairs(table).
+  // Registered in PUC Lua's order, which pairs(table) reveals.
   library.set('concat', concatFunction(lua));
   library.set('foreach', foreachFunction(lua));
   library.set('foreachi', foreachiFunction(lua));
@@ -93,7 +94,7 @@ function insertFunction(lua: LuaRuntime): LuaFunction {
   return quickFunction(lua, 'insert', quick, slow);
 }
 
-/** Moves the elements `from` … `to` - 1 one further. */
+/** Shifts the elements `from` … `to` - 1 up by one. */
 function moveUp(table: LuaTable, from: number, to: number): void {
   for (let i = to; i > from; i--) rawSet(table, i, rawGet(table, i - 1));
 }
@@ -128,12 +129,12 @@ function removeFunction(lua: LuaRuntime): LuaFunction {
   return quickFunction(lua, 'remove', quick, slow);
 }
 
-/** Moves the elements `from` + 1 … `to` one back. */
+/** Shifts the elements `from` + 1 … `to` down by one. */
 function moveDown(table: LuaTable, from: number, to: number): void {
   for (let i = from; i < to; i++) table.setIndex(i, table.getIndex(i + 1));
 }
 
-/** What table.concat is to join. */
+/** The arguments of table.concat. */
 interface Joint {
   readonly table: LuaTable;
   readonly separator: string;
@@ -236,7 +237,7 @@ function foreachiFunction(lua: LuaRuntime): LuaFunction {
   });
 }
 
-/** Calls what table.foreach and foreachi were given for a pair. */
+/** Calls the callback of table.foreach or table.foreachi for one entry. */
 function* visit(
   lua: LuaRuntime,
   callback: LuaFunction,

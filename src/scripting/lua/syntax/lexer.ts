@@ -1,5 +1,6 @@
 /**
- * Source text to tokens, one ahead of the parser. Source is bytes, one per code unit.
+ * The lexer, with one token of lookahead (PUC Lua's llex.c). The source is latin1: one byte per
+ * code unit.
  */
 import { lookalikeAdvice } from '../../../text/lookalikes.js';
 import { stringToNumber } from '../number-text.js';
@@ -12,26 +13,26 @@ const KEYWORDS = new Set(
   ).split(' '),
 );
 
-/** A token's type: 'name', 'string', 'number', 'eof', else its own text. */
+/** `type` is 'name', 'string', 'number' or 'eof', or else the token's own text. */
 export interface Token {
   readonly type: string;
-  /** Of names and strings. */
+  /** The value of a name or string. */
   readonly text: string;
   readonly number: number;
 }
 
 const NEWLINE = /[\n\r]/;
-/** In bytes of UTF-8. */
+/** The longest UTF-8 sequence, in bytes. */
 const LONGEST_CHARACTER = 4;
 
 export class Lexer {
   token: Token = { type: 'eof', text: '', number: 0 };
-  /** Line of the token, and of the one before it. */
+  /** The lines of the current token and of the previous one. */
   line = 1;
   lastLine = 1;
   private ahead: Token | undefined = undefined;
   private at = 0;
-  /** What PUC's buffer holds: the text of the token that was read last, as messages show it. */
+  /** Mirrors PUC Lua's token buffer: the last token's text, as error messages show it. */
   private buffer = '';
 
   constructor(
@@ -49,22 +50,22 @@ export class Lexer {
     }
   }
 
-  /** Type of the token behind the current one. */
+  /** The type of the next token. */
   peek(): string {
     this.ahead ??= this.read();
     return this.ahead.type;
   }
 
-  /** @param near type of a token that the message names; undefined: none */
+  /** @param near the type of the token to quote after "near", if any */
   error(message: string, near: string | undefined): LuaError {
     const where = `${this.chunkName}:${this.line}: ${message}`;
-    // PUC names no token whose number is 0, and that of a NUL is.
+    // PUC Lua omits "near" for token code 0, which is the code of a NUL byte.
     const isNamed = near !== undefined && near !== '\0';
     if (!isNamed) return new LuaError(where);
     return new LuaError(`${where} near '${this.show(near)}'${this.explain(near)}`);
   }
 
-  /** What a token is that looks like a plain character, and in the message like nothing at all. */
+  /** A hint for a lookalike of an ASCII character, which the message itself would not show. */
   private explain(near: string): string {
     const start = near < '\x80' ? -1 : this.source.lastIndexOf(near, this.at - 1);
     if (start < 0) return '';
@@ -145,7 +146,7 @@ export class Lexer {
     while (this.at < this.source.length && !NEWLINE.test(this.source[this.at])) this.at++;
   }
 
-  /** How many `=` there are in `[==[` here; negative: it is no such bracket, -1 if it has none. */
+  /** The level of a long bracket `[==[` here: its number of `=`. If malformed, -1 minus that. */
   private bracketLevel(): number {
     let at = this.at + 1;
     while (this.source[at] === '=') at++;
@@ -270,7 +271,7 @@ export class Lexer {
 }
 
 function isOrdinary(code: number, quote: string): boolean {
-  // NaN at the end of the source, which is none.
+  // At the end of the source the code is NaN, which fails the first test.
   return code >= 0 && code !== 10 && code !== 13 && code !== 92 && code !== quote.charCodeAt(0);
 }
 
@@ -287,7 +288,7 @@ function simple(type: string): Token {
   return { type, text: '', number: 0 };
 }
 
-/** A type of token as messages show it. */
+/** A token type as error messages show it. */
 export function tokenText(type: string): string {
   if (type === 'eof' || type === 'name' || type === 'string' || type === 'number')
     return `<${type}>`;

@@ -1,9 +1,10 @@
 /**
- * Tokens to a tree (tree.ts): the grammar of Lua 5.1, by recursive descent.
+ * A recursive-descent parser for Lua 5.1, from tokens to an AST (tree.ts). It corresponds to PUC
+ * Lua's lparser.c.
  *
- * Besides errors, what takes care are lines. PUC makes the instruction for `a.b` only when it learns
- * what is done with it, and gives it the line of the token that was read last by then. `assignLine` is
- * called where PUC does that.
+ * Besides error messages, the subtle part is line numbers. PUC Lua emits the instruction for `a.b`
+ * only once it knows how the value is used (luaK_dischargevars), and gives it the line of the last
+ * token read by then. `assignLine` is called at the same points.
  */
 import type { LuaError } from '../value.js';
 import { Lexer, tokenText } from './lexer.js';
@@ -19,11 +20,11 @@ import type {
 } from './tree.js';
 import { isLoaded } from './tree.js';
 
-/** Statements and expressions within each other; PUC's LUAI_MAXCCALLS, less its own calls. */
+/** The limit on syntactic nesting: PUC Lua's LUAI_MAXCCALLS, less the C calls already active. */
 const MAX_LEVELS = 196;
 const MAX_TARGETS = 196;
 
-/** How tightly an operator binds what is left and right of it. */
+/** The left and right binding power of each binary operator. */
 const PRIORITY: Record<string, readonly [number, number]> = {
   '+': [6, 6],
   '-': [6, 6],
@@ -52,7 +53,7 @@ class Parser {
   private readonly lexer: Lexer;
   private readonly scopes: Scopes;
   private levels = 0;
-  /** Loops of the current function around what is parsed. */
+  /** Loop nesting depth within the current function. */
   private loops = 0;
 
   constructor(source: string, chunkName: string) {
@@ -95,7 +96,7 @@ class Parser {
     if (!this.accept(type)) throw this.expected(type);
   }
 
-  /** The end of what was begun by another token. */
+  /** Expects the token that closes `opener`, which was on `line`. */
   private expectMatch(type: string, opener: string, line: number): void {
     if (this.accept(type)) return;
     if (line === this.lexer.line) throw this.expected(type);
@@ -117,7 +118,7 @@ class Parser {
 
   // --- statements ----------------------------------------------------------------------------------
 
-  /** Statements up to what ends a block, in a scope of their own. */
+  /** Parses a block in a new scope. */
   private parseScope(): Statement[] {
     this.scopes.open();
     const body = this.parseBlock();
@@ -220,7 +221,7 @@ class Parser {
     this.scopes.open();
     const body = this.parseBlock();
     this.expectMatch('until', 'repeat', line);
-    // The condition sees the body's variables.
+    // The body's locals are in scope in the condition.
     const condition = this.parseCondition();
     this.scopes.close();
     this.loops--;
@@ -353,7 +354,7 @@ class Parser {
 
   // --- expressions ---------------------------------------------------------------------------------
 
-  /** Gives an expression that is a constant, a variable or a field its line, if it has none yet. */
+  /** Assigns the current line to a constant, variable or field access that has none yet. */
   private assignLine(expression: Expression): Expression {
     let e = expression;
     while (e.kind === 'and' || e.kind === 'or') e = e.right;
@@ -381,7 +382,7 @@ class Parser {
     return this.parseOperation(0);
   }
 
-  /** Operators that bind tighter than `limit`. */
+  /** Precedence climbing: parses operators that bind tighter than `limit`. */
   private parseOperation(limit: number): Expression {
     this.enterLevel();
     let left = this.parseOperand();

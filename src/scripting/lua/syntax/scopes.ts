@@ -1,5 +1,6 @@
 /**
- * Which variable a name means, while a chunk is parsed; and PUC's limits on variables.
+ * Resolves names to locals, upvalues or globals during parsing, and enforces PUC Lua's limits on
+ * variables.
  */
 import type { LuaError } from '../value.js';
 import type { FunctionNode, Variable } from './tree.js';
@@ -11,7 +12,7 @@ const MAX_REGISTERS = 250;
 interface Level {
   readonly node: FunctionNode;
   readonly variables: Variable[];
-  /** Variables that the blocks around have; those that loops keep to themselves are undefined. */
+  /** For each open block, the length of `variables` when it was opened. */
   readonly blocks: number[];
 }
 
@@ -19,7 +20,7 @@ export class Scopes {
   private readonly levels: Level[] = [];
   private count = 0;
 
-  /** @param fail makes an error of a message */
+  /** @param fail creates a syntax error from a message */
   constructor(private readonly fail: (message: string) => LuaError) {}
 
   get current(): FunctionNode {
@@ -84,12 +85,12 @@ export class Scopes {
     return variable;
   }
 
-  /** Room for variables without a name that can be used. */
+  /** Declares a loop's hidden control variables, which count toward the limit. */
   reserve(count: number): void {
     for (let i = 0; i < count; i++) this.declare('(for)');
   }
 
-  /** @throws LuaError if the function has no room for so many more variables */
+  /** @throws LuaError if this many more locals would exceed the function's limit */
   checkRoom(more: number): void {
     if (this.top.variables.length + more > MAX_LOCALS) {
       throw this.limitError(MAX_LOCALS, 'local variables');

@@ -1,35 +1,35 @@
 /**
- * The tree of a chunk, as the parser makes it: names are resolved to variables, and each place that
- * can fail knows its line, which is the one PUC's code generator would give to its instruction.
+ * The abstract syntax tree (AST) of a chunk. Names are already resolved to variables. Each node
+ * that can fail carries the line that PUC Lua's code generator would give its instruction.
  */
 
 /** A local variable. */
 export interface Variable {
   readonly name: string;
-  /** Unique in the chunk. */
+  /** Unique within the chunk. */
   readonly id: number;
   readonly owner: FunctionNode;
-  /** Whether a function within its owner uses it. */
+  /** Whether a nested function captures it as an upvalue. */
   isCaptured: boolean;
-  /** Whether it is assigned to after its declaration. */
+  /** Whether it is reassigned after its declaration. */
   isAssigned: boolean;
-  /** Whether its name occurs. */
+  /** Whether it is referenced at all. */
   isUsed: boolean;
-  /** Whether all that it can hold are numbers: see generate/numbers.ts. */
+  /** Whether it can only hold numbers: see generate/numbers.ts. */
   isNumber: boolean;
 }
 
 export interface FunctionNode {
   readonly parent: FunctionNode | undefined;
   readonly parameters: Variable[];
-  /** Variables of the functions around it that it uses, or functions in it. */
+  /** The variables of enclosing functions that it, or a function nested in it, uses. */
   readonly upvalues: Set<Variable>;
-  /** Line of `function`; 0: the chunk itself. */
+  /** The line of `function`; 0 for the main chunk. */
   readonly line: number;
-  /** Line of its `end`; of the chunk: its last. */
+  /** The line of its `end`; for the main chunk, the last line. */
   endLine: number;
   isVararg: boolean;
-  /** The variable `arg` of a vararg function that doesn't use `...`. */
+  /** The implicit `arg` of a vararg function. It is nil if the function uses `...`. */
   arg: Variable | undefined;
   usesVararg: boolean;
   usesGlobals: boolean;
@@ -38,14 +38,14 @@ export interface FunctionNode {
   body: Statement[];
 }
 
-/** A constant or a variable: PUC has an instruction that loads it as an argument, an item or a value. */
+/** A constant or variable, which PUC Lua loads with an instruction when it is used as a value. */
 export type Loaded = (
   | { readonly kind: 'nil' | 'true' | 'false' }
   | { readonly kind: 'number'; readonly value: number }
   | { readonly kind: 'string'; readonly value: string }
   | { readonly kind: 'local' | 'upvalue'; readonly variable: Variable }
 ) & {
-  /** Where it is loaded. */
+  /** The line of that instruction. */
   line?: number;
 };
 
@@ -91,11 +91,11 @@ export interface Index {
 export interface Call {
   readonly kind: 'call';
   readonly callee: Expression;
-  /** Of `object:method()`; the callee is the object then. */
+  /** The method name in `object:method()`, in which case `callee` is the object. */
   readonly method: string | undefined;
   readonly args: Expression[];
   readonly line: number;
-  /** Where the method is looked up. */
+  /** The line of the method lookup. */
   readonly methodLine: number;
 }
 export interface Binary {
@@ -116,7 +116,7 @@ export interface TableNode {
   readonly items: TableItem[];
   readonly line: number;
 }
-/** key: undefined: the next index. */
+/** An item of a table constructor. `key` is undefined for a positional item. */
 export interface TableItem {
   readonly key: Expression | undefined;
   readonly value: Expression;
@@ -169,7 +169,7 @@ export interface ConditionLoop {
   readonly kind: 'while' | 'repeat';
   readonly condition: Expression;
   readonly body: Statement[];
-  /** Where the jump back is: the last token before the end of `while`, or the condition. */
+  /** The line of the backward jump: the last token of a `while` body or `until` condition. */
   readonly lastLine: number;
 }
 export interface NumericFor {
