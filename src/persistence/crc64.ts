@@ -1,30 +1,31 @@
 /**
- * CRC-64 with Jones' polynomial: the checksum of RDB files and DUMP payloads.
+ * CRC-64 with the Jones polynomial: the checksum of RDB files and DUMP payloads.
  *
- *     polynomial 0xad93d23594c935a9, bits reflected, begins with 0, nothing is flipped at the end
+ *     polynomial 0xad93d23594c935a9, reflected, initial value 0, no final XOR
  *     crc64("123456789") = 0xe9c6d914c4b8d9ca
  *
- * JavaScript's integers have 32 bits, so a checksum is two words, `low` and `high`. Byte by byte it
- * would be one step of a chain for every byte; here eight bytes are one step ("slicing by 8"): table
- * k holds what a byte does to the checksum that has k more bytes behind it, and the eight
- * contributions are independent of one another. About 1.2 GB/s.
+ * JavaScript's bit operations have 32 bits, so a checksum is two words, `low` and `high`. The
+ * implementation uses slicing-by-8: table k holds the contribution of a byte that is followed by k
+ * more bytes, so the eight lookups of a step are independent of each other. About 1.2 GB/s.
  *
- * Source: Redis's crc64.c (the parameters); M. Kounavis, F. Berry: A Systematic Approach to Building
- * High Performance Software-Based CRC Generators (2005).
+ * Source: Redis's crc64.c (the parameters); M. Kounavis, F. Berry: A Systematic Approach to
+ * Building High Performance Software-Based CRC Generators (2005).
  */
 
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 
-/** The polynomial's words, reflected. */
+/** The reflected polynomial. */
 const POLY_LOW = 0xac4bc9b5 | 0;
 const POLY_HIGH = 0x95ac9329 | 0;
 const SLICES = 8;
 const BLOCK_BYTES = 4096;
 export const CRC64_BYTES = 8;
 
-/** Pairs of words, low and high, of byte `b` in slice `k` at 2 * (256 * k + b). */
+/** The low and high word for byte `b` in slice `k` are at 2 * (256 * k + b). */
 const TABLE = makeTable();
-/** A block is copied here first: V8 reads the words of a constant view much faster than bytes. */
+/**
+ * Input is copied here first: V8 reads words from a constant view much faster than single bytes.
+ */
 const BLOCK = new Uint8Array(BLOCK_BYTES);
 const BLOCK_WORDS = new DataView(BLOCK.buffer);
 
@@ -41,9 +42,10 @@ export class Crc64 {
     return (this.low | this.high) === 0;
   }
 
-  /** Takes buf[off .. off + len) in. */
+  /** Adds buf[off .. off + len) to the checksum. */
   update(buf: Uint8Array, off: number, len: number): void {
-    // Block by block: one loop over megabytes is never compiled as well as a function called often.
+    // Work in blocks: V8 optimizes a frequently called function better than one loop over
+    // megabytes.
     const end = off + len;
     let at = off;
     for (; at + BLOCK_BYTES < end; at += BLOCK_BYTES) this.updateBlock(buf, at, BLOCK_BYTES);
@@ -87,8 +89,8 @@ export class Crc64 {
   }
 
   /**
-   * Makes this the checksum of what it was of, followed by `len` bytes whose checksum is `next`: so a
-   * file's header can be decided on when its rest is written.
+   * Combines two checksums: this becomes the checksum of its data followed by `len` bytes whose
+   * checksum is `next`. That lets a file's header be chosen after the rest has been written.
    */
   append(next: Crc64, len: number): void {
     const step = zeroByteMatrix();
@@ -102,7 +104,7 @@ export class Crc64 {
     this.high = Number(BigInt.asIntN(32, sum >> 32n));
   }
 
-  /** Writes it as RDB files have it: 8 bytes, the lowest first. */
+  /** Writes it as in RDB files: 8 bytes, little-endian. */
   write(buf: Uint8Array, at: number): void {
     for (let i = 0; i < 4; i++) {
       buf[at + i] = this.low >>> (8 * i);
@@ -110,7 +112,7 @@ export class Crc64 {
     }
   }
 
-  /** Whether it is the one written at `at`. */
+  /** Whether it equals the checksum stored at `at`. */
   equals(buf: Uint8Array, at: number): boolean {
     for (let i = 0; i < 4; i++) {
       if (buf[at + i] !== ((this.low >>> (8 * i)) & 0xff)) return false;
@@ -123,7 +125,7 @@ export class Crc64 {
     return (BigInt(this.high >>> 0) << 32n) | BigInt(this.low >>> 0);
   }
 
-  /** 16 hexadecimal digits or fewer, as Redis prints it. */
+  /** Hexadecimal without leading zeros, as Redis prints it. */
   toString(): string {
     return this.toBigInt().toString(16);
   }
@@ -155,7 +157,7 @@ function makeTable(): Int32Array {
   return table;
 }
 
-// ---- what zeros behind a checksum do to it, as a matrix: row i is what bit i becomes
+// ---- appending zero bytes as a GF(2) matrix: row i is the image of bit i
 
 function zeroByteMatrix(): bigint[] {
   const crc = new Crc64();

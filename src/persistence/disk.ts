@@ -1,9 +1,9 @@
 /**
- * The file operations that saved data need (dumps and the append-only file), so that tests can have a disk
- * of their own: one that fails, tears writes, and forgets what was not synced.
+ * The file operations behind RDB files and the AOF. They are an interface so that tests can
+ * substitute a disk that fails, tears writes, and loses data that was not fsynced.
  *
- * All of them are synchronous, but those whose name says "later". They throw what Node throws: an error
- * with `code` ('ENOSPC'); text for users: systemErrorText.
+ * All operations are synchronous, except those named "…Later". They throw Node's errors, which have
+ * a `code` such as 'ENOSPC'; `systemErrorText` gives the text for users.
  */
 import {
   closeSync,
@@ -37,30 +37,30 @@ export type { Done };
 
 export type OpenMode =
   | 'read'
-  /** To read and to cut off. */
+  /** Read, overwrite and truncate an existing file. */
   | 'repair'
-  /** Writes go to the end, whatever was cut off before. */
+  /** Writes go to the current end of the file, also after a truncation. */
   | 'append'
-  /** As append, to a file that is empty at first. */
+  /** Like 'append', but empties the file first. */
   | 'fresh'
-  /** For `writeAt`, to a file that is empty at first. */
+  /** For `writeAt`; empties the file first. */
   | 'whole';
 
 export interface Disk {
-  /** Makes a folder unless it is there. */
+  /** Creates a directory unless it exists. */
   makeFolder(path: string): void;
   isFolder(path: string): boolean;
-  /** Names of what is in a folder, in any order. */
+  /** The entries of a directory, in any order. */
   list(path: string): string[];
   /** Whether there is a regular file. */
   isFile(path: string): boolean;
   /** Size of a file in bytes. */
   sizeOf(path: string): number;
-  /** When a file was last written to, or put where it is; Unix ms, 0: there is none. */
+  /** When a file was last written or renamed (its ctime), in Unix ms; 0 if it does not exist. */
   changedMs(path: string): number;
-  /** Has it been changed now. */
+  /** Sets a file's timestamps to now. */
   touch(path: string): void;
-  /** @param like the file that a new one follows: who may read that may read this */
+  /** @param like a file whose mode and owner a new file inherits (new-file.ts) */
   open(path: string, mode: OpenMode, like?: string): number;
   /** Size of an open file in bytes. */
   size(fd: number): number;
@@ -68,29 +68,32 @@ export interface Disk {
   read(fd: number, buf: Uint8Array, off: number, len: number, position: number): number;
   /** @returns how many bytes were written, which may be fewer */
   write(fd: number, buf: Uint8Array, off: number, len: number): number;
-  /** As `write`, from `position` on. */
+  /** Like `write`, at `position`. */
   writeAt(fd: number, buf: Uint8Array, off: number, len: number, position: number): number;
   truncate(fd: number, size: number): void;
-  /** Has the file's content on the disk. */
+  /** Flushes the file's data to disk (fdatasync). */
   sync(fd: number): void;
   syncLater(fd: number, done: Done): void;
-  /** Takes an exclusive lock that lasts until `close`. A disk that no other process sees has none. */
+  /**
+   * Takes an exclusive lock that lasts until `close`. Absent on a disk that no other process can
+   * see.
+   */
   tryLock?(fd: number): FlockResult;
   close(fd: number): void;
   rename(from: string, to: string): void;
-  /** Has a folder's entries on the disk: files that are new, or have another name. */
+  /** Fsyncs a directory, which makes new and renamed entries durable. */
   syncFolder(path: string): void;
   syncFolderLater(path: string, done: Done): void;
   /** Removes a file, if it is there. */
   remove(path: string): void;
-  /** The same for large files: the name is free at once. */
+  /** Like `remove`, for large files: unlinks at once, and frees the space in the background. */
   removeLater(path: string, done: Done): void;
 }
 
 const AOF_MODE = 0o644;
 const RDB_MODE = 0o666;
 const FOLDER_MODE = 0o755;
-/** The next start has to go on with the file, whatever the mode of the one before it. */
+/** The next startup must be able to append to the file, whatever mode it inherits. */
 const OWNER_MODE = 0o600;
 
 /** The real disk. */

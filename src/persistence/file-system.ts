@@ -1,13 +1,13 @@
 /**
- * What platforms and file systems can't do, for all that write files which have to outlast a crash:
+ * File operations that are not available on every platform or file system:
  *
- *     sync a folder              Windows; SMB, 9p, some FUSE: a new name is on disk when the system
- *                                sees fit, and nothing can be done about it
- *     cut back what is appended  Windows, for a file that was opened to append
- *     free an open file's name   Windows, before it is closed
- *     modes and owners           Windows; FAT: all files have the same
+ *     fsync a directory             not on Windows, SMB, 9p or some FUSE file systems. A new name then
+ *                                   becomes durable whenever the system decides.
+ *     truncate in append mode       not on Windows
+ *     reuse an open file's name     not on Windows, until the file is closed
+ *     modes and owners              not on Windows or FAT
  *
- * None of it is a reason for a save to fail.
+ * None of these limits makes a save fail.
  */
 
 import {
@@ -26,11 +26,11 @@ import {
 import { IS_NODE } from '../platform/runtime.js';
 import { setImmediate } from '../platform/timers.js';
 
-/** Says how something that was left to other threads has ended. */
+/** The callback of a background operation. `error` is null on success. */
 export type Done = (error: unknown) => void;
 
 const CANT_SYNC_FOLDERS = process.platform === 'win32';
-/** What else a folder that can't be synced answers, when it is opened and when it is synced. */
+/** Errors from open or fsync that mean "directories cannot be fsynced here". */
 const NO_FOLDER_SYNC = new Set([
   'EACCES',
   'EBADF',
@@ -45,7 +45,7 @@ function isFolderSyncUnknown(error: unknown): boolean {
   return NO_FOLDER_SYNC.has((error as NodeJS.ErrnoException | null)?.code ?? '');
 }
 
-/** Has a folder's entries on the disk, where that can be had: files that are new, or have another name. */
+/** Fsyncs a directory where that is supported, which makes new and renamed entries durable. */
 export function syncFolder(path: string): void {
   if (CANT_SYNC_FOLDERS) return;
   let fd = -1;
@@ -59,7 +59,7 @@ export function syncFolder(path: string): void {
   }
 }
 
-/** The same on another thread. */
+/** Like `syncFolder`, in the thread pool. */
 export function syncFolderLater(path: string, done: Done): void {
   const told: Done = (error) => done(isFolderSyncUnknown(error) ? null : error);
   if (CANT_SYNC_FOLDERS) {
@@ -79,8 +79,8 @@ export function syncFolderLater(path: string, done: Done): void {
 const FREES_OPEN_NAMES = process.platform !== 'win32';
 
 /**
- * Removes a file. Its name is free at once, for the next file may have it; what it takes on the disk, which
- * may take long, is given back on another thread, when it is closed.
+ * Unlinks a file at once, so that its name can be reused. The file is held open and then closed in
+ * the thread pool, because freeing its blocks can take long. Redis: `bg_unlink`.
  */
 export function removeLater(path: string, done: Done): void {
   let fd = -1;
@@ -99,11 +99,11 @@ export function removeLater(path: string, done: Done): void {
   else close(fd, () => done(error));
 }
 
-/** How to append to a file that may have to be cut back. */
+/** How to append to a file that may have to be truncated. */
 export interface Appending {
-  /** To open it with. */
+  /** Flags for open. */
   readonly flags: number;
-  /** Writes to its end, wherever that is. @returns how many bytes were written */
+  /** Writes at the current end of the file. @returns how many bytes were written */
   write(fd: number, buf: Uint8Array, off: number, len: number): number;
 }
 
@@ -120,12 +120,12 @@ export function appendingOn(platform: NodeJS.Platform): Appending {
 
 const HAS_MODES = process.platform !== 'win32';
 
-/** @returns whether an open file has that mode: some file systems have one for all */
+/** @returns whether the mode was set. Some file systems do not support modes. */
 export function setMode(fd: number, mode: number): boolean {
   return HAS_MODES && isPossible(() => fchmodSync(fd, mode));
 }
 
-/** @returns whether an open file belongs to them: only some processes may give files away */
+/** @returns whether the owner was set, which needs privileges */
 export function setOwner(fd: number, uid: number, gid: number): boolean {
   return HAS_MODES && isPossible(() => fchownSync(fd, uid, gid));
 }

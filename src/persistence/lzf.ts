@@ -1,15 +1,15 @@
 /**
- * LZF: the compression of strings in RDB files. Quick rather than thorough.
+ * LZF, the compression of strings in RDB files. It favors speed over ratio.
  *
- *     000lllll                        the next l + 1 bytes as they are (1 to 32)
+ *     000lllll                        l + 1 literal bytes follow (1 to 32)
  *     lllooooo oooooooo               a copy of l + 2 bytes (3 to 8), from o + 1 bytes back
  *     111ooooo llllllll oooooooo      a copy of l + 9 bytes (9 to 264)
  *
- * A copy may reach into what it is writing: a run of one byte is a copy from one byte back.
+ * A copy may overlap its output: a run of one byte is a copy from one byte back.
  *
- * To compress, a table remembers where each three bytes were seen last, by their hash. It need not be
- * cleared between calls: positions are counted on from call to call, so what an earlier one left is
- * below `base` and means nothing. Where nothing repeats, as in an image, only some places are tried.
+ * The compressor keeps a hash table with the last position of each three-byte sequence. The table
+ * is not cleared between calls. Positions keep increasing instead, so entries from earlier calls
+ * are below `base` and are ignored. In incompressible data, the search skips positions.
  *
  * Source: M. Lehmann's liblzf (the format), http://oldhome.schmorp.de/marc/liblzf.html
  */
@@ -18,22 +18,22 @@ const MAX_LITERAL = 32;
 const MAX_DISTANCE = 8192;
 const MAX_COPY = 264;
 const HASH_BITS = 15;
-/** The search takes longer steps, by one for each 2^6 bytes without a copy, up to so many bytes. */
+/** The search step grows by one for every 2^6 bytes without a match, up to MAX_STEP. */
 const STEP_SHIFT = 6;
 const MAX_STEP = 16;
-/** Positions begin anew, with a cleared table, before they leave 31 bits. */
+/** The table is cleared and positions restart before they exceed 31 bits. */
 const MAX_POSITION = 0x7fffffff;
-/** Bytes become at most so many times their number. */
+/** The maximum ratio of decompressed to compressed size. */
 export const LZF_MAX_RATIO = MAX_COPY / 3;
 
-// What it holds means nothing between calls.
+// The hash table. Entries from earlier calls are ignored.
 const lastSeen = new Int32Array(1 << HASH_BITS);
 const state = { base: 1 };
 
 /**
  * Compresses src[off .. off + len) to dst[at ..].
- * @param max bytes that it may take at most
- * @returns how many it took, 0 if they do not suffice
+ * @param max the maximum output size
+ * @returns the output size, or 0 if it would exceed `max`
  */
 export function lzfCompress(
   src: Uint8Array,
@@ -49,7 +49,7 @@ export function lzfCompress(
   let from = off; // first byte not yet written
   let out = at;
   let i = off;
-  // A triple is read as part of a word.
+  // Three bytes are read as part of a 32-bit word, so a fourth must exist.
   const lastTriple = end - 4;
   const words = new DataView(src.buffer, src.byteOffset, src.length);
   while (i <= lastTriple) {
@@ -69,7 +69,7 @@ export function lzfCompress(
     i += n;
     from = i;
     if (i > lastTriple) break;
-    // So that what follows is found behind the copy too.
+    // Index the last two positions of the match, so that later data can refer to them.
     const around = words.getInt32(i - 2);
     lastSeen[slotOf(around >>> 8)] = i - 2 + base;
     lastSeen[slotOf(around & 0xffffff)] = i - 1 + base;
@@ -79,8 +79,8 @@ export function lzfCompress(
 }
 
 /**
- * Decompresses src[off .. off + len) to dst[at .. at + size).
- * @returns whether that is just what the bytes say; any bytes may be given
+ * Decompresses src[off .. off + len) to dst[at .. at + size). Safe for untrusted input.
+ * @returns whether the input is valid and yields exactly `size` bytes
  */
 export function lzfDecompress(
   src: Uint8Array,
@@ -128,7 +128,10 @@ function slotOf(triple: number): number {
   return Math.imul(triple, 0x9e3779b1) >>> (32 - HASH_BITS);
 }
 
-/** How many bytes are the same at two places, the first three known to be. Four are compared at a time. */
+/**
+ * The length of the match at `a` and `b`, whose first three bytes are equal. Compares four bytes at
+ * a time.
+ */
 function matchLength(words: DataView, a: number, b: number, longest: number): number {
   let n = 3;
   for (; n + 4 <= longest; n += 4) {
@@ -139,7 +142,7 @@ function matchLength(words: DataView, a: number, b: number, longest: number): nu
   return n;
 }
 
-/** Positions for so many bytes. @returns the first */
+/** Reserves `len` positions. @returns the first */
 function takePositions(len: number): number {
   if (state.base > MAX_POSITION - len) {
     lastSeen.fill(0);
@@ -150,7 +153,7 @@ function takePositions(len: number): number {
   return first;
 }
 
-/** @returns where it ends, 0 if that would be beyond the limit */
+/** @returns the output position after them, or 0 if they would exceed `limit` */
 function writeLiterals(
   src: Uint8Array,
   from: number,
@@ -173,7 +176,10 @@ function writeLiterals(
   return out;
 }
 
-/** @param distance less one @param n length less two @returns where it ends */
+/**
+ * @param distance the distance minus 1 @param n the length minus 2 @returns the next output
+ *   position
+ */
 function writeCopy(dst: Uint8Array, at: number, distance: number, n: number): number {
   let out = at;
   if (n < 7) dst[out++] = (n << 5) | (distance >>> 8);

@@ -1,31 +1,31 @@
 /**
- * Files that take the place of others, or go on with their data: a rewritten configuration, the next dump,
- * the next part of a log. Whoever could not read the one must not read the other.
+ * Creates a file that replaces or continues another (a rewritten config file, an RDB file, the next
+ * AOF part), with the permissions of that other file.
  *
- * (Redis gives each the mode of a new file; so a password in a configuration that was its owner's alone is
- * everybody's to read after CONFIG REWRITE.)
+ * Redis gives each such file the default mode, so CONFIG REWRITE can make a private config file
+ * with a password readable by everyone.
  */
 import { fstatSync, openSync, type Stats, statSync } from 'node:fs';
 import { setMode, setOwner } from './file-system.js';
 
-/** Nobody else reads a file before it has the mode that it is to have. */
+/** The initial mode, so that the file is not exposed before its final mode is set. */
 const PRIVATE_MODE = 0o600;
 const MODE_BITS = 0o777;
 const GROUP_BITS = 0o070;
 const OTHERS_BITS = 0o007;
 
 export interface NewFile {
-  /** Its mode if there is no other to go by; the umask applies. */
+  /** The mode if there is no file to inherit from. The umask applies. */
   readonly mode: number;
-  /** Path of the file that it follows. */
+  /** Path of the file to inherit from. */
   readonly like: string | undefined;
-  /** What its mode has in any case. */
+  /** Mode bits that are always set. */
   readonly needs?: number;
 }
 
 /**
- * Opens a new file. It gets the mode of the one that it follows and, as far as the process may give them,
- * its owner and group.
+ * Opens a new file with the mode of `like` and, as far as the process is allowed, its owner and
+ * group.
  */
 export function openNewFile(
   path: string,
@@ -44,7 +44,7 @@ function statOf(path: string): Stats | undefined {
     const stats = statSync(path);
     return stats.isFile() ? stats : undefined;
   } catch {
-    // Where it can't be looked at, there is nothing to go by.
+    // If it cannot be examined, use the default mode.
     return undefined;
   }
 }
@@ -54,6 +54,6 @@ function adopt(fd: number, { uid, gid, mode }: Stats, needs: number): void {
   const hasOwner = (own.uid === uid && own.gid === gid) || setOwner(fd, uid, gid);
   const hasGroup = hasOwner || own.gid === gid || setOwner(fd, own.uid, gid);
   const bits = (mode & MODE_BITS) | needs;
-  // What one group may do is not for another to do.
+  // If the group could not be kept, the file's actual group gets only the permissions of "others".
   setMode(fd, hasGroup ? bits : (bits & ~GROUP_BITS) | ((bits & OTHERS_BITS) << 3));
 }

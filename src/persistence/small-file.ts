@@ -1,12 +1,15 @@
-/** Files that are read and written whole. All functions throw what the disk throws. */
+/**
+ * Reads and atomically replaces small files, such as config files. All functions throw the disk's
+ * errors.
+ */
 import { dirname } from 'node:path';
 import { fileError } from '../text/system-error.js';
 import type { Disk, Done } from './disk.js';
 
-/** The file is mounted by itself, or its folder is not this process's to write to. */
+/** Errors that mean that the file is a mount point, or that its directory is not writable. */
 const NOT_REPLACEABLE = new Set(['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EROFS']);
 
-/** Whether the file exists. A folder in its place, or a file in its folder's, is an error and not "no file". */
+/** Whether the file exists. Throws if the path is a directory, or its parent is a file. */
 export function hasFile(disk: Disk, path: string): boolean {
   if (disk.isFile(dirname(path))) throw fileError('ENOTDIR', dirname(path));
   if (disk.isFolder(path)) throw fileError('EISDIR', path);
@@ -23,7 +26,10 @@ export function readSmallFile(disk: Disk, path: string): Buffer {
   }
 }
 
-/** After a crash the file is the old one or the new one; once its folder is synced, the new one. */
+/**
+ * Replaces a file atomically. The new content is durable only after the caller has fsynced the
+ * directory.
+ */
 export function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): void {
   const temporary = `${path}.tmp`;
   const fd = disk.open(temporary, 'whole', path);
@@ -36,7 +42,10 @@ export function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): v
   disk.rename(temporary, path);
 }
 
-/** The same, with the folder's sync, and without waiting for the disk. A file that can be written but not replaced is overwritten. */
+/**
+ * Like `replaceSmallFile`, but asynchronous, and it fsyncs the directory. A file that cannot be
+ * replaced is overwritten in place.
+ */
 export async function replaceSmallFileLater(
   disk: Disk,
   path: string,

@@ -1,8 +1,8 @@
-/** Something with the append-only files went wrong; its text is what Redis logs. */
+/** An error with the AOF's files. Its message is the one that Redis logs. */
 export class AofError extends Error {
   constructor(
     message: string,
-    /** All messages, where there are more than one. */
+    /** All log messages, if there are several. */
     readonly messages: readonly string[] = [message],
   ) {
     super(message);

@@ -1,10 +1,9 @@
 /**
- * Collections as the commands that make them anew: members in pieces of PIECE_ITEMS, so that no
- * command is so long that whoever loads it has to stop for it.
+ * Serializes collections as commands, for an AOF base file without RDB preamble. Each command
+ * carries at most PIECE_ITEMS members, so that replaying it does not stall the loader.
  *
- * All are generators, to be driven in steps as those of rdb/walk-collections.ts: each yields when so
- * many bytes have been written that its step is over, and may rely on the collection being unchanged
- * when it goes on.
+ * Large collections are written by generators, as in rdb/walk-collections.ts. Each yields when its
+ * step's byte limit is reached, and relies on the collection being unchanged when it resumes.
  */
 import { Listpack } from '../../datastructs/listpack.js';
 import { NodeView } from '../../datastructs/quicklist/nodes.js';
@@ -17,7 +16,7 @@ import type { Zset } from '../../keyspace/zset/zset.js';
 import { formatDouble } from '../../text/double.js';
 import { type CommandWriter, commandHead, wordsOf } from './command-writer.js';
 
-/** Members in one command at most. */
+/** Maximum members per command (Redis: `AOF_REWRITE_ITEMS_PER_CMD`). */
 const PIECE_ITEMS = 64;
 const KEY_CAPACITY_BYTES = 256;
 
@@ -28,15 +27,15 @@ const HMSET = wordsOf('HMSET');
 const HPEXPIREAT = commandHead(6, 'HPEXPIREAT');
 const ONE_FIELD = wordsOf('FIELDS', '1');
 
-/** Where commands for one key go, and how far the one that has begun is. */
+/** The output for one key's commands, and the state of the command being written. */
 export class CommandTarget {
-  /** Length of the writer's chunk at which a step is to end. */
+  /** The chunk length at which the current step ends. */
   readonly limit = { at: Number.POSITIVE_INFINITY };
   keyBytes = new Uint8Array(KEY_CAPACITY_BYTES);
   keyLen = 0;
 
   private name: Uint8Array = EMPTY;
-  /** Members for which no command has begun yet, and those that the last one lacks. */
+  /** Members not yet assigned to a command, and members still missing from the current one. */
   private left = 0;
   private open = 0;
   private argsPerItem = 1;
@@ -48,8 +47,10 @@ export class CommandTarget {
   }
 
   /**
-   * A collection begins.
-   * @param name of the command @param items members in all @param argsPerItem that each takes
+   * Starts a collection.
+   * @param name the encoded command name
+   * @param items total number of members
+   * @param argsPerItem arguments per member
    */
   begin(name: Uint8Array, items: number, argsPerItem: number): void {
     this.name = name;
@@ -58,7 +59,7 @@ export class CommandTarget {
     this.argsPerItem = argsPerItem;
   }
 
-  /** To be called before each member: begins a command where one is due. */
+  /** Must be called before each member. Starts a new command when the previous one is full. */
   item(): void {
     if (this.open === 0) {
       const { left, writer } = this;
@@ -104,7 +105,7 @@ export function* quicklistPushes(target: CommandTarget, list: Quicklist): Work {
   }
 }
 
-/** Members of a set that is walked at one go. */
+/** An iterator over a small set, which is written in one step. */
 export interface MemberWalk {
   readonly size: number;
   readonly buf: Uint8Array;
@@ -136,7 +137,7 @@ export function* dictSetAdds(target: CommandTarget, { dict }: DictSet): Work {
   }
 }
 
-/** From the greatest to the least, so that a reader has to look at the list's begin only. */
+/** Writes in descending order, so that a loader always inserts at the head of its skip list. */
 export function* zsetAdds(target: CommandTarget, zset: Zset): Work {
   const { limit, writer } = target;
   target.begin(ZADD, zset.size, 2);
@@ -151,7 +152,7 @@ export function* zsetAdds(target: CommandTarget, zset: Zset): Work {
   }
 }
 
-/** A hash that is small. */
+/** Writes a listpack-encoded hash, in one step. */
 export function hashSets(target: CommandTarget, hash: HashFields): void {
   const { writer } = target;
   target.begin(HMSET, hash.count, 2);

@@ -1,42 +1,43 @@
 /**
- * Commands on their way into the append-only file, as the bytes that will stand there.
+ * The AOF buffer (`aof_buf` in Redis): encoded commands that have not been written to the file yet.
  *
- *     #TS:1700000000\r\n                              once a second, if asked for
- *     *2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n               where the database is another than before
+ *     #TS:1700000000\r\n                              once a second, with `aof-timestamp-enabled`
+ *     *2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n               when the database changes
  *     *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n
  *
- * The bytes are those that a client would send. They gather until the turn of the event loop ends and
- * then leave with one write. MULTI and EXEC take no database with them: the commands between do.
+ * Commands accumulate until the end of the turn, and are then flushed with one write. MULTI and
+ * EXEC need no SELECT; the commands between them do.
  *
- * `append` allocates nothing while the buffer is big enough: it is given back beyond KEPT_BYTES only.
+ * `append` allocates nothing while the buffer is large enough. It shrinks only if it exceeds
+ * KEPT_BYTES.
  */
 import type { Args } from '../../resp/args.js';
 import { encodedBytesMax, writeArgs } from '../../resp/encode-args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 
-/** A buffer of more than this is given back once it is empty, in bytes. */
+/** A larger buffer is freed once it is empty. */
 const KEPT_BYTES = 1024 * 1024;
 const FIRST_BYTES = 16 * 1024;
-/** An annotation and a SELECT at their longest. */
+/** Upper bound for a timestamp annotation plus a SELECT. */
 const COMMAND_OVERHEAD = 128;
 
 export const NO_DATABASE = -1;
 
 export class CommandBuffer {
-  /** What is to be written: the first `length` bytes. */
+  /** The first `length` bytes are pending. */
   bytes: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
   length = 0;
   /** `aof-timestamp-enabled` */
   stampsTime = false;
 
-  /** The database that the file is at behind the buffer's end, and in front of its beginning. */
+  /** The selected database at the end of the buffer, and at its start. */
   private selected = NO_DATABASE;
   private selectedBefore = NO_DATABASE;
   private stamped = 0;
 
   /**
    * Appends a command.
-   * @param db the database it works on; NO_DATABASE: it doesn't matter
+   * @param db its database, or NO_DATABASE if it needs none
    * @param now Unix time in seconds
    */
   append(db: number, args: Args, now: number): void {
@@ -46,25 +47,25 @@ export class CommandBuffer {
     this.length = writeArgs(this.bytes, this.length, args);
   }
 
-  /** Appends a request that works on no database: MULTI, EXEC. */
+  /** Appends an encoded command that needs no database: MULTI or EXEC. */
   appendRequest(request: Buffer, now: number): void {
     this.grow(COMMAND_OVERHEAD + request.length);
     this.begin(NO_DATABASE, now);
     this.appendBytes(request);
   }
 
-  /** Appends lines that are no commands. */
+  /** Appends annotation lines. */
   annotate(lines: string): void {
     this.grow(lines.length);
     this.appendBytes(Buffer.from(lines, 'latin1'));
   }
 
-  /** Has the next command name its database. */
+  /** Forces a SELECT before the next command. */
   forgetDatabase(): void {
     this.selected = NO_DATABASE;
   }
 
-  /** Another file begins, with what is in the buffer: its first command names its database, too. */
+  /** Prepares the buffered commands for a new file, which must start with its own SELECT. */
   beginFile(): void {
     if (this.length > 0 && this.selectedBefore !== NO_DATABASE) {
       const select = encodeRequest('SELECT', String(this.selectedBefore));
@@ -77,13 +78,13 @@ export class CommandBuffer {
     this.selected = NO_DATABASE;
   }
 
-  /** Drops all: it is to be part of no file. */
+  /** Discards all pending commands. */
   clear(): void {
     this.drop(this.length);
     this.beginFile();
   }
 
-  /** Drops the first `n` bytes: they were written. */
+  /** Removes the first `n` bytes, after they have been written. */
   drop(n: number): void {
     if (n < this.length) {
       this.bytes.copyWithin(0, n, this.length);
@@ -95,7 +96,7 @@ export class CommandBuffer {
     if (this.bytes.length > KEPT_BYTES) this.bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
   }
 
-  /** What has to stand before a command. */
+  /** Writes the timestamp annotation and the SELECT that a command needs, if any. */
   private begin(db: number, now: number): void {
     if (this.stampsTime && this.stamped < now) {
       this.stamped = now;
@@ -111,7 +112,7 @@ export class CommandBuffer {
     this.length += bytes.copy(this.bytes, this.length);
   }
 
-  /** Makes room for `size` bytes. */
+  /** Ensures capacity for `size` more bytes. */
   private grow(size: number): void {
     const needed = this.length + size;
     if (needed <= this.bytes.length) return;
@@ -121,7 +122,7 @@ export class CommandBuffer {
   }
 }
 
-/** A line that tells when what follows was executed. @param now Unix time in seconds */
+/** The annotation that records when the following commands ran. @param now Unix time in seconds */
 export function timeAnnotation(now: number): string {
   return `#TS:${now}\r\n`;
 }

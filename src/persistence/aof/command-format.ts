@@ -1,11 +1,12 @@
 /**
- * A snapshot as commands alone: the base of an append-only file with `aof-use-rdb-preamble no`.
+ * The snapshot format that consists only of commands: the AOF base file with `aof-use-rdb-preamble
+ * no`.
  *
- *     #TS:1700000000                    aof-timestamp-enabled
+ *     #TS:1700000000                    with aof-timestamp-enabled
  *     FUNCTION LOAD code …              all libraries
- *     SELECT 0  SET … RPUSH …           a database's keys (entry-commands.ts)
+ *     SELECT 0  SET … RPUSH …           each database's keys (entry-commands.ts)
  *
- * It has no header and no checksum, and no end but the file's.
+ * It has no header, end marker or checksum.
  */
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 import type { SnapshotFormat } from '../snapshot/format.js';
@@ -17,9 +18,12 @@ const SELECT = commandHead(2, 'SELECT');
 const FUNCTION_LOAD = commandHead(3, 'FUNCTION', 'LOAD');
 
 export interface CommandFormatSettings {
-  /** The code of all libraries of functions, as it is now. */
+  /** The source code of all function libraries. */
   readonly functions: readonly Uint8Array[];
-  /** Unix time in seconds for an annotation in front; undefined: none (`aof-timestamp-enabled`). */
+  /**
+   * Unix time in seconds for a leading timestamp annotation. Undefined without
+   * `aof-timestamp-enabled`.
+   */
   readonly timestamp?: number | undefined;
 }
 

@@ -1,12 +1,11 @@
 /**
- * Commands as a client would send them, written into a chunk:
+ * Writes RESP commands into a chunk:
  *
- *     *3\r\n $3\r\nSET\r\n $1\r\nk\r\n $1\r\nv\r\n        (without the blanks)
- *
+ *     *3\r\n $3\r\nSET\r\n $1\r\nk\r\n $1\r\nv\r\n        (without the spaces)
  *     writer.raw(SET);  writer.bulk(key, 0, keyLen);  writer.bulk(value, 0, valueLen);
  *
- * What is the same in every command of a kind is a constant of ready bytes (`commandHead`, `word`).
- * Nothing is allocated but for doubles and for integers beyond 2^53.
+ * The constant parts of a command are encoded in advance (`commandHead`, `wordsOf`). Only doubles
+ * and integers beyond 2^53 allocate.
  */
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Counter } from '../../keyspace/stream/counter.js';
@@ -14,19 +13,22 @@ import { ID_TEXT, type StreamId } from '../../keyspace/stream/stream-id.js';
 import { integerLength, writeInteger } from '../../text/int64.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 
-/** A mark, a length's digits, and two line ends. */
+/** Upper bound for the type byte, the length's digits and two CRLFs. */
 const BULK_OVERHEAD = 24;
 const CR = 13;
 const LF = 10;
 const STAR = 42;
 const DOLLAR = 36;
 
-/** The beginning of a command of `count` arguments, the words among them. @param words ASCII */
+/**
+ * Encodes the start of a command with `count` arguments. @param words its leading arguments, in
+ * ASCII
+ */
 export function commandHead(count: number, ...words: readonly string[]): Uint8Array {
   return Buffer.from(`*${count}\r\n${words.map(bulkOf).join('')}`, 'latin1');
 }
 
-/** Arguments that are always the same. @param words ASCII */
+/** Encodes constant arguments. @param words ASCII */
 export function wordsOf(...words: readonly string[]): Uint8Array {
   return Buffer.from(words.map(bulkOf).join(''), 'latin1');
 }
@@ -38,12 +40,12 @@ function bulkOf(word: string): string {
 export class CommandWriter {
   constructor(readonly out: ChunkWriter) {}
 
-  /** Bytes that are ready. */
+  /** Writes bytes that are already encoded. */
   raw(bytes: Uint8Array): void {
     this.out.bytes(bytes, 0, bytes.length);
   }
 
-  /** The number of a command's arguments. */
+  /** Writes the array header of a command with `n` arguments. */
   count(n: number): void {
     const { out } = this;
     out.reserve(BULK_OVERHEAD);
@@ -87,7 +89,7 @@ export class CommandWriter {
   }
 }
 
-/** @returns the offset behind the line's end */
+/** Writes `n` and CRLF. @returns the offset after them */
 function writeLine(buf: Uint8Array, at: number, n: number): number {
   const end = writeInteger(buf, at, n);
   buf[end] = CR;

@@ -1,19 +1,18 @@
 /**
- * Encodes one key with its value as the commands that make it anew: the base of an append-only file
- * that is to hold commands alone (`aof-use-rdb-preamble no`). What rdb/entry-encoder.ts is for RDB, with
- * the same face:
+ * Encodes one key as the commands that recreate it, for an AOF base file with `aof-use-rdb-preamble
+ * no`. It is the counterpart of rdb/entry-encoder.ts, with the same interface:
  *
- *     encoder.begin(db, e);                          // all of it if it is small
- *     while (!encoder.step(64 * 1024)) await turn;   // a big collection, piece by piece
+ *     encoder.begin(db, e);                          // encodes a small value completely
+ *     while (!encoder.step(64 * 1024)) await turn;   // a large collection takes several steps
  *
- *     RPUSH key  64 elements …               members in pieces (collection-commands.ts)
- *     PEXPIREAT key ms                       last, for a key with a time to live
+ *     RPUSH key  64 elements …               members in batches (collection-commands.ts)
+ *     PEXPIREAT key ms                       last, if the key has a TTL
  *
- * Between two steps the collection must not change: whoever is about to change it calls `finish`
- * first. Everything else of the database may. Members are written from where they are; nothing is
- * copied but the key.
+ * The collection must not change between steps: a writer must call `finish` first. The rest of the
+ * database may change. Members are encoded in place; only the key is copied.
  *
- * What stands around the keys is command-format.ts's. The commands are those of Redis's own rewrite, so that any Redis that knows the types loads them.
+ * command-format.ts writes everything around the keys. The commands are those of Redis's own AOF
+ * rewrite, so any Redis that knows the types can load them.
  */
 import { Listpack } from '../../datastructs/listpack.js';
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
@@ -47,7 +46,7 @@ import { CommandWriter, commandHead } from './command-writer.js';
 import { streamCommands } from './stream-commands.js';
 
 const ALL = Number.POSITIVE_INFINITY;
-/** Of a key without a time to live. */
+/** The `expiry` of a key without a TTL. */
 const NEVER = -1;
 
 const SET = commandHead(3, 'SET');
@@ -56,9 +55,9 @@ const PEXPIREAT = commandHead(3, 'PEXPIREAT');
 
 export class EntryCommands implements EntryWriter {
   private readonly writer: CommandWriter;
-  /** When the entry that was begun is due, Unix ms. */
+  /** Expiry time of the current entry, in Unix ms. */
   private expiry: Counter = NEVER;
-  /** The rest of a big collection. */
+  /** The remaining work for a large collection. */
   private rest: Work | undefined = undefined;
   private readonly target: CommandTarget;
 
@@ -74,12 +73,12 @@ export class EntryCommands implements EntryWriter {
     this.target = new CommandTarget(this.writer);
   }
 
-  /** Whether there is nothing left of the entry that was begun. */
+  /** Whether the current entry is complete. */
   get isDone(): boolean {
     return this.rest === undefined;
   }
 
-  /** Begins with an entry; the one before must be done. */
+  /** Starts an entry. The previous one must be complete. */
   begin(db: Database, e: number): void {
     this.keepKey(db, e);
     this.expiry = NEVER;
@@ -91,7 +90,7 @@ export class EntryCommands implements EntryWriter {
     if (this.rest === undefined) this.writeExpiry();
   }
 
-  /** Goes on for about so many bytes. @returns whether the entry is done */
+  /** Encodes about `bytes` more bytes. @returns whether the entry is complete */
   step(bytes: number): boolean {
     const { rest } = this;
     if (rest === undefined) return true;
@@ -103,12 +102,12 @@ export class EntryCommands implements EntryWriter {
     return this.rest === undefined;
   }
 
-  /** Does all that is left of the entry. */
+  /** Encodes the rest of the entry. */
   finish(): void {
     while (!this.step(ALL));
   }
 
-  /** Copies the key, whose block may move while a collection is written. */
+  /** Copies the key, because its block may move between steps. */
   private keepKey(db: Database, e: number): void {
     const { dict } = db;
     dict.locate(e);
@@ -128,7 +127,7 @@ export class EntryCommands implements EntryWriter {
     writer.integer(this.expiry);
   }
 
-  /** No other command can make a value of a module's type anew. */
+  /** Writes a module value as RESTORE, since no other command can recreate it. */
   private *restore(db: Database, e: number): Work {
     const { target, writer } = this;
     this.payloads ??= new PayloadWriter(undefined, { keepsLinks: true });

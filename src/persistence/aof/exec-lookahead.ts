@@ -1,16 +1,16 @@
 /**
- * Reads ahead of a load, to know of a transaction whether its EXEC is there before it is begun.
+ * Scans ahead of the AOF loader to see whether a MULTI has its EXEC.
  *
  *     ... | MULTI | SET a 1 | SET b 2 | EXEC | ...
- *           ^ load                           ^ scout: the load may run these commands one by one
+ *           ^ loader                         ^ lookahead: the loader may now run these commands one by one
  *
- * So a transaction need not be kept in memory until its EXEC comes, and one that the file breaks off in
- * is never begun. The scout only ever goes forward: no byte is parsed more than twice, and none of a file
- * without transactions.
+ * A transaction thus need not be queued in memory, and a truncated one is never started. The
+ * lookahead only moves forward, so no byte is parsed more than twice. A file without transactions
+ * is parsed once.
  */
 import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
 
-/** So many commands are looked at in a step: about a tenth of a millisecond's work. */
+/** Commands scanned per step: about 0.1 ms of work. */
 const STEP_COMMANDS = 1024;
 
 export class AofExecLookahead {
@@ -18,18 +18,18 @@ export class AofExecLookahead {
 
   constructor(
     private readonly read: ReadAt,
-    /** The file's, in bytes. */
+    /** File size in bytes. */
     private readonly size: number,
   ) {}
 
-  /** The file's, if the last answer was 'missing'. */
+  /** The verdict on the file, after `look` has returned 'missing'. */
   get verdict(): AofVerdict {
     return this.reader!.verdict!;
   }
 
   /**
-   * Looks for the EXEC of the transaction that begins at this offset, for one step.
-   * @returns 'unknown': it has to be asked again
+   * Scans one step for the EXEC of the transaction at `offset`.
+   * @returns 'unknown' if it must be called again
    */
   look(offset: number): 'there' | 'missing' | 'unknown' {
     this.reader ??= new AofReader(this.read, offset, this.size);

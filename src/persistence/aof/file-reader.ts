@@ -1,13 +1,13 @@
 /**
- * Reads one file of an append-only log: RDB data, or commands, or the one in front of the other.
+ * Reads one file of an AOF: RDB data, commands, or an RDB preamble followed by commands.
  *
  *     appendonly.aof.1.base.rdb    REDIS0011 …
  *     appendonly.aof.1.incr.aof    *3\r\n$3\r\nSET …
- *     appendonly.aof               REDIS0009 … | *3\r\n$3\r\nSET …     (4.0 to 6.2)
+ *     appendonly.aof               REDIS0009 … | *3\r\n$3\r\nSET …     (Redis 4.0 to 6.2)
  *
- * What is in a file is told by its first bytes, never by its name. RDB data go to a reader that is handed
- * in. A MULTI is only given if its EXEC follows: a transaction that the file breaks off in is no part of
- * it. The work is done in steps, so that whoever loads can do something else between them.
+ * The format is detected from the first bytes, never from the name. RDB data goes to a reader that
+ * the caller supplies. A MULTI is returned only if its EXEC follows, so a truncated transaction is
+ * not replayed. Reading proceeds in steps, between which the caller can do other work.
  */
 
 import type { Disk } from '../disk.js';
@@ -16,18 +16,18 @@ import { AofExecLookahead } from './exec-lookahead.js';
 import { hidesCommands } from './hidden-commands.js';
 import { AofReader, type AofVerdict, type ReadAt } from './reader.js';
 
-/** What reads RDB data: RdbReader, or a check. */
+/** A consumer of RDB data: RdbReader, or the check tool's reader. */
 export interface PreambleReader {
-  /** Takes a chunk, which may be used again afterwards. */
+  /** Consumes a chunk. The caller may reuse its buffer afterwards. */
   read(chunk: Uint8Array): 'more' | 'done' | 'fault';
-  /** Says that there is no more. */
+  /** Signals the end of the file. */
   end(): 'more' | 'done' | 'fault';
-  /** Bytes that the data have taken so far. */
+  /** Bytes of RDB data consumed so far. */
   readonly offset: number;
   readonly fault: PreambleFault | undefined;
 }
 
-/** What is wrong with RDB data. */
+/** An error in RDB data. */
 export interface PreambleFault {
   readonly reason: string;
   readonly offset: number;
@@ -40,19 +40,19 @@ export type FileVerdict =
   | { readonly kind: 'bad preamble'; readonly fault: PreambleFault };
 
 /**
- * What a step has done: read a chunk of RDB data, looked ahead for the end of a transaction, come to a
- * command, or to the end.
+ * The result of a step: a chunk of RDB data, a lookahead for an EXEC, a command, or the end of the
+ * file.
  */
 export type FileStep = 'preamble' | 'ahead' | 'command' | 'end';
 
-/** Of RDB data at a time: so much takes a third of a millisecond. */
+/** RDB bytes per step: about a third of a millisecond of work. */
 const CHUNK_BYTES = 32 * 1024;
 
 export class AofFileReader {
   readonly size: number;
   /** Whether the file begins with RDB data. */
   readonly hasPreamble: boolean;
-  /** The file, once `step` has answered 'end'. */
+  /** The verdict on the file, once `step` has returned 'end'. */
   verdict: FileVerdict | undefined = undefined;
 
   private readonly fd: number;
@@ -61,12 +61,13 @@ export class AofFileReader {
   private position = 0;
   private reader: AofReader | undefined = undefined;
   private lookahead: AofExecLookahead | undefined = undefined;
-  /** Whether the command that the reader came to is a MULTI whose EXEC is being looked for. */
+  /** Whether the current command is a MULTI whose EXEC has not been found yet. */
   private isLookingAhead = false;
 
   /**
    * Opens the file.
-   * @param newPreamble called for a file that begins with RDB data @throws what Node throws
+   * @param newPreamble called if the file begins with RDB data
+   * @throws the file system's error
    */
   constructor(
     private readonly files: Disk,
@@ -87,22 +88,22 @@ export class AofFileReader {
     else this.beginCommands(0);
   }
 
-  /** Has the command that `step` came to, valid until the next step. */
+  /** The reader, positioned at the current command until the next step. */
   get commands(): AofReader {
     return this.reader!;
   }
 
-  /** Where that command begins; or how far RDB data were read. */
+  /** File offset of the current command, or the bytes read of the RDB data. */
   get offset(): number {
     return this.reader === undefined ? this.position : this.reader.offset;
   }
 
-  /** Time of the last time annotation, in Unix seconds; 0: there was none. */
+  /** The last timestamp annotation, in Unix seconds; 0 if there was none. */
   get timestamp(): number {
     return this.reader?.timestamp ?? 0;
   }
 
-  /** Does one step; after 'end' there is nothing more to do but `close`. */
+  /** Does one step. After 'end', only `close` is left to call. */
   step(): FileStep {
     if (this.verdict !== undefined) return 'end';
     if (this.preamble !== undefined) return this.readPreamble(this.preamble);
@@ -123,7 +124,7 @@ export class AofFileReader {
     this.files.close(this.fd);
   }
 
-  /** Gives the MULTI at this offset only if its EXEC is there. */
+  /** Returns the MULTI at this offset only once its EXEC has been found. */
   private lookAhead(multi: number): FileStep {
     this.lookahead ??= new AofExecLookahead(this.readAt, this.size);
     const exec = this.lookahead.look(multi);
@@ -166,7 +167,7 @@ export class AofFileReader {
   private readonly readAt: ReadAt = (buf, off, len, position) =>
     this.files.read(this.fd, buf, off, len, position);
 
-  /** A torn file is bad if there are commands in what would be cut off. */
+  /** Turns 'torn' into 'bad' if the part that would be truncated contains complete commands. */
   private doubted(verdict: AofVerdict): AofVerdict {
     if (verdict.kind !== 'torn' || verdict.lacksExec) return verdict;
     const { validUpTo, offset } = verdict;

@@ -1,24 +1,24 @@
 /**
- * Tells a tail that a crash has torn from a length that was damaged.
+ * Distinguishes an AOF that was truncated by a crash from one with a corrupt length.
  *
  *     *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$9000000\r\nv\r\n*3\r\n$3\r\nSET ...  end of file
- *                              ^ was $1: all that follows seems to be one value, cut short
+ *                                   ^ was $1: the rest of the file looks like one truncated value
  *
- * To cut such a file back there would throw away commands that are fine. A torn tail has none behind its
- * beginning, unless a value that holds commands is torn within: that is refused as well, for a person to
- * decide. Redis cuts in both cases.
+ * Truncating such a file would discard valid commands. A really truncated tail contains no complete
+ * commands, unless the truncated value itself holds commands. That case is refused as well, and
+ * left to the operator. Redis truncates in both cases.
  */
 import { AofReader, type ReadAt } from './reader.js';
 
-/** How far behind the place it is looked for commands, in bytes. */
+/** How far to search for commands, in bytes. */
 const LOOK_BYTES = 1024 * 1024;
-/** So many places that look like a command's beginning are tried. */
+/** Maximum number of candidate positions to try. */
 const TRIES_MAX = 16;
-/** So many commands in a row are no chance. */
+/** This many consecutive valid commands count as proof. */
 const COMMANDS = 3;
 const BEGINNING = Buffer.from('\r\n*');
 
-/** @param offset where the command begins that has no end @param size the file's, in bytes */
+/** @param offset the start of the incomplete command @param size file size in bytes */
 export function hidesCommands(read: ReadAt, offset: number, size: number): boolean {
   const window = Buffer.allocUnsafeSlow(Math.min(LOOK_BYTES, size - offset));
   const got = read(window, 0, window.length, offset);

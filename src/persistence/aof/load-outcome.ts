@@ -1,12 +1,11 @@
 /**
- * What becomes of a load: whether a file that was read counts, has to be cut back first, or stops the
- * start, and what Redis logs about it.
+ * Decides what happens after an AOF file has been read: it is accepted, is truncated first, or
+ * aborts startup. Also provides Redis's log messages for each case.
  *
- * A torn file is what a crash leaves, and can only be the last one: the server was writing no other. It
- * is cut back if `aof-load-truncated` allows. A torn file further ahead, and anything bad, is damage
- * that a person must look at. (Redis cuts a torn file ahead as well, and stops then.)
- *
- * Source: loadSingleAppendOnlyFile and loadAppendOnlyFiles in Redis 7.2's aof.c.
+ * A crash can leave only the last file torn, since the server writes to no other. That file is
+ * truncated if `aof-load-truncated` allows it. An earlier torn file, or any malformed one, needs an
+ * operator. (Redis truncates an earlier file too, and then exits.)
+ * Source: `loadSingleAppendOnlyFile` and `loadAppendOnlyFiles` in Redis 7.2's aof.c.
  */
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
@@ -20,9 +19,9 @@ export interface LogMessage {
 }
 
 export interface LoadOutcome {
-  /** 'cut back': it counts once it is cut off at `size`. */
+  /** 'cut back': the file is accepted after truncation to `size`. */
   readonly kind: 'loaded' | 'cut back' | 'failed';
-  /** Where to cut; 0 unless it is to be cut. */
+  /** The size to truncate to; 0 for the other kinds. */
   readonly size: number;
   readonly messages: readonly LogMessage[];
 }
@@ -30,7 +29,7 @@ export interface LoadOutcome {
 export interface LoadedFile {
   readonly name: string;
   readonly isLast: boolean;
-  /** Whether it has the name of the single file of a Redis before 7.0: `appendfilename`. */
+  /** Whether it is the single AOF of Redis before 7.0, named `appendfilename`. */
   readonly isOldStyle: boolean;
 }
 
@@ -83,7 +82,7 @@ export function judgeLoad(
   }
 }
 
-/** Carries out 'cut back'. @returns messages for the log @throws AofError with the messages */
+/** Truncates the file and fsyncs it. @returns messages for the server log @throws AofError */
 export function cutBack(files: Disk, path: string, name: string, size: number): LogMessage[] {
   let fd = -1;
   try {
@@ -99,13 +98,13 @@ export function cutBack(files: Disk, path: string, name: string, size: number): 
   return [warning(`AOF ${name} loaded anyway because aof-load-truncated is enabled`)];
 }
 
-/** Bytes of each file that a manifest names. */
+/** Sizes in bytes: of all files in a manifest, and of its base file. */
 export interface PartSizes {
   readonly total: number;
   readonly base: number;
 }
 
-/** Looks for all files of the manifest. @throws AofError one is missing */
+/** Stats all files of the manifest. @throws AofError if one is missing */
 export function partSizes(
   files: Disk,
   manifest: Manifest,

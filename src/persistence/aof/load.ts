@@ -1,18 +1,17 @@
 /**
- * Loads a whole append-only log: the files of its manifest, one after the other, step by step.
+ * Loads a multi-part AOF: the files of its manifest in order, in small steps.
  *
  *     const load = new AofLoad(…);
  *     for (;;) {
  *       const step = load.step();
- *       if (step === 'file') …            // another file: back to database 0
- *       else if (step === 'command') …  // execute load.commands.args
- *       else if (step === 'end') break;   // load.result
+ *       if (step === 'file') …            // a new file: select database 0
+ *       else if (step === 'command') …    // execute load.commands.args
+ *       else if (step === 'end') break;   // see load.result
  *     }
  *
- * Whoever drives it may do other things between any two steps. Commands between MULTI and EXEC may be
- * executed as they come: of a transaction that a file breaks off in, none does.
- *
- * Source: loadAppendOnlyFiles in Redis 7.2's aof.c.
+ * The caller may do other work between steps. It can execute the commands between MULTI and EXEC as
+ * they come, because none of a truncated transaction is returned.
+ * Source: `loadAppendOnlyFiles` in Redis 7.2's aof.c.
  */
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
@@ -30,25 +29,25 @@ export interface AofLoadParts {
   readonly manifest: Manifest;
   /** `aof-load-truncated` */
   readonly loadTruncated: boolean;
-  /** Reads RDB data of so many bytes at most into the keyspace. */
+  /** Creates a reader that loads up to `size` bytes of RDB data into the keyspace. */
   newPreamble(size: number): PreambleReader;
   log(level: LogMessage['level'], message: string): void;
-  /** For durations. */
+  /** Monotonic time, for durations. */
   micros(): number;
 }
 
 export type LoadStep = 'file' | FileStep;
 
 /**
- * 'empty': there are files, and nothing in them. 'truncated': the last one was cut back. 'failed': the
- * server must not go on; the log says why.
+ * 'empty': all files are empty. 'truncated': the last file was truncated. 'failed': the server must
+ * not start, and the reason has been logged.
  */
 export type LoadResult = 'loaded' | 'truncated' | 'empty' | 'failed';
 
 const NONE = -1;
 
 export class AofLoad {
-  /** The outcome, once `step` has answered 'end'. */
+  /** The outcome, once `step` has returned 'end'. */
   result: LoadResult | undefined = undefined;
   /** Bytes of all files, and of the base. */
   readonly sizes: PartSizes;
@@ -57,11 +56,11 @@ export class AofLoad {
   private file: AofFile | undefined = undefined;
   private reader: AofFileReader | undefined = undefined;
   private began = 0;
-  /** Bytes of files that are done. */
+  /** Total size of the files already loaded. */
   private passed = 0;
   private wasTruncated = false;
   private readonly places = new PlaceReader();
-  /** Where the last command begins in the file that is read. */
+  /** Offset of the last command in the current file. */
   private lastCommandAt = NONE;
 
   constructor(private readonly parts: AofLoadParts) {
@@ -76,12 +75,12 @@ export class AofLoad {
     }
   }
 
-  /** Has the command that `step` came to, valid until the next step. */
+  /** The reader, positioned at the current command until the next step. */
   get commands(): AofReader {
     return this.reader!.commands;
   }
 
-  /** Where the data are in a history that replicas share, if the log ends with that. */
+  /** The replication ID and offset of the loaded data, if the AOF ends with them. */
   get place(): AofPosition | undefined {
     return this.places.place;
   }
@@ -91,7 +90,7 @@ export class AofLoad {
     return this.file?.name ?? '';
   }
 
-  /** Bytes read so far, of all files. */
+  /** Bytes read so far, across all files. */
   get bytesRead(): number {
     return this.passed + (this.reader?.offset ?? 0);
   }
@@ -113,7 +112,7 @@ export class AofLoad {
     return this.openNext();
   }
 
-  /** Stops: a command could not be executed. */
+  /** Aborts the load, after a command could not be executed. */
   abort(): void {
     this.reader?.close();
     this.reader = undefined;

@@ -1,8 +1,7 @@
 /**
- * The manifest on disk: reading it, and putting another in its place at one stroke.
- *
- * Whenever the machine stops, one of the two is there, whole: see storing.ts. The files that it names are
- * synced by whoever has written them, before.
+ * Reads the AOF manifest from disk, and replaces it atomically (storing.ts). After a crash, either
+ * the old or the new manifest is there in full. The caller must fsync the files that a manifest
+ * names before storing it.
  */
 import { join } from 'node:path';
 import { systemErrorText } from '../../text/system-error.js';
@@ -15,7 +14,8 @@ import { Storing, type StoringEnd } from './storing.js';
 
 export class ManifestStore {
   /**
-   * @param dir the server's working folder @param dirname `appenddirname`
+   * @param dir the server's working directory
+   * @param dirname `appenddirname`
    * @param filename `appendfilename`
    */
   constructor(
@@ -25,19 +25,20 @@ export class ManifestStore {
     readonly filename: string,
   ) {}
 
-  /** Where a file of the manifest is. */
+  /** The path of a file in the AOF directory. */
   path(name: string): string {
     return join(this.dir, this.dirname, name);
   }
 
-  /** The append-only folder. */
+  /** The AOF directory. */
   get folder(): string {
     return join(this.dir, this.dirname);
   }
 
   /**
-   * What is on disk; the empty manifest if there is none.
-   * @throws AofError it can't be read; what the disk throws if it can't be looked for
+   * Reads the manifest. Returns the empty manifest if there is none.
+   * @throws AofError if it is unreadable or malformed, or the file system's error if its path
+   *   cannot be checked
    */
   load(): Manifest {
     const path = this.path(manifestName(this.filename));
@@ -50,11 +51,11 @@ export class ManifestStore {
   }
 
   /**
-   * Makes sure that there are no files with data that the manifest should name and doesn't, for it is
-   * missing, or its end is: the log would go on without them, and overwrite them in the end. (Redis does
-   * that, and says nothing.) What a start or a rewrite leaves that was cut short, an empty incr file
-   * or the next base, is no such file.
-   * @throws AofError there are
+   * Refuses to start if there are AOF files with data that a missing or truncated manifest does not
+   * name. The server would otherwise start without that data and eventually overwrite it, as Redis
+   * silently does. Leftovers of an interrupted startup or rewrite (an empty incr file, or the next
+   * base file) are allowed.
+   * @throws AofError if there are such files
    */
   refuseOrphans(manifest: Manifest): void {
     const { dirname, filename, files, folder } = this;
@@ -78,8 +79,9 @@ export class ManifestStore {
   }
 
   /**
-   * A log is being switched on: its base and incr file are about to get their names, before any manifest
-   * has them. Until one does, the temporary manifest tells such files from orphans.
+   * Creates the temporary manifest as a marker while the AOF is being enabled. The new base and
+   * incr files get their final names before any manifest lists them, and the marker distinguishes
+   * them from orphans.
    * @throws AofError
    */
   announceSwitch(): void {
@@ -91,8 +93,8 @@ export class ManifestStore {
   }
 
   /**
-   * Goes on with such a switch that was cut short.
-   * @returns the manifest that counts
+   * At startup: completes an enabling of the AOF that a crash interrupted after `announceSwitch`.
+   * @returns the manifest to use
    * @throws AofError
    */
   finishSwitch(manifest: Manifest): Manifest {
@@ -100,7 +102,7 @@ export class ManifestStore {
     if (!files.isFile(this.path(tempManifestName(filename)))) return manifest;
     const withIncr = manifest.withNextIncr(filename).withIncrRewritten(1);
     const incr = this.path(withIncr.lastIncr!.name);
-    // An empty one may be that of a usual rewrite, and the base that of an earlier one.
+    // An empty incr file may be left from a normal rewrite, and the base file from an earlier one.
     if (!files.isFile(incr) || files.sizeOf(incr) === 0) return manifest;
     const found = (['rdb', 'aof'] as const)
       .map((format) => withIncr.withNextBase(filename, format))
@@ -110,16 +112,16 @@ export class ManifestStore {
     return found[0]!;
   }
 
-  /** When what it is made of was last changed, Unix ms; 0: there is no log. */
+  /** When the AOF was last changed, in Unix ms; 0 if there is none. */
   changedMs(manifest: Manifest): number {
     const last = manifest.parts.at(-1);
-    // A Redis before 7.0 has but one file.
+    // Redis before 7.0 has a single file and no manifest.
     return this.files.changedMs(
       last === undefined ? join(this.dir, this.filename) : this.path(last.name),
     );
   }
 
-  /** Makes the folder unless it is there. @throws AofError */
+  /** Creates the AOF directory if needed. @throws AofError */
   makeFolder(): void {
     const { dirname, folder } = this;
     this.attempt(
@@ -132,7 +134,7 @@ export class ManifestStore {
     );
   }
 
-  /** Puts this manifest in the place of the one on disk. @throws AofError see Storing */
+  /** Replaces the manifest on disk, synchronously. @throws AofError */
   store(manifest: Manifest): void {
     let failed: AofError | undefined;
     this.storing(manifest, (error) => {
@@ -141,7 +143,7 @@ export class ManifestStore {
     if (failed !== undefined) throw failed;
   }
 
-  /** The same, while the event loop goes on: see Storing. */
+  /** Like `store`, but the fsyncs run in the background. */
   storeLater(manifest: Manifest, onEnd: StoringEnd): Storing {
     const storing = this.storing(manifest, onEnd);
     storing.resume();
@@ -152,7 +154,7 @@ export class ManifestStore {
     return new Storing(this.files, this.folder, this.filename, manifest, onEnd);
   }
 
-  /** Whether the append-only file is one of a Redis before 7.0. */
+  /** Whether the AOF is a single file from Redis before 7.0. */
   needsUpgrade(manifest: Manifest): boolean {
     return needsUpgrade(manifest, this.filename, {
       hasOldFile: this.files.isFile(join(this.dir, this.filename)),
@@ -162,8 +164,8 @@ export class ManifestStore {
   }
 
   /**
-   * Moves that file into the folder, as base. The manifest names it first: if the move does not come
-   * about, the next start repeats it.
+   * Moves an old single-file AOF into the AOF directory, as the base file. The manifest is stored
+   * first, so that the next startup repeats an interrupted move.
    * @throws AofError
    */
   upgrade(): Manifest {
@@ -188,8 +190,8 @@ export class ManifestStore {
 }
 
 /**
- * Reads a manifest file.
- * @throws AofError it can't be opened or read
+ * Reads and parses a manifest file.
+ * @throws AofError if it cannot be opened or read
  */
 export function readManifest(files: Disk, path: string): Manifest | ManifestFault {
   let fd = -1;

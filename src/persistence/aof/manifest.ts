@@ -1,35 +1,37 @@
 /**
- * The manifest of a multi-part append-only file: which files it is made of, in which order.
+ * The manifest of a multi-part AOF: the list of its files, in load order.
  *
  *     appendonlydir/
- *       appendonly.aof.2.base.rdb      base: the data set as of the last rewrite, at most one
- *       appendonly.aof.4.incr.aof      incr: the commands since then, file after file
+ *       appendonly.aof.2.base.rdb      base: the data set as of the last rewrite; at most one
+ *       appendonly.aof.4.incr.aof      incr: the commands since then
  *       appendonly.aof.5.incr.aof
- *       appendonly.aof.1.base.rdb      history: what a rewrite has replaced, to be deleted
+ *       appendonly.aof.1.base.rdb      history: replaced by a rewrite, and to be deleted
  *       appendonly.aof.manifest        "file appendonly.aof.2.base.rdb seq 2 type b\n" …
  *
- * What the manifest doesn't name isn't part of the data, so replacing that one file by a rename changes
- * any number of files at once. A Manifest never changes: each step gives a new one, which counts when it
- * is on disk (manifest-store.ts), so a step that fails leaves nothing to undo.
+ * Only files in the manifest are part of the AOF, so renaming one manifest over another switches
+ * any number of files atomically. A Manifest is immutable. Each operation returns a new one, which
+ * takes effect once it is stored (manifest-store.ts), so a failed operation needs no rollback.
  *
- * Invariants: sequence numbers of incr files rise; a number that a file still has is never given again.
+ * Invariants: the sequence numbers of incr files increase, and the number of an existing file is
+ * never reused.
  *
- * Source: Redis 7.2's aof.c; https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/
+ * Source: Redis 7.2's aof.c;
+ * https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/
  */
 import { quoteBytes } from '../../text/quote.js';
 
-/** What a file is to the whole, in the manifest's letters. */
+/** Base, incr or history, as written in the manifest. */
 export type AofFileType = 'b' | 'i' | 'h';
 
 export interface AofFile {
-  /** A plain name, within the append-only folder. */
+  /** A file name without a path, in the AOF directory. */
   readonly name: string;
-  /** 1 or more; a manifest written by others may have negative ones. */
+  /** 1 or more, except that a manifest from elsewhere may have negative numbers. */
   readonly seq: number;
   readonly type: AofFileType;
 }
 
-/** What a base file holds: RDB data, or commands. */
+/** The content of a base file: RDB data, or commands. */
 export type BaseFormat = 'rdb' | 'aof';
 
 const INCR_NAME_END = '.incr.aof';
@@ -38,9 +40,9 @@ export class Manifest {
   static readonly EMPTY = new Manifest(undefined, [], [], 0, 0);
 
   /**
-   * @param history files that a rewrite has replaced, oldest incr file first
-   * @param baseSeq the highest number ever given to a base file, as far as is known
-   * @param incrSeq … and to an incr file
+   * @param history files replaced by a rewrite, oldest incr file first
+   * @param baseSeq the highest known sequence number of a base file
+   * @param incrSeq the same for incr files
    */
   private constructor(
     readonly base: AofFile | undefined,
@@ -50,12 +52,13 @@ export class Manifest {
     readonly incrSeq: number,
   ) {}
 
-  /** A manifest of these files, which must keep the invariants: parseManifest sees to it. */
+  /** Builds a manifest from files that satisfy the invariants, which `parseManifest` checks. */
   static of(files: readonly AofFile[]): Manifest {
     const base = files.find((file) => file.type === 'b');
     const incr = files.filter((file) => file.type === 'i');
     const history = files.filter((file) => file.type === 'h');
-    // Redis forgets the numbers of history files; a new file must not be one that is to be deleted.
+    // Unlike Redis, count history files too, so that a new file never gets the name of one that
+    // awaits deletion.
     const oldIncr = history.filter((file) => file.name.endsWith(INCR_NAME_END));
     const oldBase = history.filter((file) => !file.name.endsWith(INCR_NAME_END));
     return new Manifest(
@@ -67,12 +70,12 @@ export class Manifest {
     );
   }
 
-  /** Whether there is anything to load. */
+  /** Whether there is nothing to load. */
   get isEmpty(): boolean {
     return this.base === undefined && this.incr.length === 0;
   }
 
-  /** The files to be loaded, in their order. */
+  /** The files to load, in order. */
   get parts(): readonly AofFile[] {
     return this.base === undefined ? this.incr : [this.base, ...this.incr];
   }
@@ -88,7 +91,7 @@ export class Manifest {
     return this.history.map((file) => file.name).filter((name) => !needed.has(name));
   }
 
-  /** Gives the next base file its name; the one before becomes history. */
+  /** Adds a new base file. The previous one becomes history. */
   withNextBase(appendFilename: string, format: BaseFormat): Manifest {
     const seq = this.baseSeq + 1;
     const base: AofFile = { name: `${appendFilename}.${seq}.base.${format}`, seq, type: 'b' };
@@ -104,19 +107,25 @@ export class Manifest {
     return new Manifest(this.base, incr, this.history, this.baseSeq, seq);
   }
 
-  /** Incr files become history, as the base holds what they do. @param kept how many of the last stay */
+  /**
+   * Marks incr files as history, once a new base contains their data. @param kept how many of the
+   * newest stay
+   */
   withIncrRewritten(kept: number): Manifest {
     const split = Math.max(0, this.incr.length - kept);
     const history = [...this.incr.slice(0, split).map(asHistory), ...this.history];
     return new Manifest(this.base, this.incr.slice(split), history, this.baseSeq, this.incrSeq);
   }
 
-  /** Forgets the history: to be stored before its files are deleted. */
+  /** Drops the history entries. Store the result before deleting their files. */
   withoutHistory(): Manifest {
     return new Manifest(this.base, this.incr, [], this.baseSeq, this.incrSeq);
   }
 
-  /** Takes the one file of a Redis before 7.0 for its base, under its own name. */
+  /**
+   * The manifest for a single-file AOF from Redis before 7.0, which becomes the base under its old
+   * name.
+   */
   static upgraded(appendFilename: string): Manifest {
     return Manifest.of([{ name: appendFilename, seq: 1, type: 'b' }]);
   }
@@ -140,12 +149,12 @@ function formatFile({ name, seq, type }: AofFile): string {
   return `file ${spell(name)} seq ${seq} type ${type}\n`;
 }
 
-/** A name as a word of the manifest: quoted where it would not be read back as it is. */
+/** Quotes a file name if the manifest parser needs that. */
 function spell(name: string): string {
   return PLAIN.test(name) ? name : quoteBytes(Buffer.from(name));
 }
 
-/** Printable ASCII without blank, quote and backslash. */
+/** Printable ASCII except space, quotes and backslash. */
 const PLAIN = /^[!#-&(-[\]-~]+$/;
 
 // ------------------------------------------------------------------------------------------ names
@@ -155,20 +164,22 @@ export function manifestName(appendFilename: string): string {
   return `${appendFilename}.manifest`;
 }
 
-/** Where the next manifest is written before it takes the other's place. */
+/** The temporary file that is renamed over the manifest. */
 export function tempManifestName(appendFilename: string): string {
   return `temp-${appendFilename}.manifest`;
 }
 
 /**
- * Where commands are gathered while the append-only file is being switched on: they count only once
- * there is a base.
+ * The incr file that collects commands while the AOF is being enabled. It becomes valid only once
+ * there is a base file.
  */
 export function tempIncrName(appendFilename: string): string {
   return `temp-${appendFilename}.incr`;
 }
 
-/** What file of a log a name stands for, if it is one that `withNextBase` or `withNextIncr` gives. */
+/**
+ * Parses a file name generated by `withNextBase` or `withNextIncr`. Undefined for any other name.
+ */
 export function aofPartOf(
   name: string,
   appendFilename: string,
@@ -180,18 +191,18 @@ export function aofPartOf(
   return { seq: Number(seq), type: type === 'incr.aof' ? 'i' : 'b' };
 }
 
-/** What stands in the folders when the server starts. */
+/** What exists on disk at startup. */
 export interface AofSurroundings {
-  /** Whether a file of that name is beside the append-only folder. */
+  /** Whether a file named `appendfilename` exists in the working directory. */
   readonly hasOldFile: boolean;
   readonly hasFolder: boolean;
-  /** Whether a file of that name is within the append-only folder. */
+  /** Whether a file named `appendfilename` exists in the AOF directory. */
   readonly hasMovedFile: boolean;
 }
 
 /**
- * Whether the append-only file is one of a Redis before 7.0, to be moved into the folder; or such a move
- * was cut short behind its first step.
+ * Whether a single-file AOF from Redis before 7.0 must be moved into the AOF directory. Also true
+ * if such a move was interrupted after the manifest was stored.
  */
 export function needsUpgrade(
   manifest: Manifest,

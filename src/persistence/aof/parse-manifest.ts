@@ -1,38 +1,38 @@
 /**
- * Reads a manifest's text.
+ * Parses an AOF manifest (Redis: `aofLoadManifestFromFile`).
  *
  *     # a comment
  *     file "odd name.1.base.rdb" seq 1 type b
  *
- * A line is pairs of word and value: file, seq and type must be there, in any order; other pairs are
- * of later versions and passed over. What is wrong is told as Redis tells it: the line's number, the
- * line, the reason. Redis reads pieces of 1024 bytes at most, and C strings, so a longer line or a NUL
- * byte is "too long".
+ * A line consists of key-value pairs. `file`, `seq` and `type` are required, in any order; unknown
+ * keys are ignored. Errors are reported as in Redis, with the line number, the line and the reason.
+ * Redis reads lines as C strings of up to 1024 bytes, so a longer line or a NUL byte counts as "too
+ * long".
  */
 import { splitArgs } from '../../text/quote.js';
 import { type AofFile, type AofFileType, Manifest } from './manifest.js';
 
-/** Longest line, its newline included, in bytes. */
+/** Maximum line length in bytes, including the newline. */
 export const MANIFEST_LINE_MAX = 1024;
-/** Bigger than any manifest in earnest: some hundred thousand files. */
+/** More than any real manifest: enough for hundreds of thousands of files. */
 export const MANIFEST_MAX_BYTES = 64 * 1024 * 1024;
-/** A file's line has so many words at least. */
+/** Minimum number of fields in a line. */
 const WORDS_MIN = 6;
 
 const LF = 10;
 const HASH = 35;
 
-/** Why a manifest can't be read. */
+/** A syntax error in a manifest. */
 export class ManifestFault {
   constructor(
     readonly reason: string,
-    /** From 1; 0 when there is none. */
+    /** One-based; 0 if no line is concerned. */
     readonly lineNumber: number,
-    /** The line, trimmed, as bytes in latin1; undefined where Redis shows none. */
+    /** The trimmed line, as Latin-1. Undefined where Redis does not show it. */
     readonly line: string | undefined,
   ) {}
 
-  /** What Redis logs as warnings, one message after the other, before it gives up. */
+  /** The warnings that Redis logs before it exits, in order. */
   get messages(): readonly string[] {
     const shown = this.line === undefined ? [] : [this.position, `>>> '${this.line}'\n`];
     return ['\n*** FATAL AOF MANIFEST FILE ERROR ***\n', ...shown, `${this.reason}\n`];
@@ -45,7 +45,6 @@ export class ManifestFault {
 
 const INVALID = 'Invalid AOF manifest file format';
 
-/** @returns the manifest, or what is wrong with it */
 export function parseManifest(bytes: Uint8Array): Manifest | ManifestFault {
   if (bytes.length === 0) return new ManifestFault('Found an empty AOF manifest', 0, undefined);
   const files: AofFile[] = [];
@@ -71,14 +70,14 @@ export function parseManifest(bytes: Uint8Array): Manifest | ManifestFault {
   return Manifest.of(files);
 }
 
-/** Offset behind the line that begins at `at`, or behind the most that a line may have. */
+/** The offset after the line that starts at `at`, limited to the maximum line length. */
 function lineEnd(bytes: Uint8Array, at: number): number {
   const limit = Math.min(bytes.length, at + MANIFEST_LINE_MAX);
   const newline = bytes.indexOf(LF, at);
   return newline < 0 || newline >= limit ? limit : newline + 1;
 }
 
-/** Whether it ends with a newline, and has no NUL byte that hides it. */
+/** Whether it ends with a newline and contains no NUL byte. */
 function isLine(piece: Uint8Array): boolean {
   return piece[piece.length - 1] === LF && !piece.includes(0);
 }
@@ -87,7 +86,7 @@ function trim(line: string): string {
   return line.replace(/^[ \t\r\n]+/, '').replace(/[ \t\r\n]+$/, '');
 }
 
-/** @returns the file, or what is wrong */
+/** @returns the file, or an error message */
 function parseLine(line: string): AofFile | string {
   const words = splitArgs(line);
   if (words === undefined || words.length < WORDS_MIN || words.length % 2 !== 0) return INVALID;
@@ -98,7 +97,7 @@ function parseLine(line: string): AofFile | string {
     const value = Buffer.from(words[i + 1]!);
     switch (Buffer.from(words[i]!).toString('latin1').toLowerCase()) {
       case 'file':
-        // A line end that was damaged has made one line of two.
+        // Two `file` keys: a corrupt newline has joined two lines.
         if (name !== undefined) return INVALID;
         name = value.toString();
         if (/[/\\]/.test(name)) return "File can't be a path, just a filename";
@@ -116,7 +115,7 @@ function parseLine(line: string): AofFile | string {
   return { name, seq, type: type as AofFileType };
 }
 
-/** What is wrong with a file behind those before it, if anything. */
+/** Checks a file against the preceding ones. @returns an error message, if any */
 function misplaced(
   file: AofFile,
   before: readonly AofFile[],

@@ -1,21 +1,21 @@
 /**
- * Where the log's data are in a history that replicas share, as annotations: so that a restart costs nobody
- * a full synchronization.
+ * Records the replication ID and offset in the AOF, as annotations, so that a restart does not
+ * force a full sync. Redis 7.0 and later skip these lines.
  *
- *     #HISTORY:<id>\r\n              once in a file, and when it is another
- *     *3\r\n$3\r\nSET\r\n …          the commands of a turn
- *     #AT:<offset>:<database>\r\n    the data contain so many bytes of the stream now
+ *     #HISTORY:<id>\r\n              once per file, and when the replication ID changes
+ *     *3\r\n$3\r\nSET\r\n …          the commands of one turn
+ *     #AT:<offset>:<database>\r\n    the replication offset after them
  *
- * The place counts only at the end of the log: no command may stand behind it. PINGs are in the stream and
- * in no log, so an offset can't be reckoned from commands. Redis skips these lines from 7.0 on.
+ * A position is valid only if no command follows it in the AOF. The offset cannot be computed from
+ * the commands, because the replication stream also contains PINGs.
  */
 
-/** A place in a history. */
+/** A replication position: ID, offset and selected database. */
 export interface AofPosition {
   readonly id: string;
-  /** Bytes of the stream that the data have behind them. */
+  /** The replication offset. */
   readonly offset: number;
-  /** The database that the stream's next command is for. */
+  /** The selected database of the replication stream. */
   readonly db: number;
 }
 
@@ -26,15 +26,15 @@ export class PlaceWriter {
   private offset = NOWHERE;
   private sequence = NOWHERE;
 
-  /** Another file begins. */
+  /** Called when a new file starts. */
   reset(): void {
     this.id = '';
     this.offset = NOWHERE;
   }
 
   /**
-   * @param sequence how many commands there were so far
-   * @returns the lines that say so; '': the file ends with them already
+   * @param sequence the number of commands propagated so far
+   * @returns the annotation lines, or '' if the file already ends with this position
    */
   note({ db, id, offset }: AofPosition, sequence: number): string {
     const isSame = id === this.id;
@@ -54,16 +54,16 @@ export class PlaceReader {
   private id = '';
   private db = 0;
   private offset = NOWHERE;
-  /** Where the last place stands in the file that is read. */
+  /** File offset of the last position annotation in the current file. */
   private readAt = NOWHERE;
 
-  /** The place of all that was read so far, if it is said. */
+  /** The position at the end of what has been read, if it is recorded. */
   get place(): AofPosition | undefined {
     const { db, id, offset } = this;
     return offset === NOWHERE || id === '' ? undefined : { db, id, offset };
   }
 
-  /** Takes an annotation. @param at where it stands in the file */
+  /** Processes an annotation. @param at its file offset */
   take(line: string, at: number): void {
     const history = HISTORY.exec(line);
     if (history !== null) {
@@ -77,7 +77,10 @@ export class PlaceReader {
     this.readAt = at;
   }
 
-  /** A file was read. @param lastCommandAt where its last command begins; negative: it has none */
+  /**
+   * Called at the end of a file. @param lastCommandAt the offset of its last command, negative if
+   * it has none
+   */
   endFile(lastCommandAt: number): void {
     if (lastCommandAt > this.readAt) this.offset = NOWHERE;
     this.readAt = NOWHERE;

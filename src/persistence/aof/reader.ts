@@ -1,38 +1,40 @@
 /**
- * Reads the commands of an append-only file of any size, block by block.
+ * Parses the commands of an AOF file of any size, block by block.
  *
- *     file   ... whole commands | *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100\r\nvvvv...
- *     block      [ parsed, batch by batch ][ unfinished: moved to the front, more is read behind it ]
+ *     file   ... complete commands | *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100\r\nvvvv...
+ *     block      [ parsed in batches ][ incomplete: moved to the front, and more is read after it ]
  *
- * A file that the server was writing when it died ends in the middle of a command, or of a MULTI: it is
- * *torn*, and right up to the last point where neither was the case (`validUpTo`). Anything else that is
- * no command is damage: the file is *bad*. So a file is whole, torn or bad (or can't be read), and that
- * verdict comes with the place.
+ * At the end, the reader gives a verdict on the file, with the offset of the problem:
  *
- * The grammar is the one that servers write, to the byte: `*` and `$` with digits alone, CRLF, no empty
- * commands. Redis's own loader looks away at more; its check tool doesn't.
+ *     whole        the file ends after a complete command
+ *     torn         it ends inside a command or a MULTI, as after a crash; it is valid up to `validUpTo`
+ *     bad          it contains something that is not a command
+ *     unreadable   a read has failed
  *
- * Memory is for one block, or one command: no length is believed that goes beyond the file's end.
- * `next` allocates nothing: a load spends its time in the commands, not here.
+ * The grammar is exactly what servers write: `*` and `$` followed only by digits, CRLF, and no
+ * empty commands. Redis's loader is more lenient; its check tool is not.
+ *
+ * Memory use is one block or one command, since a length that reaches past the end of the file is
+ * not trusted. `next` allocates nothing.
  */
 import { Args } from '../../resp/args.js';
 
-/** Where the bytes come from: Disk.read of an open file. */
+/** `Disk.read`, bound to an open file. */
 export type ReadAt = (buf: Uint8Array, off: number, len: number, position: number) => number;
 
 export type AofVerdict =
   | { readonly kind: 'whole' }
-  /** It ends too early: cut off at `validUpTo`, it is whole. */
+  /** Truncated: cutting the file at `validUpTo` makes it whole. */
   | {
       readonly kind: 'torn';
       readonly validUpTo: number;
-      /** Where the unfinished command or MULTI begins. */
+      /** Offset of the incomplete command or MULTI. */
       readonly offset: number;
       readonly reason: string;
-      /** Whether all commands are complete, but for the EXEC that is missing. */
+      /** Whether all commands are complete and only the EXEC is missing. */
       readonly lacksExec: boolean;
     }
-  /** It isn't what a server has written. */
+  /** Malformed. */
   | {
       readonly kind: 'bad';
       readonly validUpTo: number;
@@ -42,16 +44,16 @@ export type AofVerdict =
   | { readonly kind: 'unreadable'; readonly offset: number; readonly error: unknown };
 
 const BLOCK_BYTES = 1024 * 1024;
-/** At most so many commands are parsed at one go, and about so many arguments. */
+/** Limits of a batch: commands, and approximate number of arguments. */
 const BATCH_COMMANDS = 256;
 const BATCH_ARGS = 4096;
-/** Longest command, in bytes: offsets are 32-bit integers. */
+/** Maximum command size in bytes, since buffer offsets are 32-bit integers. */
 export const COMMAND_MAX_BYTES = 0x7fffffff - BLOCK_BYTES;
-/** Longest annotation, its line end included, in bytes. */
+/** Maximum annotation length in bytes, including the line ending. */
 export const ANNOTATION_MAX = 1024;
-/** Least bytes of an argument: `$0\r\n\r\n`. */
+/** Size of the shortest argument: `$0\r\n\r\n`. */
 const ARG_MIN_BYTES = 6;
-/** Longest line of a number: `*`, digits, CRLF. */
+/** Limit for the digits of a count or length. */
 const DIGITS_MAX = 10;
 
 const CR = 13;
@@ -60,25 +62,26 @@ const HASH = 35;
 const STAR = 42;
 const DOLLAR = 36;
 
-/** What `number` answers beside a number. */
+/** Error results of `number`: incomplete, and malformed. */
 const SHORT = -1;
 const BROKEN = -2;
 
 export class AofReader {
-  /** The command that `next` came to: valid until the next call. */
+  /** The current command, valid until the next call of `next`. */
   readonly args: Args;
-  /** Where it begins in the file. */
+  /** File offset of the current command. */
   offset = 0;
-  /** The file, once `next` has come to its end. */
+  /** The verdict on the file, once `next` has returned false. */
   verdict: AofVerdict | undefined = undefined;
-  /** Unix time in seconds of the last time annotation that was parsed; 0: there was none. */
+  /** The last parsed timestamp annotation, in Unix seconds; 0 if there was none. */
   timestamp = 0;
-  /** Up to where the file is whole: outside of any command and MULTI, of those that `next` has given. */
+  /** The end of the last consumed command that is not inside an open MULTI. */
   validUpTo: number;
   /** Whether `next` is between MULTI and EXEC. */
   inMulti = false;
 
-  // The batch: what its arguments are, per command its first argument, how many it has, where it begins.
+  // The batch: each argument's offset and length, and each command's first argument, argument count
+  // and start.
   buf = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   offs = new Int32Array(BATCH_ARGS);
   lens = new Int32Array(BATCH_ARGS);
@@ -89,28 +92,31 @@ export class AofReader {
   count = 0;
   private taken = 0;
 
-  /** Place of buf[0] in the file. */
+  /** File offset of buf[0]. */
   private base: number;
   private at = 0;
   private end = 0;
 
-  /** Behind the line that `number` has read. */
+  /** Buffer offset after the line that `number` has read. */
   private behind = 0;
-  /** Bytes, from `at` on, without which the unfinished command can't go on. */
+  /** Bytes needed from `at` on before the incomplete command is worth parsing again. */
   private needed = 0;
-  /** What is wrong at `wrongAt`, for `next` to tell when it has come there. */
+  /** A parse error at `wrongAt`. `next` reports it after the commands that precede it. */
   private wrong = '';
   private wrongAt = 0;
 
   /**
-   * @param from where the commands begin (behind an RDB preamble)
-   * @param size the file's size in bytes
+   * @param from offset of the first command, which may follow an RDB preamble
+   * @param size file size in bytes
    */
   constructor(
     private readonly read: ReadAt,
     from: number,
     private readonly size: number,
-    /** Told of each annotation, maybe before the commands in front of it. */
+    /**
+     * Called for each annotation when it is parsed, which may be before earlier commands are
+     * returned.
+     */
     private readonly onAnnotation: (line: string, at: number) => void = () => {},
   ) {
     this.base = from;
@@ -119,17 +125,17 @@ export class AofReader {
     this.args = new Args(this.buf, this.offs, this.lens, this.hashes);
   }
 
-  /** Which of the commands that were parsed together `next` came to. */
+  /** Index of the current command in its batch. */
   get index(): number {
     return this.taken - 1;
   }
 
-  /** Whether the command that `next` came to is a MULTI. */
+  /** Whether the current command is a MULTI. */
   get opensTransaction(): boolean {
     return this.args.count === 1 && this.args.is(0, 'MULTI');
   }
 
-  /** Moves to the next command; false at the end, which `verdict` tells of. */
+  /** Moves to the next command. Returns false at the end, and sets `verdict`. */
   next(): boolean {
     if (this.verdict !== undefined) return false;
     if (this.taken > 0) this.passCommand();
@@ -142,7 +148,7 @@ export class AofReader {
     return true;
   }
 
-  /** Notes that the command before was one, and whether it opens or closes a MULTI. */
+  /** Consumes the previous command: updates `inMulti` and `validUpTo`. */
   private passCommand(): void {
     const { args } = this;
     if (args.count === 1) {
@@ -152,7 +158,7 @@ export class AofReader {
     if (!this.inMulti) this.validUpTo = this.base + this.begin[this.taken]!;
   }
 
-  /** Parses a batch; false if there is none. */
+  /** Parses the next batch. Returns false if there is none. */
   private fill(): boolean {
     this.taken = 0;
     this.count = 0;
@@ -160,7 +166,7 @@ export class AofReader {
       if (this.wrong !== '') return this.judgeBad();
       this.parse();
       if (this.count > 0) return true;
-      // Annotations alone.
+      // Only annotations were parsed.
       if (!this.inMulti) this.validUpTo = this.base + this.at;
       if (this.wrong !== '') continue;
       if (this.base + this.end >= this.size || this.needed > this.size - this.base - this.at) {
@@ -176,7 +182,7 @@ export class AofReader {
 
   // --------------------------------------------------------------------------------------- blocks
 
-  /** Reads on behind what is unfinished. */
+  /** Moves the incomplete command to the front of the buffer, and reads more after it. */
   private readMore(): boolean {
     const left = this.end - this.at;
     let capacity = Math.max(BLOCK_BYTES, this.needed, left * 2);
@@ -201,7 +207,7 @@ export class AofReader {
     try {
       const got = this.read(this.buf, this.end, len, position);
       this.end += got;
-      // Somebody has made it shorter meanwhile.
+      // The file has been truncated since it was opened.
       if (got === 0) return this.judgeEnd();
       return true;
     } catch (error) {
@@ -212,7 +218,7 @@ export class AofReader {
 
   // -------------------------------------------------------------------------------------- parsing
 
-  /** Parses the commands that are there from `at` on, up to a full batch. */
+  /** Parses complete commands from `at` on, up to a full batch. */
   private parse(): void {
     const { buf, end, first, argc, begin } = this;
     let { offs, lens, hashes } = this;
@@ -234,7 +240,7 @@ export class AofReader {
         continue;
       }
       const start = at;
-      // *<count>\r\n: one digit is nearly all there is.
+      // *<count>\r\n, with a fast path for one digit.
       let c = buf[at + 1]! - 48;
       let multi: number;
       if (c > 0 && c <= 9 && at + 4 <= end && buf[at + 2] === CR && buf[at + 3] === LF) {
@@ -253,7 +259,7 @@ export class AofReader {
         if (count > 0) break;
         if (multi > offs.length) {
           this.needed = at - start + multi * ARG_MIN_BYTES;
-          // A count alone is no reason for tables: the bytes must be there.
+          // Grow the tables only once the bytes are there, since the count may be corrupt.
           if (end - start < this.needed) break;
           this.growTables(multi);
           ({ offs, lens, hashes } = this);
@@ -320,7 +326,7 @@ export class AofReader {
     this.count = count;
   }
 
-  /** @returns the offset behind the annotation at `at`; negative: it is unfinished, or none */
+  /** @returns the offset after the annotation at `at`, or -1 if it is incomplete or malformed */
   private annotation(at: number): number {
     const { buf, end } = this;
     const newline = buf.subarray(at, Math.min(end, at + ANNOTATION_MAX)).indexOf(LF);
@@ -342,7 +348,7 @@ export class AofReader {
     return at + newline + 1;
   }
 
-  /** An argument's length, from the line at `at`; negative as `number`. */
+  /** Parses the `$<length>` line at `at`. Returns SHORT or BROKEN like `number`. */
   private argumentLength(at: number): number {
     if (at < this.end && this.buf[at] !== DOLLAR) {
       this.fail(at, "an argument's length was expected");
@@ -351,7 +357,10 @@ export class AofReader {
     return this.number(at, "argument's length");
   }
 
-  /** The number behind a line's first byte: digits alone. Sets `behind`. @param what for errors */
+  /**
+   * Parses the digits after a line's type byte, and sets `behind`. @param what names the number in
+   * errors
+   */
   private number(at: number, what: string): number {
     const { buf, end } = this;
     const limit = Math.min(end, at + 1 + DIGITS_MAX);
@@ -388,7 +397,7 @@ export class AofReader {
     return false;
   }
 
-  /** The file's end, or a length that goes beyond it. */
+  /** Gives the verdict at the end of the file, or for a length that reaches past it. */
   private judgeEnd(): boolean {
     const offset = this.base + this.at;
     const { validUpTo } = this;

@@ -1,11 +1,11 @@
 /**
- * A manifest on its way to the disk.
+ * Replaces the AOF manifest atomically (Redis: `writeAofManifestFile`).
  *
- *     written beside the old one ── synced ── named as the manifest ── folder synced
- *                                  (thread)                             (thread)
+ *     write a temporary file ── fsync ── rename ── fsync the directory
+ *                             (thread)                  (thread)
  *
- * Up to the new name the old manifest counts, from there on this one. Syncs take milliseconds, so they
- * are left to a thread while the event loop goes on; who can't wait has the rest done at once.
+ * The old manifest is in effect until the rename. The fsyncs take milliseconds, so they run in the
+ * thread pool. A caller that cannot wait completes the remaining steps synchronously with `finish`.
  */
 import { join } from 'node:path';
 import { systemErrorText } from '../../text/system-error.js';
@@ -15,9 +15,9 @@ import { type Manifest, manifestName, tempManifestName } from './manifest.js';
 
 interface Step {
   now(): void;
-  /** The same in a thread. */
+  /** The asynchronous variant, if there is one. */
   later?(done: Done): void;
-  /** What Redis logs when it fails. */
+  /** Redis's log message for a failure of this step. */
   complaint(why: string): string;
 }
 
@@ -31,10 +31,11 @@ export class Storing {
   private fd = -1;
 
   /**
-   * Does nothing yet.
-   * @param folder the append-only folder @param filename `appendfilename`
-   * @param onEnd told once what has gone wrong, if anything, and whether this manifest is the one that
-   *   counts now: if only the folder could not be synced, it is
+   * Prepares the steps; `resume` or `finish` runs them.
+   * @param folder the AOF directory
+   * @param filename `appendfilename`
+   * @param onEnd called once, with the error if any, and whether the new manifest is in effect. It
+   *   is if only the directory's fsync failed.
    */
   constructor(
     private readonly files: Disk,
@@ -85,12 +86,12 @@ export class Storing {
     return this.at === this.steps.length;
   }
 
-  /** Does what is left to do at once. */
+  /** Runs the remaining steps synchronously. */
   finish(): void {
     while (!this.isOver) this.stepNow();
   }
 
-  /** Does what is left to do, and what takes long in a thread. */
+  /** Runs the remaining steps, with the fsyncs in the background. */
   resume(): void {
     while (!this.isOver) {
       const { at } = this;
@@ -100,7 +101,7 @@ export class Storing {
         continue;
       }
       step.later((error) => {
-        // `finish` may have been there first.
+        // `finish` may have completed this step in the meantime.
         if (this.at !== at) return;
         this.stepped(error);
         this.resume();
@@ -137,7 +138,10 @@ export class Storing {
     }
   }
 
-  /** A thread that is at work on it yet does no harm: it syncs nothing, or what has its number now. */
+  /**
+   * A background fsync may still be pending. That is harmless: it fails, or syncs the file that
+   * reuses the descriptor.
+   */
   private close(): void {
     if (this.fd >= 0) this.files.close(this.fd);
     this.fd = -1;

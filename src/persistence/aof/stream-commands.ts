@@ -1,22 +1,22 @@
 /**
- * A stream as the commands that make it anew: entries under their own IDs, then its counters, then
- * each group with what is pending for whom.
+ * Serializes a stream as commands: the entries with their IDs, then the counters, then each
+ * consumer group with its pending entries list (PEL).
  *
  *     XADD key ID field value …                                     for every entry
  *     XSETID key lastID ENTRIESADDED n MAXDELETEDID ID
  *     XGROUP CREATE key group lastID                                for every group
  *     XGROUP SETID key group lastID ENTRIESREAD n                   … if it is known; Redis 6.2 refuses it
  *     XCLAIM key group consumer 0 ID TIME ms RETRYCOUNT n JUSTID FORCE
- *     XGROUP CREATECONSUMER key group consumer                      for those with nothing pending
+ *     XGROUP CREATECONSUMER key group consumer                      for consumers with nothing pending
  *     XCLAIM key group consumer 0 0-0 IDLE ms TIME ms               its times (commands/stream/propagate.ts)
  *     XNACK key group FAIL IDS 1 ID RETRYCOUNT n FORCE              for released entries
  *     XCFGSET key …, XIDMPRECORD key producer message ID            if IDMP was used
  *
- * Two things have no command, and come before the entries, while the stream is still empty:
- *
- * - The counters of IDMP are restored as an empty stream that has them.
- * - XCLAIM and XNACK need the entry. For a pending entry that was deleted, a placeholder is added, claimed and
- *   trimmed away, and XSETID sets the last ID back.
+ * Two kinds of state have no command of their own. They are written first, while the stream is
+ * still empty:
+ * - The IDMP counters, as a RESTORE of an empty stream that has them.
+ * - Pending entries that were deleted from the stream. XCLAIM and XNACK need the entry, so a
+ *   placeholder is added, claimed and trimmed away, and XSETID resets the last ID.
  */
 
 import { scratch } from '../../datastructs/memory/scratch.js';
@@ -43,7 +43,7 @@ import { commandHead, wordsOf } from './command-writer.js';
 
 const XADD = wordsOf('XADD');
 const XADD_7 = commandHead(7, 'XADD');
-/** Adds an entry and trims it away: an empty stream is left. */
+/** Creates an empty stream, by adding an entry and trimming it away. */
 const NO_ENTRIES = wordsOf('MAXLEN', '0', '0-1', 'x', 'y');
 const XSETID = commandHead(7, 'XSETID');
 const ENTRIES_ADDED = wordsOf('ENTRIESADDED');
@@ -123,7 +123,10 @@ function* deletedPending(
   return isCreated;
 }
 
-/** The keys of a pending list, each valid until the next. The tree's blocks may move in between. */
+/**
+ * Iterates over the keys of a PEL. Each is valid until the next, and the tree's blocks may move in
+ * between.
+ */
 function* keysOf(pel: Rax): Generator<Uint8Array> {
   const it = new RaxIterator().attach(pel);
   for (let ok = it.first(); ok; ok = it.next()) yield it.key;
@@ -148,7 +151,7 @@ function* entryAdds(target: CommandTarget, stream: Stream): Work {
       writer.bulk(lp.buf, lp.off, lp.len);
     }
     if (writer.out.length < limit.at) continue;
-    // Blocks may move meanwhile, and others use the cursor.
+    // Seek again after the yield: blocks may move, and the cursor is shared.
     if (!from.copyFrom(id).increment()) return;
     yield;
     cursor.attach(stream).begin(from, end);
@@ -206,7 +209,10 @@ function* records(target: CommandTarget, idempotency: Idempotency): Work {
     yield* command(target, 'XIDMPRECORD', producer, message, `${id}`);
 }
 
-/** A command that is rare. @param words behind the key; latin1 */
+/**
+ * Writes any command, without pre-encoded parts. @param words the arguments after the key; strings
+ * are Latin-1
+ */
 function* command(target: CommandTarget, name: string, ...words: (string | Uint8Array)[]): Work {
   const { limit, writer } = target;
   writer.raw(commandHead(2 + words.length, name));
@@ -249,6 +255,6 @@ function claim(
   writer.raw(JUST_ID_FORCE);
 }
 
-// Scratch: their content means nothing between two steps.
+// Scratch objects, not valid across a yield.
 const cursor = scratch(new EntryCursor());
 const claimedId = new StreamId();

@@ -1,25 +1,26 @@
 /**
- * Writes the append-only file: when bytes go to the file, and when the file goes to the disk.
+ * Writes the AOF's incr file, and fsyncs it according to `appendfsync`.
  *
  *     commands -> CommandBuffer -- flush, at the end of the turn --> file -- fsync --> disk
  *
- *     appendfsync   fsync                                    a reply means
- *     always        with each flush, before the replies      it is on the disk
- *     everysec      once a second, on another thread         it is in the file (the process may die)
- *     no            the system's affair                      it is in the file
+ *     appendfsync   fsync                                    a reply means that the write
+ *     always        with each flush, before the replies      is on disk
+ *     everysec      once a second, in the thread pool        is in the page cache, and survives a process crash
+ *     no            left to the operating system             is in the page cache
  *
- * everysec: a write to a file that is being synced may have to wait for the sync, so for up to 2 s the
- * bytes stay here rather than stopping the event loop (`flush` says so); then they are written in any
- * case, which counts as a delay.
+ * With `everysec`, a write may block while an fsync of the file is running. The flush is therefore
+ * postponed for up to 2 s (`flush` returns false). After that it proceeds anyway, and counts in
+ * `aof_delayed_fsync`.
  *
- * A write that fails or goes in half is cut back, so that the file always ends with a whole command,
- * and the bytes stay here for another try; meanwhile `isFailing` has the server refuse writes. With
- * `always` there is no such way out: the change was made, the reply promises it, so the server ends.
+ * After a failed or short write the file is truncated, so that it ends with a complete command. The
+ * bytes stay in the buffer for a retry, and `isFailing` makes the server refuse writes meanwhile.
+ * With `always` the server exits instead, because the change has been made and its reply would
+ * promise durability.
  *
- * Invariant: the file's first `incrSize` bytes are the commands appended so far, those in the buffer
- * left out.
+ * Invariant: the file's first `incrSize` bytes are all appended commands except those still in the
+ * buffer.
  *
- * Source: flushAppendOnlyFile in Redis 7.2's aof.c, and bio.c.
+ * Source: `flushAppendOnlyFile` in Redis 7.2's aof.c, and bio.c.
  */
 import type { Args } from '../../resp/args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -40,34 +41,36 @@ export type AofLatencyEvent =
 export interface AofWriterParts {
   readonly files: Disk;
   readonly clock: {
-    /** The date, for stamps: Unix time in whole seconds. */
+    /** Unix time in whole seconds, for timestamp annotations. */
     unixSeconds(): number;
-    /** For periods: whole seconds of a clock that nobody sets. */
+    /** Monotonic time in whole seconds, for intervals. */
     seconds(): number;
-    /** For durations. */
+    /** Monotonic time, for durations. */
     micros(): number;
   };
   log(level: 'notice' | 'warning', message: string): void;
-  /** Ends the server with code 1, once the message is logged: what was promised can't be kept. */
+  /** Logs the message and exits with code 1, when durability can no longer be guaranteed. */
   fatal(message: string): void;
   /** Whether a worker is writing a snapshot. */
   isSaving(): boolean;
-  /** How much was passed on so far, with what was appended: PropagationApi.sequence. */
+  /**
+   * The number of commands propagated so far, including buffered ones (`PropagationApi.sequence`).
+   */
   sequence(): number;
-  /** Whether anybody wants to know how long operations take; and they are told, in microseconds. */
+  /** Whether the latency monitor is enabled. `onLatency` receives its samples, in microseconds. */
   timesWrites?(): boolean;
   onLatency?(event: AofLatencyEvent, micros: number): void;
-  /** Waits before each write: DEBUG AOF-FLUSH-SLEEP. */
+  /** Called before each write, for DEBUG AOF-FLUSH-SLEEP. */
   beforeWrite?(): void;
-  /** A sync on another thread has ended. */
+  /** A background fsync has finished. */
   onSynced?(): void;
 }
 
-/** Bytes stay here for so long while the file is being synced, in seconds. */
+/** How long a flush may be postponed during an fsync. */
 const POSTPONE_MAX_SECONDS = 2;
-/** Errors are logged again after so many seconds. */
+/** Minimum interval between log messages about write errors. */
 const ERROR_LOG_SECONDS = 30;
-/** A turn that has gathered so many bytes is written before its end. */
+/** A buffer of this size is flushed before the end of the turn. */
 const EARLY_BYTES = 32 * 1024 * 1024;
 const NONE = -1;
 
@@ -82,30 +85,30 @@ export class AofWriter {
   spares = false;
   /** Bytes of base and incr files together. */
   totalSize = 0;
-  /** Bytes of the file that is being written. */
+  /** Size of the current incr file. */
   incrSize = 0;
-  /** aof_delayed_fsync of INFO: how often a write could not wait for a sync any longer. */
+  /** `aof_delayed_fsync`: the number of writes that could no longer wait for an fsync. */
   delayedSyncs = 0;
-  /** Up to which `sequence` everything is on the disk: WAITAOF. */
+  /** All commands up to this `sequence` are fsynced. WAITAOF waits on it. */
   syncedSequence = 0;
 
   private readonly buffer = new CommandBuffer();
   private readonly places = new PlaceWriter();
   private fsyncPolicy: FsyncPolicy = 'everysec';
   private fd = NONE;
-  /** Up to where the file was handed to a sync. */
+  /** The file size when the last fsync was started. */
   private syncedSize = 0;
   private lastSyncAt = 0;
-  /** Jobs in their order; the first is under way. */
+  /** The queue of background fsyncs. The first is running. */
   private readonly syncs: SyncJob[] = [];
-  /** The one of the file that is being written. */
+  /** The queued or running fsync of the current file. */
   private pendingSync: SyncJob | undefined = undefined;
-  /** Since when bytes wait for a sync; 0: they don't. */
+  /** Since when the flush has been postponed; 0 if it is not. */
   private postponedSince = 0;
   private writeError: unknown = undefined;
   private syncError: unknown = undefined;
   private lastErrorLogAt = 0;
-  /** Whether the file ends with half a write that could not be cut back. */
+  /** Whether the file ends with a partial write that could not be truncated. */
   private isTorn = false;
 
   constructor(private readonly parts: AofWriterParts) {}
@@ -116,37 +119,40 @@ export class AofWriter {
     return this.fd !== NONE;
   }
 
-  /** aof_buffer_length of INFO: bytes that were not written yet. */
+  /** `aof_buffer_length`: bytes not written yet. */
   get pendingBytes(): number {
     return this.buffer.length;
   }
 
-  /** Memory of the buffer in bytes. */
+  /** Allocated size of the buffer. */
   get bufferBytes(): number {
     return this.buffer.bytes.length;
   }
 
-  /** aof_pending_bio_fsync of INFO: 1 while the file is being synced on another thread. */
+  /** `aof_pending_bio_fsync`: 1 while a background fsync of the file is pending. */
   get pendingSyncs(): number {
     return this.pendingSync === undefined ? 0 : 1;
   }
 
-  /** Whether bytes wait for a sync to end: flush again soon. */
+  /** Whether a flush is waiting for an fsync, and should be retried soon. */
   get isPostponed(): boolean {
     return this.postponedSince !== 0;
   }
 
-  /** Whether the last write or sync has failed: writes are refused, flush is tried every second. */
+  /**
+   * Whether the last write or fsync failed. Writes are then refused, and the flush is retried every
+   * second.
+   */
   get isFailing(): boolean {
     return this.writeError !== undefined || this.syncError !== undefined;
   }
 
-  /** Whether it was a write that failed. */
+  /** Whether the failure is that of a write rather than an fsync. */
   get isWriteFailing(): boolean {
     return this.writeError !== undefined;
   }
 
-  /** The system's words for what has failed. */
+  /** The system error text of the failure. */
   get failure(): string {
     return systemErrorText(this.syncError ?? this.writeError ?? new Error());
   }
@@ -158,7 +164,7 @@ export class AofWriter {
   /** `appendfsync` */
   set policy(policy: FsyncPolicy) {
     this.fsyncPolicy = policy;
-    // What another thread is still syncing isn't on the disk yet: the next flush syncs once more.
+    // The background fsync has not finished, so force a synchronous one on the next flush.
     if (policy === 'always' && this.pendingSync !== undefined) this.syncedSize = NONE;
   }
 
@@ -169,14 +175,14 @@ export class AofWriter {
 
   // ------------------------------------------------------------------------------------- commands
 
-  /** Appends a command. @param db the database it works on, or NO_DATABASE */
+  /** Appends a command. @param db its database, or NO_DATABASE */
   append(db: number, args: Args): void {
     const { buffer } = this;
     buffer.append(db, args, buffer.stampsTime ? this.parts.clock.unixSeconds() : 0);
     if (this.buffer.length > EARLY_BYTES) this.flush();
   }
 
-  /** What follows, up to `exec`, is to be carried out together or not at all. */
+  /** Opens a transaction, which `exec` closes. */
   multi(): void {
     this.buffer.appendRequest(MULTI, this.parts.clock.unixSeconds());
   }
@@ -185,14 +191,16 @@ export class AofWriter {
     this.buffer.appendRequest(EXEC, this.parts.clock.unixSeconds());
   }
 
-  /** Says where the data are, with all that was appended. To be called between units only. */
+  /**
+   * Appends the replication position, if it has changed. Must not be called inside a transaction.
+   */
   notePlace(place: AofPosition): void {
     if (this.fd === NONE) return;
     const lines = this.places.note(place, this.parts.sequence());
     if (lines !== '') this.buffer.annotate(lines);
   }
 
-  /** Has the next command name its database. */
+  /** Forces a SELECT before the next command. */
   forgetDatabase(): void {
     this.buffer.forgetDatabase();
   }
@@ -200,11 +208,12 @@ export class AofWriter {
   // ---------------------------------------------------------------------------------------- files
 
   /**
-   * Goes on with this file, from its end; what was appended before goes to the file before, which is
-   * synced and closed on another thread. What can't be written there goes to this file.
-   * @param fd opened with 'append' or 'fresh' @param size its size
-   * @returns false: the file before ends in the middle of a command and must be gone on with; the one
-   *   given is the caller's to close
+   * Switches to a new incr file. The buffer is flushed to the old file, which is then fsynced and
+   * closed in the background. Commands that cannot be written there go to the new file.
+   * @param fd opened with 'append' or 'fresh'
+   * @param size its current size
+   * @returns false if the old file ends in a partial command and must stay in use. The caller must
+   *   then close `fd`.
    */
   open(fd: number, size: number): boolean {
     if (this.fd !== NONE) {
@@ -222,7 +231,7 @@ export class AofWriter {
     return true;
   }
 
-  /** Writes and syncs what there is, and closes: the append-only file is switched off, or the server ends. */
+  /** Flushes, fsyncs and closes the file, when the AOF is disabled or the server shuts down. */
   close(): void {
     const { fd, parts } = this;
     if (fd === NONE) return;
@@ -234,7 +243,7 @@ export class AofWriter {
     } catch (error) {
       parts.log('warning', `Fail to fsync the AOF file: ${systemErrorText(error)}`);
     }
-    // A sync that is under way keeps its file.
+    // A pending fsync still needs the descriptor, so queue the close after it.
     if (this.syncs.some((job) => job.fd === fd)) this.retire();
     else parts.files.close(fd);
     this.fd = NONE;
@@ -244,13 +253,13 @@ export class AofWriter {
     this.drop();
   }
 
-  /** Drops what was not written: it is no part of any file (a rewrite that switches on has failed). */
+  /** Discards the buffer, for example when the rewrite that enables the AOF has failed. */
   drop(): void {
     this.buffer.clear();
     this.isTorn = false;
   }
 
-  /** Forgets errors: the append-only file begins anew. */
+  /** Clears the error state when the AOF is enabled again. */
   forgetErrors(): void {
     const { parts } = this;
     if (this.syncError !== undefined) {
@@ -266,11 +275,12 @@ export class AofWriter {
   // ---------------------------------------------------------------------------------------- flush
 
   /**
-   * Writes what was appended, and syncs as the policy has it. To be called at the end of each turn,
-   * before the replies; from the cron while `isPostponed` (each time) or `isFailing` (every second),
-   * and every second so that the last writes get synced.
-   * @param force writes even if the file is being synced
-   * @returns whether everything appended is in the file, and on the disk if `always`
+   * Writes the buffer, and fsyncs as the policy requires. It must be called:
+   * - at the end of each turn, before replies are sent;
+   * - on each cron run while `isPostponed`;
+   * - every second, to retry after errors and to fsync the last writes.
+   * @param force write even if an fsync is running
+   * @returns whether all commands are written, and with `always` also fsynced
    */
   flush(force = false): boolean {
     if (this.fd === NONE) return true;
@@ -278,13 +288,13 @@ export class AofWriter {
       if (!force && this.mustWait()) return false;
       if (!this.write()) return false;
     } else if (this.isAllSynced) {
-      // What was propagated to others only needs no sync of ours.
+      // Commands that were propagated only to replicas need no fsync.
       this.syncedSequence = this.parts.sequence();
     }
     return this.syncIfDue();
   }
 
-  /** Whether a sync is under way that the write had better wait for. */
+  /** Whether to postpone the write because an fsync is running. */
   private mustWait(): boolean {
     if (this.fsyncPolicy !== 'everysec' || this.pendingSync === undefined) return false;
     const now = this.parts.clock.seconds();
@@ -295,7 +305,7 @@ export class AofWriter {
     return false;
   }
 
-  /** Writes the buffer. @returns whether all of it is in the file */
+  /** Writes the buffer. @returns whether all of it was written */
   private write(): boolean {
     const { parts, buffer } = this;
     const expected = buffer.length;
@@ -325,7 +335,7 @@ export class AofWriter {
     return true;
   }
 
-  /** These bytes are in the file for good. */
+  /** Accounts for bytes that stay in the file. */
   private account(written: number): void {
     this.totalSize += written;
     this.incrSize += written;
@@ -341,7 +351,10 @@ export class AofWriter {
     parts.onLatency('aof-write', micros);
   }
 
-  /** @param written bytes that did go in @param error undefined: none was told */
+  /**
+   * @param written bytes that were written @param error undefined for a short write without an
+   *   error
+   */
   private failWrite(written: number, expected: number, error: unknown): boolean {
     const { parts } = this;
     const log = this.errorLog();
@@ -364,7 +377,7 @@ export class AofWriter {
     return false;
   }
 
-  /** Takes half a write out of the file again. */
+  /** Truncates a partial write. @returns whether that succeeded */
   private cutBack(log: (message: string) => void): boolean {
     try {
       this.parts.files.truncate(this.fd, this.incrSize);
@@ -378,7 +391,7 @@ export class AofWriter {
     }
   }
 
-  /** Where messages about writes go: they would come with every turn. */
+  /** A throttled logger for write errors, which would otherwise repeat on every turn. */
   private errorLog(): (message: string) => void {
     const now = this.parts.clock.seconds();
     if (now - this.lastErrorLogAt <= ERROR_LOG_SECONDS) return () => {};
@@ -392,7 +405,7 @@ export class AofWriter {
     return this.syncedSize === this.incrSize && this.syncs.length === 0 && !this.isFailing;
   }
 
-  /** @returns false if what was promised can't be kept */
+  /** @returns false if the fsync required by `always` failed */
   private syncIfDue(): boolean {
     if (this.syncedSize === this.incrSize || this.fsyncPolicy === 'no') return true;
     if (this.spares && this.parts.isSaving()) return true;
@@ -424,13 +437,13 @@ export class AofWriter {
     return true;
   }
 
-  /** Has another thread sync the file that is being written. */
+  /** Starts a background fsync of the current file. */
   private syncLater(): void {
     this.pendingSync = this.enqueue(false);
     this.syncedSize = this.incrSize;
   }
 
-  /** Has another thread sync the file's last bytes and close it. */
+  /** Fsyncs the current file in the background, and then closes it. */
   private retire(): void {
     this.pendingSync = undefined;
     this.enqueue(true);
@@ -443,7 +456,7 @@ export class AofWriter {
     return job;
   }
 
-  /** Runs the first job in the queue: one at a time, so that what is synced last is last appended. */
+  /** Runs the first job. Jobs run one at a time, so that `syncedSequence` advances in order. */
   private runSync(): void {
     const job = this.syncs[0]!;
     this.parts.files.syncLater(job.fd, (error) => this.finishSync(job, error));
@@ -469,17 +482,17 @@ export class AofWriter {
       this.parts.log('warning', `Fail to fsync the AOF file: ${systemErrorText(error)}`);
     }
     this.syncError = error;
-    // It is not on the disk: another try is due, even if nothing more is written.
+    // Retry the fsync, even if nothing more is written.
     this.syncedSize = NONE;
   }
 }
 
-/** A sync on another thread, under way or waiting for its turn. */
+/** A background fsync, running or queued. */
 interface SyncJob {
   readonly fd: number;
-  /** Up to where all is on the disk when it is done. */
+  /** The `sequence` up to which commands are durable once it succeeds. */
   readonly sequence: number;
-  /** Whether the file is closed then. */
+  /** Whether to close the file afterwards. */
   readonly closes: boolean;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Arrays in dumps.
+ * Writes and reads the RDB encoding of arrays.
  *
  *     count   0 | 1 index of the last insert   { index  tag  value }
  */
@@ -16,7 +16,7 @@ import type { ValueLoader } from './value-loader.js';
 import type { StepLimit } from './walk-collections.js';
 
 const Tag = { String: 0, Integer: 1, Double: 2, Short: 3 } as const;
-/** Bytes of the shortest element. */
+/** Minimum encoded size of an element. */
 const ELEMENT_BYTES = 3;
 
 export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArray): Work {
@@ -35,7 +35,7 @@ export function* writeArray(out: ChunkWriter, limit: StepLimit, array: SparseArr
 
 export class ArrayLoader implements ValueLoader {
   private readonly array = new SparseArray();
-  /** Elements to come; -1 before their number was read. */
+  /** Elements left to read; -1 until the count has been read. */
   private left = -1;
 
   constructor(private readonly context: LoadContext) {}
@@ -62,13 +62,14 @@ export class ArrayLoader implements ValueLoader {
     else value.setObject(Kind.Module, this.array);
   }
 
-  /** It has no blocks in an arena. */
+  /** Nothing to free: an array has no arena blocks. */
   drop(): void {}
 
   private readValue(input: RdbInput): Uint8Array {
     const tag = input.count();
     if (tag === Tag.Integer) return Buffer.from(String(input.int64Exact()));
-    // A whole number was written with a point, or it would be an integer.
+    // A whole number stored as a double originally had a decimal point, or it would be tagged as an
+    // integer.
     if (tag === Tag.Double)
       return Buffer.from(formatDouble(input.double()).replace(/^-?\d+$/, '$&.0'));
     if (tag !== Tag.String && tag !== Tag.Short)

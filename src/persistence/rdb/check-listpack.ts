@@ -1,6 +1,6 @@
 /**
- * Whether bytes from outside are a listpack, an intset, a stream's macro node: looked at element by
- * element before anything else walks them, for all else trusts them.
+ * Validates listpacks and intsets from RDB files and DUMP payloads. Every element is checked here,
+ * because all other code trusts these encodings.
  */
 import { elementBytes, LISTPACK_HEADER_BYTES } from '../../datastructs/listpack.js';
 import { readUint32 } from '../../datastructs/memory/uint32.js';
@@ -13,9 +13,8 @@ const STRING32_BODY = 5;
 const INTSET_HEADER_BYTES = 8;
 
 /**
- * The number of a listpack's elements, having checked each of them: its length, what kind it is, and
- * the length behind it that leads back.
- * @returns -1 if it is none
+ * Validates each element of a listpack: its encoding, length and back-length.
+ * @returns the number of elements, or -1 if the listpack is malformed
  */
 export function checkListpack(buf: Uint8Array, off: number, len: number): number {
   if (len < LISTPACK_HEADER_BYTES + 1 || readUint32(buf, off) >>> 0 !== len) return -1;
@@ -33,13 +32,13 @@ export function checkListpack(buf: Uint8Array, off: number, len: number): number
   return told === count || told === UNCOUNTED ? count : -1;
 }
 
-/** Bytes of the element at `at`, 0 if it is none that ends before `end`. */
+/** The size of the element at `at`, or 0 if it is malformed or reaches past `end`. */
 function checkElement(buf: Uint8Array, at: number, end: number): number {
   const b = buf[at]!;
   if (b > INT64) return 0;
   if (b === STRING32) {
     if (at + STRING32_BODY >= end) return 0;
-    // Before the length is used for anything else: it may be any.
+    // Check the untrusted 32-bit length before computing with it.
     if (readUint32(buf, at + 1) >>> 0 > end - at) return 0;
   } else if (b >= 0xe0 && b < STRING32 && at + 1 >= end) return 0;
   const size = elementBytes(buf, at);
@@ -47,7 +46,7 @@ function checkElement(buf: Uint8Array, at: number, end: number): number {
   return hasBackLength(buf, at, size) ? size : 0;
 }
 
-/** Whether the last bytes of an element say how long the rest of it is. */
+/** Whether an element's back-length matches its size. */
 function hasBackLength(buf: Uint8Array, at: number, size: number): boolean {
   let p = at + size - 1;
   let body = buf[p]! & 127;
@@ -62,7 +61,9 @@ function hasBackLength(buf: Uint8Array, at: number, size: number): boolean {
   return body + bytes === size;
 }
 
-/** The number of an intset's members, which must rise. @returns -1 if it is none */
+/**
+ * Validates an intset, whose members must ascend. @returns their number, or -1 if it is malformed
+ */
 export function checkIntset(buf: Uint8Array, off: number, len: number): number {
   if (len < INTSET_HEADER_BYTES) return -1;
   const width = readUint32(buf, off);

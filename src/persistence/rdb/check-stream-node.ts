@@ -1,6 +1,6 @@
 /**
- * Whether a listpack that is one is also a stream's macro node (see keyspace/stream/macro-node.ts):
- * what its counts say is there, and entries are as long as they say.
+ * Validates that a well-formed listpack is a stream's macro node (keyspace/stream/macro-node.ts):
+ * its counts and entry lengths must match its content.
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
@@ -8,11 +8,11 @@ import { HeapBytes } from '../../datastructs/memory/byte-store.js';
 import { DELETED, readId, SAME_FIELDS } from '../../keyspace/stream/macro-node.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 
-/** Elements of an entry besides fields and values: flags, two halves of the ID. */
+/** Elements of an entry besides fields and values: the flags and the two halves of the ID. */
 const FIXED_ELEMENTS = 3;
 
 export class StreamNodeCheck {
-  /** Entries that count. */
+  /** Number of entries that are not deleted. */
   live = 0;
   /** The last entry's ID, deleted or not. */
   readonly lastId = new StreamId();
@@ -22,7 +22,7 @@ export class StreamNodeCheck {
   /** Position of the next element, 0 at the end. */
   private at = 0;
 
-  /** @param key the node's, 16 bytes @returns whether the listpack is a node */
+  /** @param key the node's 16-byte key @returns whether the node is valid */
   check(key: Uint8Array, bytes: Uint8Array, off: number, len: number): boolean {
     const { lp, store } = this;
     store.range.buf = bytes;
@@ -45,7 +45,7 @@ export class StreamNodeCheck {
     return live === this.live && entries === live + deleted && entries > 0;
   }
 
-  /** Passes an entry. @returns its flags, -1 if it is wrong */
+  /** Validates and skips an entry. @returns its flags, or -1 if it is malformed */
   private entry(masterFields: number, base: StreamId): number {
     const flags = this.number();
     if (!(flags >= 0)) return -1;
@@ -64,7 +64,7 @@ export class StreamNodeCheck {
     return this.number() === elements ? flags : -1;
   }
 
-  /** The next element's value, NaN if it is no integer or not there. */
+  /** Reads the next element as an integer. NaN if it is missing or not an integer. */
   private number(): number {
     const { at, lp } = this;
     if (at === 0 || !lp.isInteger(at)) return Number.NaN;
@@ -72,7 +72,7 @@ export class StreamNodeCheck {
     return lp.integer(at);
   }
 
-  /** @returns whether there were so many elements */
+  /** Skips `n` elements. @returns whether there were that many */
   private skip(n: number): boolean {
     for (let i = 0; i < n; i++) {
       if (this.at === 0) return false;

@@ -1,11 +1,13 @@
 /**
- * Bytes being written in the RDB format, in a buffer that grows until they are taken.
+ * Writes RDB primitives (lengths, strings, numbers) into a growing buffer, from which the caller
+ * takes chunks. Chunk boundaries leave no trace in the output.
  *
- * Strings go in as the format likes them best: small integers as integers, from 21 bytes on
- * compressed if that saves at least 4. Whoever reads the chunks later can't see where one ended.
+ * Strings get their most compact encoding: small integers as integers, and strings of 21 bytes or
+ * more LZF-compressed if that saves at least 4 bytes.
  *
- * Compressing takes ten times as long as all the rest. So it may be left to another process: then
- * strings go in as they are, and `places` says where those begin that are worth a try.
+ * Compression takes ten times as long as all other encoding, so it can be deferred to the worker
+ * process. Strings are then written uncompressed, and `places` records the offsets of those worth
+ * compressing.
  */
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { parseInteger } from '../../text/int64.js';
@@ -13,27 +15,30 @@ import { lzfCompress } from '../lzf.js';
 import { ENCODED, LENGTH_14BIT, LENGTH_32BIT, LENGTH_64BIT, RdbString } from './format.js';
 
 const FIRST_BYTES = 64 * 1024;
-/** A taken chunk of more than this leaves a buffer of FIRST_BYTES behind. */
+/** A buffer larger than this is replaced by one of FIRST_BYTES when it is cleared. */
 const KEPT_BYTES = 1024 * 1024;
 const LENGTH_MAX_BYTES = 9;
-/** Strings longer than this are not left to be compressed later: all of one has to be held for it. */
+/** Longer strings are not compressed later, because the worker would have to buffer them whole. */
 const LATER_MAX_BYTES = 32 * 1024 * 1024;
 const FIRST_PLACES = 1024;
-/** Longest text that may be an int32. */
+/** Maximum length of an int32 in decimal. */
 const INT32_DIGITS = 11;
-/** Below this LZF can't win. */
+/** Shorter strings are never compressed. */
 const COMPRESS_FROM = 21;
 const COMPRESS_SAVES = 4;
 const WORD = 0x100000000;
 
-/** Whether strings are compressed: never, at once, or by whoever gets the chunks. */
+/** When strings are compressed: never, immediately, or later by the consumer of the chunks. */
 export type Compression = boolean | 'later';
 
 export class ChunkWriter {
   buf = Buffer.allocUnsafeSlow(FIRST_BYTES);
   /** Bytes written and not yet taken. */
   length = 0;
-  /** Where strings begin, with their lengths, that are to be compressed later: the first `placeCount`. */
+  /**
+   * Offsets of the length prefixes of the strings to compress later. The first `placeCount` are
+   * valid.
+   */
   places = NO_PLACES;
   placeCount = 0;
 
@@ -42,14 +47,14 @@ export class ChunkWriter {
     public compresses: Compression = true,
   ) {}
 
-  /** What was written since the last time, in a buffer of its own. */
+  /** Returns a copy of the written bytes, and clears the writer. */
   take(): Buffer {
     const chunk = Buffer.from(this.buf.subarray(0, this.length));
     this.clear();
     return chunk;
   }
 
-  /** Moves what was written to another writer, without a copy. */
+  /** Moves the written bytes to a new writer, without copying. */
   detach(): ChunkWriter {
     const chunk = new ChunkWriter(this.compresses);
     [chunk.buf, this.buf] = [this.buf, chunk.buf];
@@ -60,7 +65,7 @@ export class ChunkWriter {
     return chunk;
   }
 
-  /** Drops what was written. */
+  /** Discards the written bytes. */
   clear(): void {
     this.length = 0;
     this.placeCount = 0;
@@ -78,7 +83,7 @@ export class ChunkWriter {
     this.length += len;
   }
 
-  /** A length: an integer from 0 to 2^53. */
+  /** Writes a length-encoded integer from 0 to 2^53. */
   count(n: number): void {
     this.reserve(LENGTH_MAX_BYTES);
     const { buf } = this;
@@ -96,7 +101,7 @@ export class ChunkWriter {
     }
   }
 
-  /** A length of 64 bits in two words, unsigned. */
+  /** Writes a length-encoded uint64, given as two words. */
   countWords(high: number, low: number): void {
     if (high === 0) {
       this.count(low);
@@ -108,7 +113,7 @@ export class ChunkWriter {
     this.wordBigEndian(low);
   }
 
-  /** A signed 64-bit integer, as a length: negative ones are what C makes of them. */
+  /** Writes a length-encoded int64. Negative values are cast to uint64, as in C. */
   countSigned(n: number | bigint): void {
     if (typeof n === 'number' && n >= 0) {
       this.count(n);
@@ -118,7 +123,7 @@ export class ChunkWriter {
     this.countWords(Number(bits >> 32n), Number(bits & 0xffffffffn));
   }
 
-  /** 8 bytes, the lowest first: an integer that may be negative. */
+  /** Writes a little-endian int64. */
   int64(n: number | bigint): void {
     this.reserve(8);
     if (typeof n === 'number') {
@@ -149,13 +154,13 @@ export class ChunkWriter {
     this.bytes(from, off, len);
   }
 
-  /** The begin of a long string, whose bytes follow piece by piece; not compressed at once. */
+  /** Starts a long string whose bytes follow in pieces. It can only be compressed later. */
   beginString(len: number): void {
     if (this.compresses === 'later') this.notePlace(len);
     this.count(len);
   }
 
-  /** Makes room for so many bytes more. */
+  /** Ensures capacity for `more` bytes. */
   reserve(more: number): void {
     const needed = this.length + more;
     if (needed <= this.buf.length) return;
@@ -183,7 +188,7 @@ export class ChunkWriter {
     this.length = length + 4;
   }
 
-  /** @returns false if it is no integer of at most 32 bits */
+  /** Writes the string as an integer. @returns false if it is not an int32 */
   private integer(from: Uint8Array, off: number, len: number): boolean {
     const n = parseInteger(from, off, len);
     if (!(n >= -0x80000000 && n <= 0x7fffffff)) return false;
@@ -208,9 +213,9 @@ export class ChunkWriter {
     return true;
   }
 
-  /** @returns false if it can't be made shorter */
+  /** Writes the string LZF-compressed. @returns false if that does not save enough */
   private compressed(from: Uint8Array, off: number, len: number): boolean {
-    // Behind the longest header that there may be; then moved to where it belongs.
+    // Compress after the longest possible header, then move the result next to the real header.
     const capacity = 1 + 2 * LENGTH_MAX_BYTES;
     this.reserve(capacity + len);
     const start = this.length;

@@ -1,10 +1,9 @@
 /**
- * Small keys on their way into a database, some dozens at a time.
+ * Inserts small keys into a database in batches while loading.
  *
- * Storing a key means to look whether it is there, which waits for two or three loads from memory, one
- * after the other. If many keys are looked for at once those loads overlap: so keys and values are
- * gathered here, the dict is warmed for all of them (see Dict.warm), and only then they are stored. It
- * takes a second copy of some bytes and saves about a fifth of a load's time.
+ * Each insert first looks the key up, which takes two or three dependent cache misses. Prefetching
+ * a whole batch (`Dict.prefetch`) lets those misses overlap. This costs an extra copy of the bytes,
+ * and saves about a fifth of the load time.
  */
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
@@ -13,13 +12,13 @@ import { isString } from '../../keyspace/kinds.js';
 
 const ENTRIES_MAX = 64;
 const BYTES_MAX = 32 * 1024;
-/** A key with its value of more than this is stored at once. */
+/** A key and value larger than this together are not batched. */
 export const BATCHED_MAX_BYTES = 1024;
-/** Instead of a clock: the one that new keys get. */
+/** In place of an access clock: use the default for new keys. */
 export const FRESH_CLOCK = -1;
 
 export class EntryBatch {
-  /** How many are gathered. */
+  /** Number of keys in the batch. */
   count = 0;
   private readonly bytes = new Uint8Array(BYTES_MAX);
   private used = 0;
@@ -29,17 +28,18 @@ export class EntryBatch {
   private readonly keyLens = new Int32Array(ENTRIES_MAX);
   private readonly valueLens = new Int32Array(ENTRIES_MAX);
   private readonly clocks = new Int32Array(ENTRIES_MAX);
-  /** Unix ms; NaN: none. */
+  /** Expiry times in Unix ms; NaN for none. */
   private readonly expiries = new Float64Array(ENTRIES_MAX);
 
-  /** Whether there is room for no more. */
+  /** Whether the batch must be flushed before the next `add`. */
   get isFull(): boolean {
     return this.count === ENTRIES_MAX || this.used + BATCHED_MAX_BYTES > BYTES_MAX;
   }
 
   /**
-   * Gathers a key with a value that is no object, BATCHED_MAX_BYTES together at most.
-   * @param expiry NaN: none @param clock the key's access clock, or FRESH_CLOCK
+   * Adds a key with a non-object value, at most BATCHED_MAX_BYTES together.
+   * @param expiry NaN for none
+   * @param clock the key's access clock, or FRESH_CLOCK
    */
   add(
     key: Uint8Array,
@@ -68,9 +68,9 @@ export class EntryBatch {
   }
 
   /**
-   * Stores what was gathered.
-   * @param replaces whether keys that are there already are removed first
-   * @returns the first key that is there already, if it must not be
+   * Inserts the batch into `db`.
+   * @param replaces whether existing keys are replaced
+   * @returns the first duplicate key, if `replaces` is false
    */
   flush(db: Database, replaces: boolean): Buffer | undefined {
     const { bytes, count, hashes, keyLens, offs } = this;

@@ -1,24 +1,25 @@
 /**
- * Encodes one key with its value for an RDB file, or the value alone for DUMP.
+ * Encodes one key with its value for an RDB file, or a value alone for DUMP (Redis:
+ * `rdbSaveKeyValuePair`, `rdbSaveObject`).
  *
  *     encoder.begin(db, e);                          // header, key, and the value if it is small
- *     while (!encoder.step(64 * 1024)) await turn;   // a big collection, piece by piece
+ *     while (!encoder.step(64 * 1024)) await turn;   // a large collection takes several steps
  *
- * Between two steps the collection must not change: whoever is about to change it calls `finish`
- * first. Everything else of the database may.
+ * The collection must not change between steps: a writer must call `finish` first. The rest of the
+ * database may change.
  *
- * Which of several forms a value gets is a question of who is to read it:
+ * The RDB type of a value depends on the target version:
  *
- *     version   9   Redis 5.0 to 6.2   no listpacks: small lists, hashes, sorted sets go member by member
- *              10   Redis 7.0          the listpacks as they are, but for sets, which go member by member
- *              11   Redis 7.2          sets too; when a stream's consumers were last active
- *              12   Redis 7.4          deadlines of a hash's fields
- *              13   Redis 8.6          messages that a stream knows again
- *              14   Redis 8.8          arrays; released entries of streams
+ *     version   9   Redis 5.0 to 6.2   no listpacks: small lists, hashes and sorted sets go member by member
+ *              10   Redis 7.0          listpacks are written as they are, except those of sets
+ *              11   Redis 7.2          set listpacks; the active time of stream consumers
+ *              12   Redis 7.4          hash field TTLs
+ *              13   Redis 8.6          IDMP state of streams
+ *              14   Redis 8.8          arrays; released stream entries (XNACK)
  *
- * The encoder keeps to its target version, 10 unless told otherwise, so that Redis 7.0 can read what it
- * writes; what can't be said in it is said in the first version that can. `neededVersion` is what a
- * reader of all that was encoded must know, and belongs into the header.
+ * The default target is 10, so that Redis 7.0 can read the output. A value that the target cannot
+ * represent is written in the first version that can. `neededVersion` tracks the result, and
+ * belongs in the file header.
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
@@ -63,36 +64,42 @@ import {
 } from './walk-collections.js';
 import { writeStream } from './walk-stream.js';
 
-/** Which of a key's use is noted beside it: what the eviction policy goes by. */
+/** Which eviction metadata is saved with each key: none, the LRU idle time, or the LFU counter. */
 export const UsageField = { None: 0, Idle: 1, Freq: 2 } as const;
 
 export interface EncoderSettings {
-  /** The version to keep to, 9 to 12; by default the oldest that has the forms of Redis 7.0. */
+  /** The target version, 9 to 12. The default is 10. */
   readonly version?: number;
   /** One of UsageField. */
   readonly usage?: number;
   /** `lfu-decay-time` */
   readonly lfuDecayMinutes?: number;
-  /** Whether a value without its key still names other keys, for those go to the same place. */
+  /**
+   * Whether a DUMP payload keeps its value's links to other keys, because those keys go to the same
+   * destination.
+   */
   readonly keepsLinks?: boolean;
 }
 
 const ALL = Number.POSITIVE_INFINITY;
 
 export class EntryEncoder {
-  /** What a reader of all that was encoded must know. */
+  /** The lowest RDB version that can read everything encoded so far. */
   neededVersion: number = RDB_VERSION_MIN;
 
   private readonly version: number;
-  /** Whether the version was named: then what it can't say of small things is left out. */
+  /**
+   * Whether the version was set explicitly. Stream metadata that it cannot represent is then
+   * dropped.
+   */
   private readonly isNamed: boolean;
   private readonly keepsLinks: boolean;
   private readonly usage: number;
   private readonly lfuDecayMinutes: number;
 
-  /** The rest of a big collection. */
+  /** The remaining work for a large collection. */
   private rest: Work | undefined = undefined;
-  /** Length of `out` at which a step is to end. */
+  /** The length of `out` at which the current step ends. */
   private readonly limit = { at: 0 };
 
   private readonly set = new KeySet();
@@ -114,12 +121,12 @@ export class EntryEncoder {
     this.lfuDecayMinutes = settings.lfuDecayMinutes ?? 0;
   }
 
-  /** Whether there is nothing left of the entry that was begun. */
+  /** Whether the current entry is complete. */
   get isDone(): boolean {
     return this.rest === undefined;
   }
 
-  /** Begins with an entry; the one before must be done. */
+  /** Starts an entry. The previous one must be complete. */
   begin(db: Database, e: number): void {
     const { out } = this;
     if (db.kind(e) === Kind.Module) this.writeExtraState(db.objectOf(e) as ModuleValue);
@@ -138,7 +145,7 @@ export class EntryEncoder {
     this.writeValue(type, db, e);
   }
 
-  /** Begins with type and value of an entry, as DUMP has them. */
+  /** Starts only the type and value of an entry, as for DUMP. */
   beginValue(db: Database, e: number): void {
     const type = this.typeOf(db, e);
     this.out.byte(type);
@@ -146,7 +153,7 @@ export class EntryEncoder {
     this.writeValue(type, db, e);
   }
 
-  /** Goes on for about so many bytes. @returns whether the entry is done */
+  /** Encodes about `bytes` more bytes. @returns whether the entry is complete */
   step(bytes: number): boolean {
     const { rest } = this;
     if (rest === undefined) return true;
@@ -155,9 +162,9 @@ export class EntryEncoder {
     return this.rest === undefined;
   }
 
-  /** Does all that is left of the entry. */
+  /** Encodes the rest of the entry. */
   finish(): void {
-    // A value may also yield for time, as a JSON document does.
+    // Loop, because a value such as a JSON document may also yield on a time limit.
     while (!this.step(ALL));
   }
 
@@ -182,7 +189,7 @@ export class EntryEncoder {
     }
   }
 
-  // ---- which form
+  // ---- choosing the RDB type
 
   private typeOf(db: Database, e: number): number {
     const type = this.formOf(db, e);
@@ -299,7 +306,9 @@ export class EntryEncoder {
     }
   }
 
-  /** Writes the value's bytes as one string. @param skip bytes at their begin that are ours alone */
+  /**
+   * Writes the value's bytes as one string. @param skip length of a respd-internal prefix to omit
+   */
   private writeInline(db: Database, e: number, skip: number): void {
     db.open(e);
     this.out.string(db.buf, db.off + skip, db.len - skip);
@@ -352,7 +361,7 @@ export class EntryEncoder {
   }
 }
 
-/** The versions that brought the types, where that is above RDB_VERSION_MIN. */
+/** The RDB version that introduced each type, if it is above RDB_VERSION_MIN. */
 const TYPE_VERSIONS: Readonly<Record<number, number>> = {
   [RdbType.HashListpack]: RdbVersion.Listpacks,
   [RdbType.ZsetListpack]: RdbVersion.Listpacks,
@@ -367,7 +376,7 @@ const TYPE_VERSIONS: Readonly<Record<number, number>> = {
   [RdbType.Array]: RdbVersion.Arrays,
 };
 
-/** A hash's listpack without the times, of which it has none. */
+/** Converts a hash listpack with TTL elements, none of them set, to plain field-value pairs. */
 function pairsOf(hash: HashFields): HeapBytes {
   const bytes = new HeapBytes();
   Listpack.init(bytes);

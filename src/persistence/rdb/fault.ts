@@ -1,25 +1,27 @@
 /**
- * What is wrong with bytes that claim to be RDB: where, of which key, and why.
+ * An error in RDB data: its offset, key and reason.
  *
- * A fault is thrown from deep within a value and caught where a file or payload is read, which gives
- * it to the caller as a result. It never leaves this folder as an exception.
+ * A fault is thrown deep inside a value's loader. The file or payload reader catches it and returns
+ * it as a result, so it never leaves this folder as an exception.
  */
 export class RdbFault extends Error {
-  /** The key whose value it is in, if it is in one. */
+  /** The key being read, if any. */
   key: Buffer | undefined = undefined;
-  /** Whether the data end too early. */
+  /** Whether the data is truncated. */
   isCutShort = false;
-  /** Whether `rdb-repair-streams` would go on here. */
+  /** Whether `rdb-repair-streams` would repair this. */
   isTornStream = false;
 
   constructor(
     readonly reason: string,
-    /** Byte of the file or payload at which what is wrong begins, about. */
+    /** Approximate offset of the error in the file or payload. */
     public offset = 0,
   ) {
     super(reason);
   }
 }
 
-/** Thrown where an item needs more bytes than have come as yet: it is read anew when they have. */
+/**
+ * Thrown when an item needs bytes that have not arrived yet. The item is read again once they have.
+ */
 export const SHORT = new RdbFault('more bytes are needed');

@@ -1,14 +1,15 @@
 /**
- * What stands around the keys of an RDB file: header, notes about its origin, databases, end.
+ * Writes the parts of an RDB file around the keys: header, AUX fields, functions, database
+ * selectors and EOF.
  *
  *     const file = new FileWriter(out);
- *     file.header(version, notes);
+ *     file.header(version);
  *     for (each database with keys) { file.database(index, keys, volatileKeys); … }
- *     file.end();                    // the checksum of all bytes before follows: 8 bytes
+ *     file.end();                    // followed by the 8-byte checksum of everything before
  *
- * The header names the version that a reader must know, which is certain only when everything has been
- * encoded. Whoever can go back in the file writes the header last: `Crc64.append` joins the two
- * checksums. Whoever can't (a replica's socket) names a version beforehand: snapshot/streamed-rdb.ts.
+ * The header's version is certain only after everything has been encoded. For a seekable file the
+ * header is therefore written last, and `Crc64.append` combines the two checksums. For a replica's
+ * socket the version is determined in advance (snapshot/streamed-rdb.ts).
  */
 import type { Crc64 } from '../crc64.js';
 import { CRC64_BYTES } from '../crc64.js';
@@ -25,25 +26,25 @@ export class FileWriter {
     this.out.bytes(text, 0, text.length);
   }
 
-  /** A note about the file; readers ignore those that they don't know. */
+  /** Writes an AUX field. Readers ignore unknown ones. */
   note(name: string, value: string): void {
     this.out.byte(RdbOpcode.Aux);
     this.out.text(name);
     this.out.text(value);
   }
 
-  /** What a module has written besides keys. */
+  /** Writes a module's auxiliary data. */
   moduleData({ bytes }: ModuleData): void {
     this.out.bytes(bytes, 0, bytes.length);
   }
 
-  /** A library of functions. */
+  /** Writes a function library. */
   functions(code: Uint8Array): void {
     this.out.byte(RdbOpcode.Function2);
     this.out.string(code, 0, code.length);
   }
 
-  /** Begins a database. @param volatileKeys how many of its keys have a time to live */
+  /** Starts a database. @param volatileKeys how many of its keys have a TTL */
   database(index: number, keys: number, volatileKeys: number): void {
     const { out } = this;
     out.byte(RdbOpcode.SelectDb);
@@ -57,7 +58,7 @@ export class FileWriter {
     this.out.byte(RdbOpcode.Eof);
   }
 
-  /** The last 8 bytes; zeros tell that there is no checksum. */
+  /** Writes the last 8 bytes. Zeros mean "no checksum". */
   checksum(crc: Crc64 | undefined): void {
     const bytes = new Uint8Array(CRC64_BYTES);
     crc?.write(bytes, 0);

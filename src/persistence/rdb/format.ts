@@ -1,22 +1,23 @@
 /**
- * The RDB format's constants: what a file is made of.
+ * Constants of the RDB format.
  *
  *     "REDIS" version(4 digits) { aux | select-db | resize-db | [expire] [idle | freq] type key value }* EOF crc64
  *
- * A length is 6 bits, 14 bits, 32 or 64 bits, told by its first byte's upper bits:
+ * A length has 6, 14, 32 or 64 bits, selected by the high bits of its first byte:
  *
  *     00llllll                 01llllll llllllll                 10000000 + 4 bytes
- *     10000001 + 8 bytes       11eeeeee: no length, but how a string is kept (below)
+ *     10000001 + 8 bytes       11eeeeee: not a length, but a special string encoding
  *
- * These have their highest byte first; all other numbers in a file have their lowest first. A string
- * is a length and its bytes; or an integer in 1, 2 or 4 bytes, which stands for its digits; or LZF:
- * the length compressed, the length, the compressed bytes.
+ * Lengths are big-endian; all other numbers are little-endian. A string is one of:
+ * - a length, followed by the bytes;
+ * - an integer of 1, 2 or 4 bytes, which stands for its decimal digits;
+ * - LZF: the compressed length, the original length, and the compressed bytes.
  *
- * Sources: Redis's rdb.h; https://rdb.fnordig.de/file_format.html; for versions 12: Redis 7.4's
+ * Sources: Redis's rdb.h; https://rdb.fnordig.de/file_format.html; for version 12, Redis 7.4's
  * release notes and the files that it writes.
  */
 
-/** What stands before a key's value: how it is kept. */
+/** The type byte of a key: its value's type and encoding. */
 export const RdbType = {
   String: 0,
   List: 1,
@@ -46,18 +47,21 @@ export const RdbType = {
   StreamListpacks4: 26,
   StreamListpacks5: 27,
   Array: 28,
-  /** Hashes whose fields are a template's, which stands before the values (DUMP) or is named by its number. */
+  /**
+   * Hashes that use a field template, which is either inline (in DUMP payloads) or referenced by
+   * number.
+   */
   HashTemplateListpack: 29,
   HashTemplateListpackRef: 30,
   HashTemplate: 31,
   HashTemplateRef: 32,
-  /** From here on, Valkey has other types than Redis. */
+  /** From this number on, Valkey's types differ from Redis's. */
   ValkeyHash: 22,
 } as const;
 
 export const RdbOpcode = {
   HashTemplate: 242,
-  /** In Valkey: slots that are being imported. */
+  /** In Valkey, this opcode marks a slot import instead. */
   KeyMeta: 243,
   SlotInfo: 244,
   Function2: 245,
@@ -76,7 +80,7 @@ export const RdbOpcode = {
 /** The AUX field that holds `ModuleValue.extraState` of the next key. */
 export const EXTRA_STATE_AUX = 'respd-value-state';
 
-/** How a string that has no length of its own is kept. */
+/** Special string encodings: the low bits of an `11eeeeee` byte. */
 export const RdbString = { Int8: 0, Int16: 1, Int32: 2, Lzf: 3 } as const;
 
 export const LENGTH_14BIT = 0x40;
@@ -84,16 +88,16 @@ export const LENGTH_32BIT = 0x80;
 export const LENGTH_64BIT = 0x81;
 export const ENCODED = 0xc0;
 
-/** Behind RdbOpcode.ExpireTimeMs, instead of a time: the key has none. */
+/** As the operand of RdbOpcode.ExpireTimeMs: the key has no TTL. */
 export const NO_EXPIRY = -1;
 
-/** A node of a quicklist: one element's bytes, or a listpack. */
+/** The container of a quicklist node: a single plain element, or a listpack. */
 export const NodeContainer = { Plain: 1, Packed: 2 } as const;
 
-/** Parts of what a module has written. */
+/** The tags of the fields in a module's value. */
 export const ModuleOpcode = { Eof: 0, Sint: 1, Uint: 2, Float: 3, Double: 4, String: 5 } as const;
 
-/** The versions: which Redis reads what. */
+/** RDB versions, and the releases that introduced them. */
 export const RdbVersion = {
   First: 1,
   /** Files end with a checksum from here on. */
@@ -102,17 +106,17 @@ export const RdbVersion = {
   Streams: 9,
   /** Redis 7.0: listpacks instead of ziplists, functions. */
   Listpacks: 10,
-  /** Redis 7.2: sets as listpacks, when a stream's consumers were last active. */
+  /** Redis 7.2: set listpacks, the active time of stream consumers. */
   SetListpacks: 11,
-  /** Redis 7.4: deadlines of a hash's fields. */
+  /** Redis 7.4: hash field TTLs. */
   FieldExpiry: 12,
-  /** Redis 8.6: messages that a stream knows again. */
+  /** Redis 8.6: IDMP state of streams. */
   Idempotency: 13,
-  /** Redis 8.8: arrays, released entries of streams. */
+  /** Redis 8.8: arrays, released stream entries (XNACK). */
   Arrays: 14,
-  /** Redis 8.10: templates of hashes. Only read. */
+  /** Redis 8.10: hash templates. respd only reads this version. */
   Templates: 15,
-  /** Valkey 9: version 11 with its own deadlines of fields. Only read. */
+  /** Valkey 9: version 11 plus Valkey's own hash field TTLs. respd only reads this version. */
   Valkey: 80,
 } as const;
 
@@ -123,13 +127,13 @@ export const RDB_MAGIC = 'REDIS';
 export const RDB_HEADER_BYTES = 9;
 
 export interface RdbHeader {
-  /** The version as it is written. */
+  /** The version's digits as they appear in the file. */
   readonly digits: string;
   readonly version: number;
   readonly isKnown: boolean;
 }
 
-/** Reads `REDIS0011` or `VALKEY080`. @returns undefined if the bytes begin otherwise */
+/** Parses `REDIS0011` or `VALKEY080`. @returns undefined for any other signature */
 export function parseRdbHeader(bytes: Uint8Array): RdbHeader | undefined {
   const text = Buffer.from(bytes.subarray(0, RDB_HEADER_BYTES)).toString('latin1');
   const magic = [RDB_MAGIC, 'VALKEY'].find((word) => text.startsWith(word));
@@ -182,7 +186,10 @@ export const TYPE_NAMES: readonly (string | undefined)[] = [
 
 const MODULE_CHARACTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 
-/** The name in a module type's number: nine characters of 6 bits, then 10 bits of version. */
+/**
+ * Decodes the name in a module type ID, which is nine 6-bit characters followed by a 10-bit
+ * version.
+ */
 export function moduleName(id: bigint): string {
   let name = '';
   for (let shift = 58n; shift >= 10n; shift -= 6n) {

@@ -1,9 +1,10 @@
 /**
- * FUNCTION DUMP's payload: libraries as in an RDB file, with the footer of DUMP's payloads.
+ * The payload of FUNCTION DUMP: libraries encoded as in an RDB file, followed by the footer of a
+ * DUMP payload.
  *
  *     { opcode 245 | code } … | version: 2 | crc64: 8 |
  *
- * Functions have been in the format since Redis 7.0, whose version stands in the footer.
+ * The footer names RDB version 11, that of Redis 7.2.
  */
 import { ChunkWriter } from './chunk-writer.js';
 import { RdbFault } from './fault.js';
@@ -12,7 +13,7 @@ import { RdbOpcode, RdbVersion } from './format.js';
 import { RdbInput, StringSlot } from './input.js';
 import { FOOTER_BYTES, sealPayload } from './payload.js';
 
-/** @param libraries their code */
+/** @param libraries the source code of each library */
 export function writeFunctions(libraries: Iterable<Uint8Array>, compresses: boolean): Buffer {
   const out = new ChunkWriter(compresses);
   const file = new FileWriter(out);
@@ -21,8 +22,8 @@ export function writeFunctions(libraries: Iterable<Uint8Array>, compresses: bool
 }
 
 /**
- * Reads the libraries of a payload whose footer is right.
- * @returns their code; or what is wrong, in Redis's words
+ * Reads the libraries from a payload whose footer has been verified.
+ * @returns their source code, or Redis's error message
  */
 export function readFunctions(payload: Uint8Array): Buffer[] | string {
   const input = RdbInput.of(payload, 0, payload.length - FOOTER_BYTES);

@@ -1,17 +1,17 @@
 /**
- * RDB bytes as they come in, read item by item.
+ * Incremental input for RDB parsing: bytes arrive in chunks, and are read item by item.
  *
  *     base ....... mark ....... at ....... end
- *     read before  | the item   |          what has come so far
+ *     consumed     | the item   |          received so far
  *
- * An item is what is read at one go: an opcode with its numbers, a key with a small value, one member
- * of a big collection. `mark` says that one begins. Where its bytes have not all come, reading throws
- * SHORT; whoever drives the reading rewinds to the mark, feeds more and begins the item again. So no
- * code that reads needs to know that a file comes in pieces, and of a long string it is known how
- * many bytes to wait for before the next try.
+ * An item is the unit that is read in one go: an opcode with its operands, a key with a small
+ * value, or one member of a large collection. `mark` records its start. If the item is incomplete,
+ * reading throws SHORT. The driver then rewinds to the mark, feeds more bytes and restarts the
+ * item. The parsing code thus need not know about chunks, and `wanted` avoids useless retries on a
+ * long string.
  *
- * No length is believed that goes beyond the source's end, where that is known; else memory grows with
- * what has really come.
+ * If the source's size is known, a length that reaches past its end is rejected. Otherwise memory
+ * grows only with the bytes that really arrive.
  */
 import { readUint32 } from '../../datastructs/memory/uint32.js';
 import { writeInteger } from '../../text/int64.js';
@@ -20,16 +20,17 @@ import { LZF_MAX_RATIO, lzfDecompress } from '../lzf.js';
 import { RdbFault, SHORT } from './fault.js';
 import { ENCODED, LENGTH_32BIT, LENGTH_64BIT, RdbString } from './format.js';
 
-/** No string is longer, in bytes. */
+/** Maximum string length in bytes. */
 const STRING_MAX = 0x7fffffff;
 const WORD = 0x100000000;
 const DIGITS = 20;
-/** A slot's buffer of more than this is not kept. */
+/** Larger buffers are not kept for reuse. */
 const KEPT_BYTES = 256 * 1024;
 
 /**
- * A string that was read: valid until the slot is read into again, or more is fed. What was compressed
- * or a number lies in the slot's own buffer; so nothing else may use the slot as room while it is read.
+ * Holds a string that was read. It is valid until the slot is reused or more input is fed. A
+ * decompressed or integer-encoded string lives in the slot's own buffer, so the slot must not be
+ * used as scratch space meanwhile.
  */
 export class StringSlot {
   buf: Uint8Array = EMPTY;
@@ -43,7 +44,7 @@ export class StringSlot {
     this.len = len;
   }
 
-  /** Makes it a buffer of its own with room for so many bytes. */
+  /** Points the slot at `len` bytes of its own buffer. */
   allocate(len: number): Uint8Array {
     if (this.own.length < len || this.own.length > KEPT_BYTES) {
       this.own = Buffer.allocUnsafeSlow(Math.max(len, DIGITS));
@@ -52,13 +53,13 @@ export class StringSlot {
     return this.own;
   }
 
-  /** The bytes, in place. */
+  /** The bytes, without a copy. */
   view(): Uint8Array {
     return this.buf.subarray(this.off, this.off + this.len);
   }
 }
 
-/** A checksum as the file has it and as its bytes have it, in hexadecimal digits. */
+/** The stored (`found`) and computed (`expected`) checksums, in hex. */
 export interface Checksum {
   readonly matches: boolean;
   readonly found: string;
@@ -69,31 +70,34 @@ export class RdbInput {
   buf: Uint8Array = EMPTY;
   /** Next byte to read. */
   at = 0;
-  /** Upper and lower word of the length that `words` read last. */
+  /** High and low word of the last length read by `words`. */
   high = 0;
   low = 0;
-  /** Whether a number of elements that can't be there is a fault at once, and not where they end. */
+  /**
+   * Whether an impossibly large element count fails immediately, rather than at the end of the
+   * data.
+   */
   doubtsCounts = true;
-  /** Bytes, from the mark on, without which it is of no use to try again. */
+  /** Bytes needed from the mark on before the item is worth retrying. */
   wanted = 0;
 
   private end = 0;
   private start = 0;
-  /** Place of buf[0] in the source. */
+  /** Offset of buf[0] in the source. */
   private base = 0;
-  /** What is left of earlier chunks. */
+  /** Unconsumed bytes of earlier chunks. */
   private kept = EMPTY;
   private readonly crc = new Crc64();
-  /** Up to where the checksum goes. */
+  /** The buffer offset up to which the checksum has been computed. */
   private summed = 0;
 
-  /** @param total bytes of the source; undefined: not known */
+  /** @param total the source's size, if known */
   constructor(
     readonly total: number | undefined,
     private readonly sums: boolean,
   ) {}
 
-  /** A source of which all is there. */
+  /** An input whose bytes are all available. */
   static of(bytes: Uint8Array, off: number, len: number): RdbInput {
     const input = new RdbInput(len, false);
     input.buf = bytes;
@@ -104,22 +108,22 @@ export class RdbInput {
     return input;
   }
 
-  /** Where the next byte is in the source. */
+  /** Offset of the next byte in the source. */
   get offset(): number {
     return this.base + this.at;
   }
 
-  /** Bytes that have come and were not read. */
+  /** Bytes received but not read yet. */
   get available(): number {
     return this.end - this.at;
   }
 
-  /** Bytes that there are still to come at most, read ones left out. */
+  /** Bytes left in the source; infinite if its size is unknown. */
   get remaining(): number {
     return this.total === undefined ? Number.POSITIVE_INFINITY : this.total - this.offset;
   }
 
-  /** Takes more bytes, which must stay as they are until `keep`. */
+  /** Adds a chunk, which must not be modified until `keep` is called. */
   feed(chunk: Uint8Array): void {
     const left = this.end - this.start;
     if (left === 0) {
@@ -128,7 +132,7 @@ export class RdbInput {
       this.start = 0;
       this.end = chunk.length;
     } else {
-      // `keep` has put what is left to the buffer's front.
+      // `keep` has moved the leftover bytes to the front of `kept`.
       const needed = left + chunk.length;
       if (needed > this.kept.length) {
         const bigger = Buffer.allocUnsafeSlow(Math.max(needed, this.kept.length * 2));
@@ -143,7 +147,9 @@ export class RdbInput {
     this.summed = this.start;
   }
 
-  /** Copies what was not read out of the chunk, which may be used again then. */
+  /**
+   * Rewinds to the mark and copies the unconsumed bytes, so that the caller can reuse the chunk.
+   */
   keep(): void {
     this.rewind();
     this.sumUp();
@@ -171,8 +177,9 @@ export class RdbInput {
   }
 
   /**
-   * Instead of `feed`, where all bytes are there: goes back to the mark, and lets only `n` be read.
-   * @param source from its first byte on, as it was given to `of`
+   * Replaces `feed` when the whole source is in memory: rewinds to the mark, and makes only `n`
+   * bytes readable.
+   * @param source the same bytes as were passed to `of`
    */
   reveal(source: Uint8Array, n: number): void {
     this.buf = source;
@@ -180,7 +187,7 @@ export class RdbInput {
     this.end = this.at + Math.min(n, this.remaining);
   }
 
-  /** An item begins here. */
+  /** Marks the start of an item. */
   mark(): void {
     this.start = this.at;
   }
@@ -194,12 +201,12 @@ export class RdbInput {
     this.at = this.start;
   }
 
-  /** The bytes that have come and were not read. */
+  /** The bytes received but not read yet. */
   rest(): Uint8Array {
     return this.buf.subarray(this.at, this.end);
   }
 
-  /** Throws unless there are `n` bytes more. */
+  /** Throws SHORT, or a fault at the end of the source, unless `n` more bytes are available. */
   need(n: number): void {
     if (this.at + n <= this.end) return;
     if (this.total !== undefined && this.offset + n > this.total) {
@@ -213,7 +220,7 @@ export class RdbInput {
     return new RdbFault(reason, this.offset);
   }
 
-  /** What is wrong is that there are not enough bytes. */
+  /** A fault for truncated data. */
   cutShort(reason: string): RdbFault {
     const fault = this.fault(reason);
     fault.isCutShort = true;
@@ -225,7 +232,7 @@ export class RdbInput {
     return this.buf[this.at++]!;
   }
 
-  /** 4 bytes, the lowest first, signed. */
+  /** Reads a little-endian int32. */
   int32(): number {
     this.need(4);
     const value = readUint32(this.buf, this.at);
@@ -233,7 +240,7 @@ export class RdbInput {
     return value;
   }
 
-  /** 8 bytes, the lowest first, signed; beyond 2^53 the nearest double. */
+  /** Reads a little-endian int64, rounded to a double beyond 2^53. */
   int64(): number {
     this.need(8);
     const low = readUint32(this.buf, this.at) >>> 0;
@@ -242,7 +249,7 @@ export class RdbInput {
     return high * WORD + low;
   }
 
-  /** As `int64`, exact. */
+  /** Like `int64`, but exact. */
   int64Exact(): bigint {
     this.need(8);
     const low = readUint32(this.buf, this.at) >>> 0;
@@ -258,7 +265,7 @@ export class RdbInput {
     return DOUBLE[0]!;
   }
 
-  /** A length; beyond 2^53 the nearest double. */
+  /** Reads a length, rounded to a double beyond 2^53. */
   count(): number {
     const first = this.byte();
     if (first < 0x40) return first;
@@ -267,7 +274,7 @@ export class RdbInput {
     return this.high * WORD + this.low;
   }
 
-  /** A length of up to 64 bits: sets `high` and `low`, unsigned. */
+  /** Reads a length of up to 64 bits into `high` and `low`, unsigned. */
   words(): void {
     const first = this.byte();
     this.high = 0;
@@ -276,15 +283,15 @@ export class RdbInput {
     else this.bigWords(first);
   }
 
-  /** A length of up to 64 bits, as a signed number. */
+  /** Reads a length of up to 64 bits as a signed number. */
   signedExact(): bigint {
     this.words();
     return BigInt.asIntN(64, (BigInt(this.high) << 32n) | BigInt(this.low));
   }
 
   /**
-   * A number of elements to follow.
-   * @param bytes that each of them takes at least
+   * Reads an element count, and checks it against the remaining size.
+   * @param bytes the minimum size of an element
    */
   elements(bytes: number): number {
     const from = this.offset;
@@ -295,7 +302,7 @@ export class RdbInput {
     return n;
   }
 
-  /** A string of any form, into a slot. */
+  /** Reads a string in any encoding into a slot. */
   string(slot: StringSlot): void {
     const first = this.byte();
     let len: number;
@@ -314,7 +321,7 @@ export class RdbInput {
     this.at += len;
   }
 
-  /** Passes `n` bytes over, which are in the buffer. @returns where they begin in `buf` */
+  /** Skips `n` bytes, which stay in the buffer. @returns their offset in `buf` */
   take(n: number): number {
     this.need(n);
     const at = this.at;
@@ -322,7 +329,7 @@ export class RdbInput {
     return at;
   }
 
-  /** Reads the checksum that follows the item marked last, and compares it with that of all before. */
+  /** Reads the stored checksum, and compares it with that of all bytes before the mark. */
   checksum(): Checksum {
     this.need(CRC64_BYTES);
     this.sumUp();

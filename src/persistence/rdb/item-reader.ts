@@ -1,10 +1,10 @@
 /**
- * Reads RDB data item by item, as their bytes come in: what a load and a check have in common.
+ * The driver for incremental RDB parsing, shared by the loader and the check tool.
  *
- *     read(chunk) ─> item, item, item … SHORT: the item is begun anew when more has come
+ *     read(chunk) ─> item, item, item … SHORT: the item is restarted when more bytes have arrived
  *
- * Whoever derives from it reads one item at a time (`readItem`) and says when the last one is
- * read (`isDone`). It must do nothing for good before an item's last byte was read.
+ * A subclass reads one item per `readItem` call, and sets `isDone` after the last. It must have no
+ * lasting side effects before an item's last byte has been read.
  */
 import { RdbFault, SHORT } from './fault.js';
 import type { RdbInput } from './input.js';
@@ -12,7 +12,7 @@ import type { RdbInput } from './input.js';
 export type RdbProgress = 'more' | 'done' | 'fault';
 
 export abstract class ItemReader {
-  /** What was wrong, if anything. */
+  /** The error that ended reading, if any. */
   fault: RdbFault | undefined = undefined;
   protected isDone = false;
 
@@ -23,12 +23,12 @@ export abstract class ItemReader {
     return this.input.offset;
   }
 
-  /** What has come behind the end of the RDB data. */
+  /** The received bytes that follow the end of the RDB data. */
   get rest(): Uint8Array {
     return this.input.rest();
   }
 
-  /** Takes a chunk, which may be used again afterwards. */
+  /** Consumes a chunk. The caller may reuse its buffer afterwards. */
   read(chunk: Uint8Array): RdbProgress {
     const { input } = this;
     if (this.isDone) return 'done';
@@ -51,7 +51,7 @@ export abstract class ItemReader {
     }
   }
 
-  /** Says that there is no more. */
+  /** Signals the end of the input. */
   end(): RdbProgress {
     if (this.isDone) return 'done';
     if (this.fault === undefined) this.fail(this.input.cutShort('the data ends too early'));
@@ -61,10 +61,12 @@ export abstract class ItemReader {
   /** @throws SHORT, RdbFault */
   protected abstract readItem(): void;
 
-  /** Called when all that has come was read: nothing may look at it any more. @throws RdbFault */
+  /**
+   * Called when a chunk is used up. No references into it may remain afterwards. @throws RdbFault
+   */
   protected releaseInput(): void {}
 
-  /** Called when something is wrong, to say of which key. */
+  /** Called on a fault, to attach the current key to it. */
   protected blame(_fault: RdbFault): void {}
 
   private pause(): RdbProgress {

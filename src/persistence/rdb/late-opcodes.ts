@@ -1,4 +1,7 @@
-/** The opcodes that came after Redis and Valkey had parted. */
+/**
+ * Reads the RDB opcodes that were added after the Valkey fork, whose meaning depends on which
+ * server wrote the file.
+ */
 
 import { RdbOpcode } from './format.js';
 import type { RdbInput } from './input.js';
@@ -8,7 +11,10 @@ import { readTemplate } from './load-template.js';
 
 const META_CLASS_BYTES = 4;
 
-/** Reads what follows one. @returns what it was, if it is left out @throws SHORT, RdbFault */
+/**
+ * Reads an opcode's operands. @returns a description of the data, if it is dropped @throws SHORT,
+ * RdbFault
+ */
 export function readLateOpcode(
   opcode: number,
   input: RdbInput,

@@ -1,7 +1,7 @@
 /**
- * Reads values that are one string in the file: strings themselves, and small collections in one of
- * the compact encodings. The old encodings become listpacks; what has more members than the
- * configuration allows of its encoding becomes a table, as when Redis loads it.
+ * Loads values that are stored as a single RDB string: strings, and small collections in a compact
+ * encoding. Ziplists and zipmaps are converted to listpacks. As in Redis, a collection that exceeds
+ * the configured limits of its encoding is converted to a hash table or skip list.
  */
 
 import { Intset } from '../../datastructs/intset.js';
@@ -26,13 +26,16 @@ import { type ElementReader, ZiplistReader, ZipmapReader } from './old-blobs.js'
 
 const PAIR = 2;
 const TRIPLET = 3;
-/** Instead of a slot number before the listpack of a hash with deadlines: it has none yet. */
+/**
+ * The slot number in front of the listpack of a hash with field TTLs, until the hash is given a
+ * slot.
+ */
 const NO_SLOT = -1;
 const BAD_SET = 'Set listpack integrity check failed.';
 const BAD_ZSET = 'Zset listpack integrity check failed.';
 const BAD_HASH = 'Hash listpack integrity check failed.';
 
-/** Whether values of this type are one string. */
+/** Whether values of this RDB type are stored as a single string. */
 export function isBlob(type: number): boolean {
   return type < 32 && ((BLOBS >>> type) & 1) !== 0;
 }
@@ -50,7 +53,7 @@ const BLOBS =
   (1 << RdbType.HashListpackEx) |
   (1 << RdbType.HashListpackExPreGa);
 
-/** Makes a value of a string that was read. @throws RdbFault */
+/** Builds a value from its RDB string. @throws RdbFault */
 export function loadBlob(
   type: number,
   input: RdbInput,
@@ -187,13 +190,13 @@ function loadHash(
   tableOf(input, context.listpack(buf, off, len), context, value);
 }
 
-/** Makes a hash of pairs that are beyond the limits of a listpack. */
+/** Builds a hash from field-value pairs that exceed the listpack limits. */
 function tableOf(input: RdbInput, lp: Listpack, context: LoadContext, value: DetachedValue): void {
   const { db, hash, first } = context;
   hash.begin(db).expect(lp.count / PAIR);
   for (let p = lp.first(); p !== 0; p = lp.next(p)) {
     lp.read(p);
-    // The value is read next, and may want the same room for its digits.
+    // Copy the field: reading the value may overwrite the buffer that holds an integer's digits.
     const field = first.allocate(lp.len);
     field.set(lp.buf.subarray(lp.off, lp.off + lp.len));
     const fieldLen = lp.len;
@@ -207,7 +210,10 @@ function tableOf(input: RdbInput, lp: Listpack, context: LoadContext, value: Det
   finishHash(context, value);
 }
 
-/** A listpack of field, value, time: in rising order of the times, and those without one (0) last. */
+/**
+ * Loads a listpack of (field, value, expiry time), sorted by time, with fields without a TTL (0)
+ * last.
+ */
 function loadTimedHash(
   input: RdbInput,
   buf: Uint8Array,
@@ -233,7 +239,7 @@ function loadTimedHash(
   value.fieldExpiryMs = expired;
 }
 
-/** @returns the first time, infinite if there is none */
+/** Validates the expiry times. @returns the earliest, or Infinity if there is none */
 function checkTimes(input: RdbInput, lp: Listpack): number {
   let first = 0;
   let before = 0;
@@ -278,7 +284,7 @@ function timedTable(
   return table;
 }
 
-/** A hash or sorted set as a ziplist, or a hash as a zipmap. */
+/** Loads a hash or sorted set stored as a ziplist, or a hash stored as a zipmap. */
 function loadOldPairs(
   type: number,
   input: RdbInput,
@@ -296,7 +302,7 @@ function loadOldPairs(
     throw input.fault(isZipmap ? 'Zipmap integrity check failed.' : reason);
   }
   const { range } = bytes;
-  // These were always checked in depth.
+  // The old encodings are always checked for duplicates, as in Redis.
   const lp = context.listpack(range.buf, range.off, range.len);
   if (lp.count % PAIR !== 0 || !isDistinct(lp, PAIR)) throw input.fault(reason);
   if (type === RdbType.ZsetZiplist) {
@@ -306,7 +312,7 @@ function loadOldPairs(
   } else loadHash(input, range.buf, range.off, range.len, context, value);
 }
 
-/** Whether an element is longer than so many bytes: of zipmaps only, Redis looks. */
+/** Whether an element is longer than `max` bytes. Redis checks this only for zipmaps. */
 function hasLongElement(lp: Listpack, max: number): boolean {
   for (let p = lp.first(); p !== 0; p = lp.next(p)) {
     lp.read(p);
@@ -342,8 +348,8 @@ function loadListZiplist(
 }
 
 /**
- * The number of a listpack's elements, which are `stride` to a member.
- * @throws RdbFault if it is none or a member is there twice
+ * Validates a listpack that has `stride` elements per member. @returns its number of elements
+ * @throws RdbFault if it is malformed or, with deep validation, has duplicate members
  */
 function checked(
   input: RdbInput,
@@ -362,7 +368,7 @@ function checked(
   return count;
 }
 
-/** Whether no member is there twice. @param stride elements to a member */
+/** Whether all members are distinct. @param stride elements per member */
 function isDistinct(lp: Listpack, stride: number): boolean {
   const seen = new Set<string>();
   let i = 0;

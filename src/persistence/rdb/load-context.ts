@@ -1,6 +1,6 @@
 /**
- * What those who read values share: where values go, how strictly they are checked, and room to work
- * in. One value is read at a time, so one of each is enough.
+ * The state that all value loaders share: the target database, validation options and scratch
+ * buffers. Only one value is loaded at a time, so one set of buffers is enough.
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
@@ -12,48 +12,48 @@ import { StreamNodeCheck } from './check-stream-node.js';
 import type { ChunkWriter } from './chunk-writer.js';
 import { StringSlot } from './input.js';
 
-/** Room for so many members is made at once at most, however many are announced. */
+/** Maximum number of members to preallocate, whatever count the file announces. */
 export const PREALLOCATE_MAX = 1 << 20;
-/** Room of more bytes than this is not kept. */
+/** Larger scratch buffers are not kept. */
 const KEPT_BYTES = 256 * 1024;
 
 export class LoadContext {
-  /** The database that values are made for. */
+  /** The database that values are allocated for. */
   db: Database = undefined!;
-  /** Also look for members that are there twice (`sanitize-dump-payload`). */
+  /** Deep validation: also check for duplicate members (`sanitize-dump-payload`). */
   isDeep = false;
   /** Whether types and opcodes are those of Valkey 9. */
   isValkey = false;
-  /** The fields of the file's templates of hashes, by number. */
+  /** The field names of the file's hash templates, by template number. */
   readonly templates = new Map<number, readonly Buffer[]>();
-  /** Told of a value that is kept unread. */
+  /** Called for a module value that is kept as opaque data. */
   onUnread: ((type: string, version: number) => void) | undefined = undefined;
-  /** Whether to look for pending lists that are longer than they say (torn-stream.ts). */
+  /** Whether to detect PELs that are longer than their stored length (torn-stream.ts). */
   looksForTears = false;
   /** If set, a torn consumer group is repaired and reported here. @param orphans entries whose owner is unknown */
   onRepair: ((group: Uint8Array, orphans: number) => void) | undefined = undefined;
-  /** Where the parts of a module's value are gathered. */
+  /** Collects the serialized fields of a module value. */
   moduleParts: ChunkWriter | undefined = undefined;
 
   readonly first = new StringSlot();
   readonly second = new StringSlot();
   readonly hash = new HashFields();
   readonly streamNode = new StreamNodeCheck();
-  /** A list's only node, or its elements as long as they are few. */
+  /** The listpack of a list while it fits in one node. */
   private nodeBytes = new HeapBytes();
   private readonly store = new HeapBytes();
   private readonly view = new Listpack(this.store);
 
   constructor(readonly moduleLoaders: ModuleLoaders) {}
 
-  /** An empty listpack to build; the one given before is no longer valid. */
+  /** Returns an empty scratch listpack, and invalidates the previous one. */
   newListpack(): HeapBytes {
     if (this.nodeBytes.range.buf.length > KEPT_BYTES) this.nodeBytes = new HeapBytes();
     Listpack.init(this.nodeBytes);
     return this.nodeBytes;
   }
 
-  /** Looks at bytes that are known to be a listpack. */
+  /** Returns a shared view of an already validated listpack. */
   listpack(buf: Uint8Array, off: number, len: number): Listpack {
     const { range } = this.store;
     range.buf = buf;

@@ -1,4 +1,4 @@
-/** Reads hashes that are kept field by field, with the fields' deadlines or without. */
+/** Loads hashes that are stored field by field, with or without field TTLs. */
 
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { HashTable } from '../../keyspace/hash/hash-table.js';
@@ -8,13 +8,13 @@ import type { RdbInput } from './input.js';
 import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
 
-/** Deadlines go up to here, Unix ms (Redis's limit). */
+/** The maximum expiry time of a hash field, in Unix ms (Redis's limit). */
 export const FIELD_DEADLINE_MAX = 2 ** 48 - 2;
-/** Bytes of the shortest field and value. */
+/** Minimum encoded size of a field and its value. */
 const PAIR_BYTES = 2;
 
 export class HashLoader implements ValueLoader {
-  /** Fields to come; -1 before their number was read. */
+  /** Fields left to read; -1 until the count has been read. */
   protected left = -1;
 
   constructor(protected readonly context: LoadContext) {}
@@ -49,14 +49,14 @@ export class HashLoader implements ValueLoader {
     return input.elements(PAIR_BYTES);
   }
 
-  /** Into the context's `first` and `second`. */
+  /** Reads a field and its value into the context's `first` and `second`. */
   protected readPair(input: RdbInput): void {
     input.string(this.context.first);
     input.string(this.context.second);
   }
 }
 
-/** Makes a value of the hash that was begun in the context. */
+/** Turns the hash built in `context.hash` into a value. */
 export function finishHash({ db, hash }: LoadContext, value: DetachedValue): void {
   const { table } = hash;
   const { buf, off, len } = hash.begun.range;
@@ -67,11 +67,11 @@ export function finishHash({ db, hash }: LoadContext, value: DetachedValue): voi
   else value.setBytes(hash.kind, buf, off, len);
 }
 
-/** A hash whose fields may have deadlines. */
+/** Loads a hash with field TTLs. */
 export class TimedHashLoader implements ValueLoader {
   private left = -1;
   private table: HashTable | undefined = undefined;
-  /** What deadlines are differences to; before the final format, to 0. */
+  /** The base to which the stored expiry times are relative; 0 in the pre-GA format. */
   private base = 0;
 
   constructor(
@@ -109,7 +109,9 @@ export class TimedHashLoader implements ValueLoader {
     if (this.table !== undefined) this.context.db.discard(this.table.dispose());
   }
 
-  /** Field and value go into the context's `first` and `second`. @returns the deadline; 0: none */
+  /**
+   * Reads a field and its value into `first` and `second`. @returns its expiry time, or 0 for none
+   */
   private readField(input: RdbInput): number {
     const told = input.count();
     const deadline = told === 0 ? 0 : told + this.base;
@@ -121,7 +123,7 @@ export class TimedHashLoader implements ValueLoader {
     return deadline;
   }
 
-  /** Valkey takes deadlines beyond the year 10,000: they become the last that there is here. */
+  /** Valkey allows expiry times beyond the year 10,000. They are clamped to FIELD_DEADLINE_MAX. */
   private readValkeyField(input: RdbInput): number {
     input.string(this.context.first);
     input.string(this.context.second);

@@ -1,6 +1,6 @@
 /**
- * Reads lists: element by element, or node by node. A single node within the limit of
- * `list-max-listpack-size` becomes a listpack, as Redis has it.
+ * Loads lists, stored element by element or as quicklist nodes. As in Redis, a single node within
+ * `list-max-listpack-size` becomes a listpack.
  */
 
 import { Listpack } from '../../datastructs/listpack.js';
@@ -19,10 +19,10 @@ import { ZiplistReader } from './old-blobs.js';
 import type { ValueLoader } from './value-loader.js';
 
 export class ListLoader implements ValueLoader {
-  /** Elements or nodes to come; -1 before their number was read. */
+  /** Elements or nodes left to read; -1 until the count has been read. */
   private left = -1;
   private quicklist: Quicklist | undefined = undefined;
-  /** What came so far, while it is one listpack. */
+  /** The elements so far, while they fit in one listpack. */
   private readonly bytes: HeapBytes;
   private count = 0;
 
@@ -105,7 +105,7 @@ export class ListLoader implements ValueLoader {
     if (count > 0) this.addNode(node.range.buf, node.range.off, node.range.len, count);
   }
 
-  /** Adds an element to the listpack, or to the last node as the limits have it. */
+  /** Appends an element, and converts the listpack to a quicklist if it exceeds the limits. */
   addElement(buf: Uint8Array, off: number, len: number): void {
     const { bytes } = this;
     const fill = this.context.db.limits.listMaxListpackSize;
@@ -118,7 +118,7 @@ export class ListLoader implements ValueLoader {
     }
   }
 
-  /** The list as a quicklist, which it is from now on. */
+  /** Converts the list to a quicklist if it is not one yet. */
   private grown(): Quicklist {
     if (this.quicklist === undefined) {
       this.quicklist = newQuicklist(this.context.db);
@@ -129,5 +129,5 @@ export class ListLoader implements ValueLoader {
   }
 }
 
-// What it looks at means nothing between calls.
+// A scratch view, not valid between calls.
 const LISTPACK = new Listpack(new HeapBytes());

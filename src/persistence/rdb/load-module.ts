@@ -1,4 +1,7 @@
-/** Reads a value of a module's type: gathers its parts as they come, and gives them to who knows the type. */
+/**
+ * Loads a module value: collects its serialized fields as they arrive, then passes them to the
+ * type's loader.
+ */
 
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -51,7 +54,7 @@ export class ModuleLoader implements ValueLoader {
   }
 }
 
-/** Passes a part over that a module has written. @returns false at their end @throws SHORT, RdbFault */
+/** Skips one tagged field of module data. @returns false at the EOF tag @throws SHORT, RdbFault */
 export function skipModulePart(input: RdbInput, { first }: LoadContext): boolean {
   const opcode = input.count();
   switch (opcode) {

@@ -1,4 +1,4 @@
-/** Reads sets that are kept member by member. */
+/** Loads sets that are stored member by member. */
 
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -10,11 +10,11 @@ import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
 
 export class SetLoader implements ValueLoader {
-  /** Members to come; -1 before their number was read. */
+  /** Members left to read; -1 until the count has been read. */
   private left = -1;
-  /** A set that may be small, in whatever encoding fits … */
+  /** Used if the count fits an intset. The encoding then adapts to the members. */
   private small: FreeSet | undefined = undefined;
-  /** … or one that can't. */
+  /** Used for a larger count. */
   private big: DictSet | undefined = undefined;
 
   constructor(private readonly context: LoadContext) {}

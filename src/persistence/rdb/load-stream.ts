@@ -1,6 +1,6 @@
 /**
- * Reads streams (see walk-stream.ts for what follows what). Each stage reads one item at a time and
- * says which stage comes next, so that reading may stop for more bytes between any two items.
+ * Loads streams (walk-stream.ts has the layout). It is a state machine that reads one item per
+ * step, so that it can pause for more input between any two items.
  */
 import { NOT_FOUND } from '../../datastructs/rax/rax.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
@@ -47,21 +47,21 @@ export class StreamLoader implements ValueLoader {
   private readonly stream: Stream;
   private group: ConsumerGroup = undefined!;
   private consumer: Consumer = undefined!;
-  /** Nodes, groups, consumers, pending entries still to come. */
+  /** Numbers of nodes, groups, consumers and pending entries left to read. */
   private nodes = 0;
   private groups = 0;
   private consumers = 0;
   private pending = 0;
-  /** Pending entries of the group that a consumer has taken, or that were released. */
+  /** Number of the group's pending entries that have been assigned to a consumer or released. */
   private owned = 0;
   /** Whether the group is being repaired (torn-stream.ts). */
   private isTorn = false;
   private readonly released = new Set<number>();
-  /** Producers, and messages of this one, still to come. */
+  /** IDMP producers, and messages of the current producer, left to read. */
   private producers = 0;
   private messages = 0;
   private producer = '';
-  /** The greatest ID of all nodes. */
+  /** The greatest entry ID in the nodes. */
   private readonly greatest = new StreamId();
   private readonly id = new StreamId();
   private readonly key = new Uint8Array(ID_KEY_BYTES);
@@ -165,7 +165,7 @@ export class StreamLoader implements ValueLoader {
 
   private readCounters(input: RdbInput): void {
     const { stream } = this;
-    // Each time anew: this item may be read more than once.
+    // This item may be restarted, so these assignments must be repeatable.
     const told = input.count();
     readId(input, stream.lastId);
     const hasCounters = this.type !== RdbType.StreamListpacks;
@@ -175,7 +175,7 @@ export class StreamLoader implements ValueLoader {
       stream.entriesAdded = counter(input.signedExact());
     }
     const groups = input.elements(1);
-    // Of the nodes it is known how many entries they have; what is told may be wrong.
+    // The length is counted from the nodes, since the stored one may be wrong.
     if (told > 0 && stream.length === 0)
       throw input.fault('Stream length inconsistent with rax entries');
     if (this.greatest.compare(stream.lastId) > 0) {
@@ -213,7 +213,7 @@ export class StreamLoader implements ValueLoader {
     const at = input.take(ID_KEY_BYTES);
     const time = input.int64();
     const times = counter(input.signedExact());
-    // Only now: until the item is whole, `key` is the one before it.
+    // Copy the key last: until the item is complete, `key` must stay the previous one.
     this.copyKey(input, at);
     if (group.pending(key) !== NOT_FOUND)
       throw input.fault('Duplicated global PEL entry loading stream consumer group');
@@ -263,7 +263,7 @@ export class StreamLoader implements ValueLoader {
     }
   }
 
-  /** To the next consumer, or if there is none to the next group. */
+  /** Advances to the next consumer, or to the end of the group. */
   private nextConsumer(input: RdbInput): void {
     this.stage = Stage.Consumer;
     if (this.consumers > 0) return;
@@ -296,7 +296,7 @@ export class StreamLoader implements ValueLoader {
     this.nextGroup();
   }
 
-  /** Notes that the group's lists disagree. @throws RdbFault unless it is to be repaired */
+  /** Records that the group's PELs are inconsistent. @throws RdbFault unless repair is enabled */
   private torn(input: RdbInput, reason: string): void {
     this.isTorn = true;
     if (this.context.onRepair !== undefined) return;
@@ -305,7 +305,7 @@ export class StreamLoader implements ValueLoader {
     throw fault;
   }
 
-  /** In a repair: whether a list of IDs is shorter than its length says. */
+  /** During a repair: whether an ID list ends before its stored length. */
   private endsEarly(input: RdbInput): boolean {
     const mayRepair = this.context.onRepair !== undefined && Number.isFinite(input.remaining);
     if (!mayRepair || isIdNext(input, this.stream, this.group)) return false;
@@ -313,7 +313,7 @@ export class StreamLoader implements ValueLoader {
     return true;
   }
 
-  /** Of a list that may be shorter than that, if it is torn. */
+  /** Reads the length of an ID list, which may be too large in a torn group. */
   private readListLength(input: RdbInput): number {
     const length = input.count();
     if (length * ID_KEY_BYTES > input.remaining && input.doubtsCounts)
@@ -336,7 +336,7 @@ export class StreamLoader implements ValueLoader {
     this.stage = Stage.Idmp;
   }
 
-  /** A message, a producer, or the counters at the end. */
+  /** Reads one IDMP item: a message, a producer, or the final counters. */
   private readIdmp(input: RdbInput): void {
     const idempotency = this.stream.idempotency!;
     if (this.messages > 0) {
@@ -351,7 +351,8 @@ export class StreamLoader implements ValueLoader {
     } else {
       idempotency.added = Math.min(input.count(), Number.MAX_SAFE_INTEGER);
       idempotency.duplicates = Math.min(input.count(), Number.MAX_SAFE_INTEGER);
-      // Redis writes this part for every stream. Where it says nothing, the stream can go into older dumps.
+      // Redis writes this section for every stream. Dropping default state lets the stream be saved
+      // in older RDB versions.
       if (idempotency.isDefault(this.context.db.limits)) this.stream.idempotency = undefined;
       this.stage = Stage.End;
     }

@@ -1,5 +1,6 @@
 /**
- * Redis 8.10 keeps the names of fields that many hashes share only once, in a template. Here they become plain hashes.
+ * Loads the hash templates of Redis 8.10, which store the field names shared by many hashes only
+ * once. respd converts these hashes to plain ones. The layouts, by RDB type:
  *
  *     29   fields  listpack: any number, values          fields:   0 listpack  |  1 count names
  *     30           listpack: template's number, values
@@ -15,7 +16,7 @@ import { HashLoader } from './load-hash.js';
 
 const FieldsForm = { Listpack: 0, Strings: 1 } as const;
 
-/** What follows RdbOpcode.HashTemplate. */
+/** Reads the operands of RdbOpcode.HashTemplate. */
 export function readTemplate(input: RdbInput, context: LoadContext): void {
   const number = input.count();
   const fields = readStrings(input, context);

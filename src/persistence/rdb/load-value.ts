@@ -1,4 +1,4 @@
-/** Reads values of any type: chooses who does. */
+/** Dispatches on the RDB type to the right value loader (Redis: `rdbLoadObject`). */
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { onDemand } from '../../platform/on-demand.js';
 import { ArrayLoader } from './array-value.js';
@@ -15,20 +15,20 @@ import { TemplateHashLoader } from './load-template.js';
 import { ZsetLoader } from './load-zset.js';
 import type { ValueLoader } from './value-loader.js';
 
-/** Whether this byte stands before a value of a key. */
+/** Whether this byte is a known value type. */
 export function isValueType(type: number, { isValkey }: LoadContext): boolean {
   const last = isValkey ? RdbType.ValkeyHash : RdbType.HashTemplateRef;
   return type <= RdbType.Module2 || (type >= RdbType.HashZipmap && type <= last);
 }
 
-/** Reads a value that is one item. @throws SHORT, RdbFault */
+/** Reads a value that is stored as a single string. @throws SHORT, RdbFault */
 export function readBlob(
   type: number,
   input: RdbInput,
   context: LoadContext,
   value: DetachedValue,
 ): void {
-  // The time of the first deadline, which the listpack has too.
+  // Skip the earliest field expiry time, which the listpack also contains.
   if (type === RdbType.HashListpackEx) input.take(8);
   value.setNothing();
   const { second } = context;
@@ -41,7 +41,7 @@ export function readBlob(
   }
 }
 
-/** Who reads a value of several items. @throws RdbFault */
+/** Creates the loader for a value that consists of several items. @throws RdbFault */
 export function loaderOf(type: number, input: RdbInput, context: LoadContext): ValueLoader {
   switch (type) {
     case RdbType.List:
@@ -81,8 +81,8 @@ export function loaderOf(type: number, input: RdbInput, context: LoadContext): V
 }
 
 /**
- * Reads all of a value of which all bytes are there, its type included.
- * @throws RdbFault; nothing is left of the value then
+ * Reads a type byte and its value from an input that is completely in memory.
+ * @throws RdbFault, after freeing the partial value
  */
 export function readValue(input: RdbInput, context: LoadContext, value: DetachedValue): void {
   const type = input.byte();

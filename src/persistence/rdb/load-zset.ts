@@ -1,4 +1,7 @@
-/** Reads sorted sets that are kept member by member, with scores as text (version 1) or doubles. */
+/**
+ * Loads sorted sets that are stored member by member, with scores as text (RdbType.Zset) or doubles
+ * (Zset2).
+ */
 
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import { Kind } from '../../keyspace/kinds.js';
@@ -9,15 +12,15 @@ import type { RdbInput } from './input.js';
 import { type LoadContext, PREALLOCATE_MAX } from './load-context.js';
 import type { ValueLoader } from './value-loader.js';
 
-/** Instead of the length of a score's text. */
+/** Special values of a text score's length byte. */
 const NOT_A_NUMBER = 253;
 const INFINITE = 254;
 const MINUS_INFINITE = 255;
-/** Bytes of the shortest member and score. */
+/** Minimum encoded size of a member and its score. */
 const MEMBER_BYTES = 2;
 
 export class ZsetLoader implements ValueLoader {
-  /** Members to come; -1 before their number was read. */
+  /** Members left to read; -1 until the count has been read. */
   private left = -1;
   private readonly writer = new ZsetWriter();
 

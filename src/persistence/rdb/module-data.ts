@@ -1,15 +1,15 @@
 /**
- * What modules have written into RDB data besides keys: the definitions of an index, say. Nobody here
- * understands it, so it stays the bytes that it is, opcode and end mark included.
+ * A module's auxiliary data in an RDB file (RdbOpcode.ModuleAux), such as index definitions. The
+ * RDB code does not interpret it, and keeps its raw bytes, including the opcode and the EOF tag.
  */
 export interface ModuleData {
-  /** Name of the module's data type, and the number that stands for it. */
+  /** The name and ID of the module's data type. */
   readonly module: string;
   readonly id: bigint;
-  /** Whether the module wants to read it when all keys are there, and not before them. */
+  /** Whether it is stored after the keys rather than before them. */
   readonly isBehindKeys: boolean;
   readonly bytes: Uint8Array;
 }
 
-/** A module wants its data at one of these moments, or at both. */
+/** The `when` field of auxiliary data. A module may save data at both points. */
 export const ModuleDataWhen = { BeforeKeys: 1, BehindKeys: 2 } as const;

@@ -1,4 +1,7 @@
-/** What a module saves is a row of parts, each behind a tag (ModuleOpcode). Here they are written and read. */
+/**
+ * Writes and reads module values: a sequence of fields ("parts"), each preceded by a tag
+ * (ModuleOpcode).
+ */
 
 import type { Work } from '../../datastructs/work.js';
 import type {
@@ -11,7 +14,7 @@ import { ModuleOpcode, moduleId } from './format.js';
 import { RdbInput, StringSlot } from './input.js';
 import { type StepLimit, writePieces } from './walk-collections.js';
 
-/** A string up to this length is written at once. */
+/** A string up to this length is written in one step. */
 const SHORT_BYTES = 128 * 1024;
 
 export class PartWriter implements ModuleWriter {
@@ -22,7 +25,7 @@ export class PartWriter implements ModuleWriter {
     private readonly limit: StepLimit,
   ) {}
 
-  /** All that follows the key. */
+  /** Writes the whole value: type ID, fields and EOF tag. */
   *value(value: ModuleValue): Work {
     this.out.countSigned(moduleId(value.typeName, value.version));
     yield* value.save(this);
@@ -38,7 +41,7 @@ export class PartWriter implements ModuleWriter {
     this.out.countSigned(n);
   }
 
-  /** Redis has a tag for these, and uses that of unsigned ones. */
+  /** Redis defines a tag for signed integers, but writes them with the unsigned one. */
   signed(n: number | bigint): void {
     this.unsigned(n);
   }
@@ -74,7 +77,7 @@ export class PartReader implements ModuleReader {
   private readonly input: RdbInput;
   private readonly slot = new StringSlot();
 
-  /** @param parts without the tag that ends them */
+  /** @param parts the fields, without the EOF tag */
   constructor(
     parts: Uint8Array,
     readonly fault: (reason: string) => Error,

@@ -1,9 +1,10 @@
 /**
- * The oldest RDB version that holds the data.
+ * Finds the oldest RDB version that can hold the data set.
  *
- * Most new content has no form in an older version, and forces the version up. Streams have a form in every
- * version, but an older one drops fields, which the loader then estimates: version 9 has no counters, and 10 no
- * active-time of consumers. The caller decides whether to accept that.
+ * Most newer content has no encoding in an older version, and forces the version up. Streams can be
+ * encoded in every version, but older ones drop fields, which the loader then estimates: version 9
+ * has no counters, and 10 has no active time of consumers. The caller decides whether to accept
+ * that.
  */
 import type { Database } from '../../keyspace/database.js';
 import type { OwnedObject } from '../../keyspace/object-table.js';
@@ -11,7 +12,7 @@ import { entriesUpTo } from '../../keyspace/stream/lag.js';
 import { Stream } from '../../keyspace/stream/stream.js';
 import { RDB_VERSION_MIN, RdbVersion } from './format.js';
 
-/** The oldest version that has a form for every key and function. */
+/** The oldest version that can encode every key and function. */
 export function forcedVersion(
   databases: readonly Database[],
   functions: readonly Uint8Array[],
@@ -44,14 +45,14 @@ export function streamsVersion(databases: readonly Database[]): number {
   return version;
 }
 
-/** For the log: what streams lose in a version below `streamsVersion`. */
+/** A log message that names the stream fields lost in a version below `streamsVersion`. */
 export function streamLossText(version: number): string {
   const counters = 'entries-added, max-deleted-entry-id, entries-read of groups and ';
   const fields = `${version < RdbVersion.Listpacks ? counters : ''}active-time of consumers`;
   return `RDB version ${version} cannot hold these fields of streams: ${fields}`;
 }
 
-/** Whether some consumer was last active at another time than it was last seen. */
+/** Whether any consumer's active time differs from its seen time. */
 export function hasOwnActiveTimes({ groups }: Stream): boolean {
   for (const group of groups?.inAnyOrder() ?? []) {
     for (const consumer of group.consumers.inAnyOrder()) {

@@ -1,20 +1,22 @@
 /**
- * What Redis kept small collections in before there were listpacks, read as elements one by one.
+ * Readers for ziplists and zipmaps, the compact encodings that preceded listpacks.
  *
- *     ziplist  [ bytes: 4 | offset of the last: 4 | elements: 2 | element … | 0xff ]
- *     element  [ length of the one before: 1, or 0xfe and 4 | encoding | data ]
+ *     ziplist  [ size: 4 | offset of the last element: 4 | count: 2 | element … | 0xff ]
+ *     element  [ length of the previous element: 1, or 0xfe and 4 | encoding | data ]
  *
  *     00llllll                     string of up to 63 bytes
- *     01llllll l                   up to 16383 (highest byte first)
- *     10______ llll                longer (highest byte first)
+ *     01llllll l                   up to 16383 (big-endian)
+ *     10______ llll                longer (big-endian)
  *     0xc0 0xd0 0xe0 0xf0 0xfe     integer of 16, 32, 64, 24, 8 bits
  *     1111xxxx                     x - 1: an integer from 0 to 12
  *
  *     zipmap   [ pairs: 1 | { length | field | length | free: 1 | value | free bytes } … | 0xff ]
  *     length   1 byte, or 0xfe and 4
  *
- * Every length is checked before it is used. An element lies in the blob, or as digits in a buffer of
- * the reader's own: the blob itself may be in a buffer that others read into (see StringSlot).
+ * Every length is checked before it is used. A string element points into the blob. An integer's
+ * digits go into the reader's own buffer, because the blob may itself be in a shared scratch buffer
+ * (see StringSlot).
+ *
  * Sources: Redis's ziplist.c and zipmap.c (the layouts).
  */
 import { readUint32 } from '../../datastructs/memory/uint32.js';
@@ -26,17 +28,19 @@ const BIG_LENGTH = 0xfe;
 const UNCOUNTED = 0xffff;
 const ZIPMAP_UNCOUNTED = 254;
 
-/** Walks the elements of a ziplist or zipmap. */
+/** Iterates over the elements of a ziplist or zipmap. */
 export interface ElementReader {
   // The element's bytes: valid until `next`.
   readonly buf: Uint8Array;
   readonly off: number;
   readonly len: number;
-  /** Elements there are, pairs counting as two; undefined: that is not told. */
+  /**
+   * The element count in the header, with a pair counting as two. Undefined if the header has none.
+   */
   readonly told: number | undefined;
-  /** @returns false at the end and if something is wrong, which `isWhole` tells apart */
+  /** @returns false at the end or on an error; `isWhole` distinguishes the two */
   next(): boolean;
-  /** Whether the walk has come to the end and all was right. */
+  /** Whether the iteration has reached the end without an error. */
   readonly isWhole: boolean;
 }
 
@@ -50,7 +54,7 @@ export class ZiplistReader implements ElementReader {
   private readonly end: number;
   private count = 0;
   private before = 0;
-  /** An integer's digits; made for the first. */
+  /** Buffer for an integer's digits, allocated on first use. */
   private digits: Uint8Array | undefined = undefined;
 
   constructor(
@@ -74,7 +78,7 @@ export class ZiplistReader implements ElementReader {
     if (at === end) {
       const last = this.count === 0 ? end : at - this.before;
       const tail = this.from + (readUint32(buf, this.from + 4) >>> 0);
-      // Of an empty one the offset is that of the end mark.
+      // In an empty ziplist, the tail offset points at the end marker.
       this.isWhole = tail === last && (this.told === undefined || this.told === this.count);
       return false;
     }
@@ -96,7 +100,7 @@ export class ZiplistReader implements ElementReader {
     return false;
   }
 
-  /** @returns where the element ends, 0 or beyond the end if it is wrong */
+  /** @returns the offset after the element; 0 or an offset past the end if it is malformed */
   private element(at: number): number {
     const { blob: buf } = this;
     const b = buf[at]!;
@@ -185,7 +189,7 @@ export class ZipmapReader implements ElementReader {
     const { buf, end } = this;
     if (this.at < 0) return false;
     if (this.at === end) {
-      // Unlike the others it was never written empty.
+      // Unlike ziplists, zipmaps were never written empty.
       const hasPairs = this.count > 0 && this.count % 2 === 0;
       this.isWhole = hasPairs && (this.told === undefined || this.told === this.count);
       return false;

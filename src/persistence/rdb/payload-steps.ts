@@ -1,11 +1,11 @@
 /**
- * Reads a long DUMP payload in short steps, between which the server does other things.
+ * Parses a large DUMP payload in short steps, between which the server can do other work.
  *
  *     checksum ──> value, item by item ──> take
  *
- * The value is built in a database of its own. So nothing that happens to the keys meanwhile touches
- * it, and it may be left to the garbage collector at any step. An item (a member, a node, a compressed
- * string) is read in one step, however long it is.
+ * The value is built in a private database. Changes to the keyspace therefore cannot affect it, and
+ * it can be abandoned to the garbage collector at any step. An item (a member, a node, a compressed
+ * string) is always read in one step, however long it is.
  */
 
 import type { Work } from '../../datastructs/work.js';
@@ -23,15 +23,15 @@ import { LoadContext } from './load-context.js';
 import { isValueType, loaderOf, readBlob } from './load-value.js';
 import { FOOTER_BYTES, isPayload, payloadVersion } from './payload.js';
 
-/** Bytes of a step: of items that are read, and of bytes that are only summed or copied. */
+/** Bytes per step: when parsing items, and when only checksumming or copying. */
 const ITEM_STEP_BYTES = 1024;
 const PLAIN_STEP_BYTES = 32 * 1024;
 
-/** What is wrong with a payload; undefined: nothing. */
+/** The error in a payload, or undefined if it is valid. */
 export type PayloadFlaw = RdbFault | 'wrong footer' | undefined;
 
 export class PayloadSteps {
-  /** Known after the last step. */
+  /** Set after the last step. */
   flaw: PayloadFlaw = undefined;
   private payload: Uint8Array = new Uint8Array(0);
   private readonly context: LoadContext;
@@ -49,13 +49,19 @@ export class PayloadSteps {
     this.steps = this.read(checks.checksSum);
   }
 
-  /** @param payload the same bytes each time, wherever they lie now @returns whether it was the last */
+  /**
+   * @param payload the same bytes on each call, though they may have moved @returns whether it is
+   *   done
+   */
   step(payload: Uint8Array): boolean {
     this.payload = payload;
     return this.steps.next().done === true;
   }
 
-  /** The value, for this database. Right after the last step: it may lie in the payload. */
+  /**
+   * Moves the value to `db`. Call it right after the last step, since the value may point into the
+   * payload.
+   */
   take(db: Database): DetachedValue {
     this.value.object?.moveTo(db.arena);
     return this.value;

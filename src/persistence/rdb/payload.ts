@@ -1,5 +1,5 @@
 /**
- * DUMP's payloads: a value as in an RDB file, the version of that, a checksum of all before it.
+ * DUMP payloads: a value in RDB encoding, the RDB version, and a checksum of everything before it.
  *
  *     | type | value … | version: 2 | crc64: 8 |
  */
@@ -19,28 +19,31 @@ import { readValue } from './load-value.js';
 const VERSION_BYTES = 2;
 export const FOOTER_BYTES = VERSION_BYTES + CRC64_BYTES;
 const PIECE_BYTES = 32 * 1024;
-/** A string is compressed all at once: one that takes more than this goes in pieces as it is. */
+/** Compression cannot be split into steps, so `pieces` writes larger strings uncompressed. */
 const COMPRESSED_MAX_BYTES = 128 * 1024;
 
-/** Makes payloads, one after the other. */
+/** Creates DUMP payloads, one at a time. */
 export class PayloadWriter {
   private readonly out = new ChunkWriter();
   private readonly encoder: EntryEncoder;
   private readonly crc = new Crc64();
 
-  /** @param version to keep to; see EntryEncoder */
+  /** @param version the target RDB version; see EntryEncoder */
   constructor(version?: number, more: Pick<EncoderSettings, 'keepsLinks'> = {}) {
     this.encoder = new EntryEncoder(this.out, { version, ...more });
   }
 
-  /** The value of an entry. @param compresses `rdbcompression` */
+  /** The payload of an entry's value. @param compresses `rdbcompression` */
   write(db: Database, e: number, compresses: boolean): Buffer {
     this.begin(db, e, compresses);
     this.encoder.finish();
     return this.lastPiece();
   }
 
-  /** The same piece by piece. Between two of them the value must not change, nor another be begun. */
+  /**
+   * Like `write`, in pieces. Until the last piece, the value must not change and no other may be
+   * started.
+   */
   *pieces(db: Database, e: number, compresses: boolean): Generator<Buffer> {
     const { crc, encoder, out } = this;
     const isLong = db.kind(e) === Kind.StringLarge && db.memoryBytes(e) > COMPRESSED_MAX_BYTES;
@@ -66,7 +69,7 @@ export class PayloadWriter {
 
 const sum = new Uint8Array(CRC64_BYTES);
 
-/** Adds the footer and takes the bytes. @param crc of the pieces that were taken before */
+/** Appends the footer and takes the bytes. @param crc the checksum of the pieces taken earlier */
 export function sealPayload(out: ChunkWriter, version: number, crc = new Crc64()): Buffer {
   out.byte(version);
   out.byte(0);
@@ -76,12 +79,12 @@ export function sealPayload(out: ChunkWriter, version: number, crc = new Crc64()
   return out.take();
 }
 
-/** @param end of the payload */
+/** @param end the offset after the payload */
 export function payloadVersion(bytes: Uint8Array, end: number): number {
   return bytes[end - FOOTER_BYTES]! | (bytes[end - FOOTER_BYTES + 1]! << 8);
 }
 
-/** Whether the payload's footer is right. @param checksSum whether the checksum is looked at */
+/** Verifies a payload's footer: its version and, if `checksSum`, its checksum. */
 export function isPayload(
   bytes: Uint8Array,
   off: number,
@@ -98,8 +101,8 @@ export function isPayload(
 }
 
 /**
- * Reads the value of a payload whose footer is right.
- * @returns what is wrong with it, if anything is; `value` is nothing then
+ * Reads the value of a payload whose footer has been verified.
+ * @returns the fault, if any. `value` is then empty.
  */
 export function readPayload(
   bytes: Uint8Array,

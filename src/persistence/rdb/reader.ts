@@ -1,16 +1,17 @@
 /**
- * Reads an RDB file into a keyspace, as its bytes come in.
+ * Loads RDB data into a keyspace, incrementally (Redis: `rdbLoadRio`).
  *
  *     const reader = new RdbReader({ keyspace, moduleLoaders, now, totalBytes });
  *     for await (const chunk of file) if (reader.read(chunk) !== 'more') break;
- *     if (reader.fault !== undefined) …              // where, of which key, why
+ *     if (reader.fault !== undefined) …              // offset, key and reason
  *
- * One call reads all of what it is given, so the chunks' size says how long others have to wait (1 MB
- * takes about 10 ms). What was read before a fault stays in the keyspace: the caller throws it away, or
- * not. What follows the end (the rest of an append-only file) is left: `rest`.
+ * Each call parses its whole chunk, so the chunk size determines how long the event loop is blocked
+ * (1 MB takes about 10 ms). Keys loaded before a fault stay in the keyspace, and the caller decides
+ * whether to discard them. Bytes after the RDB data, such as the commands of an AOF, are left in
+ * `rest`.
  *
- * Keys that are due are left out unless told otherwise, and so are collections without members, which
- * old servers wrote by mistake; both are counted.
+ * Expired keys are skipped unless `keepsExpired` is set. Empty collections, which old servers wrote
+ * by mistake, are always skipped. Both are counted.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -48,61 +49,61 @@ export interface RdbReaderOptions {
   readonly moduleLoaders: ModuleLoaders;
   /** Unix ms. */
   readonly now: number;
-  /** Bytes of the file; undefined: not known. */
+  /** The size of the data, if known. */
   readonly totalBytes?: number;
-  /** Whether keys that are due come in too (those of a master, or before an append-only log). */
+  /** Whether to load expired keys too, as needed on a replica and for an AOF base file. */
   readonly keepsExpired?: boolean;
-  /** Whether a key that is there already is replaced, and not a fault. */
+  /** Whether an existing key is replaced rather than reported as a fault. */
   readonly replaces?: boolean;
-  /** Whether the checksum is looked at: `rdbchecksum`. */
+  /** Whether to verify the checksum (`rdbchecksum`). */
   readonly checksSum?: boolean;
-  /** Whether members are looked for that are there twice: `sanitize-dump-payload`. */
+  /** Whether to check for duplicate members (`sanitize-dump-payload`). */
   readonly isDeep?: boolean;
-  /** Whether access clocks count uses (an LFU policy) and are not times. */
+  /** Whether access clocks hold LFU counters rather than LRU times. */
   readonly countsUses?: boolean;
-  /** A note about the file. */
+  /** Called for each AUX field. */
   onNote?(name: string, value: string): void;
-  /** A collection without members, which is left out. */
+  /** Called for each skipped empty collection. */
   onEmpty?(key: Buffer): void;
-  /** A key that is due and left out. */
+  /** Called for each skipped expired key. */
   onExpired?(db: number, key: Buffer): void;
-  /** A value of a module's type, or a version of it, that is not known: it is kept as it is. */
+  /** Called for a module value of unknown type or version, which is kept as opaque data. */
   onUnread?(key: Uint8Array, type: string, version: number): void;
   /** If given, torn consumer groups are repaired: see LoadContext. */
   onRepair?(key: Uint8Array, group: Uint8Array, orphans: number): void;
-  /** What a module has written besides keys. */
+  /** Called with a module's auxiliary data. */
   onModuleData?(data: ModuleData): void;
-  /** The file has things that are not kept; told once. */
+  /** Called once if the file contains data that respd drops. */
   onLeftOut?(what: string): void;
-  /** A library of functions. @returns what is wrong with it, if anything */
+  /** Loads a function library. @returns an error message, if any */
   onFunctions?(code: Buffer): string | undefined;
 }
 
 const Stage = { Header: 0, Items: 1, Value: 2, Module: 3, Checksum: 4 } as const;
 
-/** A key of a file takes at least so many bytes: type, key, value. */
+/** Minimum encoded size of a key: type, name and value. */
 const KEY_BYTES = 3;
-/** Of a number that there may be: none. */
+/** An optional number that is absent. */
 const NONE = -1;
 
 export class RdbReader extends ItemReader {
-  /** The file's version; 0 before its header was read. */
+  /** The RDB version; 0 until the header has been read. */
   version = 0;
-  // Counters.
+  // Numbers of loaded keys and of skipped expired keys.
   keys = 0;
   expired = 0;
-  /** Collections without members. */
+  /** Number of skipped empty collections. */
   empty = 0;
-  /** How many values of each type there were, by type. */
+  /** Number of values by RDB type. */
   readonly types = new Float64Array(256);
 
   private stage: number = Stage.Header;
   private readonly context: LoadContext;
   private readonly value = new DetachedValue();
-  /** What a module has written besides keys, and its bytes so far. */
+  /** The module auxiliary data being read, and its bytes so far. */
   private moduleData: Omit<ModuleData, 'bytes'> | undefined = undefined;
   private moduleBytes: ChunkWriter | undefined = undefined;
-  /** Small keys that were read and not yet stored. */
+  /** Small keys that have been read but not inserted yet. */
   private readonly batch = new EntryBatch();
   private hasLeftOut = false;
   private db: Database;
@@ -111,7 +112,7 @@ export class RdbReader extends ItemReader {
   private readonly key = new StringSlot();
   private loader: ValueLoader | undefined = undefined;
 
-  // What opcodes have said of the next key.
+  // Attributes of the next key, from the opcodes that precede it.
   private expiry = DOUBLE_FIELD;
   private exactExpiry: bigint | undefined = undefined;
   private hasExpiry = false;
@@ -134,7 +135,7 @@ export class RdbReader extends ItemReader {
     this.context.onRepair = (group, orphans) => onRepair(this.key.view(), group, orphans);
   }
 
-  /** Leaves nothing undone of what was read. */
+  /** Inserts the batched keys. */
   protected override releaseInput(): void {
     this.flush();
   }
@@ -240,7 +241,7 @@ export class RdbReader extends ItemReader {
     this.options.onLeftOut?.(what);
   }
 
-  /** Reads the key too, for the fault to name it. In a damaged file there may be none. */
+  /** Tries to read the key too, so that the fault can name it. A corrupt file may not have one. */
   private unknownType(type: number): RdbFault {
     const fault = this.input.fault(`${type} is neither a type nor an opcode`);
     try {
@@ -277,7 +278,7 @@ export class RdbReader extends ItemReader {
     this.context.db = db;
   }
 
-  /** A hint about a database's size: as much of it is believed as the file can hold. */
+  /** RESIZEDB: presizes the database, but not beyond the number of keys that the file can hold. */
   private expectKeys(): void {
     const { input } = this;
     const keys = input.count();
@@ -342,7 +343,7 @@ export class RdbReader extends ItemReader {
       this.store();
       return;
     }
-    // The key must outlast the chunk.
+    // Copy the key, since the value may span several chunks.
     const copy = Buffer.from(key.view());
     key.set(copy, 0, copy.length);
     this.types[type]!++;
@@ -350,7 +351,7 @@ export class RdbReader extends ItemReader {
     this.stage = Stage.Value;
   }
 
-  /** Gives the value that was read to its key. */
+  /** Stores the loaded value under its key, unless it is empty or expired. */
   private store(): void {
     const { db, extraState, options, value } = this;
     if (extraState !== undefined) {
@@ -374,7 +375,7 @@ export class RdbReader extends ItemReader {
     this.uses = NONE;
   }
 
-  /** Whether key and value may wait for others to be stored together. */
+  /** Whether the key can be inserted as part of a batch. */
   private isSmall(): boolean {
     const { key, value } = this;
     if (value.object !== undefined || this.exactExpiry !== undefined) return false;
@@ -398,7 +399,7 @@ export class RdbReader extends ItemReader {
     if (batch.isFull) this.flush();
   }
 
-  /** Stores what was gathered, which is of the database selected. */
+  /** Inserts the batch into the selected database. */
   private flush(): void {
     const { batch, db, input, options } = this;
     if (batch.count === 0) return;
@@ -428,7 +429,7 @@ export class RdbReader extends ItemReader {
     if (clock !== FRESH_CLOCK) db.setClock(e, clock);
   }
 
-  /** The access clock that the file gives the key. */
+  /** The key's access clock, from the file's IDLE or FREQ opcode. */
   private clock(): number {
     const { db, idle, options, uses } = this;
     if (idle === NONE && uses === NONE) return FRESH_CLOCK;

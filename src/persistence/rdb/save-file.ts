@@ -1,9 +1,9 @@
 /**
- * Writes all keys to an RDB file at once, while everything else waits: SAVE, DEBUG RELOAD.
+ * The blocking save behind SAVE and DEBUG RELOAD (Redis: `rdbSave`).
  *
- * The walk is plain, since nothing changes under it. The file is written as a worker would, but in this
- * process (snapshot/save-worker.ts): it gets its name only when it is whole and on disk, and whatever
- * happens the file that was there stays as it was.
+ * Nothing changes during the save, so it simply iterates over the keys. It uses the worker's code
+ * (snapshot/save-worker.ts) in this process. The file is renamed only once it is complete and
+ * fsynced, so a failure leaves the previous RDB file intact.
  */
 import { basename, dirname } from 'node:path';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -21,13 +21,15 @@ export interface SaveSettings extends RdbFormatSettings {
   readonly sums: boolean;
   /** `rdb-save-incremental-fsync` */
   readonly syncs: boolean;
-  /** `rdb-key-save-delay`: microseconds of pause after each key; -n pauses for 1 after n. */
+  /**
+   * `rdb-key-save-delay`: microseconds to sleep after each key. -n sleeps 1 µs after every n keys.
+   */
   readonly delayUs: number;
 }
 
 /** A file could not be saved. */
 export class SaveError extends Error {
-  /** @param why in the system's words @param temporary name of the file that did not become whole */
+  /** @param why the system error text @param temporary the name of the temporary file */
   constructor(
     readonly step: SaveStep,
     readonly why: string,

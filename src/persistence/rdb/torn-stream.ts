@@ -1,13 +1,14 @@
 /**
- * Consumer groups that earlier versions of respd tore by serving XREADGROUP while it saved the stream.
+ * Detects and repairs consumer groups that respd before 0.3.0 corrupted ("tore") by serving
+ * XREADGROUP while it saved the stream.
  *
- * It wrote the length of each pending list and then walked the live list. So a list may have more items than its
- * length says (deliveries) or fewer (CLAIM), and the lists may disagree with each other. The entries of the stream
- * are intact: other writes waited for the save. That lets the loader tell an item of a list from whatever follows
- * the list.
+ * Those versions wrote the length of each PEL and then iterated over the live list. A list may
+ * therefore have more items than its stored length (deliveries) or fewer (CLAIM), and the lists may
+ * disagree with each other. The stream's entries are intact, because other writes waited for the
+ * save. That lets the loader distinguish a list item from whatever follows the list.
  *
- * Only the check tools and a repair look ahead like that. A client can choose names that resemble an ID, and an
- * ordinary load must accept every sound file.
+ * Only the check tools and a repair use this lookahead. A client can choose names that resemble an
+ * ID, and a normal load must accept every valid file.
  */
 
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
@@ -22,17 +23,23 @@ export const TORN_STREAM_ADVICE =
   'A consumer group of this stream is inconsistent, as after an XREADGROUP during a save by an earlier respd. ' +
   "Start respd once with '--rdb-repair-streams yes' to load the file.";
 
-/** Gets the pending entries whose consumer is not in the file. */
+/** The consumer that receives pending entries whose owner is not in the file. */
 export const RECOVERY_CONSUMER = 'recovered';
 
-/** Whether an ID of this stream comes next: one of an entry, or one that is pending. Consumes nothing. */
+/**
+ * Whether the next bytes are the ID of an entry or a pending entry of this stream. Consumes
+ * nothing.
+ */
 export function isIdNext(input: RdbInput, stream: Stream, group: ConsumerGroup): boolean {
   const key = peek(input, ID_KEY_BYTES);
   if (key === undefined) return false;
   return group.pending(key) !== NOT_FOUND || hasEntry(stream, new StreamId().readKey(key, 0));
 }
 
-/** Whether a sorted pending list goes on although its length is used up. @param last its last ID as a key */
+/**
+ * Whether a consumer's sorted PEL continues past its stored length. @param last its last ID, as a
+ * key
+ */
 export function listContinues(
   input: RdbInput,
   stream: Stream,
@@ -44,20 +51,24 @@ export function listContinues(
 }
 
 /**
- * The same for the group's own list. Its surplus may also be IDs whose entries were deleted, so they are told by
- * their range and by the delivery time behind them.
+ * Like `listContinues`, for the group's PEL. Its surplus IDs may belong to deleted entries, so they
+ * are recognized by their range and by the delivery time that follows them.
  */
 export function groupListContinues(input: RdbInput, stream: Stream, last: Uint8Array): boolean {
   const item = peek(input, ID_KEY_BYTES + 8);
   if (item === undefined || Buffer.compare(item.subarray(0, ID_KEY_BYTES), last) <= 0) return false;
   const isTime = item.subarray(-2).every((byte) => byte === 0);
   const id = new StreamId().readKey(item, 0);
-  // In a sound file the number of consumers follows, and if that is 0, the number of released entries, which is not.
+  // A valid file never has two zero bytes here: if the consumer count is 0, the released count
+  // after it is not.
   const isInRange = item[0] === 0 && item[1] === 0 && id.compare(stream.lastId) <= 0;
   return isTime && (isInRange || hasEntry(stream, id));
 }
 
-/** Gives the entries without an owner to RECOVERY_CONSUMER. @param released blocks that are to have none */
+/**
+ * Assigns ownerless pending entries to RECOVERY_CONSUMER. @param released entries that must stay
+ * without an owner
+ */
 export function adoptOrphans(group: ConsumerGroup, released: ReadonlySet<number>): void {
   const name = Buffer.from(RECOVERY_CONSUMER);
   const consumer = group.consumers.find(name, 0, name.length) ?? group.addConsumer(name, 0);
@@ -68,7 +79,10 @@ export function adoptOrphans(group: ConsumerGroup, released: ReadonlySet<number>
   }
 }
 
-/** @returns undefined if there may not be so many bytes: they would be waited for in vain */
+/**
+ * @returns undefined unless the source is known to have that many bytes left, to avoid waiting
+ *   forever
+ */
 function peek(input: RdbInput, length: number): Uint8Array | undefined {
   if (input.remaining < length || input.remaining === Number.POSITIVE_INFINITY) return undefined;
   const at = input.take(length);

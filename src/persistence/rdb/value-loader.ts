@@ -1,15 +1,15 @@
 /**
- * What reads a value of many items. Reading may be cut short between any two of them by SHORT (see
- * input.ts); `read` is then called again and goes on.
+ * The interface for loading a value that consists of many items. SHORT (see input.ts) may interrupt
+ * `read` at any item. It is then called again, and resumes with that item.
  */
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import type { RdbInput } from './input.js';
 
 export interface ValueLoader {
-  /** Reads items until there are no more, marking where each begins. @throws SHORT, RdbFault */
+  /** Reads all remaining items, and marks the start of each. @throws SHORT, RdbFault */
   read(input: RdbInput): void;
-  /** Gives the value that was read; Kind.None if it has no members. */
+  /** Outputs the loaded value, or Kind.None if it is empty. */
   finish(value: DetachedValue): void;
-  /** Frees what was read of a value that is wrong. */
+  /** Frees a partly loaded value after an error. */
   drop(): void;
 }

@@ -1,7 +1,7 @@
 /**
- * Big collections on their way into an RDB file, as generators: each yields when so many bytes have
- * been written that its step is over, and may rely on the collection being unchanged when it goes on.
- * Only what names a place by number is kept across a yield, for blocks may move with their arena.
+ * Generators that write large collections in RDB format. Each yields when its step's byte limit is
+ * reached, and relies on the collection being unchanged when it resumes. Only indexes and addresses
+ * are kept across a yield, never buffers, because blocks may move with their arena.
  */
 import type { Dict } from '../../datastructs/dict.js';
 import { Listpack } from '../../datastructs/listpack.js';
@@ -16,12 +16,12 @@ import { NodeContainer, RdbType } from './format.js';
 
 const PIECE_BYTES = 64 * 1024;
 
-/** Length of the writer's chunk at which a step is over. */
+/** The chunk length at which the current step ends. */
 export interface StepLimit {
   readonly at: number;
 }
 
-/** A string that is long, piece by piece; not to be compressed at once. */
+/** Writes a long string in pieces. It can only be compressed later. */
 export function* writeLargeString(
   out: ChunkWriter,
   limit: StepLimit,
@@ -54,7 +54,7 @@ export function* writeSet(out: ChunkWriter, limit: StepLimit, dict: Dict): Work 
   }
 }
 
-/** From the greatest to the least, so that a reader has to look at the list's begin only. */
+/** Writes in descending order, so that a loader always inserts at the head of its skip list. */
 export function* writeZset(out: ChunkWriter, limit: StepLimit, zset: ZsetSkiplist): Work {
   out.count(zset.size);
   for (let p = zset.last(); p !== 0; p = zset.prev(p)) {
@@ -65,7 +65,7 @@ export function* writeZset(out: ChunkWriter, limit: StepLimit, zset: ZsetSkiplis
   }
 }
 
-/** @param type RdbType.Hash, or HashMetadata with the fields' deadlines */
+/** @param type RdbType.Hash, or HashMetadata to include field TTLs */
 export function* writeHash(
   out: ChunkWriter,
   limit: StepLimit,
@@ -74,7 +74,7 @@ export function* writeHash(
 ): Work {
   const { dict } = table;
   const isTimed = type === RdbType.HashMetadata;
-  // Deadlines are kept as differences to any time before them, plus 1.
+  // Expiry times are stored relative to the earliest one, plus 1. 0 means no TTL.
   const earliest = isTimed ? table.earliestDeadline() : 0;
   if (isTimed) out.int64(earliest);
   out.count(dict.size);
@@ -104,7 +104,7 @@ export function* writeQuicklist(out: ChunkWriter, limit: StepLimit, list: Quickl
   }
 }
 
-/** Element by element, for readers that don't know listpacks. */
+/** Writes a list element by element, for RDB versions without listpacks. */
 export function* writeList(out: ChunkWriter, limit: StepLimit, list: Quicklist): Work {
   const { nodes } = list;
   const view = new NodeView();

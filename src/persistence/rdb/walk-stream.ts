@@ -1,13 +1,13 @@
 /**
- * A stream on its way into an RDB file: its macro nodes as they are, its counters, its groups with
- * what is pending. A generator that yields where its step is over (see walk-collections.ts).
+ * Writes a stream in RDB format: its macro nodes unchanged, its counters, and its consumer groups
+ * with their PELs. It yields in steps like the generators of walk-collections.ts.
  *
  *     nodes { key, listpack }  length  last ID  [first ID  greatest deleted ID  entries added]
  *     groups { name  last ID  [entries read]  pending { ID  delivery time  deliveries }
  *              consumers { name  seen time  [active time]  pending { ID } }  [released { ID }] }
  *     [duration  size  producers { name  messages { name  ID } }  added  duplicates]
  *
- * What is in brackets came with versions 2 to 5 of the format.
+ * The fields in brackets were added by the types StreamListpacks2 to StreamListpacks5.
  */
 import type { Arena } from '../../datastructs/memory/arena.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
@@ -102,7 +102,7 @@ function* writeNodes(out: ChunkWriter, limit: StepLimit, stream: Stream): Work {
   }
 }
 
-/** @param home of the arena with the pending entries; none if only IDs are to be written */
+/** @param home holds the arena of the pending entries; undefined to write only their IDs */
 function* writePending(
   out: ChunkWriter,
   limit: StepLimit,
@@ -139,7 +139,7 @@ function* writeConsumers(
   }
 }
 
-/** Yields, and goes on to the key behind. @returns whether there is one */
+/** Yields, and then seeks to the next key. @returns whether there is one */
 function* pauseAt(it: RaxIterator, rax: Rax): Work<boolean> {
   const key = it.key.slice(0, it.len);
   yield;

@@ -1,12 +1,12 @@
 /**
- * Entries that a snapshot encodes out of order, because they are about to change, while the sink cannot
- * take them: it is in the middle of another entry.
+ * Buffers the entries that a snapshot encodes out of order, because they are about to change, while
+ * the sink is in the middle of another entry.
  *
  *     small entry ───────────────────────────────> tail ──> queue of chunks ──> sink, between two entries
  *     large entry ──> slices, into its own chunks ──(complete)──^
  *
- * The queue holds whole entries only, in the order in which they were completed. Chunks are never joined,
- * so no step copies more than one of them.
+ * The queue holds only complete entries, in the order of their completion. Chunks are never
+ * concatenated, so no step copies more than one of them.
  */
 import Denque from 'denque';
 import { ChunkWriter, type Compression } from '../rdb/chunk-writer.js';
@@ -27,7 +27,7 @@ export class SideEncoder {
     this.writer = format.entries(this.out);
   }
 
-  /** Encodes about so many bytes. @returns how many it was */
+  /** Encodes about `stepBytes` bytes. @returns the actual number */
   step(stepBytes: number): number {
     const { out, writer } = this;
     const before = out.length;
@@ -44,7 +44,7 @@ export class SideEncoder {
 }
 
 export class EarlyEntries {
-  /** Follows the queue. Small entries are written here, by `writer`. */
+  /** The open chunk at the end of the queue. `writer` writes small entries here. */
   readonly tail: ChunkWriter;
   readonly writer: EntryWriter;
   private readonly queue = new Denque<ChunkWriter>();
@@ -58,7 +58,7 @@ export class EarlyEntries {
     return this.tail.length === 0 && this.queue.isEmpty();
   }
 
-  /** To be called after a whole entry was written to `tail`. */
+  /** Must be called after each complete entry written to `tail`. */
   endEntry(): void {
     if (this.tail.length >= CHUNK_BYTES) this.queue.push(this.tail.detach());
   }
@@ -69,7 +69,7 @@ export class EarlyEntries {
     for (const chunk of chunks) this.queue.push(chunk);
   }
 
-  /** Gives the sink the next chunk. Nothing else may be written to it until `isEmpty`. */
+  /** Writes the next chunk to the sink. Nothing else may be written to the sink until `isEmpty`. */
   drainChunk(sink: SnapshotSink): void {
     const chunk = this.queue.shift() ?? this.tail;
     if (chunk.length > 0) sink.write(chunk);

@@ -1,40 +1,41 @@
 /**
- * How a snapshot is written down: as an RDB file, or as the commands that make the keys anew. The walk
- * (snapshot.ts) decides what is written when; this says how.
+ * The interface of a snapshot's output format: RDB, or commands. snapshot.ts decides what is
+ * written when; the format decides how.
  *
- *     begin                       what comes before all keys: notes, functions
- *     database  entry entry …     again and again: a database may be entered more than once
+ *     begin                       everything before the keys: AUX fields, functions
+ *     database  entry entry …     repeated; a database may be selected more than once
  *     end
  */
 import type { Database } from '../../keyspace/database.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 
-/** Writes entries: rdb/entry-encoder.ts, aof/entry-commands.ts. */
+/** Encodes entries. Implemented by rdb/entry-encoder.ts and aof/entry-commands.ts. */
 export interface EntryWriter {
-  /** Whether there is nothing left of the entry that was begun. */
+  /** Whether the current entry is complete. */
   readonly isDone: boolean;
-  /** Begins with an entry: all of it, if it is small. The one before must be done. */
+  /** Starts an entry, and completes it if it is small. The previous one must be complete. */
   begin(db: Database, e: number): void;
-  /** Goes on for about so many bytes. @returns whether the entry is done */
+  /** Encodes about `bytes` more bytes. @returns whether the entry is complete */
   step(bytes: number): boolean;
-  /** Does all that is left of the entry, if there is anything. */
+  /** Encodes the rest of the entry, if any. */
   finish(): void;
 }
 
 export interface SnapshotFormat {
-  /** Bytes in front of all others, which are known only at the end; 0: there are none. */
+  /** Size of a header that is known only at the end; 0 if there is none. */
   readonly headerBytes: number;
-  /** Whether 8 bytes with a checksum of all others come last. */
+  /** Whether the output ends with an 8-byte checksum. */
   readonly hasChecksum: boolean;
 
-  /** Another writer of entries, into `out`. A snapshot needs several. */
+  /** Creates an entry writer for `out`. A snapshot needs several. */
   entries(out: ChunkWriter): EntryWriter;
-  /** What comes before all keys. */
+  /** Writes everything that precedes the keys. */
   begin(out: ChunkWriter): void;
   /**
-   * Says to which database the entries belong that follow.
-   * @param keys how many it has @param volatileKeys how many of them have a time to live
-   * @param isFirst whether it was not named before
+   * Selects the database of the following entries.
+   * @param keys its number of keys
+   * @param volatileKeys how many of them have a TTL
+   * @param isFirst whether it is selected for the first time
    */
   database(
     out: ChunkWriter,
@@ -43,8 +44,8 @@ export interface SnapshotFormat {
     volatileKeys: number,
     isFirst: boolean,
   ): void;
-  /** What comes behind all keys, but the checksum. */
+  /** Writes everything that follows the keys, except the checksum. */
   end(out: ChunkWriter): void;
-  /** The header: `headerBytes` bytes. To be asked for after `end`. */
+  /** The header, of `headerBytes` bytes. Call it after `end`. */
   header(): Uint8Array;
 }

@@ -1,9 +1,10 @@
 /**
- * Sends a snapshot to a worker: cuts it into frames, and says when too much of it waits in the pipe.
+ * Sends a snapshot to a worker process: splits it into frames, and applies backpressure when the
+ * pipe is full.
  *
- * The frames' buffers are used again and again, by the next snapshot too, so that a snapshot of any size
- * leaves no garbage of its own: the collector counts buffers made, and comes the sooner for each. Only what
- * has to be taken though the sink is full (entries that are about to change) makes more.
+ * Frame buffers are pooled, also across snapshots, because each new buffer brings the next garbage
+ * collection closer. Extra buffers are allocated only for entries that must be written although the
+ * sink is full, because they are about to change.
  */
 import type { Writable } from 'node:stream';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
@@ -17,14 +18,17 @@ import {
 import type { SnapshotSink } from './sink.js';
 import { STRING_HEAD_MAX_BYTES } from './string-head.js';
 
-/** The walk waits while more than this is not read by the worker, and goes on below the other. */
+/** The snapshot pauses when more than FULL_BYTES are unsent, and resumes at LOW_BYTES. */
 const FULL_BYTES = 512 * 1024;
 const LOW_BYTES = FULL_BYTES / 2;
-/** So many as may wait, and three times as many for entries that are about to change meanwhile: 2.5 MB. */
+/**
+ * Enough frames for FULL_BYTES, and three times as many for entries that are about to change: 2.5
+ * MB.
+ */
 const KEPT_FRAMES = 4 * (FULL_BYTES / FRAME_MAX_BYTES);
 const FRAME_BYTES = FRAME_HEAD_BYTES + FRAME_MAX_PLACES * 4 + FRAME_MAX_BYTES;
 
-/** Buffers of frames that wait to be used again. */
+/** A pool of frame buffers. */
 export class FramePool {
   private readonly free: Buffer[] = [];
 
@@ -38,12 +42,12 @@ export class FramePool {
 }
 
 export class FrameSink implements SnapshotSink {
-  /** Bytes that were sent, and of those the ones that wait. */
+  /** Total bytes sent, and how many of them are still queued for the pipe. */
   sentBytes = 0;
   private waitingBytes = 0;
   private isWaitedFor = false;
 
-  /** @param onDrain told when the sink was found full, and is no longer */
+  /** @param onDrain called when the sink has drained after `isFull` returned true */
   constructor(
     private readonly pipe: Writable,
     private readonly pool: FramePool,
@@ -68,7 +72,7 @@ export class FrameSink implements SnapshotSink {
       let end = Math.min(at + FRAME_MAX_BYTES, length);
       let next = place;
       while (next < placeCount && places[next]! < end) next++;
-      // A string's length is not to be torn apart.
+      // Do not split a string's length prefix across frames.
       if (end < length && next > place && places[next - 1]! + STRING_HEAD_MAX_BYTES > end) {
         end = places[--next]!;
       }

@@ -1,11 +1,13 @@
-/** Where a snapshot goes that is to be the data of another server in this process. */
+/**
+ * A snapshot sink that loads the data directly into the keyspace of another server in this process.
+ */
 import { ChunkWriter } from '../rdb/chunk-writer.js';
 import { FileWriter } from '../rdb/file-writer.js';
 import { RDB_VERSION_MAX } from '../rdb/format.js';
 import { RdbReader, type RdbReaderOptions } from '../rdb/reader.js';
 import type { SnapshotSink } from './sink.js';
 
-/** In place of a checksum: there is none. */
+/** Zeros mean "no checksum". */
 const NO_CHECKSUM = Buffer.alloc(8);
 
 export class KeyspaceSink implements SnapshotSink {
@@ -32,7 +34,7 @@ export class KeyspaceSink implements SnapshotSink {
     this.reader.end();
   }
 
-  /** Once it has ended: what was wrong with what was written, if anything. */
+  /** The load error, if any. Final after `end`. */
   get fault(): Error | undefined {
     return this.reader.fault;
   }

@@ -1,10 +1,10 @@
 /**
- * A small process that starts workers for a large server.
+ * A small shell process that starts snapshot workers on behalf of a large server.
  *
- * To start a process, Node.js forks, and a fork copies the page tables: 45 µs per MiB of the server,
- * 30 ms at 600 MiB, in which nobody is served. So while the server is still small, it starts a shell,
- * which forks as often as it likes. The shell keeps one child ahead that waits for a line and then
- * becomes a worker, so that its number is known from the start:
+ * Node.js forks to start a process, and a fork copies the page tables: 45 µs per MiB of the server,
+ * or 30 ms at 600 MiB, during which no client is served. The server therefore starts a shell while
+ * it is still small, and the shell does the forking. It keeps one child ready, which waits for a
+ * line and then execs the worker, so that the worker's PID is known in advance:
  *
  *     server                      shell              child
  *       |<------ pid 4711 ----------|                  |  waits
@@ -15,8 +15,9 @@
  *       |<------ end 0 -------------|                  .
  *       |<------ pid 4712 ----------|                  |  the next one waits
  *
- * All workers read from one pipe. One that has not read to the end leaves something in it, and so the
- * shell is given up with it. All of them end when the pipes close: when the server is gone.
+ * All workers read from the same pipe. A failed worker may leave unread frames in it, so the shell
+ * is discarded after a failure. All of these processes exit when the server does, because their
+ * pipes close.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Writable } from 'node:stream';
@@ -31,11 +32,11 @@ import {
   workerEnvironment,
 } from './worker-process.js';
 
-/** With this the child says that the server is gone. */
+/** The waiting child's exit code when the server is gone. */
 const GONE = 77;
-/** Of a process that was ended by a signal, a shell says this plus the signal's number. */
+/** A shell reports death by a signal as this plus the signal number. */
 const SIGNALLED = 128;
-/** Descriptor 3 brings the line, 4 is the workers' input. */
+/** File descriptor 3 carries the "go" line, and 4 is the workers' stdin. */
 const SCRIPT = `
 exec 4<&0
 while :; do
@@ -49,17 +50,17 @@ done
 `;
 
 export class LauncherShell {
-  /** Whether it can be asked for a worker no more. */
+  /** Whether the shell has been closed and can start no more workers. */
   isOver = false;
   private readonly input: Writable;
   private readonly commands: Writable;
-  /** The child that waits; 0: none does at the moment. */
+  /** PID of the waiting child; 0 if there is none at the moment. */
   private waiting = 0;
-  /** The worker that runs. */
+  /** Callbacks of the running worker. */
   private running: WorkerEvents | undefined = undefined;
   private answer: SaveAnswer | undefined = undefined;
 
-  /** @returns undefined when there is no such shell, or no way to start it */
+  /** @returns undefined if the shell does not exist or cannot be started */
   static start(path: string): LauncherShell | undefined {
     let shell: ChildProcess;
     try {
@@ -70,7 +71,8 @@ export class LauncherShell {
         detached: true,
       });
     } catch {
-      // Most errors of fork are thrown, as is a refusal by Node's permission model. A save reports its own.
+      // Most fork errors are thrown, as is a refusal by Node's permission model. A later save
+      // reports its own error.
       return undefined;
     }
     shell.on('error', () => {});
@@ -84,7 +86,7 @@ export class LauncherShell {
     onLines(stdout!, (line) => this.heard(line));
     for (const part of [stdin!, stdout!, this.commands]) part.on('error', () => {});
     shell.once('close', () => this.ended());
-    // It is no reason for the server's process to go on.
+    // The shell must not keep the server's process alive.
     shell.unref();
     for (const pipe of [stdin, stdout, this.commands]) (pipe as { unref?(): void }).unref?.();
   }
@@ -93,7 +95,7 @@ export class LauncherShell {
     return this.waiting !== 0 && !this.isOver;
   }
 
-  /** Starts a worker; `isReady` must say so. */
+  /** Starts a worker. Requires `isReady`. */
   launch(events: WorkerEvents): WorkerProcess {
     const pid = this.waiting;
     this.waiting = 0;
@@ -114,7 +116,7 @@ export class LauncherShell {
     try {
       process.kill(pid, 'SIGKILL');
     } catch {
-      // It has ended by itself.
+      // It has already exited.
     }
   }
 
@@ -133,7 +135,7 @@ export class LauncherShell {
     running?.onEnd({ answer, signal: status > SIGNALLED ? status - SIGNALLED : 0 });
   }
 
-  /** The shell itself is gone, and whatever it had started will find its input closed. */
+  /** The shell has exited. A worker that it started will see its input close. */
   private ended(): void {
     this.close();
     const { running } = this;

@@ -1,4 +1,7 @@
-/** Starts workers: directly while the server is small, through a shell that was started before it grew. */
+/**
+ * Starts snapshot workers: directly while the server is small, and later through a launcher shell
+ * that was started before it grew.
+ */
 import { LauncherShell } from './launcher-shell.js';
 import {
   spawnWorker,
@@ -7,12 +10,12 @@ import {
   type WorkerProcess,
 } from './worker-process.js';
 
-/** As the shell's path: workers are always started directly, and nothing runs before the first. */
+/** A shell path that disables the launcher shell. Workers are then always started directly. */
 export const NO_SHELL = '';
 
 export class ProcessLauncher implements WorkerLauncher {
   private shell: LauncherShell | undefined = undefined;
-  /** Whether a shell may be started: one for each snapshot at most, where there is no use in it. */
+  /** Limits attempts to start a shell to one per snapshot, in case they keep failing. */
   private mayPrepare = true;
 
   constructor(private readonly shellPath = '/bin/sh') {}
@@ -23,7 +26,7 @@ export class ProcessLauncher implements WorkerLauncher {
   }
 
   prepare(): void {
-    // Elsewhere nothing is copied to start a process.
+    // Other platforms start processes without copying page tables.
     if (process.platform !== 'linux' || this.shellPath === NO_SHELL || !this.mayPrepare) return;
     if (this.shell !== undefined && !this.shell.isOver) return;
     this.mayPrepare = false;

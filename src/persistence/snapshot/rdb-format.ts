@@ -1,4 +1,4 @@
-/** A snapshot as an RDB file: dump.rdb, and the base of an append-only file. */
+/** The RDB snapshot format, for dump.rdb and for AOF base files. */
 import { ChunkWriter } from '../rdb/chunk-writer.js';
 import { type EncoderSettings, EntryEncoder } from '../rdb/entry-encoder.js';
 import { FileWriter } from '../rdb/file-writer.js';
@@ -7,11 +7,11 @@ import type { ModuleData } from '../rdb/module-data.js';
 import type { SnapshotFormat } from './format.js';
 
 export interface RdbFormatSettings extends EncoderSettings {
-  /** About the file's origin: names and values. */
+  /** AUX fields, as names and values. */
   readonly notes: readonly (readonly [string, string])[];
-  /** The code of all libraries of functions, as it is now. */
+  /** The source code of all function libraries. */
   readonly functions: readonly Uint8Array[];
-  /** What modules had written into the data that were loaded. */
+  /** Auxiliary data of modules. */
   readonly moduleData?: readonly ModuleData[];
 }
 
@@ -61,7 +61,7 @@ export class RdbFormat implements SnapshotFormat {
     }
   }
 
-  /** Names the version that a reader must know of all that was written. */
+  /** The header, with the lowest version that can read everything written. */
   header(): Uint8Array {
     let version = this.settings.version ?? 0;
     for (const encoder of this.encoders) version = Math.max(version, encoder.neededVersion);

@@ -1,12 +1,12 @@
 /**
- * The worker's part of a snapshot: takes the bytes, compresses strings, sums, writes the file, and gives
- * it its name once it is on disk.
+ * The worker's part of a snapshot: compresses strings, computes the checksum, writes the file, and
+ * renames it once it is fsynced.
  *
- *     frames -> strings compressed -> out, 256 KiB -> checksum -> file -- every 4 MiB --> disk
+ *     frames -> compress strings -> out, 256 KiB -> checksum -> file -- fsync every 4 MiB --> disk
  *
- * It knows nothing of keys or of the server, reads and writes while nothing else happens in its
- * process, and leaves nothing behind but a whole file. The first bytes, which name the file's version,
- * come last: the checksum of what follows is joined to theirs.
+ * It knows nothing about keys or the server, uses blocking I/O, and leaves either a complete file
+ * or none. The header, which holds the RDB version, is written last, and its checksum is combined
+ * with that of the rest.
  */
 import { join } from 'node:path';
 import { systemErrorText } from '../../text/system-error.js';
@@ -17,21 +17,21 @@ import type { SaveAnswer, SaveJob, SaveStep } from './frames.js';
 import { headBytes, readHead } from './string-head.js';
 
 const CHUNK_BYTES = 256 * 1024;
-/** So much is written between two syncs. */
+/** Bytes between incremental fsyncs. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 export class SaveWorker {
-  /** Why it has failed: it takes no more then. */
+  /** The first error. Further data is ignored after it. */
   failure: SaveAnswer | undefined = undefined;
   readonly temporaryName: string;
   private readonly path: string;
   private readonly out: ChunkWriter;
   private readonly crc = new Crc64();
   private fd = -1;
-  /** Where the next bytes go. */
+  /** File offset of the next write. */
   private position: number;
   private unsynced = 0;
-  /** A string whose end has not come: its bytes, how many are there, and how many it has. */
+  /** A string that spans frames: its buffer, the bytes received so far, and its total length. */
   private string = new Uint8Array(0);
   private stringAt = 0;
   private stringBytes = 0;
@@ -52,7 +52,7 @@ export class SaveWorker {
     });
   }
 
-  /** Takes the bytes of a frame. @param places where strings begin in them, from `off` on */
+  /** Processes a Data frame. @param places offsets of compressible strings, relative to `off` */
   data(bytes: Uint8Array, off: number, len: number, places: Int32Array, placeCount: number): void {
     if (this.failure !== undefined) return;
     const { out } = this;
@@ -68,7 +68,7 @@ export class SaveWorker {
     if (out.length >= CHUNK_BYTES) this.flush();
   }
 
-  /** All has come. @returns the answer */
+  /** Completes the file: writes the checksum and header, fsyncs, and renames. */
   finish(header: Uint8Array): SaveAnswer {
     const { disk } = this;
     this.flush();
@@ -87,7 +87,7 @@ export class SaveWorker {
     return this.failure ?? { bytes: this.position };
   }
 
-  /** Leaves nothing behind. */
+  /** Closes and deletes the temporary file. */
   abandon(): void {
     if (this.fd !== -1) this.disk.close(this.fd);
     this.fd = -1;
@@ -132,7 +132,7 @@ export class SaveWorker {
     this.attempt('fsync', () => this.disk.sync(this.fd));
   }
 
-  /** Writes what comes first and last. */
+  /** Writes the checksum at the end of the file, and the header at its start. */
   private frame(header: Uint8Array): void {
     const { crc, job } = this;
     if (job.hasChecksum) {
@@ -168,11 +168,11 @@ export class SaveWorker {
   }
 }
 
-/** Removes a file, if that can be done. */
+/** Removes a file, ignoring errors. */
 export function removeFile(disk: Disk, path: string): void {
   try {
     disk.remove(path);
   } catch {
-    // Where it can't be removed, it can't have been made.
+    // Best effort: most likely the file was never created.
   }
 }

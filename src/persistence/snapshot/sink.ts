@@ -1,14 +1,20 @@
-/** Where a snapshot's bytes go: a worker that writes a file, or the sockets of replicas. */
+/**
+ * The destination of a snapshot's bytes, such as a worker that writes a file, or the sockets of
+ * replicas.
+ */
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
 
 export interface SnapshotSink {
   /**
-   * Whether so much waits that the walk should too. What is written nevertheless is taken: entries
-   * that are about to change can't wait.
+   * Backpressure: whether the snapshot should pause. Writes are still accepted, because entries
+   * that are about to change cannot wait.
    */
   readonly isFull: boolean;
-  /** Takes all that was written to `out`, and clears it. */
+  /** Consumes the content of `out`, and clears it. */
   write(out: ChunkWriter): void;
-  /** There is no more. @param header what belongs in front of all (`SnapshotFormat.headerBytes`) */
+  /**
+   * Ends the snapshot. @param header the bytes that belong at the start
+   * (`SnapshotFormat.headerBytes`)
+   */
   end(header: Uint8Array): void;
 }

@@ -1,27 +1,29 @@
 /**
- * All keys as they were at one moment, written down while they go on being changed.
+ * A point-in-time snapshot without fork: all keys as of one instant (the cut), serialized in slices
+ * while clients keep modifying them.
  *
- *     the cut                          the walk, some of it in every turn of the event loop
- *     entries   1 2 3 4 5 6 7          1 2 3 | 4 5 6 7      done: what was walked,
- *     marks     . . . . . . .          x x x | . x . .            and 5, for it was to be written to
+ *     the cut                          the walk, a slice in each turn
+ *     entries   1 2 3 4 5 6 7          1 2 3 | 4 5 6 7      done: 1 to 3 by the walk,
+ *     marks     . . . . . . .          x x x | . x . .            and 5 because it was about to change
  *
- * At the cut, each database's entry numbers are noted up to the highest, and nothing is copied. Then
- * the walk goes from number to number, encodes what is not marked, and marks it. Who is about to change
- * or remove an entry says so before (`beforeChange`), and if it is not marked, it is encoded first. So
- * what is written is what was there at the cut, to the byte; only the order of keys is another. Entries
- * that are added later have numbers beyond the highest, or ones that were given up: those are
- * marked when they are given out again (Dict.beginWalk).
+ * The cut copies nothing. It only records each database's highest entry number. The walk then
+ * visits the entries in order, and encodes and marks each unmarked one. A writer calls
+ * `beforeChange` before it modifies or removes an entry, which encodes the entry first if it is
+ * unmarked. The output is therefore exactly the data at the cut; only the order of keys differs. A
+ * new entry either has a number above the recorded one, or reuses a freed number, which is marked
+ * on reuse (`Dict.beginWalk`).
  *
- * A large value takes several steps. A writer that can wait asks for it slice by slice (`encodeAhead`) and
- * runs when it is complete; for one that cannot, the rest is encoded at once. Entries that are encoded
- * while the sink is in the middle of another wait in a queue (early-entries.ts).
+ * A large value takes several steps. A writer that can wait has it encoded slice by slice
+ * (`encodeAhead`), and runs when it is complete. For a writer that cannot wait, the rest is encoded
+ * at once. Entries that are encoded while the sink is in the middle of another entry are queued
+ * (early-entries.ts).
  *
- * A big value that is deleted or replaced is not encoded then, but left to the snapshot, in a database
- * that nobody else knows: that is walked after the rest, and deleting takes no longer than without a
- * snapshot. A database that is flushed leaves all its keys so. One that is swapped keeps the number
- * that it had at the cut.
+ * A large value that is deleted or replaced is not encoded at that moment. It moves to a private
+ * database, which is walked last, so deleting it is as fast as without a snapshot. A flushed
+ * database hands over all of its keys in the same way. A swapped database keeps the index that it
+ * had at the cut.
  *
- * The idea, versions of entries against an instant, is that of Dragonfly's snapshots
+ * The idea of versioning entries against an instant comes from Dragonfly's snapshots
  * (https://github.com/dragonflydb/dragonfly/blob/main/docs/rdbsave.md).
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -37,18 +39,27 @@ import { EarlyEntries, SideEncoder } from './early-entries.js';
 import type { EntryWriter, SnapshotFormat } from './format.js';
 import type { SnapshotSink } from './sink.js';
 
-/** The sink gets this much at a time. */
+/** Output is passed to the sink in chunks of about this size. */
 const CHUNK_BYTES = 64 * 1024;
-/** Of a large value, between two looks at the clock: some milliseconds at worst, while the code is still cold. */
+/**
+ * Bytes of a large value between two checks of the clock: a few milliseconds at worst, before the
+ * code is optimized.
+ */
 const STEP_BYTES = 8 * 1024;
-/** Entries between two looks at the clock. */
+/** Entries between two checks of the clock. */
 const ENTRIES_PER_LOOK = 16;
-/** A value up to this size in memory is encoded in well under a millisecond: no writer waits for it. */
+/**
+ * A value up to this size in memory is encoded in well under a millisecond, so its writer is not
+ * blocked.
+ */
 const SMALL_BYTES = 64 * 1024;
 /** The pause after a slice for a waiting writer. Several writers of one key share it. */
 const AHEAD_PAUSE_US = 200;
 
-/** What becomes of a slice: there is more to do, the sink must drain first, or all is written. */
+/**
+ * The result of a slice: there is more to do, the sink must drain first, or the snapshot is
+ * complete.
+ */
 export type SliceEnd = 'more' | 'full' | 'done';
 
 export interface SnapshotOptions {
@@ -56,24 +67,27 @@ export interface SnapshotOptions {
   readonly format: SnapshotFormat;
   readonly sink: SnapshotSink;
   readonly compression: Compression;
-  /** Entries between two looks at the clock; by default some. */
+  /** Entries between two checks of the clock. Defaults to ENTRIES_PER_LOOK. */
   readonly entriesPerLook?: number;
-  /** Microseconds of a clock that never goes back. */
+  /** Monotonic time in microseconds. */
   micros(): number;
 }
 
 /** A large entry whose encoding has begun. */
 interface PartialEntry {
   readonly cut: DatabaseCut;
-  /** Its number in the cut's database; 0 once it has left that, and no writer can reach it. */
+  /**
+   * Its entry number in the cut's database; 0 once it has been removed from there and no writer can
+   * reach it.
+   */
   e: number;
-  /** Undefined: the walk encodes it, straight into the sink. */
+  /** Undefined if the walk is encoding it, directly into the sink. */
   readonly side: SideEncoder | undefined;
   pausedUntilUs: number;
 }
 
 export class Snapshot {
-  /** Keys at the cut, and how many of them have been encoded. */
+  /** Number of keys at the cut, and how many of them have been encoded. */
   readonly total: number;
   processed = 0;
   /** Bytes of entries that were encoded because they were about to change. */
@@ -82,15 +96,18 @@ export class Snapshot {
   private readonly walker: EntryWriter;
   private readonly early: EarlyEntries;
   private readonly spareEncoders: SideEncoder[] = [];
-  /** Those that are not walked to their end. */
+  /** The databases that have not been walked completely. */
   private readonly cuts: DatabaseCut[] = [];
-  /** The walk's own comes first, if there is one: the walk begins no entry while there are any. */
+  /**
+   * Partly encoded entries. The walk's own, if any, is first, because the walk starts no entry
+   * while there are others.
+   */
   private readonly partials: PartialEntry[] = [];
-  /** The database that the last entry belongs to. */
+  /** The database of the last entry written. */
   private selected: DatabaseCut | undefined = undefined;
   private isOver = false;
 
-  /** Makes the cut. */
+  /** Takes the cut. */
   constructor(private readonly options: SnapshotOptions) {
     this.copiedBytes = 0;
     const { compression, format, keyspace } = options;
@@ -105,11 +122,11 @@ export class Snapshot {
       this.cuts.push(new DatabaseCut(this, db));
     }
     this.total = total;
-    // They are taken from the end.
+    // Reversed, because they are popped from the end.
     this.cuts.reverse();
   }
 
-  /** Goes on until about `until`, in microseconds of the clock. */
+  /** Runs one slice, until about the time `until` in microseconds. */
   step(until: number): SliceEnd {
     const { early, out, partials } = this;
     const { sink, entriesPerLook = ENTRIES_PER_LOOK } = this.options;
@@ -132,7 +149,7 @@ export class Snapshot {
     return 'done';
   }
 
-  /** Ends it before its time; what was written is worth nothing. */
+  /** Cancels the snapshot. Its output so far is unusable. */
   abort(): void {
     this.isOver = true;
     for (const cut of this.cuts.splice(0)) cut.release();
@@ -140,7 +157,7 @@ export class Snapshot {
 
   // ---- for DatabaseCut
 
-  /** Encodes a small entry that is about to change, and has not been walked. */
+  /** Encodes a small, unvisited entry that is about to change. */
   encodeNow(cut: DatabaseCut, e: number): void {
     const { early } = this;
     const isInTurn = this.walker.isDone && early.isEmpty;
@@ -156,7 +173,7 @@ export class Snapshot {
     else early.endEntry();
   }
 
-  /** Begins a large entry that is about to change, and has not been walked. */
+  /** Starts encoding a large, unvisited entry that is about to change. */
   beginEarly(cut: DatabaseCut, e: number): PartialEntry {
     const { compression, format } = this.options;
     const side = this.spareEncoders.pop() ?? new SideEncoder(format, compression);
@@ -167,13 +184,13 @@ export class Snapshot {
     return partial;
   }
 
-  /** The entry's encoding, if that has begun and is not complete. */
+  /** The entry's encoding state, if it is partly encoded. */
   partialOf(cut: DatabaseCut, e: number): PartialEntry | undefined {
     for (const partial of this.partials) if (partial.e === e && partial.cut === cut) return partial;
     return undefined;
   }
 
-  /** Encodes all that is left of an entry. */
+  /** Encodes the rest of an entry at once. */
   complete(partial: PartialEntry): void {
     while (!this.stepPartial(partial));
   }
@@ -196,9 +213,9 @@ export class Snapshot {
     return true;
   }
 
-  // ----
+  // ---- the walk
 
-  /** Begins with the next entry. @returns false if there is none left */
+  /** Starts the next entry. @returns false if there is none left */
   private walkEntry(): boolean {
     const { cuts, out, walker } = this;
     for (;;) {
@@ -260,24 +277,24 @@ export class Snapshot {
   }
 }
 
-/** One database at the cut. */
+/** The snapshot's state for one database. */
 class DatabaseCut implements Cut<Database> {
   readonly index: number;
   readonly keys: number;
   readonly volatileKeys: number;
-  /** Whether it was named in what was written. */
+  /** Whether the database has been selected in the output before. */
   isNamed = false;
-  /** Where the keys are: the database, or the twin that a flush has left them in. */
+  /** Holds the keys: the original database (`home`), or the twin that took them over in a flush. */
   db: Database;
   private readonly home: Database;
   private readonly marks: EntryMarks;
   private at = 1;
-  /** What was deleted or replaced since. */
+  /** A private database with the large values that were deleted or replaced since the cut. */
   private left: Database | undefined = undefined;
   private leftAt = 1;
-  /** Entries there that were being walked when they were left. */
+  /** Entries of `left` whose encoding had already begun when they moved there. */
   private readonly halfWalked = new Set<number>();
-  /** Whether these are walked now: the rest is done. */
+  /** Whether the walk has finished `db` and is now in `left`. */
   walksLeft = false;
 
   constructor(
@@ -294,7 +311,7 @@ class DatabaseCut implements Cut<Database> {
     db.cut = this;
   }
 
-  /** Marks the next entry that is not. @returns its number, 0 if there is none left */
+  /** Marks the next unmarked entry. @returns its number, or 0 if there is none left */
   next(): number {
     const { marks } = this;
     const { dict } = this.db;
@@ -307,7 +324,7 @@ class DatabaseCut implements Cut<Database> {
     return e;
   }
 
-  /** The database of the entry that `next` has named. */
+  /** The database of the entry that `next` has returned. */
   get source(): Database {
     return this.walksLeft ? this.left! : this.db;
   }
@@ -318,7 +335,8 @@ class DatabaseCut implements Cut<Database> {
     const isWalked = marks.has(e);
     if (isWalked) {
       const partial = snapshot.partialOf(this, e);
-      // Its blocks must stay where they are; if others' are among them, it is small.
+      // A partly encoded value can move only if its blocks stay in place. One with blocks in the
+      // shared arena is small.
       if (partial === undefined || (db.objectOf(e) as OwnedObject).sharedBytes > 0)
         return undefined;
       partial.e = 0;
@@ -354,7 +372,10 @@ class DatabaseCut implements Cut<Database> {
     this.db = twin;
   }
 
-  /** The database is its own again; a twin's memory is its home's to give back. */
+  /**
+   * Detaches the snapshot from the database, and has `home` free the memory of the private
+   * databases.
+   */
   release(): void {
     const { db, home } = this;
     db.cut = undefined;
@@ -363,7 +384,7 @@ class DatabaseCut implements Cut<Database> {
     this.left?.discardContent(home);
   }
 
-  /** The encoding of an entry that would stall a writer; it begins now if it has not yet. */
+  /** The encoding state of an entry that would stall a writer. Starts encoding it if necessary. */
   private partialOf(e: number): PartialEntry {
     const { marks, snapshot } = this;
     if (marks.has(e)) return snapshot.partialOf(this, e)!;

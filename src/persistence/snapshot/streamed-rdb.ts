@@ -1,10 +1,10 @@
 /**
- * A snapshot as an RDB file whose first bytes come first: for who reads it while it is written, and
- * can't go back. So the version is named before the walk begins: the oldest that holds all there is, for
- * a reader refuses a file that is newer than itself.
+ * The RDB snapshot format for output that cannot seek, such as a replica's socket. The header must
+ * be written first, so the version is determined before the walk. It is the oldest that holds all
+ * data, because a reader rejects a version newer than its own.
  *
- * Instead of a checksum there are zeros, which all readers take for "none": the way is a connection's,
- * which sums for itself.
+ * The checksum is written as zeros, which all readers take as "no checksum". The connection has its
+ * own checksums.
  */
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { ChunkWriter } from '../rdb/chunk-writer.js';
@@ -16,10 +16,12 @@ import { RdbFormat, type RdbFormatSettings } from './rdb-format.js';
 export class StreamedRdb extends RdbFormat {
   override readonly headerBytes = 0;
   override readonly hasChecksum = false;
-  /** What a reader must know. */
+  /** The version in the header. */
   readonly version: number;
 
-  /** @param settings `version`: which one the reader knows at least; by default, the oldest */
+  /**
+   * @param settings its `version` is one that the reader is known to support; by default the oldest
+   */
   constructor(keyspace: Pick<Keyspace, 'databases'>, settings: RdbFormatSettings) {
     const version = Math.max(
       settings.version ?? RDB_VERSION_MIN,

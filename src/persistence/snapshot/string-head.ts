@@ -1,16 +1,16 @@
-/** A string's length as the RDB format has it, for strings of less than 4 GiB. */
+/** Decodes the RDB length prefix of a string shorter than 4 GiB. */
 import { LENGTH_14BIT, LENGTH_32BIT } from '../rdb/format.js';
 
-/** Longest length, in bytes. */
+/** Maximum size of the prefix. */
 export const STRING_HEAD_MAX_BYTES = 5;
 
-/** How long a length is whose first byte this is. */
+/** The size of a prefix that starts with this byte. */
 export function headBytes(first: number): number {
   if (first < LENGTH_14BIT) return 1;
   return first < LENGTH_32BIT ? 2 : STRING_HEAD_MAX_BYTES;
 }
 
-/** The length at `at`. */
+/** Reads the prefix at `at`. */
 export function readHead(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
   if (first < LENGTH_14BIT) return first;

@@ -1,9 +1,9 @@
 /**
- * The worker process: reads frames from its standard input, and ends with the answer on its standard
- * output. See frames.ts.
+ * The entry point of the snapshot worker process. It reads frames from stdin, and writes its result
+ * to stdout (see frames.ts).
  *
- * It waits in system calls, with no event loop and no streams, since all it needs beyond Node.js itself
- * are two buffers. That its server is gone it sees by the end of its input.
+ * It uses blocking system calls, with no event loop or streams, so it needs little more than two
+ * buffers. End of input means that the server is gone.
  */
 import { readSync, writeFileSync, writeSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
@@ -21,11 +21,11 @@ import { SaveWorker } from './save-worker.js';
 
 const INPUT = 0;
 const OUTPUT = 1;
-/** How long to wait where the system does not make a read wait, in ms. */
+/** The retry delay in ms if stdin is non-blocking. */
 const RETRY_MS = 2;
 const LOWER_PRIORITY = 5;
 const LOWEST_PRIORITY = 19;
-/** The priority of a process's session, on Linux. */
+/** The scheduling priority of this process's session (its autogroup), on Linux. */
 const SESSION_PRIORITY = '/proc/self/autogroup';
 
 const head = new Int32Array(FRAME_HEAD_BYTES / 4);
@@ -56,7 +56,7 @@ function readSome(into: Uint8Array, at: number, len: number): number {
   }
 }
 
-/** Works the frames off. @returns the answer; undefined: the server is gone */
+/** Processes all frames. @returns the result, or undefined if the server is gone */
 function work(): SaveAnswer | undefined {
   let worker: SaveWorker | undefined;
   while (readWhole(headBytes, FRAME_HEAD_BYTES)) {
@@ -68,11 +68,11 @@ function work(): SaveAnswer | undefined {
       const job = JSON.parse(payload.toString('utf8', 0, len)) as SaveJob;
       process.title = job.title;
       worker = new SaveWorker(job, nodeDisk, process.pid);
-      // If the server is gone, the next read tells: the file is removed then.
+      // If the server is gone, the next read detects that and the file is deleted.
       if (worker.failure === undefined) attempt(() => writeSync(OUTPUT, `${READY}\n`));
     } else if (kind === FrameKind.Data) worker!.data(payload, 0, len, places, placeCount);
     else return worker!.finish(payload.subarray(0, len));
-    // The server learns of it at once, and sends no more.
+    // Report a failure at once, so that the server stops sending.
     if (worker?.failure !== undefined) return worker.failure;
   }
   worker?.abandon();
@@ -80,11 +80,12 @@ function work(): SaveAnswer | undefined {
 }
 
 /**
- * The server's clients come first where there are few cores.
+ * Lowers this process's priority, so that the server's clients come first on a machine with few
+ * cores.
  *
- * Linux gives each session an equal share of a core, whatever the priorities of its processes are: those
- * count among themselves. This process has a session of its own, so it is the session's priority that
- * counts; where sessions don't (in containers), it is the process's.
+ * With autogroups, Linux shares the CPU equally between sessions, and nice values count only within
+ * one. This process has its own session, so the session's priority is set too. Without autogroups,
+ * as in containers, the process's nice value counts.
  */
 function stepBack(): void {
   const priority = Math.min(getPriority() + LOWER_PRIORITY, LOWEST_PRIORITY);
@@ -96,11 +97,11 @@ function attempt(run: () => void): void {
   try {
     run();
   } catch {
-    // It is as it was.
+    // Best effort.
   }
 }
 
-// Else it opens Node.js's debugger.
+// Without a handler, SIGUSR1 starts Node's debugger.
 process.on('SIGUSR1', () => {});
 stepBack();
 const answer = work();

@@ -1,9 +1,9 @@
 /**
- * Worker processes, as the server has them: started, fed, and ended. See worker-main.ts for the other
- * side.
+ * The server's side of a snapshot worker process: starting it, feeding it and handling its exit.
+ * worker-main.ts is the other side.
  *
- * A process has nothing of the server's environment, and a session of its own, so that Ctrl-C is the
- * server's alone to hear.
+ * A worker inherits almost none of the server's environment. It runs in its own session, so that
+ * Ctrl-C reaches only the server.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -16,9 +16,9 @@ import { READY, type SaveAnswer } from './frames.js';
 
 /** How a worker has ended. */
 export interface WorkerEnd {
-  /** What it said last; undefined: nothing, so it has not done its work. */
+  /** The worker's result. Undefined if it exited without reporting one. */
   readonly answer: SaveAnswer | undefined;
-  /** The signal that has ended it; 0: none. */
+  /** The signal that killed it; 0 if none did. */
   readonly signal: number;
 }
 
@@ -26,37 +26,45 @@ export interface WorkerProcess {
   readonly pid: number;
   /** Its standard input, for frames. */
   readonly input: Writable;
-  /** Ends it at once. */
+  /** Kills it with SIGKILL. */
   kill(): void;
 }
 
 export interface WorkerEvents {
-  /** It could not be started. @param why in the system's words */
+  /** The worker could not be started. @param why the system error text */
   onFailed(why: string): void;
-  /** It has opened its file, and waits for what is to be in it. */
+  /** The worker has opened its file and is ready for data. */
   onReady(): void;
   onEnd(end: WorkerEnd): void;
 }
 
 export interface WorkerLauncher {
-  /** @returns undefined when it can't be started; `onFailed` is told why, soon */
+  /**
+   * @returns undefined if the worker cannot be started. `onFailed` is then called asynchronously.
+   */
   launch(events: WorkerEvents): WorkerProcess | undefined;
-  /** Has the next launch be quick, though the server may be large by then. */
+  /** Prepares a fast launch, for when the server may have grown large. */
   prepare(): void;
-  /** Gives up what `prepare` has made. */
+  /** Releases what `prepare` has set up. */
   stop(): void;
 }
 
-/** Its heap is next to nothing: a small one does. */
+/** The worker needs only a small heap. */
 const NODE_OPTIONS = ['--max-semi-space-size=1', '--max-old-space-size=64', '--v8-pool-size=0'];
-/** Few threads, and what Windows can't do without. */
+/**
+ * Minimizes threads and malloc arenas. Of the server's variables, only TZ and SystemRoot (for
+ * Windows) are kept.
+ */
 const ENVIRONMENT = { UV_THREADPOOL_SIZE: '1', MALLOC_ARENA_MAX: '1' };
 const KEPT_VARIABLES = ['SystemRoot', 'TZ'];
 
-/** Where it runs: Node.js does not start in a folder that was removed, as the server's may be. */
+/**
+ * The worker's working directory. Node.js cannot start in a deleted directory, which the server's
+ * may be.
+ */
 export const WORKER_FOLDER = parse(process.execPath).root;
 
-/** What is run: Node.js, its options, and the program. */
+/** The worker's command line. */
 export function workerCommand(): readonly [string, ...string[]] {
   return [process.execPath, ...NODE_OPTIONS, builtFile('snapshot-worker.js')];
 }
@@ -101,14 +109,14 @@ function follow(child: ChildProcess, events: WorkerEvents): void {
     if (line === READY) events.onReady();
     else answer = parseAnswer(line);
   });
-  // That it is gone is told by its end.
+  // Ignore stream errors: the 'close' event reports the outcome.
   for (const part of [child, child.stdin!, child.stdout!]) part.on('error', () => {});
   child.once('close', (_code, signal) => {
     events.onEnd({ answer, signal: signal === null ? 0 : constants.signals[signal] });
   });
 }
 
-/** Has `told` called for each whole line. */
+/** Calls `told` for each complete line. */
 export function onLines(stream: Readable, told: (line: string) => void): void {
   let rest = '';
   stream.setEncoding('utf8').on('data', (text: string) => {
@@ -118,7 +126,7 @@ export function onLines(stream: Readable, told: (line: string) => void): void {
   });
 }
 
-/** @returns undefined for what is no answer */
+/** @returns undefined if the line is not JSON */
 export function parseAnswer(line: string): SaveAnswer | undefined {
   try {
     return JSON.parse(line) as SaveAnswer;
