@@ -26,7 +26,7 @@ import type { Args } from '../../resp/args.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
-import { CommandBuffer, NO_DATABASE } from './command-buffer.js';
+import { CommandBuffer } from './command-buffer.js';
 import { type AofPosition, PlaceWriter } from './position-annotations.js';
 
 export type FsyncPolicy = 'always' | 'everysec' | 'no';
