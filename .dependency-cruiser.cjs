@@ -1,37 +1,34 @@
 /**
- * Who may import whom in src, as laid down in the design's table of folders: downward only, and no
- * two files in a loop. Imports of types count like any other, for a type drags its module along in
- * a reader's head as well.
+ * The import rules of src: imports go only downward in the tables below, and there are no cycles.
+ * Type imports count too, because a reader has to understand the imported module either way.
  *
- *     main.ts, index.ts, runners                 (runners: what vitest and Jest load)
- *     cli  tools  library                        (the command line: signals, daemon, pid file; check
- *                                                 tools; what createServer takes and gives)
+ *     main.ts, index.ts, runners
+ *     cli  tools  library
  *     web
- *     app                                        (a server, put together)
- *     replication  cluster  sentinel             (cluster sees replication)
- *     commands                                   (they see nothing of the server but server/api)
- *     server                                     (its rooms: below)
- *     search                                     (indexes and queries)
- *     persistence  scripting                     (languages: they know nothing of the server)
+ *     app
+ *     replication  cluster  sentinel  modules    (cluster may import replication)
+ *     commands                                   (commands and modules see only server/api of the server)
+ *     server
+ *     persistence  scripting
  *     keyspace            resp
  *     datastructs         text
- *     platform                                   (what Node.js and the system give)
+ *     platform
  *
- * The rooms of src/server lie on floors, too:
+ * The subfolders of src/server are layered as well:
  *
  *     scripting
  *     persistence  memory
  *     blocking  tracking  migration  observability
- *     execution  io
+ *     execution  io-threads
  *     network  pubsub  transactions
  *     clients
  *     acl
  *     command-table  propagation
- *     files of src/server itself
+ *     the files directly in src/server
  *     api  config
  *
- * A new folder must be given its row in MAY_IMPORT, a new room in ROOM_MAY_IMPORT, before anything in it
- * can import anything.
+ * A new folder needs a row in MAY_IMPORT, MODULE_MAY_IMPORT or SERVER_MAY_IMPORT before it can import
+ * anything.
  */
 const belowServer = [
   'persistence',
@@ -96,14 +93,14 @@ const MODULE_MAY_IMPORT = {
   vectorset: [],
 };
 
-/** What every room above them may import. */
+/** The subfolders that every higher one may import. */
 const GROUND = ['command-table', 'propagation', 'api', 'config'];
 
 /**
- * Each room of src/server, and what it may import of src/server besides itself: rooms, and the loose
- * files, which lie right above api.
+ * Each subfolder of src/server, and the other subfolders that it may import. One that may import api
+ * may also import the files directly in src/server.
  */
-const ROOM_MAY_IMPORT = {
+const SERVER_MAY_IMPORT = {
   config: [],
   api: ['config'],
   propagation: ['api', 'config'],
@@ -123,7 +120,7 @@ const ROOM_MAY_IMPORT = {
   memory: ['observability', 'execution', 'clients', ...GROUND],
   scripting: ['persistence', 'execution', 'clients', 'acl', ...GROUND],
 };
-const LOOSE = '^src/server/[^/]+$';
+const SERVER_FILES = '^src/server/[^/]+$';
 
 const ENTRY_FILES = '^src/(main|index|tools/[a-z-]+)\\.ts$';
 
@@ -148,14 +145,17 @@ function moduleRule([module, others]) {
   };
 }
 
-function roomRule([room, others]) {
-  const rooms = `^src/server/(${[room, ...others].join('|')})/`;
+function serverRule([folder, others]) {
+  const allowed = `^src/server/(${[folder, ...others].join('|')})/`;
   return {
-    name: `server-${room}-imports-downward`,
-    comment: `src/server/${room} may import ${others.join(', ') || 'no other room'}.`,
+    name: `server-${folder}-imports-downward`,
+    comment: `src/server/${folder} may import ${others.join(', ') || 'no other subfolder'}.`,
     severity: 'error',
-    from: { path: `^src/server/${room}/` },
-    to: { path: '^src/server/', pathNot: others.includes('api') ? [rooms, LOOSE] : rooms },
+    from: { path: `^src/server/${folder}/` },
+    to: {
+      path: '^src/server/',
+      pathNot: others.includes('api') ? [allowed, SERVER_FILES] : allowed,
+    },
   };
 }
 
@@ -164,21 +164,34 @@ module.exports = {
   forbidden: [
     ...Object.entries(MAY_IMPORT).map(folderRule),
     ...Object.entries(MODULE_MAY_IMPORT).map(moduleRule),
-    ...Object.entries(ROOM_MAY_IMPORT).map(roomRule),
+    ...Object.entries(SERVER_MAY_IMPORT).map(serverRule),
     {
-      name: 'server-loose-files-import-downward',
-      comment: 'A file of src/server itself lies below its rooms: it may import api and config.',
+      name: 'server-files-import-downward',
+      comment:
+        'A file of src/server itself lies below its subfolders: it may import api and config.',
       severity: 'error',
-      from: { path: LOOSE },
-      to: { path: '^src/server/', pathNot: ['^src/server/(api|config)/', LOOSE] },
+      from: { path: SERVER_FILES },
+      to: { path: '^src/server/', pathNot: ['^src/server/(api|config)/', SERVER_FILES] },
     },
     {
-      name: 'room-is-known',
-      comment: 'A room of src/server needs a row in ROOM_MAY_IMPORT (.dependency-cruiser.cjs).',
+      name: 'server-folder-is-known',
+      comment:
+        'A subfolder of src/server needs a row in SERVER_MAY_IMPORT (.dependency-cruiser.cjs).',
       severity: 'error',
       from: {
         path: '^src/server/',
-        pathNot: [`^src/server/(${Object.keys(ROOM_MAY_IMPORT).join('|')})/`, LOOSE],
+        pathNot: [`^src/server/(${Object.keys(SERVER_MAY_IMPORT).join('|')})/`, SERVER_FILES],
+      },
+      to: {},
+    },
+    {
+      name: 'module-is-known',
+      comment:
+        'A folder of src/modules needs a row in MODULE_MAY_IMPORT (.dependency-cruiser.cjs).',
+      severity: 'error',
+      from: {
+        path: '^src/modules/[^/]+/',
+        pathNot: `^src/modules/(${Object.keys(MODULE_MAY_IMPORT).join('|')})/`,
       },
       to: {},
     },

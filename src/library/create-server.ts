@@ -1,3 +1,4 @@
+/** `createServer`: validates the options, starts a server in this process, and loads its data. */
 import { LoadError } from '../server/persistence/loading/data-loader.js';
 import { keepAwake } from './keep-awake.js';
 import { abandon, openServer } from './open-server.js';

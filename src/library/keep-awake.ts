@@ -1,3 +1,7 @@
+/**
+ * Keeps the event loop alive while the library waits for a server whose own handles are
+ * unreferenced.
+ */
 import { clearInterval, setInterval } from '../platform/timers.js';
 
 const LONG_MS = 0x7fffffff;
