@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The program respd-check-aof: see check-aof/command.ts. */
+/** The entry point of respd-check-aof: see check-aof/command.ts. */
 import { readSync } from 'node:fs';
 import { nodeDisk } from '../persistence/disk.js';
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
@@ -23,7 +23,7 @@ function ask(): string {
   }
 }
 
-/** As the server logs a warning: process, role C (a child or tool), time. */
+/** Formats a warning as in the server log: pid, role C (child process or tool) and time. */
 function logLine(text: string): string {
   const now = new Date();
   const two = (n: number): string => String(n).padStart(2, '0');

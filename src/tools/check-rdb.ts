@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { nodeDisk } from '../persistence/disk.js';
-/** The program respd-check-rdb: see check-rdb/command.ts. */
+/** The entry point of respd-check-rdb: see check-rdb/command.ts. */
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
 import { runCheckRdb } from './check-rdb/command.js';
 import { randomUnit, ToolOutput, versionIn } from './node-host.js';

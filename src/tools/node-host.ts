@@ -1,4 +1,4 @@
-/** What the tools have of Node: output as bytes, written at once so that nothing is lost at the end. */
+/** Node.js I/O for the tools. Output is written synchronously, so that none is lost on exit. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeSync } from 'node:fs';
 import { ProgressBar } from '../text/progress-bar.js';
@@ -6,7 +6,7 @@ import { ProgressBar } from '../text/progress-bar.js';
 export const STDOUT = 1;
 export const STDERR = 2;
 
-/** @param text latin1: a character per byte */
+/** @param text latin1: one character per byte */
 export function printTo(fd: number, text: string): void {
   const bytes = Buffer.from(text, 'latin1');
   for (let at = 0; at < bytes.length; ) {
@@ -14,17 +14,17 @@ export function printTo(fd: number, text: string): void {
       at += writeSync(fd, bytes, at);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      // A reader that is slow is waited for; one that has gone needs nothing more.
+      // Retry for a slow reader; drop the output if the pipe is closed.
       if (code !== 'EAGAIN') return;
     }
   }
 }
 
-/** Where a tool prints: a progress bar on the same terminal makes room for each line. */
+/** A tool's output, with a progress bar that is cleared before each line is printed. */
 export class ToolOutput {
   private readonly bar: ProgressBar;
 
-  /** @param label of the bar, which is on standard error */
+  /** @param label the label of the progress bar, which is drawn on standard error */
   constructor(label: string) {
     const { columns, isTTY } = process.stderr;
     const write = (text: string): void => printTo(STDERR, text);
@@ -43,21 +43,21 @@ export class ToolOutput {
     printTo(STDERR, text);
   };
 
-  /** @param fraction how far the work has come, 0 to 1 */
+  /** @param fraction the progress, from 0 to 1 */
   readonly progress = (fraction: number): void => this.bar.show(fraction);
 
-  /** Takes the bar off. */
+  /** Removes the progress bar. */
   end(): void {
     this.bar.clear();
   }
 }
 
-/** A number in [0, 1) that nobody can foresee. */
+/** A cryptographically random number in [0, 1). */
 export function randomUnit(): number {
   return randomBytes(6).readUIntBE(0, 6) / 2 ** 48;
 }
 
-/** The version that a package names. @param file its package.json */
+/** Reads the version from a package.json. */
 export function versionIn(file: URL): string {
   return (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version;
 }

@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** `respd-sentinel FILE` is `respd FILE --sentinel`. A file of its own, for Windows has no links to tell a name by. */
+/**
+ * `respd-sentinel FILE` is the same as `respd FILE --sentinel`. It is a separate file because on
+ * Windows there is no symlink whose name could select the mode.
+ */
 export {};
 
 await import(new URL('./main.js', import.meta.url).href);

@@ -1,9 +1,9 @@
 /**
- * The check prints bytes out of files beside names of files. Its texts are latin1, a character per byte,
- * so that both come out as they are.
+ * The check tools print raw bytes from files next to file names. Their strings are latin1, one
+ * character per byte, so that both are output unchanged.
  */
 
-/** A text of the system's as a text of the check's. */
+/** Converts a Unicode string to its UTF-8 bytes, as a latin1 string. */
 export function latin1Of(text: string): string {
   return Buffer.from(text).toString('latin1');
 }

@@ -1,49 +1,49 @@
 /**
- * A file as C's stdio reads it: lines of at most so many bytes, and where they begin.
+ * A buffered file reader with the semantics of C's stdio.
  *
- * The check's messages name offsets and bytes as redis-check-aof does, which follow from how fgets,
- * strtol and fread behave on odd bytes; so these are here as they are there. Everything is read, front
- * to back, through one window: what can't be read isn't fine.
+ * The offsets and bytes in redis-check-aof's messages follow from how fgets, strtol and fread
+ * handle malformed input, so this file reproduces those functions. Every byte is read, in order,
+ * through one sliding window, so an unreadable region fails the check.
  */
 import type { Disk } from '../../persistence/disk.js';
 
 const WINDOW_BYTES = 1024 * 1024;
 const LF = 10;
 const CR = 13;
-/** Digits of a plain number at most, and bytes of its line. */
+/** The most digits that the fast path `plainNumber` accepts, and the size of such a line. */
 const PLAIN_DIGITS = 9;
 const PLAIN_LINE_MAX = 12;
 
 export class CFile {
   readonly size: number;
-  /** Offset of the next byte. */
+  /** The offset of the next byte. */
   position = 0;
-  /** Whether reading has met the end. */
+  /** Whether a read has hit the end of the file (feof). */
   isAtEnd = false;
 
   private readonly window = Buffer.allocUnsafeSlow(WINDOW_BYTES);
-  /** The window holds the file's bytes from `from` to `until`. */
+  /** The window holds the file's bytes from offset `from` up to `until`. */
   private from = 0;
   private until = 0;
 
   constructor(
     private readonly files: Disk,
     private readonly fd: number,
-    /** Told how far reading has come, from 0 to 1. */
+    /** Receives the progress, from 0 to 1. */
     private readonly onProgress: ((fraction: number) => void) | undefined = undefined,
   ) {
     this.size = files.size(fd);
   }
 
-  /** The next byte, which stays next; -1 at the end. */
+  /** Returns the next byte without consuming it; -1 at the end of the file. */
   peek(): number {
     this.isAtEnd = this.available() === 0;
     return this.isAtEnd ? -1 : this.window[this.position - this.from]!;
   }
 
   /**
-   * The next line as fgets gives it: up to its newline, but `max` - 1 bytes at most. Valid until the
-   * next call; undefined at the end.
+   * Reads a line as fgets does: through its newline, but at most `max` - 1 bytes. The result is
+   * valid until the next call; undefined at the end of the file.
    */
   line(max: number): Buffer | undefined {
     let available = this.available();
@@ -63,8 +63,8 @@ export class CFile {
   }
 
   /**
-   * A number in a line of its own as servers write it: this byte, up to 9 digits, CRLF. The line is passed.
-   * @returns -1 where it is anything else, or at the window's end: nothing is passed then
+   * Fast path: consumes a well-formed length line, which is `prefix`, up to 9 digits and CRLF.
+   * @returns the number; -1, consuming nothing, for any other line or near the window's end
    */
   plainNumber(prefix: number): number {
     const { window } = this;
@@ -82,7 +82,7 @@ export class CFile {
     return value;
   }
 
-  /** Passes `n` bytes and CRLF behind them, if all that is in the window; false: nothing is passed. */
+  /** Fast path: consumes `n` bytes and a CRLF if all are in the window; otherwise returns false. */
   passPlain(n: number): boolean {
     const at = this.position - this.from + n;
     if (at + 2 > this.until - this.from) return false;
@@ -91,7 +91,7 @@ export class CFile {
     return true;
   }
 
-  /** Passes `n` bytes, reading them. @returns how many there were */
+  /** Reads and discards `n` bytes. @returns the number actually read */
   skip(n: number): number {
     const wanted = Math.min(n, this.size - this.position);
     let left = wanted;
@@ -105,24 +105,24 @@ export class CFile {
     return wanted - left;
   }
 
-  /** `n` bytes from the next on, without passing them; fewer at the end. */
+  /** Returns the next `n` bytes without consuming them; fewer at the end of the file. */
   ahead(n: number): Buffer {
     if (this.available() < n && this.until < this.size) this.slide();
     const start = this.position - this.from;
     return this.window.subarray(start, Math.min(start + n, this.until - this.from));
   }
 
-  /** Cuts the file off. */
+  /** Truncates the file to `size` bytes. */
   truncate(size: number): void {
     this.files.truncate(this.fd, size);
   }
 
-  /** Bytes in the window from the next on; 0 at the end only. */
+  /** The unread bytes in the window, refilling it if necessary; 0 only at the end of the file. */
   private available(): number {
     return this.position < this.until ? this.until - this.position : this.slide();
   }
 
-  /** Moves the window so that it begins with the next byte. */
+  /** Slides the window to start at the next byte, and fills it. */
   private slide(): number {
     const left = Math.max(0, this.until - this.position);
     if (left > 0) this.window.copyWithin(0, this.position - this.from, this.until - this.from);
@@ -142,15 +142,15 @@ export class CFile {
 /** C's LONG_MAX. */
 export const LONG_MAX = 2n ** 63n - 1n;
 
-/** What strtol makes of bytes: a number, and where it ends. */
+/** The result of strtol: the value, and the offset where parsing stopped. */
 export interface Long {
   readonly value: bigint;
   readonly end: number;
-  /** Whether it was beyond what a long holds. */
+  /** Whether the number overflowed a long (ERANGE). */
   readonly isOutOfRange: boolean;
 }
 
-/** C's strtol with base 10, from `at` on. Without digits: 0, ending at `at`. */
+/** C's strtol in base 10, starting at `at`. Without digits, the value is 0 and `end` is `at`. */
 export function parseLong(line: Uint8Array, at: number): Long {
   let i = at;
   while (line[i] === 32 || (line[i]! >= 9 && line[i]! <= 13)) i++;

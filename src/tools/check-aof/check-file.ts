@@ -1,12 +1,12 @@
 /**
- * Checks one append-only file: whether it is commands from one end to the other, each MULTI with its
- * EXEC, and up to where it is fine.
+ * Checks one AOF file: that it consists entirely of commands and that each MULTI has its EXEC. If
+ * not, it finds the offset up to which the file is valid.
  *
- * Offsets, lines and texts are those of redis-check-aof 7.2, so that whoever reads its output can read
- * this. That is why it has a reader of its own beside the server's (persistence/aof/reader.ts), which is
- * stricter and knows no lines.
+ * Offsets, line numbers and messages match redis-check-aof 7.2, so that anything that parses its
+ * output can parse this. The check therefore has its own parser: the server's
+ * (persistence/aof/reader.ts) is stricter and does not count lines.
  *
- * Source: redis-check-aof.c of Redis 7.2.
+ * The behaviour follows redis-check-aof.c of Redis 7.2.
  */
 import type { Disk } from '../../persistence/disk.js';
 import { untilNul } from '../../text/c-string.js';
@@ -17,54 +17,54 @@ import type { CommandSummary } from './summary.js';
 
 export type FileResult = 'ok' | 'empty' | 'truncated' | 'truncated to timestamp';
 
-/** Ends the check, and the program, with this exit code. */
+/** Thrown to end the check, and the program, with this exit code. */
 export class CheckEnd extends Error {
   constructor(readonly code: number) {
     super('the check has ended');
   }
 }
 
-/** What the check is told, and talks to. */
+/** The options, I/O and shared state of one run of the tool. */
 export interface CheckSession {
   readonly files: Disk;
-  /** Cuts off what is broken, after asking. */
+  /** --fix: truncate the damaged tail, after confirmation. */
   readonly fixes: boolean;
-  /** Cuts off what is later, in Unix seconds; 0: no. */
+  /** --truncate-to-timestamp, in Unix seconds; 0 if not given. */
   readonly timestamp: bigint;
-  /** Texts are latin1: a character per byte. */
+  /** Strings are latin1: one character per byte. */
   print(text: string): void;
-  /** What a person answers: the first byte, or nothing. */
+  /** Reads the user's answer: its first byte, or '' if there is none. */
   ask(): string;
   readonly summary: CommandSummary | undefined;
-  /** Checks RDB data at an open file's beginning. @returns their size, or undefined if they are bad */
+  /** Checks the RDB data at the start of a file. @returns its size, or undefined if invalid */
   checkRdb(fd: number, path: string): number | undefined;
-  /** Lines read, of all files together. */
+  /** The current line number, counted across all files. */
   line: number;
-  /** Told how far the check of a file has come, from 0 to 1. */
+  /** Receives the progress through a file, from 0 to 1. */
   readonly onProgress?: ((fraction: number) => void) | undefined;
 }
 
-/** Texts are latin1. */
+/** A file to check. Strings are latin1. */
 export interface CheckedFile {
-  /** As it is shown. */
+  /** The name shown in messages. */
   readonly name: string;
   readonly path: string;
-  /** Whether it may be cut. */
+  /** Whether it is the last file of the AOF, the only one that may be truncated. */
   readonly isLast: boolean;
   readonly hasPreamble: boolean;
 }
 
-/** fgets is given so much room for a line of a number, and of an annotation. */
+/** The sizes of redis-check-aof's fgets buffers for a length line and for an annotation. */
 const NUMBER_LINE = 128;
 const ANNOTATION_LINE = 1024;
-/** An error's text is cut to so many bytes. */
+/** Error messages are truncated to this many bytes. */
 const ERROR_MAX = 1023;
 
 const HASH = 35;
 const STAR = 42;
 const DOLLAR = 36;
 
-/** @throws CheckEnd the file isn't fine, and wasn't mended */
+/** @throws CheckEnd if the file is invalid and was not repaired */
 export function checkFile(session: CheckSession, file: CheckedFile): FileResult {
   const { files } = session;
   let fd: number;
@@ -91,12 +91,12 @@ function stop(session: CheckSession, text: string): never {
 }
 
 class FileCheck {
-  /** Where what was read last begins. */
+  /** The offset of the item read last, for error messages. */
   private readAt = 0;
   private error = '';
-  /** MULTIs without EXEC. */
+  /** The number of MULTIs without an EXEC. */
   private multi = 0;
-  /** Up to where the file is fine. */
+  /** The offset up to which the file is valid. */
   private okUpTo = 0;
 
   constructor(
@@ -125,7 +125,7 @@ class FileCheck {
     input.position = size;
   }
 
-  /** Reads up to the end or to what is wrong. @returns false: the rest was cut off, being later */
+  /** Reads to the end or the first error. @returns false if it truncated to the timestamp */
   private readAll(): boolean {
     const { input } = this;
     for (;;) {
@@ -143,7 +143,7 @@ class FileCheck {
     }
   }
 
-  /** @returns false: the file was cut off here */
+  /** @returns false if the file was truncated at this annotation */
   private readAnnotation(): boolean {
     const { input, session, file } = this;
     this.readAt = input.position;
@@ -174,7 +174,7 @@ class FileCheck {
     return false;
   }
 
-  /** @returns false: it is broken, and `error` says how unless the file simply ends */
+  /** @returns false if the command is malformed (`error` says why) or the file ends inside it */
   private readCommand(): boolean {
     const { input, session } = this;
     const start = input.position;
@@ -203,7 +203,7 @@ class FileCheck {
     return true;
   }
 
-  /** The number in a line that begins with this byte; undefined: it is broken. */
+  /** Reads a length line that starts with `prefix`; undefined if it is malformed. */
   private readNumber(prefix: number): number | bigint | undefined {
     const { input } = this;
     this.readAt = input.position;
@@ -223,7 +223,11 @@ class FileCheck {
     return this.passLineEnd(line, end) ? value : undefined;
   }
 
-  /** @param isName whether it is a command's name @returns the name, or ''; undefined: it is broken */
+  /**
+   * Reads a bulk string.
+   * @param isName whether it is the command name
+   * @returns the name, or '' for other arguments; undefined if it is malformed
+   */
   private readString(isName: boolean): string | undefined {
     const { input } = this;
     const announced = this.readNumber(DOLLAR);
@@ -254,13 +258,13 @@ class FileCheck {
     return isFine ? name : undefined;
   }
 
-  /** The name of a command as a C string; a long one isn't needed in full. */
+  /** Peeks at the command name as a C string. Only the start of a long one is needed. */
   private nameAhead(length: number): string {
     const bytes = this.input.ahead(Math.min(length, NUMBER_LINE));
     return untilNul(bytes.toString('latin1'));
   }
 
-  /** Whether there is CRLF at `at`. */
+  /** Checks for a CRLF at `at`, and counts the line. */
   private passLineEnd(bytes: Uint8Array, at: number): boolean {
     if (bytes[at] === 13 && bytes[at + 1] === 10) {
       this.session.line++;
@@ -315,7 +319,7 @@ class FileCheck {
 
 const EMPTY = Buffer.alloc(0);
 
-/** A byte as C's %02x shows a char, which is signed; what is beyond the end is shown as 0. */
+/** Formats a byte as C's %02x formats a signed char. A byte past the end is shown as 0. */
 function hex(byte = 0): string {
   return byte < 0x80 ? byte.toString(16).padStart(2, '0') : `ffffff${byte.toString(16)}`;
 }

@@ -1,11 +1,11 @@
 /**
- * respd-check-aof: looks through an append-only file, or all files that a manifest names, and cuts off
- * what a crash has left at the end.
+ * respd-check-aof: validates an AOF file, or all the files in a manifest, and can truncate an
+ * incomplete tail left by a crash.
  *
  *     respd-check-aof [--fix|--truncate-to-timestamp SECONDS] [--summary] FILE
  *
- * Output and exit codes (0: fine, or mended; 1: not) are those of redis-check-aof 7.2. `--summary` adds
- * what is in the file by command; so does a terminal.
+ * The output and exit codes (0 if valid or repaired, otherwise 1) match redis-check-aof 7.2.
+ * `--summary` adds statistics per command, and is the default on a terminal.
  */
 import { dirname } from 'node:path';
 import { AofError } from '../../persistence/aof/aof-error.js';
@@ -19,29 +19,32 @@ import { CFile, parseLong } from './c-file.js';
 import { CheckEnd, type CheckSession, checkFile, type FileResult } from './check-file.js';
 import { CommandSummary } from './summary.js';
 
-/** What the program needs of the world around it. */
+/** The program's I/O, injected so that tests can replace it. */
 export interface CheckHost {
   readonly files: Disk;
   readonly isTerminal: boolean;
-  /** Texts are latin1: a character per byte. */
+  /** Strings are latin1: one character per byte. */
   print(text: string): void;
-  /** The first byte of what is typed, or nothing. */
+  /** Reads the user's answer: its first byte, or '' if there is none. */
   ask(): string;
   checkRdb(fd: number, path: string): number | undefined;
-  /** A line as the server logs warnings, with time and process. */
+  /** Formats a warning as in the server log, with pid and time. */
   logLine(text: string): string;
-  /** Told how far the check of a file has come, from 0 to 1. */
+  /** Receives the progress through a file, from 0 to 1. */
   onProgress?(fraction: number): void;
 }
 
 const USAGE =
   'Usage: respd-check-aof [--fix|--truncate-to-timestamp $timestamp] [--summary] ' +
   '<file.manifest|file.aof>\n';
-/** Least size of RDB data. */
+/** The minimum size of a file with an RDB preamble. */
 const RDB_MIN_BYTES = 8;
 const HASH = 35;
 
-/** @param args without the program's name @returns the exit code */
+/**
+ * @param args the arguments after the program name
+ * @returns the exit code
+ */
 export function runCheckAof(args: readonly string[], host: CheckHost): number {
   try {
     const options = parseOptions(args, host);
@@ -97,7 +100,7 @@ function stop(host: { print(text: string): void }, text: string): never {
   throw new CheckEnd(1);
 }
 
-/** @param path latin1, as all texts here */
+/** @param path latin1, like all strings here */
 function checkPath(session: CheckSession, path: string, host: CheckHost): void {
   if (isManifest(session, path)) {
     checkMultiPart(session, path, host);
@@ -129,7 +132,7 @@ function checkMultiPart(session: CheckSession, path: string, host: CheckHost): v
   session.print('All AOF files and manifest are valid\n');
 }
 
-/** Where a file of the manifest at `path` is. */
+/** The path of a file listed in the manifest at `path`. */
 function pathOf(path: string, name: string): string {
   return latin1Of(`${dirname(utf8Of(path))}/${name}`);
 }
@@ -167,7 +170,7 @@ function report(session: CheckSession, result: FileResult, name: string, kind: s
 
 // ------------------------------------------------------------------------------------- file kinds
 
-/** Whether its first line that is no comment begins as a manifest's does. */
+/** Whether the first line that is not a comment starts with "file", as in a manifest. */
 function isManifest(session: CheckSession, path: string): boolean {
   return withFile(session, path, (fd) => {
     const input = new CFile(session.files, fd);
@@ -194,7 +197,7 @@ function isRdb(session: CheckSession, path: string): boolean {
     try {
       return files.size(fd) >= RDB_MIN_BYTES && beginsWithRdb(files, fd);
     } catch {
-      // A folder, say: the check of its commands tells.
+      // A directory, for example. The check of its commands reports the error.
       return false;
     }
   });

@@ -1,11 +1,11 @@
 /**
- * What is in an append-only file, by command: how often, how many bytes. Ours, not redis-check-aof's, so
- * it is shown on a terminal or when asked for, behind everything else.
+ * Statistics of an AOF per command: count and bytes. redis-check-aof has no such summary, so it is
+ * printed last, and only on a terminal or with --summary.
  */
 
-/** Names beyond so many are counted together: a damaged file may hold any. */
+/** Further names are counted together, because a damaged file can contain any number of them. */
 const NAMES_MAX = 1000;
-/** Longer than any command's name. */
+/** Longer than any real command name. */
 const NAME_MAX = 32;
 const OTHERS = '(others)';
 
@@ -17,7 +17,7 @@ class Count {
 export class CommandSummary {
   private readonly counts = new Map<string, Count>();
 
-  /** Counts a command. @param name latin1, in any case */
+  /** Counts a command. @param name latin1, case-insensitive */
   add(name: string, bytes: number): void {
     let count = this.counts.get(name);
     if (count === undefined) count = this.addName(name);
@@ -25,7 +25,7 @@ export class CommandSummary {
     count.bytes += bytes;
   }
 
-  /** A line for each command, those with most bytes first. */
+  /** One line per command, in descending order of bytes. */
   lines(): string[] {
     const rows = [...this.merged()].sort((a, b) => b[1].bytes - a[1].bytes);
     if (rows.length === 0) return [];
@@ -42,7 +42,7 @@ export class CommandSummary {
     return count;
   }
 
-  /** Names in any case taken together. */
+  /** Merges names that differ only in case. */
   private merged(): Map<string, Count> {
     const merged = new Map<string, Count>();
     for (const [name, { commands, bytes }] of this.counts) {

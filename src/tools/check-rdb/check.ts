@@ -1,19 +1,20 @@
 /**
- * Reads an RDB file without keeping anything: where it is wrong, if it is, and what is in it.
+ * Validates an RDB file as a stream, without keeping its data. Reports the first error, if any, and
+ * the file's contents.
  *
  *     const check = new RdbCheck({ totalBytes, now, onInfo });
  *     while (check.read(next chunk) === 'more');
  *     check.fault, check.doing, check.keyType …
  *
- * Values are read as a load reads them, with everything that `sanitize-dump-payload yes` looks at, into
- * a database that holds one key at a time; so memory is for the biggest value. What is told on the way,
- * in which state, and at which offset is as redis-check-rdb does it, so that whoever reads its output
- * can read this.
+ * Values are parsed by the server's own loaders, with all the checks of `sanitize-dump-payload
+ * yes`, into a database that holds one key at a time. Memory use is therefore that of the largest
+ * value. Messages, states and offsets match redis-check-rdb, so that anything that parses its
+ * output can parse this.
  *
- * Two things are taken as the server takes them, and not as redis-check-rdb does: a collection without
- * members is no error (a load leaves it out), and newer versions of RDB are known.
+ * In two cases the check follows the server instead of redis-check-rdb: an empty collection is not
+ * an error (loading skips it), and newer RDB versions are accepted.
  *
- * Source: redis-check-rdb.c of Redis 7.2.
+ * The behaviour follows redis-check-rdb.c of Redis 7.2.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -43,7 +44,7 @@ import type { ValueLoader } from '../../persistence/rdb/value-loader.js';
 import { untilNul } from '../../text/c-string.js';
 import { ElementCounter } from './element-counter.js';
 
-/** What the check was about to do when something was wrong, in redis-check-rdb's words. */
+/** The parser's state at an error, as redis-check-rdb names it after "While doing:". */
 export type Doing =
   | 'start'
   | 'read-type'
@@ -60,54 +61,54 @@ export interface RdbCheckOptions {
   readonly totalBytes: number;
   /** Unix ms. */
   readonly now: number;
-  /** Numbers in [0, 1): for the hash, which a file must not be able to foresee. */
+  /** Random numbers in [0, 1) for the hash seed, which a crafted file must not predict. */
   random(): number;
-  /** Something that is right, and worth a line. Texts are latin1. */
+  /** Receives informational messages. Strings are latin1. */
   onInfo(offset: number, text: string): void;
   onNote?(name: string, value: string): void;
   onDatabase?(index: number): void;
   onFunctions?(code: Uint8Array): void;
-  /** A key was read. */
+  /** Called after each key has been read. */
   onKey?(key: CheckedKey): void;
 }
 
-/** A key that was read: valid for the call. */
+/** A key that has been read. Valid only during the callback. */
 export interface CheckedKey {
-  /** How it is kept: an RdbType. */
+  /** Its encoding in the file: an RdbType. */
   readonly type: number;
   readonly name: Uint8Array;
-  /** Members, fields, entries; 1 for a string; 0 for what can't be looked into. */
+  /** The number of members, fields or entries; 1 for a string; 0 for an opaque module value. */
   readonly elements: number;
-  /** Bytes in the file, name and deadline included. */
+  /** Its size in the file, including the name and expiry time. */
   readonly bytes: number;
   readonly isVolatile: boolean;
   readonly isExpired: boolean;
 }
 
-/** Something wrong outside of values: the text stands for itself. */
+/** An error outside of any value. Its message is printed without a prefix. */
 class PlainFault extends RdbFault {}
 
 const Stage = { Header: 0, Items: 1, Value: 2, ModuleAux: 3, ModuleValue: 4, Checksum: 5 } as const;
 
-/** A line of information is cut to so many bytes. */
+/** Informational messages are truncated to this many bytes. */
 const INFO_MAX = 1023;
-/** No key at hand. */
+/** No key is being read. */
 const NO_TYPE = -1;
 const NO_OFFSET = -1;
 
 export class RdbCheck extends ItemReader {
-  /** The file's version; 0 before its header was read. */
+  /** The RDB version; 0 until the header has been read. */
   version = 0;
-  // Counters.
+  // Counts of the keys read so far.
   keys = 0;
   expires = 0;
   alreadyExpired = 0;
   doing: Doing = 'start';
-  /** The key that is being read, once its name was. */
+  /** The key being read, once its name is known. */
   key: Buffer | undefined = undefined;
-  /** Its type; before the first key 0, which redis-check-rdb shows as well. */
+  /** Its type. It is 0 before the first key, which redis-check-rdb also prints. */
   keyType = 0;
-  /** What the file says of its bytes. */
+  /** The result of verifying the file's checksum. */
   checksum: 'none' | 'right' | 'wrong' | undefined = undefined;
 
   private stage: number = Stage.Header;
@@ -118,13 +119,13 @@ export class RdbCheck extends ItemReader {
   private loader: ValueLoader | undefined = undefined;
   private expiry = DOUBLE_FIELD;
   private isVolatile = false;
-  /** Where the key begins, with what stands before it. */
+  /** The offset of the key, including its preceding expiry, LFU or LRU opcodes. */
   private keyAt = NO_OFFSET;
 
   constructor(private readonly options: RdbCheckOptions) {
     super(new RdbInput(options.totalBytes, true));
     this.expiry = 0;
-    // Of a file that was cut off, the place is of interest where it was.
+    // Do not reject oversized counts early: a truncated file should fail where it ends.
     this.input.doubtsCounts = false;
     const keyspace = new Keyspace({ databases: 1, random: options.random });
     this.context.db = keyspace.databases[0]!;
@@ -136,7 +137,7 @@ export class RdbCheck extends ItemReader {
     return this.options.totalBytes;
   }
 
-  /** What is wrong, in redis-check-rdb's words; empty if nothing is. */
+  /** The error message as redis-check-rdb words it; '' if there is no error. */
   get faultText(): string {
     const { doing, fault } = this;
     if (fault === undefined) return '';
@@ -182,7 +183,7 @@ export class RdbCheck extends ItemReader {
 
   protected override blame(fault: RdbFault): void {
     fault.key = this.key;
-    // A key whose name was read counts.
+    // A key counts as read once its name has been.
     if (this.key !== undefined) this.keys++;
     this.loader?.drop();
     this.loader = undefined;
@@ -324,7 +325,7 @@ export class RdbCheck extends ItemReader {
     }
   }
 
-  /** A key with its value was read. */
+  /** Called when a key and its value have been read. */
   private countKey(): void {
     const { context, input, options, value } = this;
     const name = this.key!;

@@ -1,10 +1,11 @@
 /**
- * respd-check-rdb: reads an RDB file from one end to the other and says whether a server could.
+ * respd-check-rdb: reads a whole RDB file and reports whether a server could load it.
  *
  *     respd-check-rdb [--summary|--json] FILE
  *
- * Output and exit codes (0: fine; 1: not) are those of redis-check-rdb 7.2. `--summary` adds what is in
- * the file by type; so does a terminal. `--json` gives all of it for a program, and nothing else.
+ * The output and exit codes (0 if valid, otherwise 1) match redis-check-rdb 7.2. `--summary` adds
+ * statistics per type, and is the default on a terminal. `--json` prints the whole result as JSON
+ * instead.
  */
 import type { Disk } from '../../persistence/disk.js';
 import { TYPE_NAMES } from '../../persistence/rdb/format.js';
@@ -13,25 +14,28 @@ import { latin1Of } from '../texts.js';
 import { type RdbReport, type RdbReportFault, reportRdb } from './report.js';
 import { RdbSummary, textOf } from './summary.js';
 
-/** What the program needs of the world around it. Texts are latin1: a character per byte. */
+/** The program's I/O, injected so that tests can replace it. Strings are latin1. */
 export interface CheckRdbHost {
   readonly files: Pick<Disk, 'open' | 'read' | 'size' | 'close'>;
   readonly isTerminal: boolean;
-  /** Of respd. */
+  /** The version of respd. */
   version(): string;
   /** Unix ms. */
   now(): number;
-  /** Numbers in [0, 1), not to be foreseen. */
+  /** Unpredictable random numbers in [0, 1). */
   random(): number;
   print(text: string): void;
   printError(text: string): void;
-  /** Told how far it has come, from 0 to 1. */
+  /** Receives the progress, from 0 to 1. */
   onProgress?(fraction: number): void;
 }
 
 const USAGE = 'Usage: respd-check-rdb [--summary|--json] <rdb-file-name>\n';
 
-/** @param args without the program's name @returns the exit code */
+/**
+ * @param args the arguments after the program name
+ * @returns the exit code
+ */
 export function runCheckRdb(args: readonly string[], host: CheckRdbHost): number {
   const options = new Set<string>(args.filter((arg) => arg === '--json' || arg === '--summary'));
   const [path, ...others] = args.filter((arg) => !options.has(arg));
@@ -67,7 +71,7 @@ function exitCode(report: RdbReport | Error): number {
   return report instanceof Error || !report.isFine ? 1 : 0;
 }
 
-/** @returns the error that there was opening it */
+/** @returns the report, or the error if the file cannot be opened */
 function check(
   path: string,
   host: CheckRdbHost,
@@ -79,7 +83,7 @@ function check(
   try {
     fd = files.open(path, 'read');
   } catch (error) {
-    // redis-check-rdb says no more than this line.
+    // redis-check-rdb prints only this line.
     print(`[offset 0] Checking RDB file ${latin1Of(path)}\n`);
     host.printError(latin1Of(`respd-check-rdb: ${path}: ${systemErrorText(error)}\n`));
     return error as Error;

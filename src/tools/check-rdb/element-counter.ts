@@ -1,4 +1,6 @@
-/** Counts what is in a value that was read: stores it, looks at it, and removes it again. */
+/**
+ * Counts the elements of a loaded value by adding it to a scratch database and removing it again.
+ */
 
 import type { SparseArray } from '../../keyspace/array/sparse-array.js';
 import type { Database } from '../../keyspace/database.js';
@@ -18,7 +20,10 @@ export class ElementCounter {
   private readonly zset = new ZsetReader();
   private readonly hash = new HashFields();
 
-  /** Members, fields or entries; 1 for a string. The value is gone afterwards. @param db empty */
+  /**
+   * The number of members, fields or entries; 1 for a string. Consumes the value.
+   * @param db an empty database
+   */
   take(db: Database, value: DetachedValue): number {
     if (value.kind === Kind.None) return 0;
     const e = value.addTo(db, KEY, 0, KEY.length, 0);
@@ -42,7 +47,7 @@ export class ElementCounter {
       case 'stream':
         return (db.objectOf(e) as Stream).length;
       case 'module':
-        // Values of real modules are passed over unread.
+        // Only arrays get here: the values of real modules are skipped without being parsed.
         return (db.objectOf(e) as SparseArray).count;
       default:
         return 1;

@@ -1,6 +1,6 @@
 /**
- * Checks the RDB data at an open file's beginning, and says of it what redis-check-rdb says, to the
- * byte: also used for the RDB data in front of an append-only file.
+ * Checks the RDB data at the start of an open file and prints the same report as redis-check-rdb,
+ * byte for byte. It is also used for the RDB preamble of an AOF.
  *
  *     [offset 0] Checking RDB file dump.rdb
  *     [offset 26] AUX FIELD redis-ver = '7.2.6'
@@ -8,8 +8,8 @@
  *     [offset 211] Unexpected EOF reading RDB file
  *     [additional info] While doing: read-object-value
  *
- * Where redis-check-rdb names a line of its source ("function at rdb.c:2203"), this doesn't.
- * Texts are latin1: a character per byte.
+ * The exception is that redis-check-rdb's source locations ("function at rdb.c:2203") are omitted.
+ * Strings are latin1: one character per byte.
  */
 import type { Disk } from '../../persistence/disk.js';
 import { RdbFault } from '../../persistence/rdb/fault.js';
@@ -21,22 +21,22 @@ import type { RdbSummary } from './summary.js';
 
 const CHUNK_BYTES = 1024 * 1024;
 
-/** What the check needs of the world around it. */
+/** The I/O that the check needs. */
 export interface RdbCheckHost {
   readonly files: Pick<Disk, 'read' | 'size'>;
   /** Unix ms. */
   now(): number;
-  /** Numbers in [0, 1), not to be foreseen. */
+  /** Unpredictable random numbers in [0, 1). */
   random(): number;
   print(text: string): void;
-  /** Told how far it has come, from 0 to 1. */
+  /** Receives the progress, from 0 to 1. */
   onProgress?: ((fraction: number) => void) | undefined;
 }
 
-/** How a check has ended. */
+/** The result of a check. */
 export interface RdbReport {
   readonly isFine: boolean;
-  /** Bytes that the data take, or were read of them. */
+  /** The size of the RDB data, or the bytes read before the error. */
   readonly bytes: number;
   readonly version: number;
   readonly keys: number;
@@ -52,13 +52,16 @@ export interface RdbReportFault {
   readonly doing: Doing;
   readonly key: Buffer | undefined;
   readonly type: number;
-  /** What the user can do about it, if that is known. */
+  /** Advice for the user, if there is any. */
   readonly advice: string | undefined;
-  /** What reading the file has failed for, if it has. */
+  /** The I/O error, if reading the file failed. */
   readonly cause: unknown;
 }
 
-/** @param path latin1 @param summary gets what is in the file */
+/**
+ * @param path latin1
+ * @param summary collects statistics of the file's contents
+ */
 export function reportRdb(
   host: RdbCheckHost,
   fd: number,
@@ -104,7 +107,7 @@ function sizeOf({ files }: RdbCheckHost, fd: number): number {
   }
 }
 
-/** @returns what reading has failed for, if it has */
+/** @returns the I/O error, if reading failed */
 function readAll({ files, onProgress }: RdbCheckHost, fd: number, check: RdbCheck): unknown {
   const total = check.totalBytes;
   const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);

@@ -1,19 +1,19 @@
 /**
- * What is in an RDB file, by type: ours, not redis-check-rdb's, so it is shown on a terminal or when
- * asked for, behind everything else; or alone, as JSON.
+ * Statistics of an RDB file per type. redis-check-rdb has no such summary, so it is printed last,
+ * and only on a terminal or with --summary. With --json it is part of the JSON output.
  */
 import { RdbType, TYPE_NAMES } from '../../persistence/rdb/format.js';
 import { quoteBytes } from '../../text/quote.js';
 import type { CheckedKey } from './check.js';
 
-/** Notes and databases of a file beyond so many are not kept: a damaged one may have any. */
+/** Limits on the aux fields and databases recorded: a damaged file can have any number. */
 const NOTES_MAX = 1000;
 const DATABASES_MAX = 100_000;
 
 const TYPES = ['string', 'list', 'set', 'zset', 'hash', 'stream', 'array', 'module'] as const;
 type Type = (typeof TYPES)[number];
 
-/** The types of values, by how they are kept. */
+/** The data type of each RDB encoding. Those not listed are hashes. */
 const TYPE_OF: Readonly<Record<number, Type>> = {
   [RdbType.String]: 'string',
   [RdbType.List]: 'list',
@@ -37,16 +37,16 @@ const TYPE_OF: Readonly<Record<number, Type>> = {
   [RdbType.Module2]: 'module',
 };
 
-/** Keys of a type. */
+/** Statistics of the keys of one type. */
 export class TypeCount {
   keys = 0;
-  /** Members, fields, entries; a string is one. */
+  /** Members, fields or entries; a string counts as one. */
   elements = 0;
-  /** In the file. */
+  /** Their size in the file. */
   bytes = 0;
   expires = 0;
   alreadyExpired = 0;
-  /** The key with most bytes. */
+  /** The largest key by size in the file. */
   biggestBytes = 0;
   biggestKey: Buffer = Buffer.alloc(0);
 
@@ -64,7 +64,7 @@ export class TypeCount {
 }
 
 export class RdbSummary {
-  /** About the file's origin; texts are latin1. */
+  /** The aux fields, which describe the file's origin. Strings are latin1. */
   readonly notes = new Map<string, string>();
   readonly databases = new Map<number, number>();
   libraries = 0;
@@ -90,7 +90,7 @@ export class RdbSummary {
     if (databases.has(database) || databases.size < DATABASES_MAX) increment(databases, database);
   }
 
-  /** Lines of text: a row for each type, and how many keys are kept in which way. */
+  /** The summary as text: a row per type, key counts per encoding, and the largest keys. */
   lines(): string[] {
     if (this.types.size === 0) return ['no keys'];
     const total = new TypeCount();
@@ -111,7 +111,7 @@ export class RdbSummary {
     return [HEAD, ...rows, row('all', total), `kept as: ${ways.join(', ')}`, ...biggest];
   }
 
-  /** For a program. */
+  /** The summary for --json. */
   toJson(): object {
     const types = this.sorted().map(([type, count]) => {
       const { keys, elements, bytes, expires, alreadyExpired } = count;
@@ -143,7 +143,7 @@ function shortened(key: Buffer): Buffer {
 
 const DOTS = Buffer.from('...');
 
-/** Bytes as a text: as they are where they are UTF-8, else quoted. */
+/** Decodes bytes as UTF-8, or quotes them if they are not valid UTF-8. */
 export function textOf(bytes: Uint8Array): string {
   const text = Buffer.from(bytes).toString();
   return Buffer.from(text).equals(bytes) ? text : quoteBytes(bytes);
