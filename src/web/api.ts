@@ -1,9 +1,9 @@
 /**
- * What the page asks for: figures, slow log, clients, keys and their values, as JSON. It reads and
- * never writes, by the session's connection, so each user sees what ACL lets that user see.
+ * The JSON API behind the web UI: statistics, the slow log, clients, keys and values. It is
+ * read-only and uses the session's connection, so each user sees only what their ACL allows.
  *
- * Keys and values are bytes. In JSON they are texts where they are valid UTF-8, else `{ "hex": … }`;
- * the page names a key by its bytes in base64url.
+ * Keys and values are bytes. In JSON they are strings if they are valid UTF-8, and `{ "hex": … }`
+ * otherwise. The web UI identifies a key by its bytes in base64url.
  */
 import { pairs } from '../resp/reply-text.js';
 import { type Argument, type Link, optional, type Reply } from '../server/network/link.js';
@@ -12,19 +12,19 @@ import type { History } from './history.js';
 import { HttpError } from './http.js';
 import { infoField, parseInfo } from './info-text.js';
 
-/** Keys looked at per request, and members of a collection shown per request. */
+/** Page sizes: keys per listing, keys per sample, and members of a collection. */
 const KEYS_PER_PAGE = 100;
 const KEYS_PER_SAMPLE = 200;
 const MEMBERS_PER_PAGE = 100;
-/** Bytes of a string shown. */
+/** The bytes of a string value returned by default. */
 const STRING_SHOWN = 4096;
-/** … and at most, where the page asks for more. */
+/** The bytes returned if the request has the `long` parameter. */
 const STRING_SHOWN_MAX = 256 * 1024;
-/** Groups of a stream, and consumers of each. */
+/** The limit on a stream's consumer groups, and on the consumers of each. */
 const GROUPS_SHOWN = 100;
-/** A search looks at so many keys per request. */
+/** The SCAN COUNT of a filtered search. */
 const KEYS_PER_SEARCH = 1000;
-/** A member longer than this is shown by its beginning, in bytes. */
+/** Longer members are truncated to this many bytes. */
 const MEMBER_SHOWN = 512;
 
 type Shown = string | { hex: string };
@@ -33,13 +33,13 @@ export interface ApiRequest {
   readonly link: Link;
   readonly query: URLSearchParams;
   readonly history: History;
-  /** How many of the server's clients are the page's own. */
+  /** The number of the server's clients that are web UI sessions. */
   readonly ownClients: number;
 }
 
 export type Endpoint = (request: ApiRequest) => Promise<unknown>;
 
-/** By path below `/api/`. */
+/** The endpoints by their path below `/api/`. */
 export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   overview,
   slowlog,
@@ -93,7 +93,7 @@ function splitField(field: string): [string, string] {
   return [field.slice(0, equals), field.slice(equals + 1)];
 }
 
-/** A page of key names. */
+/** One page of key names. */
 async function keys({ link, query }: ApiRequest): Promise<unknown> {
   const [cursor, names] = await findNames(link, query);
   const about = await Promise.all(
@@ -109,7 +109,7 @@ async function keys({ link, query }: ApiRequest): Promise<unknown> {
   };
 }
 
-/** A key whose name is the pattern itself comes first, also if that name has `[` or `*` in it. */
+/** Finds keys by pattern. An exact name match comes first, even if it contains `[` or `*`. */
 async function findNames(
   link: Link,
   query: URLSearchParams,
@@ -133,7 +133,7 @@ async function findNames(
   return [String(cursor), [...exact, ...names.filter((name) => !name.equals(pattern))]];
 }
 
-/** Some keys with their size and use: from many of these the page makes its top lists. */
+/** A batch of keys with size and access statistics, from which the web UI builds its top lists. */
 async function sample({ link, query }: ApiRequest): Promise<unknown> {
   const scan = ['SCAN', cursorOf(query), 'COUNT', KEYS_PER_SAMPLE];
   const [, reply] = await inDatabase(link, query, [scan]);
@@ -158,7 +158,7 @@ async function sample({ link, query }: ApiRequest): Promise<unknown> {
   };
 }
 
-/** A key, and a page of its value. */
+/** A key's metadata and one page of its value. */
 async function key({ link, query }: ApiRequest): Promise<unknown> {
   const name = Buffer.from(query.get('key') ?? '', 'base64url');
   const [, type, ttlMs, encoding, bytes] = await inDatabase(link, query, [
@@ -181,7 +181,7 @@ async function key({ link, query }: ApiRequest): Promise<unknown> {
   };
 }
 
-/** As XINFO tells of them, each with its consumers as `members`. */
+/** A stream's consumer groups as XINFO reports them, each with its consumers as `members`. */
 async function groupsOf(link: Link, stream: Buffer): Promise<unknown[]> {
   const list = async (...args: Argument[]) =>
     (((await optional(link.command('XINFO', ...args))) ?? []) as Reply[][]).slice(0, GROUPS_SHOWN);
@@ -196,7 +196,7 @@ async function groupsOf(link: Link, stream: Buffer): Promise<unknown[]> {
   return Promise.all((await list('GROUPS', stream)).map(describe));
 }
 
-/** A page of a value: rows of one or two columns, and where the next begins ('': nowhere). */
+/** One page of a value: rows of one or two columns, and the next cursor ('' at the end). */
 interface ValuePage {
   length: number;
   rows: Shown[][];
@@ -283,7 +283,7 @@ const VALUES: Readonly<Record<string, ReadValue>> = {
   },
 };
 
-/** Runs commands in the database that the query names; the first reply is SELECT's. */
+/** Runs commands in the database that the query names. The first reply is that of SELECT. */
 function inDatabase(
   link: Link,
   query: URLSearchParams,
@@ -324,7 +324,7 @@ function plain(value: Shown): string {
   return typeof value === 'string' ? value : `0x${value.hex}`;
 }
 
-/** @param isCut whether the last character may be there in part, which is then left out */
+/** @param isCut whether the bytes are truncated, in which case a partial character is dropped */
 function shown(bytes: Buffer, isCut = false): Shown {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, {

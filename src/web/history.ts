@@ -1,6 +1,6 @@
 /**
- * The last ten minutes in figures, one set a second, for the page's curves: whoever opens it sees at
- * once what has been.
+ * Samples the server's statistics once a second and keeps the last ten minutes, so that the charts
+ * of the web UI are filled as soon as it opens.
  */
 import { type ErrorSink, guarded } from '../platform/guarded.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
@@ -10,25 +10,25 @@ const LENGTH = 600;
 const PERIOD_MS = 1000;
 const SECTIONS = ['clients', 'cpu', 'memory', 'stats'];
 
-/** What the server was like for one second. */
+/** One sample: the statistics of one second. */
 export interface Moment {
-  /** Milliseconds of the monotonic clock. */
+  /** Monotonic time in milliseconds. */
   readonly time: number;
   readonly commandsPerSecond: number;
-  /** Share of one core, 0 to 1 and more. */
+  /** CPU usage as a fraction of one core; can exceed 1. */
   readonly cpu: number;
-  /** Mean time of a command, microseconds. */
+  /** Mean command execution time, in microseconds. */
   readonly usecPerCommand: number;
   readonly usedBytes: number;
   readonly residentBytes: number;
-  /** Share of lookups that found their key; null: there were none. */
+  /** The fraction of key lookups that were hits; null if there were no lookups. */
   readonly hitRate: number | null;
   readonly clients: number;
   readonly inBytesPerSecond: number;
   readonly outBytesPerSecond: number;
 }
 
-/** Counters that a moment is the difference of. */
+/** Cumulative counters. A sample is the difference between two readings. */
 interface Totals {
   readonly time: number;
   readonly commands: number;
@@ -42,13 +42,13 @@ interface Totals {
 
 export interface HistoryParts {
   readonly onError?: ErrorSink;
-  /** Milliseconds of the monotonic clock. */
+  /** Monotonic time in milliseconds. */
   now(): number;
-  /** INFO's text for these sections. */
+  /** The output of INFO for these sections. */
   info(sections: readonly string[]): string;
-  /** Microseconds that all commands have taken so far. */
+  /** Total execution time of all commands so far, in microseconds. */
   commandUsec(): number;
-  /** The page's own share of clients and traffic. */
+  /** The web UI's own clients and traffic, which are subtracted. */
   readonly own: { readonly count: number; readonly inBytes: number; readonly outBytes: number };
 }
 
@@ -74,12 +74,12 @@ export class History {
     this.moments.length = 0;
   }
 
-  /** Those after `sinceMs` (a moment's time), oldest first. */
+  /** The samples whose time is after `sinceMs`, oldest first. */
   since(sinceMs: number): Moment[] {
     return this.moments.filter(({ time }) => time > sinceMs);
   }
 
-  /** Notes what the time since the last call was like. */
+  /** Records a sample for the interval since the last call. */
   sample(): void {
     const info = parseInfo(this.parts.info(SECTIONS));
     const now = this.totals(info);

@@ -1,15 +1,15 @@
 /**
- * Has the web face follow `http-port` and `http-bind`. Its code is loaded when there is a port to
- * listen on for the first time: who doesn't use it starts no later for it.
+ * Starts, stops and restarts the HTTP server according to `http-port` and `http-bind`. The server's
+ * code is loaded lazily, when a port is first set, so it adds no startup time if unused.
  */
 import type { Server } from '../app/server.js';
 import { ListenError } from '../server/network/listeners.js';
 import type { WebServer } from './web-server.js';
 
 export interface HttpPortOptions {
-  /** Whether port 0 means "any free port", and not "no HTTP". */
+  /** Whether port 0 means "any free port" instead of "HTTP disabled". */
   readonly zeroIsAny: boolean;
-  /** Whether the process goes on while it listens. */
+  /** Whether the listener keeps the process alive. */
   readonly keepsProcess: boolean;
 }
 
@@ -23,12 +23,12 @@ export class HttpPort {
     server.config.onChange(['http-port', 'http-bind'], () => this.restart(), true);
   }
 
-  /** The port in use, 0 when there is none. */
+  /** The port in use; 0 if not listening. */
   get port(): number {
     return this.web?.port ?? 0;
   }
 
-  /** Listens, if there is a port to listen on. @throws ListenError when that can't be had */
+  /** Listens if a port is configured. @throws ListenError if it cannot be bound */
   async start(): Promise<void> {
     const port = this.server.config.values['http-port'];
     if (port === 0 && !this.options.zeroIsAny) return;
@@ -46,7 +46,7 @@ export class HttpPort {
     await this.web?.stop();
   }
 
-  /** @returns what is wrong with the new address, in words for CONFIG SET */
+  /** @returns the error message for CONFIG SET if the new address cannot be used */
   private async restart(): Promise<string | undefined> {
     try {
       await this.stop();

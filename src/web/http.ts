@@ -1,9 +1,9 @@
-/** What all answers of the web face have in common. */
+/** HTTP helpers: responses with security headers, request bodies, and origin checks. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 
-/** An answer that is no success. */
+/** Thrown to send an error response. */
 export class HttpError extends Error {
   constructor(
     readonly status: number,
@@ -15,7 +15,7 @@ export class HttpError extends Error {
   }
 }
 
-/** The page's own files and nothing else; never within another site's frame. */
+/** The CSP allows only the web UI's own files, and forbids framing by other sites. */
 const SECURITY_HEADERS = {
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
@@ -53,7 +53,7 @@ export function sendJson(
   send(response, status, JSON_TYPE, JSON.stringify(value), headers);
 }
 
-/** @throws HttpError when it is longer than `maxBytes` */
+/** @throws HttpError if the body is longer than `maxBytes` */
 export async function readBody(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -66,7 +66,7 @@ export async function readBody(request: IncomingMessage, maxBytes: number): Prom
   return Buffer.concat(chunks);
 }
 
-/** @throws HttpError when it is longer than `maxBytes` or no JSON object */
+/** @throws HttpError if the body is longer than `maxBytes` or is not a JSON object */
 export async function readJson(
   request: IncomingMessage,
   maxBytes: number,
@@ -76,16 +76,16 @@ export async function readJson(
     const value: unknown = JSON.parse(String(body));
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
   } catch {
-    // said below
+    // Reported below.
   }
   throw new HttpError(400, 'The request holds no JSON object.');
 }
 
 /**
- * Whether the name by which the browser has called this server is one that nobody else can make
- * point here: else a page of another site could reach a server on this machine by a name of its own
- * (DNS rebinding).
- * @param others further names that are known to be ours, with blanks between them
+ * The defence against DNS rebinding: whether the Host header is a name that an attacker cannot
+ * point at this machine. Without the check, another site could reach a local server under its own
+ * domain name.
+ * @param others additional trusted host names, separated by spaces (`http-hosts`)
  */
 export function isOwnName(hostHeader: string | undefined, others: string): boolean {
   if (hostHeader === undefined) return true;
@@ -97,13 +97,13 @@ export function isOwnName(hostHeader: string | undefined, others: string): boole
   return isIP(name) !== 0 || known.some((one) => one.toLowerCase() === name);
 }
 
-/** Whether a page of another site has made the browser send this. */
+/** The CSRF check: whether Sec-Fetch-Site marks the request as cross-origin. */
 export function isForeign(request: IncomingMessage): boolean {
   const site = request.headers['sec-fetch-site'];
   return site !== undefined && site !== 'same-origin' && site !== 'none';
 }
 
-/** User name and password of HTTP's Basic scheme. */
+/** The user name and password of HTTP Basic authentication. */
 export function basicCredentials(request: IncomingMessage): [string, string] | undefined {
   const [scheme, encoded] = (request.headers.authorization ?? '').split(' ');
   if (scheme?.toLowerCase() !== 'basic' || encoded === undefined) return undefined;

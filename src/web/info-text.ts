@@ -1,6 +1,6 @@
-/** INFO's text, taken apart. */
+/** Parses the output of INFO. */
 
-/** Values by field, by section: `info.get('memory')?.get('used_memory')`. */
+/** Values by section and field: `info.get('memory')?.get('used_memory')`. */
 export type InfoFields = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
 export function parseInfo(text: string): InfoFields {
@@ -18,7 +18,7 @@ export function parseInfo(text: string): InfoFields {
   return sections;
 }
 
-/** A field in whichever section it stands. */
+/** Looks up a field in any section. */
 export function infoField(info: InfoFields, name: string): string | undefined {
   for (const fields of info.values()) {
     const value = fields.get(name);
@@ -27,7 +27,7 @@ export function infoField(info: InfoFields, name: string): string | undefined {
   return undefined;
 }
 
-/** Parts of a value such as `calls=1,usec=2`. */
+/** Splits a value such as `calls=1,usec=2`. */
 export function infoParts(value: string): Record<string, string> {
   const parts: Record<string, string> = {};
   for (const part of value.split(',')) {

@@ -1,11 +1,11 @@
 /**
- * The metrics' names: those of the well-known exporter, so that dashboards and alert rules which were
- * written for it work unchanged.
+ * The metric names. They are those of redis_exporter, so that dashboards and alert rules written
+ * for it work unchanged.
  *
  * Source: https://github.com/oliver006/redis_exporter (names only).
  */
 
-/** INFO field -> metric, for values that go up and down. */
+/** INFO field -> name of a Prometheus gauge. */
 export const GAUGES: Readonly<Record<string, string>> = {
   // server
   process_id: 'process_id',
@@ -143,7 +143,7 @@ export const GAUGES: Readonly<Record<string, string>> = {
   instantaneous_eventloop_duration_usec: 'instantaneous_eventloop_duration_usec',
 };
 
-/** INFO field -> metric, for values that only grow. */
+/** INFO field -> name of a Prometheus counter. */
 export const COUNTERS: Readonly<Record<string, string>> = {
   total_connections_received: 'connections_received_total',
   total_commands_processed: 'commands_processed_total',
@@ -186,7 +186,7 @@ export const COUNTERS: Readonly<Record<string, string>> = {
   reply_buffer_expands: 'reply_buffer_expands_total',
 };
 
-/** INFO field -> label of redis_instance_info. */
+/** The INFO fields that become labels of redis_instance_info. */
 export const INSTANCE_LABELS = [
   'role',
   'redis_version',

@@ -1,11 +1,11 @@
-/** The metrics of one scrape. */
+/** Collects the metrics of one Prometheus scrape. */
 import type { Metric, Registry } from 'prom-client';
 
 const PREFIX = 'redis_';
-/** One line of a metric; `part` follows the metric's name (`_sum`). */
+/** One sample of a metric. `part` is a suffix for the metric's name, such as `_sum`. */
 export type Sample = readonly [labels: Record<string, string>, value: number, part?: string];
 
-/** Collects values; prom-client writes them. */
+/** Collects samples, which prom-client renders in the text exposition format. */
 export class Metrics {
   constructor(private readonly registry: Registry) {}
 

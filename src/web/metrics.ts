@@ -1,8 +1,8 @@
 /**
- * `/metrics` for Prometheus: what INFO, CONFIG GET, SLOWLOG and LATENCY say, under the names of the
- * well-known exporter (metric-names.ts), in Prometheus's text format.
+ * The `/metrics` endpoint: data from INFO, CONFIG GET, SLOWLOG and LATENCY in the Prometheus text
+ * format, under redis_exporter's names (metric-names.ts).
  *
- * Each scrape builds its values anew: nothing has to be kept up to date in between.
+ * Each scrape computes all values from scratch, so no state is maintained between scrapes.
  */
 
 import { type Link, optional, type Reply } from '../server/network/link.js';
@@ -11,13 +11,13 @@ import { COUNTERS, GAUGES, INSTANCE_LABELS } from './metric-names.js';
 import { Metrics, type Sample } from './metric-set.js';
 import { addSentinel } from './sentinel-metrics.js';
 
-/** Words that stand for a number. */
+/** The numeric values of INFO's status strings. */
 const WORDS: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
 const CONFIG_GAUGES = ['maxclients', 'maxmemory', 'io-threads'];
 
 /**
- * @returns text in the format of `contentType`
- * @throws CommandError when the link's user may not use INFO
+ * @returns the response body and its content type
+ * @throws CommandError if the link's user may not run INFO
  */
 export async function scrape(link: Link): Promise<{ text: string; contentType: string }> {
   const info = parseInfo(await link.text('INFO', 'everything'));
@@ -65,7 +65,7 @@ function addInstance(metrics: Metrics, info: InfoFields): void {
   metrics.gauge('start_time_seconds', 'When the server was started, Unix time.', now - uptime);
 }
 
-/** @returns the number of databases; 0 if CONFIG GET may not be used */
+/** @returns the number of databases; 0 if CONFIG GET is not permitted */
 async function addConfig(metrics: Metrics, link: Link): Promise<number> {
   const reply = await optional(link.command('CONFIG', 'GET', ...CONFIG_GAUGES, 'databases'));
   if (!Array.isArray(reply)) return 0;
@@ -190,7 +190,7 @@ async function addLatency(metrics: Metrics, link: Link): Promise<void> {
   metrics.add('gauge', 'latency_spike_duration_seconds', 'How long it took.', spikes);
 }
 
-/** A field's number; NaN for a text. */
+/** A field's numeric value; NaN if it has none. */
 function numberOf(text: string): number {
   return WORDS[text] ?? (text === '' ? Number.NaN : Number(text));
 }

@@ -1,4 +1,7 @@
-/** Commands that come by HTTP: each request has a connection of its own, which ends with it. */
+/**
+ * Runs commands received over HTTP. Each request gets its own internal connection, which is closed
+ * with the response.
+ */
 import type { ServerResponse } from 'node:http';
 import { connectInside } from '../app/own-connection.js';
 import type { Server } from '../app/server.js';
@@ -7,13 +10,13 @@ import type { User } from '../server/acl/user.js';
 import { networkPeer } from '../server/clients/peers.js';
 import { Link } from '../server/network/link.js';
 
-/** A request's body may have so many bytes. */
+/** The maximum size of a request body. */
 export const COMMANDS_MAX_BYTES = 32 * 1024 * 1024;
 
-/** These would change nothing that lasts, or have not exactly one reply. */
+/** Rejected commands: they only change connection state, or do not send exactly one reply. */
 const NEEDS_CONNECTION =
   /^(auth|hello|select|reset|quit|multi|exec|discard|(un)?watch|[ps]?(un)?subscribe|monitor|p?sync|replconf|client\|(reply|tracking)|script\|debug)$/;
-/** No name of a command is longer. */
+/** No command name is longer than this. */
 const NAME_MAX = 128;
 
 export class OneRequest {
@@ -30,7 +33,7 @@ export class OneRequest {
     else response.once('close', () => this.link.close());
   }
 
-  /** @returns undefined: it may be sent */
+  /** @returns the error if the command is not allowed over HTTP */
   refusal(words: readonly Buffer[]): string | undefined {
     const { commands } = this.server;
     const [first = '', second] = words

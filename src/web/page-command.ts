@@ -1,4 +1,4 @@
-/** What the page sends where `http-write` allows it: a line that was typed, or a change to a key. */
+/** `/api/command`: runs a console line or a key edit from the web UI, if `http-write` allows it. */
 import type { ServerResponse } from 'node:http';
 import type { Server } from '../app/server.js';
 import { readableReply } from '../resp/reply-text.js';
@@ -8,7 +8,7 @@ import { HttpError, readJson, sendJson } from './http.js';
 import { COMMANDS_MAX_BYTES, OneRequest } from './one-request.js';
 import type { Session } from './sessions.js';
 
-/** Characters of a reply that are shown. */
+/** Replies are truncated to this many characters. */
 const SHOWN_MAX = 100_000;
 
 export async function runPageCommand(
@@ -18,7 +18,8 @@ export async function runPageCommand(
 ): Promise<void> {
   if (!server.config.values['http-write'])
     throw new HttpError(403, 'This page reads only: http-write is no.');
-  // Another origin's page can't send this type without asking first, and cookies don't tell ports apart.
+  // CSRF defence: another origin cannot send this content type without a CORS preflight. SameSite
+  // cookies are not enough, because they ignore the port.
   if (response.req.headers['content-type'] !== 'application/json')
     throw new HttpError(415, 'Send application/json.');
   const client = session?.client;
@@ -37,7 +38,9 @@ export async function runPageCommand(
   sendJson(response, 200, { text, isError: reply.type === 'error' });
 }
 
-/** Of `{ line }`, or of `{ words }` with texts and `{ key: base64url }`. */
+/**
+ * The command's arguments, from `{ line }` or from `{ words }`: strings and `{ key: base64url }`.
+ */
 function wordsOf({ line, words }: Record<string, unknown>): Buffer[] {
   const all = Array.isArray(words)
     ? words.map((word) =>

@@ -1,10 +1,11 @@
 /**
- * Commands by HTTP, as `@upstash/redis` and its like send them. Who shows `http-token` is `http-token-user`.
+ * The REST API: commands over HTTP, compatible with clients such as `@upstash/redis`. A request
+ * that presents `http-token` runs as the ACL user `http-token-user`.
  *
  *     POST /             ["SET", "k", "v"]          {"result": "OK"}, or 400 and {"error": "…"}
- *     POST /pipeline     [["INCR", "n"], …]         one such object for each
- *     POST /multi-exec   likewise, as a transaction
- *     GET  /set/k/v      the words are the path, then the body of a POST, then the query
+ *     POST /pipeline     [["INCR", "n"], …]         one such object per command
+ *     POST /multi-exec   the same, as a transaction
+ *     GET  /set/k/v      the arguments are the path segments, then a POST's body, then the query
  *
  * Source: https://upstash.com/docs/redis/features/restapi
  */
@@ -22,7 +23,10 @@ const TOKEN_PARAMETER = '_token';
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT'];
 const LIST_PATHS = ['/pipeline', '/multi-exec'];
 
-/** A proxy in front of the page may send tokens of its own: they mean nothing while none is set. */
+/**
+ * Whether a request is for the REST API. A bearer token is ignored unless `http-token` is set,
+ * because a proxy in front of the web UI may add its own.
+ */
 export function isRest({ config }: Server, request: IncomingMessage, url: URL): boolean {
   if (request.method === 'POST' && ['/', ...LIST_PATHS].includes(url.pathname)) return true;
   return Boolean(config.values['http-token']) && tokenOf(request, url) !== undefined;
@@ -66,7 +70,7 @@ function tokenOf({ headers }: IncomingMessage, { searchParams }: URL): string | 
   );
 }
 
-/** @throws HttpError */
+/** Authenticates a token. @throws HttpError */
 function userOf({ acl, config, stats }: Server, given = ''): User {
   const { 'http-token': token, 'http-token-user': name } = config.values;
   if (!token)
@@ -88,7 +92,7 @@ function pipeline(
   return Promise.all(commands.map((words) => connection.run(words)));
 }
 
-/** @throws HttpError, CommandError: nothing has run */
+/** @throws HttpError or CommandError, in which case no command has run */
 async function transaction(
   connection: OneRequest,
   commands: readonly Buffer[][],
@@ -101,7 +105,7 @@ async function transaction(
   throw new HttpError(400, 'bytes' in reply ? String(reply.bytes) : 'EXECABORT');
 }
 
-// ---- from a request to words
+// ---- parsing a request into arguments
 
 function parseJson(body: Buffer): unknown {
   const text = String(body);
@@ -112,7 +116,7 @@ function parseJson(body: Buffer): unknown {
   }
 }
 
-/** JSON.parse would round an integer of 64 bits. */
+/** Quotes numbers, because JSON.parse would round 64-bit integers. */
 function withQuotedNumbers(json: string): string {
   let isInString = false;
   return json.replace(/\\.|"|-?\d[\d.e+-]*/gi, (token) => {

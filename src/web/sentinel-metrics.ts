@@ -1,10 +1,10 @@
-/** What `/metrics` says of the masters that a Sentinel watches. */
+/** The `/metrics` of a Sentinel: the state of the masters that it monitors. */
 
 import { type Link, optional, type Reply } from '../server/network/link.js';
 import { type InfoFields, infoParts } from './info-text.js';
 import type { Metrics, Sample } from './metric-set.js';
 
-/** By field of SENTINEL MASTER. */
+/** Field of SENTINEL MASTER -> metric name. */
 const FIELDS = {
   'num-slaves': 'slaves',
   quorum: 'setting_ckquorum',

@@ -1,8 +1,10 @@
 /**
- * Who looks at the page: each browser has a session with a connection of its own to the server,
- * which is authenticated as the user who has logged in. So users' rights hold for the page without a line of code.
+ * Sessions of the web UI. Each browser has a session with its own internal connection to the
+ * server, authenticated as the user who logged in. ACLs therefore apply to the web UI without any
+ * extra code.
  *
- * A session is known by a random cookie that scripts can't read and other sites' pages can't send.
+ * A session is identified by a random cookie that is HttpOnly, so that scripts cannot read it, and
+ * SameSite=Strict, so that other sites cannot send it (CSRF).
  */
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -15,9 +17,9 @@ import { Link } from '../server/network/link.js';
 
 const COOKIE = 'respd_session';
 const TOKEN_BYTES = 24;
-/** A session that asks nothing for so long is over. */
+/** A session expires after this long without a request. */
 const IDLE_MS = 15 * 60 * 1000;
-/** The oldest one goes when there are more. */
+/** Beyond this many sessions, the oldest is closed. */
 const MAX_SESSIONS = 64;
 
 export class Session {
@@ -26,13 +28,13 @@ export class Session {
   lastUsedMs = 0;
   private last: Promise<unknown> = Promise.resolve();
 
-  /** @param client the server's side of the link */
+  /** @param client the server's end of the link */
   constructor(
     readonly link: Link,
     readonly client: Client | undefined,
   ) {}
 
-  /** Does one thing after the other: what they ask depends on the database they have chosen. */
+  /** Serializes the session's requests, because each depends on the database that it selects. */
   inTurn<T>(task: () => Promise<T>): Promise<T> {
     const done = this.last.then(task);
     this.last = done.catch(() => {});
@@ -41,14 +43,14 @@ export class Session {
 }
 
 export class Sessions {
-  /** What all sessions have sent to the server, and got from it. */
+  /** Total traffic of all sessions to and from the server. */
   inBytes = 0;
   outBytes = 0;
   private readonly byToken = new Map<string, Session>();
 
   constructor(private readonly server: Server) {}
 
-  /** The session of this request, if it has one. */
+  /** The request's session, if it has one. */
   find(request: IncomingMessage): Session | undefined {
     this.expire();
     const session = this.byToken.get(cookieOf(request));
@@ -57,7 +59,7 @@ export class Sessions {
     return session;
   }
 
-  /** Begins a session, as the default user. */
+  /** Creates a session as the default user. */
   begin(request: IncomingMessage): Session {
     if (this.byToken.size >= MAX_SESSIONS) this.end(this.byToken.values().next().value!);
     const { client, far, near } = connectInside(this.server, networkPeer(request.socket));
@@ -83,17 +85,17 @@ export class Sessions {
     for (const session of [...this.byToken.values()]) this.end(session);
   }
 
-  /** A connection for one scrape. It is counted, as that of an exporter would be. */
+  /** Opens a connection for one scrape. It counts in the statistics, as an exporter's would. */
   connect({ socket }: IncomingMessage): Link {
     return greeted(new Link(connectInside(this.server, networkPeer(socket)).near));
   }
 
-  /** How many of the server's clients are sessions. */
+  /** The number of the server's clients that are sessions. */
   get count(): number {
     return [...this.byToken.values()].filter(({ link }) => link.isOpen).length;
   }
 
-  /** The header that gives the browser its session; an empty token takes it away. */
+  /** The Set-Cookie value for a session. An empty token deletes the cookie. */
   static cookie(token: string): string {
     const age = token === '' ? '; Max-Age=0' : '';
     return `${COOKIE}=${token}; HttpOnly; SameSite=Strict; Path=/${age}`;
@@ -108,7 +110,7 @@ export class Sessions {
 }
 
 function greeted(link: Link): Link {
-  // To look is not to use: keys that are shown do not become recently used for it.
+  // Viewing a key must not update its LRU or LFU data.
   link.command('CLIENT', 'NO-TOUCH', 'ON').catch(() => {});
   link.command('CLIENT', 'SETINFO', 'LIB-NAME', 'respd-web').catch(() => {});
   return link;

@@ -1,12 +1,13 @@
 /**
- * The web face (`http-port`): `/metrics` for Prometheus, `/health`, and a page that shows a person
- * what the server is doing.
+ * The HTTP server (`http-port`): `/metrics` for Prometheus, `/health`, the REST API, and the web UI
+ * with its static files (page/) and JSON API (api.ts).
  *
  *     browser ──HTTP──> session ──RESP, as its user──> server
  *
- * It is off unless a port is set, and listens on loopback unless told otherwise. It reads only, but for
- * page-command.ts and rest.ts, which each have to be switched on. A user
- * who needs a password logs in on the page, and names it in HTTP's Basic scheme for /metrics.
+ * It is disabled unless a port is set, and binds to loopback by default. It is read-only except for
+ * page-command.ts and rest.ts, which must each be enabled. A user with a password logs in to the
+ * web UI (sessions.ts), and uses HTTP Basic authentication for /metrics. Requests of the web UI are
+ * checked for DNS rebinding and CSRF (http.ts).
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import {
@@ -41,13 +42,13 @@ import { answerRest, isRest } from './rest.js';
 import { type Session, Sessions } from './sessions.js';
 
 const LOGIN_MAX_BYTES = 4096;
-/** After a wrong password, so that guessing takes long. */
+/** The delay after a wrong password, to slow down guessing. */
 const LOGIN_PENALTY_MS = 500;
 const HEADERS_TIMEOUT_MS = 10_000;
-/** Connections at once to one address, which is enough for a dozen browsers. */
+/** Concurrent connections per listening address: enough for a dozen browsers. */
 const MAX_CONNECTIONS = 100;
 
-/** The page's files are beside this one (and, in the package, beside the bundle). */
+/** The web UI's static files, next to this file (in the package, next to the bundle). */
 const PAGE = new URL('./page/', import.meta.url);
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -56,7 +57,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** The HTTP status that says best what an error reply says. */
+/** The HTTP status for each code of an error reply. */
 const STATUS_OF_CODE: Readonly<Record<string, number>> = {
   NOAUTH: 401,
   WRONGPASS: 401,
@@ -67,7 +68,7 @@ const STATUS_OF_CODE: Readonly<Record<string, number>> = {
 };
 
 export interface WebServerOptions {
-  /** Whether the process goes on while it listens. */
+  /** Whether the listener keeps the process alive. */
   readonly keepsProcess: boolean;
 }
 
@@ -91,19 +92,19 @@ export class WebServer {
     });
   }
 
-  /** The port in use, 0 when there is none. */
+  /** The port in use; 0 if not listening. */
   get port(): number {
     const address = this.listeners[0]?.address() as AddressInfo | null | undefined;
     return address?.port ?? 0;
   }
 
-  /** Listens on `http-port`, 0: any free one. @throws Error when that can't be had */
+  /** Listens on `http-port`, or on any free port if that is 0. @throws Error if binding fails */
   async start(): Promise<void> {
     const { values } = this.server.config;
     const port = values['http-port'];
     const hosts = values['http-bind'];
     try {
-      // An IPv6 address that stands alone takes IPv4 as well; others would find the port taken.
+      // A single IPv6 address is dual-stack. With several, that would conflict with the IPv4 ones.
       const ipv6Only = hosts.length > 1;
       for (const host of hosts) await this.listen(host, { port: this.port || port, ipv6Only });
     } catch (error) {
@@ -200,7 +201,7 @@ export class WebServer {
     this.sendFile(request, response, file);
   }
 
-  /** A file of the page; a browser that has it as it is keeps it. */
+  /** Serves a static file with an ETag, or 304 if the browser's copy is current. */
   private sendFile(request: IncomingMessage, response: ServerResponse, name: string): void {
     const content = readFileSync(new URL(name, PAGE));
     const tag = `"${xxhash.h32(content, 0).toString(16)}"`;
@@ -209,7 +210,7 @@ export class WebServer {
     else send(response, 200, CONTENT_TYPES[extname(name)]!, content, headers);
   }
 
-  /** For load balancers and orchestrators: whether it is good to send clients here. */
+  /** The readiness check for load balancers and orchestrators. */
   private health(response: ServerResponse): void {
     const status = healthOf(this.server);
     sendJson(response, status === 'ok' ? 200 : 503, { status });
@@ -252,7 +253,7 @@ export class WebServer {
     const ask = endpoint ?? (() => describe(session, this.server));
     const answer = await session
       .inTurn(() => {
-        // Else a replica in a cluster sends the page to its master.
+        // Without READONLY, a cluster replica would redirect reads to its master.
         if (this.server.cluster !== undefined) link.command('READONLY').catch(() => {});
         return ask({ link, query, history, ownClients: this.sessions.count });
       })
@@ -312,7 +313,7 @@ function isRead({ method }: IncomingMessage): boolean {
   return method === 'GET' || method === 'HEAD';
 }
 
-/** Who the session is, and whether it may ask anything. */
+/** `/api/session`: the session's user, and whether it must log in first. */
 async function describe({ link, isLoggedIn }: Session, { config }: Server): Promise<unknown> {
   try {
     await link.command('PING');

@@ -1,4 +1,4 @@
-/** What we use of the package xxhashjs, which brings no types: XXH32. */
+/** Type declarations for the one function used from xxhashjs, which ships none: XXH32. */
 declare module 'xxhashjs' {
   interface Uint32 {
     toString(radix: number): string;

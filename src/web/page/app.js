@@ -1,4 +1,7 @@
-/** The page: views by the address's hash, figures every second, login when the server asks for it. */
+/**
+ * The entry point of the web UI: routes to a view by the URL hash, polls statistics every second,
+ * and shows the login dialog when the server requires it.
+ */
 
 import { chart } from './charts.js';
 import { cluster } from './cluster.js';
@@ -52,7 +55,7 @@ function route() {
 }
 
 /**
- * Shows something anew every so often, until another view is chosen.
+ * Refreshes the current view periodically until another view is selected.
  * @param {number} ms
  * @param {() => Promise<void>} show
  */
@@ -395,7 +398,7 @@ function showUser(session) {
   button.hidden = !isLoggedIn;
 }
 
-// ---- dark and light
+// ---- dark and light theme
 
 byId('theme').addEventListener('click', () => {
   setTheme(document.documentElement.dataset['theme'] === 'dark' ? 'light' : 'dark');

@@ -1,9 +1,9 @@
-/** Curves over the last minutes, as SVG. */
+/** SVG line charts of the last few minutes. */
 
 const SVG = 'http://www.w3.org/2000/svg';
-/** The widest that a curve is drawn; its letters keep their shape down to a narrow window. */
+/** The maximum width of a chart. A narrow window gets a narrower one, so text is not squeezed. */
 const WIDTH_MAX = 600;
-/** What frames and margins take of a narrow window. */
+/** The width that borders and margins take in a narrow window. */
 const FRAME = 72;
 const HEIGHT = 130;
 const LEFT = 64;
@@ -23,11 +23,11 @@ function svg(tag, attributes, text = '') {
 }
 
 /**
- * @param {string} label what it shows, for those who don't see it
- * @param {readonly number[]} times ms, rising
- * @param {readonly (readonly (number | null)[])[]} series one or two curves; null: no value
+ * @param {string} label a description for screen readers
+ * @param {readonly number[]} times in ms, ascending
+ * @param {readonly (readonly (number | null)[])[]} series one or two series; null for a gap
  * @param {(value: number) => string} format
- * @param {number} [base] of the scale's round numbers: 1024 for bytes
+ * @param {number} [base] the base of the axis's round numbers: 1024 for bytes
  */
 export function chart(label, times, series, format, base = 10) {
   const width = Math.min(WIDTH_MAX, document.documentElement.clientWidth - FRAME);
@@ -74,7 +74,7 @@ export function chart(label, times, series, format, base = 10) {
 }
 
 /**
- * The next round number: 1, 2 or 5 and zeros, or a power of two for bytes.
+ * Rounds the axis maximum up to 1, 2 or 5 times a power of ten, or to a power of two for bytes.
  * @param {number} value
  * @param {number} base
  */

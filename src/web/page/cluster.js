@@ -1,12 +1,14 @@
-/** The nodes of a cluster, their slots, and who fails: CLUSTER NODES and EXPLAIN, as a part of the overview. */
+/**
+ * The overview's cluster panel: nodes, slots and failures, from CLUSTER NODES and CLUSTER EXPLAIN.
+ */
 import { el, table } from './dom.js';
 
 const SHOWN_RANGES = 6;
 const SLOTS = 16384;
-/** In degrees. With the golden angle, neighbours differ however many there are. */
+/** Hues in degrees. Stepping by the golden angle keeps any number of neighbours distinct. */
 const FIRST_HUE = 250;
 const HUE_STEP = 137.5;
-/** What a flag says of a node's state; the first that it has counts. */
+/** The state shown for each node flag. The first match wins. */
 const STATES = [
   ['fail', 'has failed'],
   ['fail?', 'does not answer'],
@@ -16,20 +18,23 @@ const STATES = [
 
 /**
  * @param {{ nodes: string, explanation: string[] } | null} facts
- * @returns {HTMLElement | null} null: this server is no node of a cluster
+ * @returns {HTMLElement | null} null outside cluster mode
  */
 export function cluster(facts) {
   if (facts === null) return null;
   const nodes = facts.nodes.trimEnd().split('\n').map(parseNode);
   const byId = new Map(nodes.map((node) => [node.id, node]));
-  /** Masters by their first slot, each with its replicas behind it. @param {typeof nodes[0]} node */
+  /**
+   * Sort key: masters by first slot, each followed by its replicas.
+   * @param {typeof nodes[0]} node
+   */
   const place = (node) => {
     const master = byId.get(node.masterId);
     return Number.parseInt((master ?? node).ranges[0] ?? String(SLOTS), 10) + (master ? 0.5 : 0);
   };
   nodes.sort((a, b) => place(a) - place(b));
   const owners = nodes.filter(({ ranges }) => ranges.length > 0);
-  /** Something in a master's colour. @param {string} id */
+  /** A marker in a master's colour. @param {string} id */
   const mark = (id) => {
     const element = el('i', {
       class: byId.get(id)?.flags.includes('fail') ? 'owner failed' : 'owner',

@@ -1,10 +1,10 @@
-/** A line to type commands into, and their replies, the newest first. */
+/** The console view: a command line with history, and the replies, newest first. */
 import { bar, databaseField, el, input, run } from './dom.js';
 
 const KEPT_REPLIES = 100;
 /** @type {Record<string, number>} */
 const STEPS = { ArrowUp: -1, ArrowDown: 1 };
-/** Lines that were sent. @type {string[]} */
+/** The command history. @type {string[]} */
 const typed = [];
 
 /**

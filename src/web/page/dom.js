@@ -1,6 +1,6 @@
-/** Making elements, and asking the server. */
+/** Helpers for creating DOM elements and calling the JSON API. */
 
-/** Characters of a name that are shown, and how many of them are of its end. */
+/** The characters shown of a long name, and how many of them come from its end. */
 export const NAME_SHOWN = 80;
 const NAME_END = 20;
 
@@ -21,7 +21,7 @@ export function el(tag, props = {}, ...children) {
 }
 
 /**
- * A key's name or a value: a text, or bytes that are none.
+ * Renders a key name or value: as text, or in hex if it is not UTF-8.
  * @param {string | { hex: string }} value
  */
 export function bytesElement(value) {
@@ -30,7 +30,7 @@ export function bytesElement(value) {
 }
 
 /**
- * As `bytesElement`; of a long name the beginning and the end.
+ * Like `bytesElement`, but elides the middle of a long name.
  * @param {string | { hex: string }} name
  */
 export function nameElement(name) {
@@ -68,7 +68,7 @@ export function bar(submit, ...children) {
 /**
  * @param {readonly (readonly [title: string, kind: '' | 'number' | 'bytes'])[]} columns
  * @param {readonly (readonly (string | Node)[])[]} rows
- * @param {string} empty what to say when there are none
+ * @param {string} empty the message to show if there are no rows
  */
 export function table(columns, rows, empty) {
   if (rows.length === 0) return el('p', { class: 'empty' }, empty);
@@ -83,7 +83,7 @@ export function table(columns, rows, empty) {
   );
 }
 
-/** An answer that is no success. */
+/** An error response from the API. */
 export class ApiError extends Error {
   /**
    * @param {number} status
@@ -96,7 +96,7 @@ export class ApiError extends Error {
 }
 
 /**
- * @param {string} name of the question
+ * @param {string} name the endpoint below /api/
  * @param {Record<string, string | number>} [query]
  * @returns {Promise<any>}
  */
@@ -122,7 +122,7 @@ export function post(name, body) {
  * @returns {Promise<{ text: string, isError: boolean }>}
  */
 export async function run(command) {
-  // The session may have ended while the page stood open.
+  // The session may have expired while the tab was idle.
   await ask('session');
   return post('command', command);
 }

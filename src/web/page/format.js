@@ -1,4 +1,4 @@
-/** Figures as people read them. */
+/** Formats numbers, sizes, durations and JSON for display. */
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
@@ -42,7 +42,7 @@ export function duration(seconds) {
   return `${Math.floor(seconds / 86400)} d ${Math.floor((seconds % 86400) / 3600)} h`;
 }
 
-/** @param {number} ms as PTTL answers: -1 for ever, -2 gone */
+/** @param {number} ms a PTTL reply: -1 for no TTL, -2 for a missing key */
 export function ttl(ms) {
   if (ms === -2) return 'gone';
   return ms < 0 ? 'none' : duration(ms / 1000);
@@ -52,9 +52,10 @@ const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
 const MAX_INDENT = 20;
 
 /**
- * JSON, laid out. Only blanks change: JSON.stringify would round large numbers and reorder keys.
+ * Pretty-prints JSON by changing only whitespace, because JSON.stringify would round large numbers
+ * and reorder keys.
  * @param {unknown} text
- * @returns {string | undefined} undefined: it is no object or array of JSON
+ * @returns {string | undefined} undefined if it is not a JSON object or array
  */
 export function json(text) {
   if (typeof text !== 'string' || !/^\s*[{[]/.test(text)) return undefined;

@@ -1,4 +1,4 @@
-/** Forms that change the chosen key. Each sends one command, as the user who looks. */
+/** Forms that edit the selected key. Each sends one command as the session's user. */
 import { bar, el, input, run } from './dom.js';
 
 /**
@@ -7,7 +7,8 @@ import { bar, el, input, run } from './dom.js';
  */
 
 /**
- * By type: the button's text, the command, and its words behind the key. Those in `<>` are asked for.
+ * By type: the button label, the command, and its arguments after the key. Arguments in `<>` become
+ * input fields.
  * @type {Record<string, string[][]>}
  */
 const CHANGES = {
@@ -58,7 +59,7 @@ export function keyChanges({ db, failed, key, onGone }, type, text, onChanged) {
       el('button', {}, title),
     );
   });
-  // A text area would drop carriage returns.
+  // A textarea would drop carriage returns.
   if (typeof text === 'string' && !text.includes('\r')) {
     const area = /** @type {HTMLTextAreaElement} */ (
       el('textarea', { value: text, rows: 4, spellcheck: false })

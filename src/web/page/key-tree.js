@@ -1,4 +1,6 @@
-/** Keys as a tree, by the parts of their names between colons. A branch is drawn when it is opened. */
+/**
+ * Shows keys as a tree, split at the colons in their names. A branch is rendered when it is opened.
+ */
 import { el, nameElement } from './dom.js';
 import * as format from './format.js';
 
@@ -10,17 +12,17 @@ import * as format from './format.js';
  * @property {Set<string>} open prefixes whose branches are open
  */
 
-/** So few keys need no branch. */
+/** Up to this many keys with a common prefix are listed without a branch. */
 const FEW = 3;
 const { compare } = new Intl.Collator(undefined, { numeric: true });
 
 /**
- * @param {Key[]} keys which all begin with the same `from` characters
+ * @param {Key[]} keys with a common prefix of `from` characters
  * @param {Choice} choice
  * @returns {HTMLElement}
  */
 export function keyTree(keys, choice, from = 0) {
-  /** By prefix; '': those that have no further one. @type {Map<string, Key[]>} */
+  /** Keys by their next prefix; '' for those without one. @type {Map<string, Key[]>} */
   const groups = new Map();
   for (const key of keys.toSorted((a, b) => compare(textOf(a), textOf(b)))) {
     const prefix = textOf(key).slice(0, textOf(key).indexOf(':', from) + 1);

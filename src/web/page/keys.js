@@ -1,10 +1,10 @@
-/** The key browser. The address says what is searched for and which key is chosen: `#keys?match=user:*&key=…`. */
+/** The key browser. The URL holds the search and the selected key: `#keys?match=user:*&key=…`. */
 import { ask, bar, databaseField, el, input } from './dom.js';
 import { keyTree } from './key-tree.js';
 import { showValue } from './value.js';
 
 const TYPES = ['', 'string', 'list', 'set', 'hash', 'zset', 'stream', 'ReJSON-RL'];
-/** A search goes on by itself until it has found so many more, or has seen all. */
+/** A search continues until it has found this many more keys, or the scan is complete. */
 const ENOUGH = 1000;
 
 /**
@@ -64,7 +64,7 @@ export function showKeys(main, viewer) {
 }
 
 /**
- * It ends when another takes its place.
+ * Runs a search, which stops when another one replaces it.
  * @param {HTMLElement} list
  * @param {{ db: string, match: string, type: string }} filter
  * @param {import('./key-tree.js').Choice} choice
@@ -74,7 +74,7 @@ function search(list, filter, choice, failed) {
   const tree = el('div', { class: 'tree' });
   const state = el('p', { class: 'note', 'aria-live': 'polite' });
   const more = el('button', { type: 'button', onclick: () => resume().catch(failed) }, 'Find more');
-  /** SCAN may name a key twice. */
+  /** SCAN may return a key more than once. */
   const found = new Map();
   let cursor = '0';
 

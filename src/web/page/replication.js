@@ -1,8 +1,10 @@
-/** Who follows whom, and how far behind: what INFO says of replication, as a part of the overview. */
+/**
+ * The overview's replication panel: this server's master, its replicas and their lag, from INFO.
+ */
 import { el, table } from './dom.js';
 import * as format from './format.js';
 
-/** What a replica's `state` means. */
+/** The label for each replica `state`. */
 const STATES = {
   wait_bgsave: 'waits for the data',
   send_bulk: 'gets the data',
@@ -11,7 +13,7 @@ const STATES = {
 
 /**
  * @param {any} info all of INFO
- * @returns {HTMLElement | null} null: this server has neither a master nor replicas
+ * @returns {HTMLElement | null} null if this server has neither a master nor replicas
  */
 export function replication({ replication: facts = {} }) {
   const replicas = Object.entries(facts).filter(([name]) => /^slave\d+$/.test(name));
@@ -27,7 +29,7 @@ export function replication({ replication: facts = {} }) {
 }
 
 /**
- * One sentence on this server's master.
+ * Describes the link to this server's master in one sentence.
  * @param {any} facts
  */
 function following(facts) {

@@ -1,4 +1,4 @@
-/** The biggest and the hottest keys. */
+/** The view of the biggest and the hottest keys, found by scanning a database. */
 import { ask, databaseField, el, nameElement, table } from './dom.js';
 import * as format from './format.js';
 

@@ -1,4 +1,7 @@
-/** The chosen key: facts, a page of its value, and a stream's groups. */
+/**
+ * The detail panel of the selected key: metadata, one page of its value, and a stream's consumer
+ * groups.
+ */
 import { ApiError, ask, bytesElement, el, NAME_SHOWN, nameElement, table } from './dom.js';
 import * as format from './format.js';
 import { keyChanges } from './key-changes.js';
@@ -80,7 +83,7 @@ function cell(value) {
   return json === undefined ? bytesElement(value) : el('pre', {}, json);
 }
 
-/** @param {any} group as XINFO tells of it */
+/** @param {any} group a consumer group as XINFO reports it */
 function group({ lag, 'last-delivered-id': last, members, name, pending }) {
   const rows = members.map((/** @type {any} */ consumer) => [
     nameElement(consumer.name),
