@@ -1,24 +1,29 @@
-/** Waiting until what a client has written is elsewhere, or on disks: WAIT and WAITAOF. */
+/** The interface of WAIT and WAITAOF: waiting until a client's writes are replicated or fsynced. */
 import type { ClientApi } from './client.js';
 
 /** What WAITAOF waits for. */
 export interface AwaitedSync {
-  /** 1: the client's writes on the disk of this server; 0: not that. */
+  /** 1 to wait for the local AOF fsync of the client's writes, otherwise 0. */
   readonly local: number;
-  /** … and on the disks of so many replicas. */
+  /** The number of replicas that must have fsynced them. */
   readonly replicas: number;
-  /** By the monotonic clock; 0: waits for ever. */
+  /** Monotonic time; 0 for no timeout. */
   readonly deadlineMs: number;
 }
 
 export interface AckWaitsApi {
-  /** How many replicas have all that this client's commands have changed. */
+  /** The number of replicas that have acknowledged all of this client's writes. */
   acked(client: ClientApi): number;
-  /** On the disks of how many replicas that is; and whether it is on this server's, 1 or 0. */
+  /**
+   * The number of replicas that have fsynced them. `syncedHere` is 1 if this server has, else 0.
+   */
   synced(client: ClientApi): number;
   syncedHere(client: ClientApi): number;
-  /** Has the client wait for so many replicas; it is answered with `acked`. @param deadlineMs as above */
+  /**
+   * Blocks the client until enough replicas have acknowledged, then replies with `acked`.
+   * @param deadlineMs monotonic time; 0 for no timeout
+   */
   awaitAcks(client: ClientApi, replicas: number, deadlineMs: number): void;
-  /** Has the client wait; it is answered with `syncedHere` and `synced`. */
+  /** Blocks the client until `wanted` is met, then replies with `syncedHere` and `synced`. */
   awaitSync(client: ClientApi, wanted: AwaitedSync): void;
 }

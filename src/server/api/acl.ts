@@ -1,7 +1,6 @@
 /**
- * Access control as commands see it: users, what they may do, and who was refused what.
- *
- * Texts have one character per byte.
+ * The ACL interface for commands: users, permission checks and the ACL log. Strings are latin1 (one
+ * character per byte).
  *
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/
  */
@@ -9,7 +8,7 @@ import type { Args } from '../../resp/args.js';
 import type { AclUser, ClientApi } from './client.js';
 import type { Command } from './command-table.js';
 
-/** In the order in which they are shown. */
+/** In display order. */
 export const USER_FLAGS = [
   'on',
   'off',
@@ -19,30 +18,30 @@ export const USER_FLAGS = [
 ] as const;
 export type UserFlag = (typeof USER_FLAGS)[number];
 
-/** A set of permissions in words: rules that make it. */
+/** A selector's permissions, as the ACL rules that produce them. */
 export interface SelectorDescription {
   /** Begins with `+@all` or `-@all`. */
   readonly commands: string;
   readonly keys: string;
   readonly channels: string;
-  /** Undefined: all. */
+  /** Undefined if all databases are allowed. */
   readonly databases?: string;
 }
 
 export interface UserDescription {
   readonly flags: readonly UserFlag[];
-  /** SHA-256 in hexadecimal digits. */
+  /** SHA-256 hashes in hexadecimal. */
   readonly passwords: readonly string[];
   readonly root: SelectorDescription;
   readonly selectors: readonly SelectorDescription[];
 }
 
-/** Why something was refused. */
+/** The reason for a denial. */
 export type DenialReason = 'command' | 'database' | 'key' | 'channel' | 'auth';
-/** Where it was asked for. */
+/** Where the denied command was issued. */
 export type DenialContext = 'toplevel' | 'multi' | 'lua';
 
-/** Similar refusals within a minute, as ACL LOG shows them. */
+/** An ACL LOG entry, which groups similar denials that are at most a minute apart. */
 export interface AclLogEntry {
   readonly count: number;
   readonly reason: DenialReason;
@@ -50,44 +49,45 @@ export interface AclLogEntry {
   /** The command, key or channel. */
   readonly object: string;
   readonly username: string;
-  /** The last client it happened to, as CLIENT LIST shows it. */
+  /** The CLIENT LIST line of the last client that was denied. */
   readonly clientInfo: string;
   readonly id: number;
-  /** Unix ms. */
-  /** When it was made and last counted up, Unix ms. */
+  /** When the entry was created and last updated, Unix ms. */
   readonly createdMs: number;
   readonly updatedMs: number;
-  /** The latter by the monotonic clock. */
+  /** `updatedMs` in monotonic time. */
   readonly lastSeenMs: number;
 }
 
-/** Somebody says who it is. */
+/** The credentials of an AUTH or HELLO. */
 export interface LoginAttempt {
   readonly name: string;
   readonly password: Uint8Array;
-  /** The command that is under way, and how its name was written. */
+  /** The running command; `object` is its name as the client sent it. */
   readonly command: Command;
   readonly object: string;
   readonly context: DenialContext;
 }
 
 export interface AclApi {
-  // ---- who a client is
-  /** Makes the client this user. If name or password is wrong, that is logged. */
+  // ---- authentication
+  /** Authenticates the client as this user. A failure is recorded in the ACL log. */
   authenticate(client: ClientApi, attempt: LoginAttempt): boolean;
-  /** Makes the client what a new one is. */
+  /** Resets the client's user and authentication state to those of a new connection. */
   resetClient(client: ClientApi): void;
-  /** Whether the default user takes any password. */
+  /** Whether the default user is `nopass`. */
   readonly defaultNeedsNoPassword: boolean;
 
-  // ---- what a client may do
-  /** Whether the client may read every key there may be with this command. */
+  // ---- permission checks
+  /** Whether the client may read every possible key with this command. */
   mayReadAllKeys(client: ClientApi, command: Command, args: Args): boolean;
-  /** Whether it may read a key that this command has found and does not name. */
+  /** Whether the client may read a key that the command accesses but does not name. */
   mayReadKey(client: ClientApi, command: Command, args: Args, key: Buffer): boolean;
-  /** Whether it may read and write such a key. @param name one character per byte */
+  /** Like `mayReadKey`, for read and write access. @param name latin1 */
   mayChangeKey(client: ClientApi, command: Command, args: Args, name: string): boolean;
-  /** Whether the client may, with this command, do so to every key that begins with one of these. */
+  /**
+   * Whether the client has this access, with this command, to every key with one of these prefixes.
+   */
   mayUsePrefixes(
     client: ClientApi,
     command: Command,
@@ -96,34 +96,34 @@ export interface AclApi {
     access: 'read' | 'change',
   ): boolean;
   /**
-   * What would be said to a user that runs this command; undefined if it may.
-   * @param user a name that `hasUser`
+   * ACL DRYRUN: why the user may not run this command, or undefined if it may.
+   * @param user the name of an existing user
    */
   explainRefusal(user: string, command: Command, args: Args, db: number): string | undefined;
 
   // ---- users
   hasUser(name: string): boolean;
   user(name: string): AclUser | undefined;
-  /** In order. */
+  /** Sorted by name. */
   userNames(): readonly string[];
-  /** A user as rules, its name before them; of all users in order. */
+  /** Each user's name followed by its rules, sorted by name. */
   userLines(): readonly string[];
   describe(name: string): UserDescription | undefined;
-  /** Applies rules to a user, old or new. All or none. @throws ReplyError */
+  /** Applies rules atomically to a user, creating it if needed. @throws ReplyError */
   setUser(name: string, rules: readonly string[], by: ClientApi): void;
-  /** Deletes users and ends their connections. @returns how many there were */
+  /** Deletes users and closes their connections. @returns the number deleted */
   deleteUsers(names: readonly string[], by: ClientApi): number;
-  /** Reads the ACL file anew. All or nothing. @throws ReplyError */
+  /** Reloads the ACL file atomically. @throws ReplyError */
   load(by: ClientApi): void;
   /** Writes the ACL file. @throws ReplyError */
   save(): void;
 
   // ---- commands by category
   readonly categories: readonly string[];
-  /** Full names; undefined if there is no such category (named in any case). */
+  /** The full names of a category's commands, or undefined if it is unknown. Case-insensitive. */
   commandsOf(category: string): readonly string[] | undefined;
 
-  // ---- the log
+  // ---- the ACL log
   /** Newest first. */
   logEntries(): readonly AclLogEntry[];
   clearLog(): void;

@@ -1,16 +1,16 @@
-/** The append-only file, as commands see it. */
+/** The AOF interface for commands. */
 import type { ClientApi } from './client.js';
 
-/** What becomes of BGREWRITEAOF. */
+/** The outcome of BGREWRITEAOF. */
 export type RewriteRequest = 'started' | 'scheduled' | 'in progress' | 'failed';
 
 export interface AppendOnlyApi {
   /** Whether `appendonly` is on. */
   readonly isOn: boolean;
-  /** A pause before each write to the file, in microseconds (DEBUG AOF-FLUSH-SLEEP). */
+  /** A delay before each AOF write, in microseconds (DEBUG AOF-FLUSH-SLEEP). */
   flushSleepMicros: number;
-  /** Has the file rewritten, now or as soon as that can be. @returns soon, if the disk has to be waited for */
+  /** Starts or schedules an AOF rewrite. @returns a promise if it must wait for the disk first */
   rewrite(): RewriteRequest | Promise<RewriteRequest>;
-  /** 1 if all that this client's commands have changed is on the disk, else 0. */
+  /** 1 if all of this client's writes have been fsynced, otherwise 0. */
   syncedLocally(client: ClientApi): number;
 }

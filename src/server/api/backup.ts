@@ -1,4 +1,4 @@
-/** A backup that is made while the server runs, as commands see it. */
+/** The interface of BACKUP: an online backup of the running server. */
 
 export type BackupState =
   | 'idle'
@@ -8,19 +8,19 @@ export type BackupState =
   | 'sealed'
   | 'failed';
 
-/** What can't be done throws a ReplyError. */
+/** Methods throw a ReplyError if the operation is not possible. */
 export interface BackupApi {
   readonly state: BackupState;
-  /** Why it has failed. */
+  /** The reason for the failure. */
   readonly error: string;
-  /** Unix ms; 0: not yet. */
+  /** Unix ms; 0 if it has not happened yet. */
   readonly startedMs: number;
   readonly sealedMs: number;
-  /** Paths of the files that will not change any more. */
+  /** The paths of the files that are final. */
   readonly files: readonly string[];
   start(): void;
   seal(): void;
   abort(): void;
-  /** Removes the files of one that is sealed. */
+  /** Removes the files of a sealed backup. */
   cleanUp(): void;
 }

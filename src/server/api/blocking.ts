@@ -1,5 +1,5 @@
 /**
- * Waiting for keys, as commands see it: BLPOP, BZMPOP, XREAD BLOCK and their like.
+ * The interface for commands that block on keys: BLPOP, BZMPOP, XREAD BLOCK and similar.
  *
  * Source: https://redis.io/docs/latest/commands/blpop/
  */
@@ -10,23 +10,23 @@ import type { ClientApi } from './client.js';
 import type { Command } from './command-table.js';
 
 export interface KeyWait {
-  /** Numbers of the arguments that are the keys. */
+  /** The argument indexes of the keys. */
   readonly keys: readonly number[];
-  /** Until when, by the monotonic clock; 0: for ever. */
+  /** When the command times out, in monotonic time; 0 for never. */
   readonly deadlineMs: number;
-  /** The null that the deadline answers with: a string's or an array's (they differ in RESP2). */
+  /** The reply on timeout: a null bulk string or a null array (they differ in RESP2). */
   readonly nullReply: 'bulk' | 'array';
-  /** Answers in place of that null. */
+  /** Writes the reply on timeout, instead of `nullReply`. */
   readonly onTimeout?: (reply: ReplyWriter) => void;
-  /** Whether the command is to run again also when a key goes away (XREADGROUP). */
+  /** Whether deleting a key also reruns the command (XREADGROUP). */
   readonly onDeletion?: boolean;
-  /** What runs again in place of the request, with the keys in the same places. */
+  /** A request to rerun instead of the original. Its keys must be at the same indexes. */
   readonly request?: Args;
-  /** The command runs again after so long, though nothing has changed. Each run says it anew. */
+  /** Reruns the command after this delay even if no key has changed. Each run must set it again. */
   readonly retryInMs?: number;
 }
 
-/** Whose command waits: what a Call says of it. */
+/** The fields of a Call that describe the blocking command. */
 export interface WaitingCall {
   readonly args: Args;
   readonly client: ClientApi;

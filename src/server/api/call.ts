@@ -1,7 +1,9 @@
 /**
- * One command being run: what a handler is given.
+ * The context that a command handler receives. It also provides the key lookups and change
+ * notifications of Redis's db.c (lookupKeyRead, lookupKeyWrite, signalModifiedKey).
  *
- * A handler reads like its contract: parse arguments, look up, check the type, change, reply, tell.
+ * A handler works in this order: parse the arguments, look up, check the type, change, reply,
+ * notify.
  *
  *     run(call) {
  *       const { args, db, reply } = call;
@@ -11,8 +13,8 @@
  *       reply.bulk(db.buf, db.off, db.len);
  *     }
  *
- * There is one Call per server, filled anew for every command: handlers must not keep it. A handler
- * that fails throws a ReplyError *before* it changes anything.
+ * Each server has one Call, which is reused for every command, so handlers must not keep it. A
+ * handler that fails must throw a ReplyError *before* it changes anything.
  */
 
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
@@ -38,30 +40,35 @@ export class Call {
   command: Command = undefined!;
   /** The client's selected database. */
   db: Database = undefined!;
-  /** Unix ms, the same for the whole command. */
+  /** Unix ms, constant for the whole command. */
   now = DOUBLE_FIELD;
   /**
-   * Changes made so far by all commands. It only grows (what propagates compares it with before), so
-   * changes since an instant are a difference: INFO's rdb_changes_since_last_save and more.
+   * The total number of changes made by all commands (`server.dirty` in Redis). It never decreases:
+   * propagation and INFO's rdb_changes_since_last_save compare it with an earlier value.
    */
   dirty = DOUBLE_FIELD;
-  /** Of an LFU or LRM policy; undefined: a key that is used gets the time. */
+  /**
+   * Updates a key's access clock under an LFU or LRM policy; undefined for plain LRU timestamps.
+   */
   accessRule: AccessRule | undefined = undefined;
-  /** Whether anyone (AOF, replicas) is to be told of changes; `propagateAs` is idle otherwise. */
+  /** Whether changes are propagated to the AOF or replicas. If not, `propagateAs` does nothing. */
   propagating = false;
-  /** Whether a command may wait; it may not inside a transaction or script. */
+  /** Whether the command may block. False inside a transaction or script. */
   canBlock = true;
-  /** Whether a script runs it. */
+  /** Whether a script called the command. */
   inScript = false;
-  /** Whether what is due stays: a log is replayed, and its own deletions follow. */
+  /**
+   * Whether the command is replayed from the AOF, the master or a slot migration. Keys then do not
+   * expire, because the source sends its own deletions.
+   */
   isReplayed = false;
-  /** What to propagate instead of the request itself; undefined: the request. */
+  /** The requests to propagate instead of the original one, if any. */
   rewritten: (string | Uint8Array)[][] | undefined = undefined;
 
   constructor(
     readonly server: ServerApi,
     readonly keyspace: Keyspace,
-    /** Where the command replies to: the clients' writer, or a script's. */
+    /** The writer for the command's reply: the shared one for clients, or a script's. */
     public reply: ReplyWriter,
   ) {
     this.now = 0;
@@ -69,8 +76,8 @@ export class Call {
   }
 
   /**
-   * Runs others' commands in the middle of this one: those of its transaction or script, or of a client that
-   * has waited. Whatever they set is as before when they are done.
+   * Runs other commands inside this one and restores the call's fields afterwards. Used for
+   * transactions, scripts and unblocked clients.
    */
   nested<T>(work: () => T): T {
     const { args, canBlock, client, command, db, inScript, isReplayed, now, reply } = this;
@@ -89,29 +96,31 @@ export class Call {
     }
   }
 
-  // ---- lookups: argument number -> entry number, 0 for none
+  // ---- lookups: argument index -> entry number, 0 if the key does not exist
 
-  /** For reading: counts a hit or miss, touches the access clock; a key that is due is gone. */
+  /**
+   * Lookup for reading: expires the key lazily, counts a hit or miss, and updates the access clock.
+   */
   read(i: number): number {
     return this.counted(i, this.lookup(i));
   }
 
-  /** As `read`, but leaves the access clock alone (TTL, TYPE, EXISTS …). */
+  /** Like `read`, but does not update the access clock (TTL, TYPE, EXISTS …). */
   look(i: number): number {
     return this.counted(i, this.peek(i));
   }
 
   /**
-   * For changing the value or its TTL in place: as `read`, without counting. A running snapshot saves the
-   * key first.
+   * Lookup for changing the value or TTL in place. Like `read`, but counts no hit or miss. A
+   * running snapshot saves the key first.
    */
   write(i: number): number {
     return this.forChange(this.lookup(i));
   }
 
   /**
-   * As `write`, for a key that is only tested, removed, or replaced as a whole. A running snapshot then
-   * takes the old value over, and need not encode it first.
+   * Like `write`, for a key that is only tested, removed or replaced as a whole. A running snapshot
+   * then takes ownership of the old value instead of serializing it first.
    */
   overwrite(i: number): number {
     return this.lookup(i);
@@ -123,44 +132,44 @@ export class Call {
     return e;
   }
 
-  /** As `look`, without counting or telling of a miss. */
+  /** Like `look`, without counting a hit or miss and without a `keymiss` event. */
   peek(i: number): number {
     const { db } = this;
     const e = this.find(db, i);
     return e !== 0 && db.isVolatile(e) && this.isExpired(db, e) ? 0 : e;
   }
 
-  /** Touches an entry's access clock, also for a client that asked not to (CLIENT NO-TOUCH). */
+  /** Updates an entry's access clock, even for a client with CLIENT NO-TOUCH. */
   touch(e: number): void {
     const { db } = this;
     db.setClock(e, this.accessRule?.used(db.clockOf(e), db.clock) ?? db.clock);
   }
 
-  /** As `read`; a key of none of these kinds (a KindSet) throws WRONGTYPE. */
+  /** Like `read`; throws WRONGTYPE if the key's kind is not in `kinds` (a KindSet). */
   readKind(i: number, kinds: number): number {
     return this.ofKind(this.read(i), kinds);
   }
 
-  /** As `write`; a key of none of these kinds throws WRONGTYPE. */
+  /** Like `write`; throws WRONGTYPE if the key's kind is not in `kinds`. */
   writeKind(i: number, kinds: number): number {
     return this.forChange(this.ofKind(this.lookup(i), kinds));
   }
 
-  /** As `read`; a key of another type throws WRONGTYPE. */
+  /** Like `read`; throws WRONGTYPE if the key is not a string. */
   readString(i: number): number {
     const e = this.read(i);
     if (e !== 0 && !isString(this.db.kind(e))) throw WRONG_TYPE;
     return e;
   }
 
-  /** As `write`; a key of another type throws WRONGTYPE. */
+  /** Like `write`; throws WRONGTYPE if the key is not a string. */
   writeString(i: number): number {
     const e = this.lookup(i);
     if (e !== 0 && !isString(this.db.kind(e))) throw WRONG_TYPE;
     return this.forChange(e);
   }
 
-  /** As `overwrite`, in another database. */
+  /** Like `overwrite`, in another database. */
   overwriteIn(db: Database, i: number): number {
     const own = this.db;
     this.db = db;
@@ -169,7 +178,7 @@ export class Call {
     return e;
   }
 
-  /** Stores a string under argument `i`, which has no entry. @returns the entry */
+  /** Adds a string at the key in argument `i`, which must not exist. @returns the entry */
   addString(i: number, value: Uint8Array, off: number, len: number, kind?: number): number {
     const { args, db } = this;
     const at = args.base + i;
@@ -188,7 +197,8 @@ export class Call {
   }
 
   /**
-   * Stores value bytes of a kind that is no object under argument `i`, which has no entry.
+   * Adds a value stored as raw bytes (not an object) at the key in argument `i`, which must not
+   * exist.
    * @returns the entry
    */
   addRaw(i: number, kind: number, value: Uint8Array, off: number, len: number): number {
@@ -201,7 +211,7 @@ export class Call {
     return e;
   }
 
-  /** Stores an object under argument `i`, which has no entry. @returns the entry */
+  /** Adds an object at the key in argument `i`, which must not exist. @returns the entry */
   addObject(i: number, kind: number, object: OwnedObject): number {
     const { args, db } = this;
     const at = args.base + i;
@@ -211,11 +221,7 @@ export class Call {
     return e;
   }
 
-  /**
-   * Stores value bytes of a kind that is no object under argument `i`, in place of whatever it
-   * holds and without a time to live.
-   * @returns the entry
-   */
+  /** Like `addRaw`, but replaces any existing value and clears its TTL. @returns the entry */
   putRaw(i: number, kind: number, value: Uint8Array, off: number, len: number): number {
     const e = this.overwrite(i);
     if (e === 0) return this.addRaw(i, kind, value, off, len);
@@ -225,7 +231,7 @@ export class Call {
     return e;
   }
 
-  /** As `putRaw`, for an object. @returns the entry */
+  /** Like `putRaw`, for an object. @returns the entry */
   putObject(i: number, kind: number, object: OwnedObject): number {
     const e = this.overwrite(i);
     if (e === 0) return this.addObject(i, kind, object);
@@ -235,18 +241,18 @@ export class Call {
     return e;
   }
 
-  // ---- waiting
+  // ---- blocking
 
   /**
-   * Makes the client wait for keys, and runs its command again, from its beginning, each time one of
-   * them may serve it. A command that then still finds nothing calls this again and keeps its place
-   * in the queue and its deadline. To be called only if `canBlock`, without a reply, and last.
+   * Blocks the client on keys. The command runs again from the start whenever one of the keys may
+   * be ready. If it still finds nothing, it calls this again and keeps its queue position and
+   * timeout. Call it only if `canBlock`, as the handler's last action, and without writing a reply.
    */
   blockOnKeys(wait: KeyWait): void {
     this.server.blocking.block(this, wait);
   }
 
-  /** Tells those who wait for argument `i` that there is more in it (streams, lists). */
+  /** Wakes the clients blocked on the key in argument `i` (signalKeyAsReady in Redis). */
   signalReady(i: number): void {
     const { args, db } = this;
     if (db.waiters !== undefined) db.waiters.keyAdded(args.buf, args.off(i), args.len(i));
@@ -255,22 +261,24 @@ export class Call {
   // ---- changes
 
   /**
-   * Tells that the key at argument `i` has changed: counts, and notifies whoever listens.
-   * @param eventClass of EventClass @param event the notification's name
+   * Reports a change to the key in argument `i`: increments `dirty`, notifies WATCH and client
+   * tracking, and emits a keyspace notification.
+   * @param eventClass an EventClass bit
+   * @param event the name of the keyspace notification
    */
   changed(i: number, eventClass: number, event: string): void {
     this.dirty++;
     if (this.keyspace.observed) this.changedKey(this.db, this.args.view(i), eventClass, event);
   }
 
-  /** As `changed`, for a change that has no keyspace notification. */
+  /** Like `changed`, for a change that has no keyspace notification. */
   changedWithoutEvent(i: number): void {
     this.dirty++;
     const { keyspace } = this;
     if (keyspace.observed) keyspace.observers.keyChanged(this.db, this.args.view(i), 'command');
   }
 
-  /** As `changed`, without counting a change, for a key that is no argument. */
+  /** Like `changed`, for a key that is not an argument. Does not increment `dirty`. */
   changedKey(db: Database, key: Uint8Array, eventClass: number, event: string): void {
     if (!this.keyspace.observed) return;
     const { observers } = this.keyspace;
@@ -278,13 +286,16 @@ export class Call {
     observers.keyEvent(db, eventClass, event, key);
   }
 
-  /** Tells a name only: the second event of a command that has several. */
+  /** Emits only a keyspace notification, for commands that have more than one. */
   notify(i: number, eventClass: number, event: string): void {
     if (!this.keyspace.observed) return;
     this.keyspace.observers.keyEvent(this.db, eventClass, event, this.args.view(i));
   }
 
-  /** Tells that the key at argument `i` has another value. @param before its type; undefined: it had none */
+  /**
+   * Emits `overwritten` and `type_changed` for the key in argument `i`.
+   * @param before its previous type; undefined if it did not exist
+   */
   replaced(db: Database, i: number, before: string | undefined, after: string): void {
     const { observers, tellsReplaced } = this.keyspace;
     if (!tellsReplaced || before === undefined) return;
@@ -293,21 +304,24 @@ export class Call {
     if (before !== after) observers.keyEvent(db, EventClass.TypeChanged, 'type_changed', key);
   }
 
-  /** Removes the collection at argument `i` that has become empty, and tells. */
+  /** Deletes the now empty collection in argument `i` and emits `del`. */
   emptied(i: number, e: number): void {
     this.db.remove(e);
     this.notify(i, EventClass.Generic, 'del');
   }
 
   /**
-   * Has this command propagated in another form, whether it has changed anything or not; several calls
+   * Propagates this request instead of the original, even if nothing changed. Call it repeatedly to
    * propagate several commands.
    */
   propagateAs(...request: (string | Uint8Array)[]): void {
     this.propagateRequest(request);
   }
 
-  /** The same where the client decides how many words there are: a call takes only some 120,000 arguments. */
+  /**
+   * Like `propagateAs`, for a length that the client controls: V8 can spread only about 120,000
+   * arguments.
+   */
   propagateRequest(request: (string | Uint8Array)[]): void {
     if (!this.propagating) return;
     this.rewritten ??= [];
@@ -319,7 +333,9 @@ export class Call {
     return e;
   }
 
-  /** The entry of argument `i`, due or not. Its hash is worked out once, or was by the warm-up. */
+  /**
+   * The entry for argument `i`, even if expired. The key's hash is cached, often by the prefetch.
+   */
   private find(db: Database, i: number): number {
     const { args } = this;
     const at = args.base + i;
@@ -333,7 +349,7 @@ export class Call {
     return db.dict.find(args.buf, off, len, hash);
   }
 
-  /** Counts the entry of argument `i` as a hit or, for 0, a miss, and tells of that. */
+  /** Counts a keyspace hit, or for entry 0 a miss with its `keymiss` event. */
   private counted(i: number, e: number): number {
     if (e !== 0) {
       this.keyspace.hits++;
@@ -358,18 +374,21 @@ export class Call {
     return e;
   }
 
-  /** Whether a time to live that ends at `atMs` is over as soon as it is given. */
+  /** Whether the expiry time `atMs` has already passed, so that setting it deletes the key. */
   isPast(atMs: number | bigint): boolean {
     return atMs <= this.now && !this.isReplayed;
   }
 
-  /** To be called for a key that the command has given a time to live, its own or another key's. */
+  /**
+   * Must be called after giving a key a TTL, even a copied one: a writable replica expires it
+   * itself.
+   */
   noteExpiry(db: Database, e: number): void {
     const { ownExpiries } = this.keyspace;
     if (ownExpiries !== undefined && !this.isReplayed) ownExpiries.note(db, e);
   }
 
-  /** Whether the key's time has come. It goes then, or is only not to be seen. */
+  /** Whether the key has expired. If so, it is deleted, or only hidden (see `removesExpired`). */
   private isExpired(db: Database, e: number): boolean {
     if (db.expiry(e) >= this.now || this.isReplayed) return false;
     if (this.removesExpired) this.keyspace.expire(db, e);
@@ -377,8 +396,8 @@ export class Call {
   }
 
   /**
-   * Whether what is due goes when the command comes across it, and is not only hidden. Who writes never
-   * leaves it where it is, for something else is to take its place.
+   * Whether a lookup deletes an expired key instead of only hiding it. Write commands always delete
+   * it, because a new value may take its place.
    */
   get removesExpired(): boolean {
     return !this.keyspace.expiryHeld || (this.command.bits & CommandBit.Write) !== 0;

@@ -1,17 +1,20 @@
 /**
- * A client as one line of `name=value` fields: CLIENT LIST and INFO answer with it, and the log uses
- * it. Tools split it at blanks and look for fields by name, so each is there, in Redis's order, even
- * where Redis's word means something else here: all clients share one reply buffer, so `rbp` is the
- * most that one turn has put there for the client of late, and `rbs` that as the size of a buffer.
- * Fields that came after Redis 7.2 stand at the end.
+ * Formats a client as one line of `name=value` fields, for CLIENT LIST, CLIENT INFO and the server
+ * log.
  *
- * Source: https://redis.io/docs/latest/commands/client-list/ and catClientInfoString in networking.c.
+ * Tools split the line at spaces and look fields up by name, so every field is present, in Redis's
+ * order, even where its meaning differs here. All clients share one reply buffer, so `rbp` is the
+ * client's largest recent output in one turn, and `rbs` is that rounded up to a buffer size. Fields
+ * added after Redis 7.2 come last.
+ *
+ * Source: https://redis.io/docs/latest/commands/client-list/ and catClientInfoString in
+ * networking.c.
  */
 import { untilNul } from '../../text/c-string.js';
 import type { ClientApi } from './client.js';
 import { ClientFlag } from './client.js';
 
-/** The letters of the `flags` field, in the order in which they stand there. */
+/** The letters of the `flags` field, in output order. */
 const LETTERS: readonly (readonly [flag: number, letter: string])[] = [
   [ClientFlag.Master, 'M'],
   [ClientFlag.Pubsub, 'P'],
@@ -29,7 +32,7 @@ const LETTERS: readonly (readonly [flag: number, letter: string])[] = [
   [ClientFlag.NoTouch, 'T'],
 ];
 
-/** What only the command that asks knows of the client it runs for. */
+/** Details of the calling client that only the running command knows. */
 export interface RunningCommand {
   /** Full name, such as `client|list`. */
   name: string;
@@ -40,9 +43,9 @@ export interface RunningCommand {
 }
 
 /**
- * The line, without a line break.
- * @param nowMs by the monotonic clock
- * @param running for the client whose command is under way
+ * Builds the line, without a line break.
+ * @param nowMs monotonic time
+ * @param running given for the client whose command is running
  */
 export function clientInfo(client: ClientApi, nowMs: number, running?: RunningCommand): string {
   const fresh = client.freshOutputBytes;
@@ -81,13 +84,13 @@ export function clientCapabilities(flags: number): string {
   return (flags & ClientFlag.FollowsRedirect) === 0 ? '' : 'r';
 }
 
-/** What is waited for: bytes to read, room to write. */
+/** The `events` field: `r` while reading, `w` while waiting to write. */
 function eventsOf(client: ClientApi): string {
   const reads = client.isReading ? 'r' : '';
   return client.outputChunks > 0 ? `${reads}w` : reads;
 }
 
-/** Whole seconds between two times, as clocks that tick in seconds count them. */
+/** The whole seconds between two times, as a clock with one-second resolution counts them. */
 function seconds(sinceMs: number, nowMs: number): number {
   return Math.floor(nowMs / 1000) - Math.floor(sinceMs / 1000);
 }

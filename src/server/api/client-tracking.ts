@@ -1,18 +1,20 @@
-/** What CLIENT TRACKING has set for a client, as the client and the commands see it. */
+/** A client's CLIENT TRACKING settings, as commands see them. */
 
-/** Which of the keys that a client reads are remembered: all, or those that CLIENT CACHING chooses. */
+/**
+ * Which of the keys that a client reads are tracked: all, or those selected with CLIENT CACHING.
+ */
 export type CachingMode = 'all' | 'optin' | 'optout';
 
 export interface ClientTracking {
-  /** The client that gets the messages, by its number; 0: the client itself. */
+  /** The ID of the client that receives the invalidation messages; 0 for the client itself. */
   readonly redirect: number;
   readonly isBcast: boolean;
   readonly mode: CachingMode;
   readonly noLoop: boolean;
-  /** Whether CLIENT CACHING has been given for the command that comes next. */
+  /** Whether CLIENT CACHING was called for the next command. */
   readonly hasChosen: boolean;
-  /** In the order of their bytes. */
+  /** In byte order. */
   readonly prefixes: readonly Uint8Array[];
-  /** Memory that the prefixes take. */
+  /** The memory used by the prefixes. */
   readonly bytes: number;
 }

@@ -1,6 +1,6 @@
 /**
- * A client as commands see it: who it is and what it has set. How its bytes come and go is the
- * connection's business (server/connection.ts).
+ * A client as commands see it: its identity, flags and settings. Its buffers and I/O are in
+ * clients/client.ts.
  */
 
 import type { Database } from '../../keyspace/database.js';
@@ -10,81 +10,85 @@ import type { Fieldsets } from './fieldsets.js';
 import type { PayloadReading } from './persistence.js';
 import type { Subscriptions } from './subscriptions.js';
 
-/** States of a client, one bit each. */
+/** Client state, one bit each (CLIENT_* in Redis). */
 export const ClientFlag = {
-  /** Its connection ends once the replies are sent. */
+  /** The connection closes once the pending replies are sent. */
   CloseAfterReply: 1 << 0,
   /** CLIENT NO-EVICT ON */
   NoEvict: 1 << 1,
-  /** CLIENT NO-TOUCH ON: accesses leave the access clock alone */
+  /** CLIENT NO-TOUCH ON: lookups do not update a key's access clock */
   NoTouch: 1 << 2,
   /** CLIENT REPLY OFF */
   ReplyOff: 1 << 3,
   /** CLIENT REPLY SKIP: no reply for the next command */
   ReplySkipNext: 1 << 4,
-  /** … which is this one */
+  /** The current command is the one whose reply is skipped */
   ReplySkip: 1 << 5,
-  /** Waits: CLIENT PAUSE, a command that answers later, or a blocking command */
+  /** Blocked by a pause, a command that replies later, or a blocking command */
   Blocked: 1 << 6,
   /** Inside MULTI */
   Multi: 1 << 7,
   /** Connected by a Unix socket */
   UnixSocket: 1 << 8,
-  /** Listens to a channel, pattern or shard channel */
+  /** Subscribed to a channel, pattern or shard channel */
   Pubsub: 1 << 9,
   Master: 1 << 10,
   Replica: 1 << 11,
   Monitor: 1 << 12,
   /** CLIENT TRACKING is on. */
   Tracking: 1 << 13,
-  /** … and the client that messages are redirected to is gone. */
+  /** The client that tracking messages are redirected to has disconnected. */
   TrackingBroken: 1 << 14,
-  /** … in broadcasting mode. */
+  /** Tracking is in BCAST mode. */
   TrackingBcast: 1 << 15,
-  /** Its connection is about to be ended at once. */
+  /** The connection is about to be closed, without sending pending replies. */
   CloseAsap: 1 << 16,
-  /** It must read some replies before its next request runs. */
+  /** Backpressure: the client must read some replies before its next request runs. */
   Behind: 1 << 17,
-  /** A key that it watches has changed: its EXEC will do nothing. */
+  /** A watched key has changed, so EXEC will fail (CLIENT_DIRTY_CAS in Redis). */
   WatchBroken: 1 << 18,
-  /** Its scripts are debugged: SCRIPT DEBUG … */
+  /** SCRIPT DEBUG is on. */
   ScriptDebug: 1 << 19,
-  /** … while the server waits. */
+  /** SCRIPT DEBUG SYNC: the debugging session blocks the server. */
   ScriptDebugSync: 1 << 20,
-  /** It has had its time for now: its next request runs in a later turn. */
+  /** Its time slice has ended; its next request runs in a later turn. */
   SliceOver: 1 << 21,
-  /** READONLY: in a cluster, it may read from a replica. */
+  /** READONLY: the client may read from a cluster replica. */
   Readonly: 1 << 22,
-  /** CLIENT CAPA redirect: outside of a cluster, a replica sends it to the master. */
+  /** CLIENT CAPA redirect: a standalone replica redirects the client to the master. */
   FollowsRedirect: 1 << 23,
 } as const;
 
-/** Bits of `gate`: why a command of this client must go through the full list of checks. */
+/** The bits of `gate`: conditions that send this client's commands through the full checks. */
 export const ClientGate = {
   NeedsAuth: 1 << 0,
   Multi: 1 << 1,
-  /** Its user may not do everything (ACL). */
+  /** Its ACL user is restricted. */
   Restricted: 1 << 2,
   Reply: 1 << 3,
-  /** It is subscribed to something: in RESP2 few commands may be used then. */
+  /** The client is a subscriber, which limits the allowed commands in RESP2. */
   Subscribed: 1 << 4,
-  /** CLIENT TRACKING: the keys that it reads are remembered; or it gets another one's messages. */
+  /** CLIENT TRACKING is on, or the client is the target of another client's REDIRECT. */
   Tracking: 1 << 5,
-  /** ASKING: its next command, or transaction, may use a slot that is on its way here. */
+  /** ASKING: its next command or transaction may use an importing slot. */
   Asking: 1 << 6,
-  /** It is a node that sends whole slots: it is sent nowhere else, and says itself what has expired. */
+  /**
+   * The source node of an atomic slot migration: never redirected, and sends its own expirations.
+   */
   SlotSource: 1 << 7,
-  /** It asks for the page: its commands are in none of the figures that the page shows. */
+  /**
+   * A connection of the web UI: its commands are excluded from the statistics that the UI shows.
+   */
   Uncounted: 1 << 8,
-  /** It has ClientFlag.FollowsRedirect, and the server is such a replica. */
+  /** The client has ClientFlag.FollowsRedirect, and the server is a standalone replica. */
   Redirected: 1 << 9,
 } as const;
 
-/** Who a client has authenticated as. */
+/** The ACL user that a client is authenticated as. */
 export interface AclUser {
-  /** One character per byte. */
+  /** Latin1 (one character per byte). */
   readonly name: string;
-  /** Whether RESTORE takes its payloads without a close look. */
+  /** Whether RESTORE skips deep payload validation for this user (`skip-sanitize-payload`). */
   readonly skipsSanitizing: boolean;
 }
 
@@ -93,55 +97,55 @@ export interface ClientApi {
   /** `ip:port`, or `path:0` for a Unix socket. */
   readonly addr: string;
   readonly laddr: string;
-  /** The descriptor's number, -1 where there is none. */
+  /** The file descriptor, or -1 if there is none. */
   readonly fd: number;
   readonly createdMs: number;
   /** Whether the peer is on this machine (loopback or Unix socket). */
   readonly isLocal: boolean;
-  /** Whether it has come over TLS. */
+  /** Whether the connection uses TLS. */
   readonly isTls: boolean;
   name: string;
   libName: string;
   libVer: string;
   /** Bits of ClientFlag. */
   flags: number;
-  /** Bits of ClientGate; 0 on the common path. */
+  /** Bits of ClientGate; 0 on the fast path. */
   gate: number;
   db: Database;
   /** Protocol version, 2 or 3. */
   resp: number;
   authenticated: boolean;
   user: AclUser;
-  /** What it listens to; undefined: nothing. */
+  /** Its Pub/Sub subscriptions; undefined if it has none. */
   subscriptions: Subscriptions | undefined;
-  /** What CLIENT TRACKING has set; undefined: it is off. */
+  /** Its CLIENT TRACKING settings; undefined if tracking is off. */
   readonly tracking: ClientTracking | undefined;
   lastInteractionMs: number;
-  /** Up to where its own commands reach in what was propagated: PropagationApi.sequence. */
+  /** The PropagationApi.sequence after the client's last write. */
   lastWrite: number;
-  /** … and in the replication stream, in bytes. */
+  /** The replication offset after the client's last write. */
   lastWriteOffset: number;
   /** Full name of the last command, e.g. `client|list`. */
   lastCommand: string;
-  /** Bytes received but not yet run, and room left in the buffer that holds them. */
+  /** The unprocessed bytes in the query buffer (`qbuf`). */
   readonly queryBufferBytes: number;
-  /** Bytes of the arguments of a request that has not come whole, or waits. */
+  /** The size of the arguments of an incomplete or blocked request (`argv-mem`). */
   readonly argumentBytes: number;
   readonly queryBufferFree: number;
-  /** Bytes and chunks of replies that the socket has not taken yet. */
+  /** The size of the output buffer: replies that the socket has not accepted yet. */
   readonly outputBytes: number;
-  /** Of those bytes, the ones that this turn's end will send first. */
+  /** The part of `outputBytes` that was written in this turn. */
   readonly freshOutputBytes: number;
   readonly outputChunks: number;
-  /** Whether its bytes are read: not while too many replies wait for it. */
+  /** False while reading is paused, as under backpressure. */
   readonly isReading: boolean;
   /**
-   * The most that was sent to it at once of late, up to 16 KB, and that rounded up to the size of a
-   * buffer: its part of the reply buffer that all share.
+   * The largest recent output of one turn, up to 16 KB. `replyShareBytes` rounds it up to a buffer
+   * size: the client's share of the common reply buffer.
    */
   readonly replyPeakBytes: number;
   readonly replyShareBytes: number;
-  /** Since it has connected: reads, bytes received and sent, requests run. */
+  /** Totals since the client connected: reads, bytes received and sent, requests run. */
   readonly totalReads: number;
   readonly totalBytesIn: number;
   readonly totalBytesOut: number;
@@ -150,44 +154,46 @@ export interface ClientApi {
   /** All memory of this client, in bytes. */
   readonly memoryBytes: number;
 
-  /** Ends the connection; `afterReply` lets what is written go out first. */
+  /** Closes the connection. With `afterReply`, pending output is sent first. */
   close(afterReply: boolean): void;
   /**
-   * Stops running this client's requests until `unblock`: its command answers later.
-   * `onTimeout` runs at the time given (Unix ms), if it is still blocked.
+   * Blocks the client: its requests do not run until `unblock`, and its command replies later.
+   * `reason.onTimeout` runs if it is still blocked at `reason.deadlineMs`.
    */
   block(reason: BlockReason): void;
-  /** Goes on; `write` may write the delayed reply first. */
+  /** Unblocks the client. `write` may write the delayed reply first. */
   unblock(write?: (reply: import('../../resp/reply-writer.js').ReplyWriter) => void): void;
   readonly blockedBy: BlockReason | undefined;
-  /** Whether the buffer of these arguments is dropped after this request, so that a value may keep it. */
+  /**
+   * Whether the buffer behind `args` is released after this request, so that a value may adopt it.
+   */
   dropsInputAfter(args: Args): boolean;
-  /** What is made for its next request (`CommandSpec.prepare`), until that is answered. */
+  /** State built by `CommandSpec.prepare` for the next request, kept until that has replied. */
   prepared: PayloadReading | undefined;
   fieldsets: Fieldsets | undefined;
-  /** Commands queued since MULTI, -1 outside of a transaction; and their bytes. */
+  /** The number of commands queued since MULTI, or -1 outside a transaction. */
   readonly queuedCommands: number;
   readonly queuedBytes: number;
 }
 
 export interface BlockReason {
-  /** What INFO counts and CLIENT UNBLOCK asks for. */
+  /** The kind of block, which INFO and CLIENT UNBLOCK distinguish. */
   readonly kind: 'pause' | 'keys' | 'wait' | 'async' | 'script';
-  /** By the monotonic clock; undefined: for ever. */
+  /** The timeout in monotonic time; undefined for none. */
   readonly deadlineMs?: number;
-  /** Bytes that are kept of the request. */
+  /** The memory retained for the blocked request. */
   readonly requestBytes?: number;
-  /** Whether a client that has ended its side is answered all the same; unset: its kind decides. */
+  /** Whether a half-closed client still gets the reply. If unset, `kind` decides. */
   readonly isAnsweredFirst?: boolean;
-  /** Takes note of what a command has taken that is counted only when it is answered. */
+  /** Accumulates execution time, which is added to the command's statistics when it replies. */
   charge?(usec: number): void;
-  /** Called when the deadline passes; writes the reply. */
+  /** Called on timeout; writes the reply. */
   onTimeout?(reply: import('../../resp/reply-writer.js').ReplyWriter): void;
-  /** Takes what the client sends meanwhile; otherwise it waits. */
+  /** Receives the client's input while it is blocked. Without it, the input is buffered. */
   onInput?(bytes: Buffer): void;
-  /** Called when the client goes on. @param failed whether it has been answered with an error */
+  /** Called when the client is unblocked. @param failed whether the reply was an error */
   onUnblock?(failed: boolean): void;
-  /** Called when the client goes away meanwhile. */
+  /** Called if the client disconnects while blocked. */
   onClose?(): void;
 }
 
@@ -198,13 +204,13 @@ export function isObeyed({ flags, gate }: ClientApi): boolean {
 
 export interface ClientRegistry {
   readonly count: number;
-  /** How many are blocked, for whatever reason. */
+  /** The number of blocked clients, for any reason. */
   readonly blockedCount: number;
-  /** How many of them only until a certain time. */
+  /** The number of blocked clients that have a timeout. */
   readonly deadlineCount: number;
-  /** How many were ended for lack of memory (`maxmemory-clients`). */
+  /** The number of clients evicted by `maxmemory-clients`. */
   readonly evictedCount: number;
   byId(id: number): ClientApi | undefined;
-  /** All, oldest first. */
+  /** All clients, oldest first. */
   all(): Iterable<ClientApi>;
 }

@@ -1,31 +1,35 @@
 /**
- * Time, handed in so that tests and simulations can drive it.
+ * The server's source of time, injected so that tests and simulations can control it.
  *
- * The date may be set by whoever looks after the machine, back as well as forward. So it is only for
- * what users give or see as a date (a key's expiry, LASTSAVE, a log line); periods, timeouts and ages
- * go by the monotonic clock.
+ * An administrator can set the wall clock backward or forward. It is therefore used only for values
+ * that users give or see as dates (expiry times, LASTSAVE, log lines). Intervals, timeouts and ages
+ * use the monotonic clock.
  */
 import type { ErrorSink } from '../../platform/guarded.js';
 export interface Clock {
-  /** Takes what timers, deferred calls and other background work throw. */
+  /** Receives exceptions from timers, deferred calls and other background work. */
   readonly onError?: ErrorSink;
-  /** The date: Unix time in ms. */
+  /** Wall-clock Unix time in ms. */
   now(): number;
-  /** The date: Unix time in microseconds. */
+  /** Wall-clock Unix time in microseconds. */
   unixMicros(): number;
   /**
-   * Milliseconds of a clock that nobody sets, with a fraction. It was at the Unix time when the
-   * process began, so that 0 is long ago; a date it is not.
+   * Monotonic time in fractional ms. It starts at the Unix time of the process's start, so that 0
+   * lies far in the past, but it is not a date.
    */
   monotonicNow(): number;
-  /** The same, when the requests came that are being run. */
+  /** `monotonicNow`, cached when the current requests started running. */
   readonly monotonicMs: number;
-  /** Microseconds of a stopwatch for what work takes; it runs even while a manual clock stands still. */
+  /**
+   * A stopwatch in microseconds for measuring work. It runs even while a manual clock is stopped.
+   */
   micros(): number;
-  /** Calls once, after `ms`. */
+  /** Calls `callback` once, after `ms`. */
   setTimer(callback: () => void, ms: number): TimerHandle;
   clearTimer(timer: TimerHandle | undefined): void;
-  /** Calls once the event loop has served others: soon, whatever the clock shows. */
+  /**
+   * Calls `callback` after the event loop has handled pending I/O, even if the clock is stopped.
+   */
   defer(callback: () => void): void;
 }
 

@@ -1,4 +1,4 @@
-/** A command of one server: its declaration, what derives from it, and its counters. */
+/** A command registered with one server: its declaration, derived data and statistics. */
 import type { CommandDeclaration, ModuleName } from './declaration.js';
 
 export interface Command {
@@ -7,30 +7,35 @@ export interface Command {
   readonly fullName: string;
   readonly parent: Command | undefined;
   readonly subcommands: ReadonlyMap<string, Command> | undefined;
-  /** `arity` as limits. */
+  /** The bounds that follow from `arity`. */
   readonly minArgs: number;
   readonly maxArgs: number;
   /** Bits of CommandBit. */
   readonly bits: number;
-  /** The first range of keys, for warming: argument numbers as COMMAND INFO has them (0: none). */
+  /**
+   * The first key range as in COMMAND INFO (0 if there is none). Used for prefetching and routing.
+   */
   readonly keyFirst: number;
   readonly keyLast: number;
   readonly keyStep: number;
-  /** Members of the collection at argument 1, for warming: the first argument (0: none), the step. */
+  /**
+   * The first member argument (0 for none) and step for the collection in argument 1, for
+   * prefetching.
+   */
   readonly memberFirst: number;
   readonly memberStep: number;
-  /** Whether there may be keys outside of that range. */
+  /** Whether there may be keys outside the first key range. */
   readonly movableKeys: boolean;
   /** ACL categories without `@`, sorted as Redis lists them. */
   readonly categories: readonly string[];
-  /** Its number among all commands and subcommands of the server. */
+  /** Its index among all commands and subcommands of the server. */
   readonly id: number;
   // Counters, for INFO commandstats.
   calls: number;
   usec: number;
   rejected: number;
   failed: number;
-  /** Calls by latency; undefined until the first. */
+  /** The latency histogram; undefined until the first call. */
   latency: LatencyHistogramApi | undefined;
 }
 
@@ -38,11 +43,11 @@ export interface LatencyHistogramApi {
   readonly count: number;
   /** @param percentile 0 to 100 @returns microseconds */
   percentile(percentile: number): number;
-  /** How many calls took at most so long, at powers of two where that grows. */
+  /** Cumulative call counts at powers of two, omitting steps where the count does not grow. */
   cumulative(): readonly { readonly usec: number; readonly count: number }[];
 }
 
-/** Flags that are asked for while a command runs, as bits. */
+/** The command flags that are checked at run time, as bits. */
 export const CommandBit = {
   Write: 1 << 0,
   DenyOom: 1 << 1,
@@ -61,19 +66,19 @@ export const CommandBit = {
   Readonly: 1 << 14,
   SkipSlowLog: 1 << 15,
   TouchesArbitraryKeys: 1 << 16,
-  /** Not while other data are loaded beside those that are served. */
+  /** Not allowed during async loading, while the old dataset is still being served. */
   NoAsyncLoading: 1 << 17,
 } as const;
 
-/** Of commands that may change data, or tell others of something: CLIENT PAUSE WRITE holds them. */
+/** The bits of commands that may change data or propagate, which CLIENT PAUSE WRITE holds back. */
 export const MAY_CHANGE = CommandBit.Write | CommandBit.MayReplicate;
 
 export interface CommandTableApi {
   /** Top-level commands in order of registration. */
   readonly all: readonly Command[];
-  /** Those that they belong to. */
+  /** The modules that the commands belong to. */
   readonly modules: readonly ModuleName[];
-  /** By name in any case: `get`, `client|list`. */
+  /** Looks up `get` or `client|list`, case-insensitively. */
   byName(name: string): Command | undefined;
   resetStats(): void;
 }

@@ -1,7 +1,7 @@
 /**
- * What a command is: one declaration with its handler, from which everything else derives (COMMAND
- * and COMMAND DOCS, key extraction, ACL categories, cluster routing, the table of commands, the
- * differential test).
+ * A command is one declaration together with its handler. Everything else is derived from it:
+ * COMMAND and COMMAND DOCS, key extraction, ACL categories, cluster routing, the command list in
+ * the docs, and the differential test.
  */
 import type { Call } from './call.js';
 import type { CommandDeclaration } from './declaration.js';
@@ -10,12 +10,12 @@ export type * from './declaration.js';
 
 export interface CommandSpec extends CommandDeclaration {
   subcommands?: readonly CommandSpec[];
-  /** Absent only for a container without a form of its own. */
+  /** The handler. Absent only for a container that cannot be called without a subcommand. */
   run?: (call: Call) => void;
   /**
-   * Does a slice of long work ahead of `run`, and changes nothing but `client.prepared`. Only where the
-   * client can wait: `run` must do without it too.
-   * @returns false: the request comes again in a later turn, through the gate
+   * Does one slice of long work before `run`, changing nothing but `client.prepared`. It is called
+   * only where the client can block, so `run` must also work without it.
+   * @returns false to retry the request, through the gate, in a later turn
    */
   prepare?: (call: Call) => boolean;
 }

@@ -1,7 +1,6 @@
 /**
- * What a command says of itself, all but the handler: names, arguments, keys, flags, documentation.
- *
- * Shapes follow https://redis.io/docs/latest/commands/command-docs/ and
+ * A command's declaration without its handler: names, arguments, keys, flags and documentation. The
+ * structures follow https://redis.io/docs/latest/commands/command-docs/ and
  * https://redis.io/docs/latest/develop/reference/key-specs/.
  */
 import type { Args } from '../../resp/args.js';
@@ -67,15 +66,17 @@ export type KeyFlag =
   | 'incomplete'
   | 'variable_flags';
 
-/** Where a command's keys stand among its arguments. */
+/** A key specification: where a command's keys are among its arguments. */
 export interface KeySpec {
   flags: readonly KeyFlag[];
-  /** Where to begin: an argument's number, or the place behind a keyword searched from `from`. */
+  /**
+   * `begin_search`: an argument index, or the position after a keyword searched for from `from`.
+   */
   begin: { index: number } | { keyword: string; from: number } | 'unknown';
   /**
-   * How to go on from there: `lastKey` counts from the beginning (-1: to the last argument, -2: to
-   * the last but one), `limit` n > 1 stops after 1/n of the arguments; or the number of keys stands
-   * in an argument itself.
+   * `find_keys`: a range, or a key count given in an argument. `lastKey` is relative to the first
+   * key (-1 is the last argument, -2 the one before it). A `limit` n > 1 stops after 1/n of the
+   * remaining arguments.
    */
   find:
     | { lastKey: number; step: number; limit: number }
@@ -86,9 +87,9 @@ export interface KeySpec {
 
 /** Which of a command's arguments name Pub/Sub channels, and what it does with them (for ACL). */
 export interface ChannelSpec {
-  /** The first one's argument number. */
+  /** The argument index of the first channel. */
   first: number;
-  /** The last one's; -1: to the last argument. */
+  /** The index of the last channel; -1 for the last argument. */
   last: number;
   /** Whether they are glob patterns. */
   isPattern: boolean;
@@ -121,7 +122,7 @@ export interface ArgSpec {
   args?: readonly ArgSpec[];
 }
 
-/** The shape of a command's reply; the differential test holds replies against it. */
+/** The shape of a command's reply. The differential test validates replies against it. */
 export type ReplySchema =
   | 'OK'
   | 'status'
@@ -141,35 +142,40 @@ export type ReplySchema =
   | { mapOf: ReplySchema }
   | { tuple: readonly ReplySchema[] };
 
-/** A module of Redis, as clients look for it. */
+/** A Redis module, as MODULE LIST reports it. */
 export interface ModuleName {
   readonly name: string;
   readonly version: number;
-  /** Whether errors spell its commands in capitals. */
+  /** Whether error messages spell its commands in upper case. */
   readonly hasCapitalNames?: boolean;
 }
 
 export interface CommandDeclaration {
-  /** In small letters; of a subcommand only its own word. */
+  /** Lower case. For a subcommand, without the container's name. */
   name: string;
   summary: string;
   since: string;
   group: CommandGroup;
-  /** Where Redis has the command, if not in itself. */
+  /** The module that provides the command in Redis, if it is not built in. */
   module?: ModuleName;
   complexity: string;
-  /** Arguments, the name (and subcommand's name) included; negative: at least so many. */
+  /**
+   * The number of arguments, including the command and subcommand names. Negative means at least
+   * that many.
+   */
   arity: number;
   flags: readonly CommandFlag[];
-  /** ACL categories beyond those that follow from group and flags; `-name` takes the group's back. */
+  /**
+   * ACL categories in addition to those implied by group and flags; `-name` removes the group's.
+   */
   categories?: readonly string[];
   keys?: readonly KeySpec[];
   /** Pub/Sub channels among the arguments. */
   channels?: ChannelSpec;
   args?: readonly ArgSpec[];
   /**
-   * Which arguments are members (fields) of the collection at argument 1: from the `first` on, every
-   * `step`th. For warming only: an argument wrongly taken for one costs a little time.
+   * The arguments that are members or fields of the collection in argument 1: every `step`th from
+   * `first`. Used only for prefetching, so a wrong match only costs a little time.
    */
   members?: { first: number; step: number };
   history?: readonly (readonly [since: string, change: string])[];
@@ -178,16 +184,17 @@ export interface CommandDeclaration {
   /** Hints for cluster-aware clients. */
   tips?: readonly string[];
   reply: ReplySchema;
-  /** Key positions where no key spec can say them (all of them, in order). */
+  /** Returns all key positions in order, for commands that key specs cannot describe. */
   getKeys?: (args: Args) => readonly KeyPosition[];
-  /** Whether it changes its keys in place although their flags, which are Redis's, say `RO`. */
+  /** Whether the command modifies its keys in place although Redis flags them `RO`. */
   changesReadOnlyKeys?: boolean;
   /**
-   * Whether a request compares the value at argument 1 with one of its own. The reply then tells the value,
-   * guess by guess, so ACL requires read access although the key's flags, which are Redis's, lack `access`.
+   * Whether a request compares the value at argument 1 with one that the client supplies. Repeated
+   * guesses would reveal the value, so ACL requires read access although Redis's key flags lack
+   * `access`.
    */
   comparesValue?: (args: Args) => boolean;
-  /** Arguments (their numbers) that nobody may see: the slow log and MONITOR show `(redacted)` in their place. */
+  /** The indexes of secret arguments, which the slow log and MONITOR show as `(redacted)`. */
   redactedArgs?: (args: Args) => readonly number[];
   subcommands?: readonly CommandDeclaration[];
 }

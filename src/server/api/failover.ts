@@ -1,22 +1,22 @@
-/** A planned change of master: FAILOVER. */
+/** The interface of FAILOVER: a coordinated switch from a master to one of its replicas. */
 import type { MasterAddress } from '../config/types/list.js';
 
-/** In INFO's words. */
+/** The states, as INFO names them. */
 export type FailoverState = 'no-failover' | 'waiting-for-sync' | 'failover-in-progress';
 
 export interface FailoverOptions {
-  /** The replica that is to take over; undefined: whichever has all first. */
+  /** The replica to promote; undefined for the first one that catches up. */
   readonly target: MasterAddress | undefined;
-  /** How long it is waited for, in ms; undefined: without end. */
+  /** How long to wait for it to catch up, in ms; undefined for no limit. */
   readonly timeoutMs: number | undefined;
-  /** Whether it takes over even if it lacks something by then. */
+  /** Whether to promote it after the timeout even if it has not caught up. */
   readonly isForced: boolean;
 }
 
 export interface FailoverApi {
   readonly state: FailoverState;
-  /** Has a replica take this master's place. @throws ReplyError if that can't be */
+  /** Starts a failover. @throws ReplyError if that is not possible */
   begin(options: FailoverOptions): void;
-  /** @throws ReplyError if there is none under way */
+  /** @throws ReplyError if no failover is in progress */
   abort(): void;
 }

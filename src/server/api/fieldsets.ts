@@ -1,13 +1,13 @@
-/** The lists of fields that one connection has named with HIMPORT PREPARE. */
+/** The field lists that one connection has defined with HIMPORT PREPARE. */
 
 export interface Fieldset {
-  /** In the order in which they are stored; `place` is that of the value in a request, from 0. */
+  /** In storage order. `place` is the zero-based position of the field's value in a request. */
   readonly fields: readonly { readonly name: Uint8Array; readonly place: number }[];
   readonly bytes: number;
 }
 
 export interface Fieldsets {
   readonly byName: Map<string, Fieldset>;
-  /** Of all of them. */
+  /** The memory of all fieldsets. */
   bytes: number;
 }

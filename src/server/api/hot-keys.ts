@@ -1,14 +1,14 @@
-/** Hot keys, as commands see them: HOTKEYS. See server/hot-keys.ts. */
+/** The interface of HOTKEYS. See observability/hot-keys.ts. */
 import type { HeavyHitter } from '../../datastructs/heavy-hitters.js';
 
 export interface HotKeysOptions {
   readonly byCpu: boolean;
   readonly byNet: boolean;
-  /** How many keys are told. */
+  /** The number of keys to report. */
   readonly count: number;
-  /** How long to watch, in ms; 0: until it is stopped. */
+  /** The length of the session in ms; 0 to run until stopped. */
   readonly durationMs: number;
-  /** One command in so many is looked at. */
+  /** One in this many commands is sampled. */
   readonly sampleRatio: number;
 }
 
@@ -18,27 +18,27 @@ export interface HotKeysReport {
   /** Unix ms. */
   readonly startMs: number;
   readonly durationMs: number;
-  /** Of all commands, sampled or not, in microseconds and bytes. */
+  /** Totals over all commands, sampled or not. */
   readonly allMicros: number;
   readonly allBytes: number;
-  /** Of the process, in ms. */
+  /** The CPU time of the process. */
   readonly cpuUserMs: number;
   readonly cpuSystemMs: number;
-  /** Bytes of the commands that were looked at. */
+  /** The network bytes of the sampled commands. */
   readonly netBytes: number;
   readonly byCpu: readonly HeavyHitter[];
   readonly byNet: readonly HeavyHitter[];
 }
 
 export interface HotKeysApi {
-  /** Whether commands are being watched. */
+  /** Whether a session is running. */
   readonly isActive: boolean;
-  /** Begins to watch; what was found before is forgotten. */
+  /** Starts a session, discarding earlier results. */
   start(options: HotKeysOptions): void;
-  /** Stops; what was found stays. */
+  /** Stops the session and keeps its results. */
   stop(): void;
-  /** Forgets all. */
+  /** Stops the session and discards its results. */
   reset(): void;
-  /** What was found; undefined: nothing was ever watched, or it was forgotten. */
+  /** The results; undefined if there has been no session since the last reset. */
   report(): HotKeysReport | undefined;
 }

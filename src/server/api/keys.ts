@@ -1,11 +1,12 @@
 /**
- * Which arguments of a request are keys, from the command's key specs: for COMMAND GETKEYS, ACL
- * rules, cluster routing and warming.
+ * Key extraction: finds the key arguments of a request from the command's key specs, for COMMAND
+ * GETKEYS, ACL checks, cluster routing and prefetching. Corresponds to Redis's
+ * getKeysFromCommandWithSpecs.
  *
- * A key spec says where keys begin (an argument's number, or behind a keyword) and how they go on
- * (a range, or a count that is itself an argument). Where specs cannot tell, because keys or what
- * happens to them depend on the arguments' meaning (SORT … STORE, SET … GET), the command brings a
- * function of its own, `getKeys`.
+ * A key spec gives the position of the first key (an index, or after a keyword) and how to find the
+ * others (a range, or a count given in an argument). Where the keys or their flags depend on the
+ * meaning of the arguments (SORT … STORE, SET … GET), the command provides its own `getKeys`
+ * function.
  *
  * Source: https://redis.io/docs/latest/develop/reference/key-specs/
  */
@@ -15,11 +16,11 @@ import { clampToInt64, parseInt64 } from '../../text/int64.js';
 import type { Command } from './command-table.js';
 import type { CommandDeclaration, KeyFlag, KeyPosition, KeySpec } from './declaration.js';
 
-/** The first range of keys as old clients know it, and whether there may be keys outside of it. */
+/** The legacy (first, last, step) key range, and whether there may be keys outside it. */
 export interface LegacyKeyRange {
-  /** 0: there is no range. */
+  /** 0 if there is no range. */
   first: number;
-  /** From the end, if negative. */
+  /** Counted from the end if negative. */
   last: number;
   step: number;
   movable: boolean;
@@ -27,7 +28,7 @@ export interface LegacyKeyRange {
 
 /**
  * All keys of a request, in the order of the specs.
- * @returns empty also when the arguments are too broken to tell
+ * @returns an empty array also if the arguments are too malformed to find the keys
  */
 export function keyPositions(spec: CommandDeclaration, args: Args): readonly KeyPosition[] {
   if (hasKeySpecs(spec) && !spec.keys!.some((key) => key.flags.includes('variable_flags'))) {
@@ -37,10 +38,10 @@ export function keyPositions(spec: CommandDeclaration, args: Args): readonly Key
   return spec.getKeys?.(args) ?? looselyCounted(spec.keys ?? [], args);
 }
 
-/** The arguments that say which hash slot a request belongs to: its keys, or its shard channels. */
+/** The arguments that determine a request's hash slot: its keys or shard channels. */
 export function slotArguments(command: Command, args: Args): number[] {
   const { keyFirst, keyLast, keyStep, movableKeys, spec } = command;
-  // A command's own function knows better than its specs: of two STOREs, the last one counts.
+  // Prefer `getKeys` to the specs: with two STORE options, only the last one counts.
   if (movableKeys)
     return (spec.getKeys?.(args) ?? keyPositions(spec, args)).map(({ index }) => index);
   const last = keyLast < 0 ? args.count + keyLast : keyLast;
@@ -50,8 +51,9 @@ export function slotArguments(command: Command, args: Args): number[] {
 }
 
 /**
- * Counted keys of a request whose count is no proper number (`2x`): the command will refuse it, but
- * Redis names the keys as C's atoi reads the count, of unknown use, the one to store to last.
+ * The keys of a request whose key count is malformed (`2x`). The command will fail, but Redis still
+ * reports keys: it parses the count like C's atoi, gives them no flags, and puts the destination
+ * key last.
  */
 function looselyCounted(specs: readonly KeySpec[], args: Args): readonly KeyPosition[] {
   const counted = specs.find(({ find }) => typeof find !== 'string' && 'keyNumIndex' in find);
@@ -74,7 +76,7 @@ function looselyCounted(specs: readonly KeySpec[], args: Args): readonly KeyPosi
   return found;
 }
 
-/** Whether a command has keys at all (arguments that merely look like keys don't count). */
+/** Whether a command has keys at all. Arguments flagged `not_key` do not count. */
 export function takesKeys(spec: CommandDeclaration): boolean {
   return spec.getKeys !== undefined || hasKeySpecs(spec);
 }
@@ -83,7 +85,7 @@ function hasKeySpecs(spec: CommandDeclaration): boolean {
   return spec.keys?.some((key) => !key.flags.includes('not_key')) ?? false;
 }
 
-/** @returns false when the spec doesn't fit these arguments, or may have missed some keys */
+/** @returns false if the spec does not fit these arguments or may have missed keys */
 function addPositions(key: KeySpec, args: Args, found: KeyPosition[]): boolean {
   if (key.flags.includes('not_key')) return true;
   if (key.begin === 'unknown' || key.find === 'unknown') return false;
@@ -113,11 +115,11 @@ function addRange(
   for (let index = first; index <= last; index += step) found.push({ index, flags });
 }
 
-/** The argument behind a keyword, searched from the front, or from the end if `from` is negative. */
+/** The index after a keyword, searching from the front, or from the end if `from` is negative. */
 function behindKeyword(begin: { keyword: string; from: number }, args: Args): number {
   const forwards = begin.from > 0;
   let i = forwards ? begin.from : args.count + begin.from;
-  // A keyword in the first or last place has no key beside it.
+  // A keyword in the first or last position has no key next to it.
   for (; i < args.count - 1 && i >= (forwards ? 1 : 2); i += forwards ? 1 : -1) {
     if (args.is(i, begin.keyword)) return i + 1;
   }
@@ -134,22 +136,19 @@ function lastOfRange(
   return first + Math.trunc((count - first) / range.limit) + range.lastKey;
 }
 
-/** The number in argument `i`, negative if there is none. */
+/** The count in argument `i`; negative if it is missing or invalid. */
 function countAt(i: number, args: Args): number {
   if (i >= args.count) return -1;
   const n = parseInt64(args.buf, args.off(i), args.len(i));
   return n === undefined || n < 0n ? -1 : asCInt(n);
 }
 
-/** Redis counts keys in an int of C, which a greater number has wrap around. */
+/** Redis keeps the key count in a C int, so larger numbers wrap around. */
 function asCInt(n: bigint): number {
   return Number(BigInt.asIntN(32, n));
 }
 
-/**
- * What COMMAND INFO says in three numbers: the ranges at fixed places, joined as long as one follows
- * the other.
- */
+/** The three numbers of COMMAND INFO: the fixed key ranges, merged as long as they are adjacent. */
 export function legacyKeyRange(keys: readonly KeySpec[] = []): LegacyKeyRange {
   const range: LegacyKeyRange = { first: 0, last: 0, step: 0, movable: false };
   for (const key of keys) {

@@ -1,38 +1,39 @@
 /**
- * Latency monitoring, as commands and the server's parts see it: what took longer than
- * `latency-monitor-threshold`, by kind of event.
+ * The interface of the latency monitor: events that took at least `latency-monitor-threshold`, by
+ * event type.
  *
- * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/optimization/latency-monitor/
+ * Source:
+ * https://redis.io/docs/latest/operate/oss_and_stack/management/optimization/latency-monitor/
  */
 
 /**
- * What can take long. Names are Redis's where Redis has the event; `snapshot-slice`, `gc` and
- * `event-loop` are what respd has in place of forks.
+ * The event types, named as in Redis where it has them. `snapshot-slice`, `gc` and `event-loop` are
+ * specific to respd, which has no `fork` event.
  */
 export const LATENCY_EVENTS = [
-  /** A command that is not of constant time. */
+  /** A command without the `fast` flag. */
   'command',
-  /** A command that is (flag `fast`). */
+  /** A command with the `fast` flag. */
   'fast-command',
-  /** One go of removing keys that are due. */
+  /** One run of the active expire cycle. */
   'expire-cycle',
-  /** Making room under maxmemory. */
+  /** One round of eviction under `maxmemory`. */
   'eviction-cycle',
-  /** One slice of moving memory together. */
+  /** One slice of defragmentation. */
   'active-defrag-cycle',
-  /** One piece of writing a snapshot. */
+  /** One slice of writing a snapshot. */
   'snapshot-slice',
-  /** Writing to the append-only file: in all, */
+  /** Any AOF write. */
   'aof-write',
-  /** … while it was being synced on another thread, */
+  /** An AOF write during a background fsync. */
   'aof-write-pending-fsync',
-  /** … while a snapshot was being written, */
+  /** An AOF write while a snapshot was being written. */
   'aof-write-active-child',
-  /** … and otherwise. */
+  /** An AOF write in neither of those situations. */
   'aof-write-alone',
-  /** … and syncing it, with `appendfsync always`. */
+  /** An AOF fsync under `appendfsync always`. */
   'aof-fsync-always',
-  /** Giving a rewritten append-only file its name. */
+  /** Renaming a rewritten AOF. */
   'aof-rename',
   /** A pause of the JavaScript engine's garbage collector. */
   'gc',
@@ -45,27 +46,29 @@ export type LatencyEvent = (typeof LATENCY_EVENTS)[number];
 export interface LatencySample {
   /** Unix seconds. */
   readonly timeSec: number;
-  /** The same by the monotonic clock, for how long ago it was. */
+  /** The same moment in monotonic seconds, for computing its age. */
   readonly upSec: number;
   readonly ms: number;
 }
 
-/** What is known of one kind of event. */
+/** The history of one event type. */
 export interface LatencySeries {
   readonly event: LatencyEvent;
-  /** The worst since the last reset. */
+  /** The highest latency since the last reset. */
   readonly maxMs: number;
-  /** The last seconds in which it happened, oldest first; each with its worst. Never empty. */
+  /** The most recent seconds with an event, oldest first, each with its maximum. Never empty. */
   samples(): readonly LatencySample[];
 }
 
 export interface LatencyApi {
-  /** Takes note of an event, if monitoring is on and it took long enough. */
+  /** Records an event if monitoring is on and `ms` reaches the threshold. */
   add(event: LatencyEvent, ms: number): void;
-  /** All that have happened, in the order in which they first did. */
+  /** All event types that have occurred, in order of first occurrence. */
   all(): Iterable<LatencySeries>;
-  /** @param event in exactly this writing */
+  /** @param event case-sensitive */
   series(event: string): LatencySeries | undefined;
-  /** Forgets these kinds of events (in any case; none given: all). @returns how many there were */
+  /**
+   * Resets these event types (case-insensitive), or all if none is given. @returns the number reset
+   */
   reset(events: readonly string[]): number;
 }

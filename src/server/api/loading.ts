@@ -1,20 +1,22 @@
-/** Loading as commands see it: whether it is under way, and having the files loaded anew. */
+/**
+ * The loading interface for commands: whether the dataset is loading, and reloading it from disk.
+ */
 export interface LoadingApi {
-  /** Whether data are being loaded now. */
+  /** Whether the dataset is being loaded. */
   readonly isActive: boolean;
   /**
-   * Loads the RDB file of `dir` and `dbfilename`. What is wrong is in the log.
-   * @param replaces whether keys of the file take the place of those that are there
-   * @param mayWait whether others may be served meanwhile: if not, everything waits until it is done
-   * @returns whether there was a file, and it was all right; a promise if that takes its time
+   * Loads the RDB file named by `dir` and `dbfilename`. Errors go to the server log.
+   * @param replaces whether keys in the file replace existing ones
+   * @param mayWait whether other clients may be served meanwhile; otherwise the load is synchronous
+   * @returns whether the file exists and is valid; a promise if the load is asynchronous
    */
   reloadRdb(replaces: boolean, mayWait: boolean): boolean | Promise<boolean>;
-  /** Has all that is due to the append-only log in its file, before it is loaded anew. */
+  /** Writes the AOF buffer to its file, before a reload. */
   flushAof(): void;
   /**
-   * Loads the append-only log.
-   * @param mayWait as above
-   * @returns whether it was all right, which an empty one is; a promise if that takes its time
+   * Loads the AOF.
+   * @param mayWait as for `reloadRdb`
+   * @returns whether it is valid (an empty AOF is); a promise if the load is asynchronous
    */
   reloadAof(mayWait: boolean): boolean | Promise<boolean>;
 }

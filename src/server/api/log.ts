@@ -1,4 +1,4 @@
-/** The server's log: one line per call, in Redis's wording where tools look for it. */
+/** The server log: one line per call, in Redis's wording wherever tools depend on it. */
 export interface Log {
   debug(message: string): void;
   verbose(message: string): void;

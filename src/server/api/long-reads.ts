@@ -1,24 +1,26 @@
-/** Commands that only read, and may take long: a search, a path through a big document. */
+/** The interface for read-only commands that may run long, such as a search or a JSONPath query. */
 import type { Work } from '../../datastructs/work.js';
 import type { ReplyWriter } from '../../resp/reply-writer.js';
 
 export interface LongReadsApi {
   /**
-   * Runs the rest of the running command, in slices between which others are served. To be called last.
+   * Runs the rest of the current command in time slices, serving other clients in between. Call it
+   * as the handler's last action.
    *
-   * `work` yields every 100 microseconds or so, and replies after its last yield; it may throw as a handler may.
-   * After a yield its Call is as before, but for the data: any key may have changed or gone. `call.args`
-   * is a copy then: what was taken of the old one, or of a value, without copying is void.
+   * `work` yields about every 100 microseconds and replies after its last yield; it may throw like
+   * a handler. After a yield the Call is restored, but any key may have changed or been deleted.
+   * `call.args` is then a copy, so uncopied references into the old arguments or into a value are
+   * invalid.
    *
-   * In a transaction or script it runs at one go, and fails after `busy-reply-threshold`.
+   * In a transaction or script, `work` runs without interruption and fails after
+   * `busy-reply-threshold`.
    */
   run(work: Work): void;
 
   /**
-   * Lets the work of `run` write its reply across yields: `yield* longReads.reply(write)`.
-   *
-   * Other clients use `call.reply` between two slices. So `write` gets a writer of its own, whose
-   * content is copied to `call.reply` at the end. If `write` throws, nothing of it is sent.
+   * Lets the work of `run` write its reply across yields: `yield* longReads.reply(write)`. Other
+   * clients use `call.reply` between slices, so `write` gets a separate writer, whose content is
+   * copied to `call.reply` at the end. If `write` throws, none of its output is sent.
    */
   reply(write: (reply: ReplyWriter) => Work): Work;
 }

@@ -1,40 +1,43 @@
-/** Sending keys to another server, as MIGRATE sees it. */
+/** The interface of MIGRATE: sending keys to another server. */
 import type { WaitingCall } from './blocking.js';
 
 export interface MigrationTarget {
   readonly host: string;
   readonly port: number;
   readonly database: number;
-  /** The arguments of AUTH; empty: none is sent. */
+  /** The arguments for AUTH; if empty, no AUTH is sent. */
   readonly credentials: readonly Uint8Array[];
-  /** How long nothing may happen on the connection, in ms. */
+  /** The maximum idle time of the connection, in ms. */
   readonly timeoutMs: number;
 }
 
 export interface MigratedKeys {
   /** Entries of the command's database. */
   readonly entries: readonly number[];
-  /** Whether they take the place of keys that the target has. */
+  /** Whether they replace existing keys on the target. */
   readonly replaces: boolean;
 }
 
 export interface MigrationResult {
-  /** By key: whether the target has taken it. Shorter, if the connection has failed. */
+  /**
+   * For each key, whether the target accepted it. Shorter than the key list if the connection
+   * failed.
+   */
   readonly accepted: readonly boolean[];
-  /** The first error that the target has answered with. */
+  /** The target's first error reply. */
   readonly error: string | undefined;
-  /** What could not be done. */
+  /** The I/O operation that failed, if any. */
   readonly failure: LinkFailure | undefined;
 }
 
 export type LinkFailure = 'connect' | 'write' | 'read';
 
 export interface MigrationApi {
-  /** Connections that are kept for the next time. */
+  /** The number of cached connections. */
   readonly linkCount: number;
   /**
-   * Sends keys to another server while this client, and whoever wants to write, waits.
-   * @param finish goes on with the command once all is known, and replies; `call` is then as it was
+   * Sends keys to another server. This client and all writers wait meanwhile.
+   * @param finish completes the command and replies once the result is known, with `call` restored
    */
   send(
     call: WaitingCall,

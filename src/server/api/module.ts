@@ -24,7 +24,10 @@ export interface ModuleHost {
 export interface ModuleDataOwner {
   readonly isEmpty: boolean;
   save(): ModuleData[];
-  /** Called after each load, with the keys in place. @returns the records that it has not taken */
+  /**
+   * Called after each load, once the keys are in place. @returns the records that it did not
+   * consume
+   */
   take(loaded: readonly ModuleData[]): readonly ModuleData[];
 }
 

@@ -1,9 +1,9 @@
-/** Clients that are told of every command, as MONITOR sees them. */
+/** The interface of MONITOR: clients that receive a line for every command. */
 import type { ClientApi } from './client.js';
 
 export interface MonitorsApi {
-  /** From now on this client is told of every command. */
+  /** Puts the client in MONITOR mode. */
   add(client: ClientApi): void;
-  /** … and now no more. Nothing happens if it was not. */
+  /** Takes the client out of MONITOR mode, if it is in it. */
   remove(client: ClientApi): void;
 }

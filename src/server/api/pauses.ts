@@ -1,48 +1,53 @@
-/** Pauses: what has to wait, why, and until when. */
+/** The interface for pauses: what is paused, for which purpose, and until when. */
 
-/** Who has others wait; each has its own pause, and one doesn't end another's. */
+/** The reason for a pause. Each purpose has its own, and ending one does not end the others. */
 export type PausePurpose =
   /** CLIENT PAUSE */
   | 'client'
-  /** The server is about to end. */
+  /** The server is shutting down. */
   | 'shutdown'
-  /** Keys are on their way to another server. */
+  /** MIGRATE is sending keys to another server. */
   | 'migration'
-  /** Slots are being copied to another node, or from one. */
+  /** Slots are being copied to or from another node. */
   | 'slot export'
   | 'slot import'
-  /** A script was left halfway through. */
+  /** A script is suspended. */
   | 'script'
-  /** Data are being loaded. */
+  /** The dataset is loading. */
   | 'loading'
-  /** A replica is about to take over. */
+  /** A failover is in progress. */
   | 'failover'
-  /** Too much waits for a replica. */
+  /** A replica has too much pending output. */
   | 'slow replica'
-  /** The server is a replica: its master says what has expired. */
+  /** The server is a replica, so only its master expires keys. */
   | 'replica';
 
 export interface Pause {
   /**
-   * What has to wait, each with all before it: keys that are due stay, unseen; nothing is evicted;
-   * commands that may write wait, and so does what replicas are told of themselves; all commands wait.
+   * What is paused. Each level includes the ones before it:
+   * - `expiry`: expired keys are hidden but not deleted
+   * - `eviction`: no key is evicted
+   * - `writes`: commands that may write wait, and so does the server's own traffic to replicas
+   * - `all`: all commands wait
    */
   readonly waits: 'expiry' | 'eviction' | 'writes' | 'all';
-  /** By the monotonic clock; without it, until it is ended. */
+  /** Monotonic time. Without it, the pause lasts until it is ended. */
   readonly untilMs?: number;
 }
 
 export interface PausesApi {
-  /** Of two pauses for the same purpose, the later end and the stronger kind hold. */
+  /** Starts a pause. If one exists for this purpose, the later end and the stronger level apply. */
   set(purpose: PausePurpose, pause: Pause): void;
-  /** Ends a pause, if there is one: whoever has waited goes on at the end of the turn. */
+  /** Ends a pause, if there is one. Postponed clients resume at the end of the turn. */
   end(purpose: PausePurpose): void;
-  /** Ends a pause, but whoever has waited goes on only with `release`. */
+  /** Ends a pause, but postponed clients resume only after `release`. */
   lift(purpose: PausePurpose): void;
-  /** Has commands that wait come again; those that still have to will wait again. */
+  /** Retries the postponed commands. Those that are still paused are postponed again. */
   release(): void;
   /** Whether there is a pause for this purpose. */
   has(purpose: PausePurpose): boolean;
-  /** @param what `replicas`: what they are told beside changes, so that their offset stands still */
+  /**
+   * @param what `replicas` means stream traffic other than writes, which would advance the offset
+   */
   isPaused(what: 'expiry' | 'eviction' | 'writes' | 'replicas'): boolean;
 }

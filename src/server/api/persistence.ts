@@ -1,67 +1,68 @@
-/** How data leaves the server and comes back: what commands may ask of src/persistence. */
+/** The persistence interface for commands: RDB saves, and the payloads of DUMP and RESTORE. */
 import type { Database } from '../../keyspace/database.js';
 import type { DetachedValue } from '../../keyspace/detached-value.js';
 import type { Clock } from './clock.js';
 
-/** What becomes of a DUMP payload. */
+/** The result of parsing a DUMP payload. */
 export type PayloadOutcome =
   | 'read'
-  /** Its footer is wrong: another version, or a checksum that does not match. */
+  /** The footer has an unsupported version or a wrong checksum. */
   | 'wrong footer'
-  /** What is within is wrong. */
+  /** The serialized value is malformed. */
   | 'wrong data';
 
-/** A long payload that is read in slices of time. */
+/** A large payload that is parsed in time slices. */
 export interface PayloadReading {
-  /** @param payload the same bytes each time @returns whether all is read */
+  /** @param payload the same bytes on each call @returns whether parsing is complete */
   readSome(payload: Uint8Array): boolean;
-  /** Right after that: as `deserialize`. */
+  /** Call right after `readSome` returns true. The result is as for `deserialize`. */
   finish(db: Database, value: DetachedValue): PayloadOutcome;
 }
 
-/** What becomes of BGSAVE. */
+/** The outcome of BGSAVE. */
 export type BackgroundSave =
   | 'started'
-  /** It will begin when what is under way has ended. */
+  /** The save starts when the current background work has finished. */
   | 'scheduled'
   | 'saving already'
-  /** The append-only file is being rewritten. */
+  /** An AOF rewrite is in progress. */
   | 'rewriting'
   /** No worker could be started. */
   | 'failed';
 
 export interface PersistenceApi {
-  /** When keys were last saved to disk, or the server started; Unix ms. */
+  /** The time of the last successful save, or of the server's start; Unix ms. */
   readonly lastSaveMs: number;
 
-  /** Saves all keys to disk, while everything else waits. @returns whether that was possible */
+  /** SAVE: writes the RDB file synchronously. @returns whether it succeeded */
   save(): boolean;
 
-  /** Whether keys are being saved in the background. */
+  /** Whether a background save is in progress. */
   readonly isSaving: boolean;
 
   /**
-   * Saves all keys as they are now in the background.
-   * @param waits whether it may begin later, if something else is under way
-   * @param isInExec whether a transaction runs: then it begins later
+   * BGSAVE: saves a snapshot of the current dataset in the background.
+   * @param waits whether to schedule the save if other background work is in progress
+   * @param isInExec whether a transaction is running, in which case the save is scheduled
    */
   saveInBackground(waits: boolean, isInExec: boolean): BackgroundSave;
 
-  /** All keys were removed: the file follows, if there are save points. */
+  /** Called after all keys were flushed; updates the RDB file if save points are configured. */
   flushed(): void;
 }
 
 export interface DumpPayloadsApi {
-  /** Whether checksums of payloads and files are taken as they come (for tests that damage them). */
+  /** Whether checksums of payloads and files are ignored (for tests that corrupt them). */
   skipsChecksums: boolean;
 
-  /** An entry's value as DUMP gives it. */
+  /** Serializes an entry's value as a DUMP payload. */
   serialize(db: Database, e: number): Buffer;
 
   /**
-   * Reads a DUMP payload.
-   * @param value gets the value, for `db`; to be stored, or dropped, before anything else
-   * @param isTrusted whether who sent it is excepted from `sanitize-dump-payload clients`
+   * Parses a DUMP payload.
+   * @param value receives the value for `db`; the caller must store or drop it before doing
+   *   anything else
+   * @param isTrusted whether the sender is exempt from `sanitize-dump-payload clients`
    */
   deserialize(
     db: Database,
@@ -72,6 +73,6 @@ export interface DumpPayloadsApi {
     isTrusted: boolean,
   ): PayloadOutcome;
 
-  /** Begins to do the same in slices. What is never finished needs no cleaning up. */
+  /** Starts an incremental `deserialize`. An abandoned one needs no cleanup. */
   beginReading(db: Database, isTrusted: boolean, clock: Clock): PayloadReading;
 }

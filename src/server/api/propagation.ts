@@ -1,8 +1,8 @@
-/** How changes reach the append-only file and replicas, as commands and scripts see it. */
+/** The interface for propagation: how commands and scripts send changes to the AOF and replicas. */
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
 
-/** Who is told of a command, as bits. */
+/** The propagation targets, as bits. */
 export const PropagateTo = {
   None: 0,
   Aof: 1 << 0,
@@ -12,21 +12,22 @@ export const PropagateTo = {
 
 export interface PropagationApi {
   /**
-   * Who is told of the commands that run from now on, bits of PropagateTo: a script's
-   * `redis.set_repl`. Whoever sets it sets it back to All.
+   * The PropagateTo bits for subsequent commands, as set by a script's `redis.set_repl`. The caller
+   * that changes it must reset it to All.
    */
   targets: number;
-  /** Rises with each command that the append-only file is told of: WAITAOF's measure. */
+  /** Counts the commands propagated to the AOF. WAITAOF compares against it. */
   readonly sequence: number;
   /**
-   * What changes up to the matching `end` belongs together: a transaction, a script. It is passed on
-   * when the command is done within which that happens.
+   * Starts an atomic unit (a transaction or script) that lasts until the matching `end`. Its
+   * changes are propagated together when the enclosing command finishes.
    */
   begin(): void;
   end(): void;
   /**
-   * Passes a command on, in front of the one that runs and though it has changed nothing.
-   * @param to who is told, if `targets` has them too: bits of PropagateTo
+   * Propagates an extra command ahead of the running one, even if nothing changed (alsoPropagate in
+   * Redis).
+   * @param to PropagateTo bits, further limited by `targets`
    */
   also(db: Database, request: Args, to: number): void;
 }

@@ -1,8 +1,8 @@
 /**
- * Pub/Sub as commands see it: who listens to what, and messages to those who do.
+ * The Pub/Sub interface for commands: subscriptions and publishing.
  *
- * A client listens to channels by name, to patterns of channel names, and to shard channels. Those
- * are a world of their own: their messages go to their subscribers only, never through a pattern.
+ * A client subscribes to channels, channel patterns or shard channels. Shard channels are a
+ * separate namespace, and patterns never match them.
  *
  * Source: https://redis.io/docs/latest/develop/interact/pubsub/
  */
@@ -10,34 +10,35 @@ import type { Args } from '../../resp/args.js';
 import type { ClientApi } from './client.js';
 import type { Named } from './subscriptions.js';
 
-/** The three things that a client can listen to. */
+/** The three kinds of subscription. */
 export type TopicKind = 'channel' | 'pattern' | 'shard';
 
-/** A channel, pattern or shard channel that somebody listens to. */
+/** A channel, pattern or shard channel that has subscribers. */
 export interface TopicApi extends Named {
   readonly kind: TopicKind;
-  /** In the order in which they came. */
+  /** In subscription order. */
   readonly subscribers: ReadonlySet<ClientApi>;
 }
 
 export interface PubsubApi {
-  /** Has the client listen to this too. @returns how many of this sort it listens to now */
+  /** Subscribes the client. @returns its new `countOf` for this kind */
   subscribe(client: ClientApi, kind: TopicKind, name: Buffer): number;
-  /** Has the client listen to this no more, if it did. @returns as `subscribe` */
+  /** Unsubscribes the client, if it was subscribed. @returns the same as `subscribe` */
   unsubscribe(client: ClientApi, kind: TopicKind, name: Buffer): number;
-  /** How many the client listens to: shard channels, or channels and patterns together. */
+  /** The client's subscription count: shard channels, or channels and patterns together. */
   countOf(client: ClientApi, kind: TopicKind): number;
-  /** Ends all that the client listens to, without a word to it. */
+  /** Removes all of the client's subscriptions without notifying it. */
   forget(client: ClientApi): void;
   /**
-   * Sends a message to all who listen.
-   * @param channel number of the argument that names it @param message number of that which is sent
-   * @returns how many times it was sent
+   * Publishes a message.
+   * @param channel the argument index of the channel
+   * @param message the argument index of the message
+   * @returns the number of deliveries
    */
   publish(args: Args, channel: number, message: number): number;
   publishShard(args: Args, channel: number, message: number): number;
-  /** Sends the client bytes that are no reply: behind the reply to the command that is running. */
+  /** Sends the client a push message, after the reply to its running command. */
   tell(client: ClientApi, message: Buffer): void;
-  /** What anybody listens to, by name (latin1). */
+  /** All topics of this kind that have subscribers, by name (latin1). */
   topics(kind: TopicKind): ReadonlyMap<string, TopicApi>;
 }

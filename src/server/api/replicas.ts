@@ -1,34 +1,36 @@
-/** The servers that follow this one, as commands see them. */
+/** The master's interface to its replicas: REPLCONF, SYNC and PSYNC. */
 import { ReplyError } from '../../resp/reply-error.js';
 import type { ClientApi } from './client.js';
 
-/** Who is still to be sent replies can't become a replica: they would be taken for a part of the stream. */
+/**
+ * A client with pending replies cannot become a replica: it would read them as part of the stream.
+ */
 export const PENDING_OUTPUT = new ReplyError('ERR SYNC and PSYNC are invalid with pending output');
 
-/** What a replica says of itself before it asks for the stream: REPLCONF. */
+/** The options that a replica announces with REPLCONF before it syncs. */
 export interface ReplicaOptions {
-  /** Where it can be reached: the port it listens on, and its address if that isn't the socket's. */
+  /** Its listening port. `address` is set if it differs from the socket's. */
   port: number;
   address: string;
   readonly capabilities: {
-    /** It can take a snapshot whose length is not known in advance. */
+    /** It accepts an RDB stream of unknown length (diskless sync). */
     eof: boolean;
-    /** It knows that a history can go on under another id. */
+    /** It supports a partial resync across a change of replication ID. */
     psync2: boolean;
     /** It reads every RDB version, whatever `version` says. */
     respd: boolean;
   };
-  /** '' if it doesn't say: only Valkey and respd do. */
+  /** Empty unless announced; only Valkey and respd announce it. */
   version: string;
-  /** It wants the snapshot, and not what comes after. */
+  /** It wants only the RDB snapshot, not the command stream. */
   rdbOnly: boolean;
-  /** Of the snapshot it wants functions alone, or nothing; undefined: all. */
+  /** Limits the snapshot to the functions or to nothing; undefined for everything. */
   filter: 'functions' | 'nothing' | undefined;
 }
 
 /**
- * How far a replica is: it waits for a snapshot, is sent one as a file, or follows the stream. While a
- * snapshot is sent as it is made, it counts as waiting.
+ * A replica's state: waiting for a snapshot, receiving an RDB file, or following the stream. It
+ * stays in `wait_bgsave` during a diskless sync.
  */
 export type ReplicaState = 'wait_bgsave' | 'send_bulk' | 'online';
 
@@ -36,26 +38,28 @@ export interface ReplicaFacts {
   readonly ip: string;
   readonly port: number;
   readonly state: ReplicaState;
-  /** Up to where it has said to have the stream; 0: it has said nothing. */
+  /** The last offset that it acknowledged; 0 if none. */
   readonly ackedOffset: number;
-  /** Since it has last said so, in seconds; 0 unless online. */
+  /** Seconds since its last acknowledgement; 0 unless online. */
   readonly lagSeconds: number;
 }
 
 export interface ReplicasApi {
   readonly count: number;
-  /** In the order in which they came. */
+  /** In connection order. */
   facts(): readonly ReplicaFacts[];
-  /** What the client has said of itself, for REPLCONF to change. */
+  /** The client's announced options, for REPLCONF to modify. */
   optionsOf(client: ClientApi): ReplicaOptions;
-  /** Makes the client a replica that begins with all data. @throws ReplyError if that can't be */
+  /**
+   * SYNC: makes the client a replica with a full sync. @throws ReplyError if that is not possible
+   */
   sync(client: ClientApi): void;
   /**
-   * Makes the client a replica that has the history `id` up to and without the byte `offset`: it gets
-   * the rest if that is there, else all data.
-   * @throws ReplyError if that can't be
+   * PSYNC: makes the client a replica that has the history `id` up to, but excluding, the byte at
+   * `offset`. It gets a partial resync if the backlog allows, otherwise a full sync.
+   * @throws ReplyError if that is not possible
    */
   resync(client: ClientApi, id: string, offset: number): void;
-  /** A replica says up to where it has the stream, and has it on disk. Others' words count nothing. */
+  /** REPLCONF ACK: records a replica's processed and fsynced offsets. Ignored for other clients. */
   acknowledge(client: ClientApi, offset: number, syncedOffset: number | undefined): void;
 }

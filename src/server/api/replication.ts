@@ -1,4 +1,4 @@
-/** Masters and replicas, as commands see them. */
+/** The replication interface for commands. */
 
 import type { Args } from '../../resp/args.js';
 import type { MasterAddress } from '../config/types/list.js';
@@ -6,52 +6,55 @@ import type { AckWaitsApi } from './ack-waits.js';
 import type { FailoverApi } from './failover.js';
 import type { ReplicasApi } from './replicas.js';
 
-/** A place in a history of changes: what an RDB file says of itself, so that its reader can go on from there. */
+/**
+ * A position in a replication history. RDB files store one, so that a partial resync can follow a
+ * load.
+ */
 export interface StreamPosition {
-  /** The history's id: 40 hexadecimal digits. */
+  /** The replication ID: 40 hexadecimal digits. */
   readonly id: string;
-  /** Bytes of the stream that the data have behind them. */
+  /** The replication offset of the dataset. */
   readonly offset: number;
-  /** The database that the stream's next command is for, unless it says another. */
+  /** The database selected in the stream at this position. */
   readonly db: number;
 }
 
-/** Told at the start of what the files say that are loaded. */
+/** Receives the replication state found in the files loaded at startup. */
 export interface LoadedHistory {
-  /** Whether keys that are due come in: a replica's master says when they go. */
+  /** Whether expired keys are loaded. A replica keeps them until its master deletes them. */
   readonly keepsExpired: boolean;
-  /** The data are of this place, with all that `lacks` has told and will tell. */
+  /** Reports the position of the loaded data, not counting the keys reported to `lacks`. */
   isAt(position: StreamPosition): void;
-  /** A key was expired and is left out. To be called behind `isAt`. */
+  /** Reports an expired key that was skipped. Must be called after `isAt`. */
   lacks(db: number, key: Uint8Array): void;
 }
 
 export type { MasterAddress };
 
-/** How far the link to a master is, in ROLE's words. */
+/** The state of the link to the master, as ROLE names it. */
 export type LinkState = 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
 
 export interface ReplicationApi {
-  /** Whether this server follows another one. */
+  /** Whether this server is a replica. */
   readonly isReplica: boolean;
   readonly replicas: ReplicasApi;
   readonly waits: AckWaitsApi;
   readonly failover: FailoverApi;
-  /** Has replicas carry out a command that isn't run here: DEBUG REPLICATE. */
+  /** DEBUG REPLICATE: sends a command to the replicas without running it here. */
   tellReplicas(request: Args): void;
-  /** Names the data's history anew: DEBUG CHANGE-REPL-ID. */
+  /** DEBUG CHANGE-REPL-ID: generates a new replication ID. */
   changeId(): void;
-  /** Whom it follows; undefined: nobody. */
+  /** This server's master; undefined if it is not a replica. */
   readonly master: (MasterAddress & { readonly state: LinkState }) | undefined;
-  /** Bytes of the stream that the data have behind them. */
+  /** The replication offset of the dataset. */
   readonly offset: number;
-  /** Makes it a replica of this server. Its data stay until the master's have come. */
+  /** REPLICAOF host port. The current data is kept until the master's has arrived. */
   follow(master: MasterAddress): void;
-  /** Makes it a master, with the data that it has. */
+  /** REPLICAOF NO ONE: promotes this server, keeping its data. */
   lead(): void;
   /**
-   * Its master asks it to take over, at a place in the history `id`.
-   * @throws ReplyError if it has no master, or other data
+   * PSYNC FAILOVER: the master, whose replication ID is `id`, asks this replica to take over.
+   * @throws ReplyError if this server is not a replica or has a different history
    */
   takeOver(id: string): void;
 }

@@ -1,38 +1,40 @@
 /**
- * Scripts and functions, as commands see them: EVAL, EVALSHA, SCRIPT, FCALL, FUNCTION.
+ * The interface of scripts and functions: EVAL, EVALSHA, SCRIPT, FCALL, FUNCTION.
  *
- * A script that runs long is left and gone on with later: the command that has begun it answers then,
- * and nothing else runs meanwhile but what may end it.
+ * A long script is suspended and resumed in later turns. Its command replies when it finishes, and
+ * meanwhile only commands that can stop it may run.
  *
  * Source: https://redis.io/docs/latest/develop/interact/programmability/
  */
 export interface ScriptingApi {
   readonly functions: FunctionsApi;
 
-  /** EVAL, which is the command that runs: argument 1 is the source. @throws ReplyError */
+  /** Runs the current EVAL command; argument 1 is the source. @throws ReplyError */
   runSource(isReadonly: boolean): void;
   /** EVALSHA: argument 1 is the SHA-1 of a source. @throws ReplyError */
   runCached(isReadonly: boolean): void;
   /** FCALL: argument 1 is the name of a function. @throws ReplyError */
   runFunction(isReadonly: boolean): void;
 
-  /** SCRIPT DEBUG, for the client's scripts from now on. @throws ReplyError */
+  /** SCRIPT DEBUG: sets the mode for the client's subsequent scripts. @throws ReplyError */
   debug(mode: 'yes' | 'sync' | 'no'): void;
 
-  /** Compiles a script and keeps it. @returns its SHA-1 @throws ReplyError */
+  /** Compiles and caches a script. @returns its SHA-1 @throws ReplyError */
   load(source: string): string;
-  /** @param sha in any case */
+  /** @param sha case-insensitive */
   sourceOf(sha: string): string | undefined;
-  /** Forgets all scripts. @returns how many there were */
+  /** Empties the script cache. @returns the number of scripts removed */
   flush(): number;
 
-  /** Ends what runs. @param kind what it is taken to be @throws ReplyError when that is impossible */
+  /**
+   * SCRIPT KILL or FUNCTION KILL, according to `kind`. @throws ReplyError if it cannot be killed
+   */
   kill(kind: ScriptKind): void;
-  /** What runs longer than is usual, and is left for the moment. */
+  /** The long-running script that is currently suspended, if any. */
   readonly suspended: RunningScript | undefined;
-  /** The error for what may not run meanwhile. */
+  /** The BUSY error for commands that may not run meanwhile. */
   readonly busyError: string | undefined;
-  /** Unix microseconds at which the script that runs was begun; 0: none runs. */
+  /** The start time of the running script in Unix microseconds; 0 if none is running. */
   readonly frozenMicros: number;
   /** Whether scripts may run any command (DEBUG SET-DISABLE-DENY-SCRIPTS, for tests). */
   allowsAll: boolean;
@@ -44,30 +46,31 @@ export interface RunningScript {
   readonly kind: ScriptKind;
   /** SHA-1, or the function's name. */
   readonly name: string;
-  /** The request. */
+  /** The request that started it. */
   readonly request: readonly Uint8Array[];
   readonly elapsedMs: number;
 }
 
-/** Libraries of functions. Texts are latin1. */
+/** Function libraries. Strings are latin1. */
 export interface FunctionsApi {
-  /** In the order in which they were loaded. */
+  /** In load order. */
   libraries(): Iterable<LibraryInfo>;
   /**
    * Loads a library.
-   * @param replaces whether it may take the place of one of its name
-   * @param isTimed whether its code may run only for a while: not when it comes from a file
-   * @returns its name @throws ReplyError; all is as it was then
+   * @param replaces whether it may replace a library of the same name
+   * @param isTimed whether its top-level code has a time limit; false when loading from a file
+   * @returns its name
+   * @throws ReplyError, leaving all libraries unchanged
    */
   load(source: string, replaces: boolean, isTimed: boolean): string;
-  /** @returns whether there was one */
+  /** @returns whether the library existed */
   delete(library: string): boolean;
   flush(): void;
-  /** All of them, as FUNCTION RESTORE reads it. */
+  /** Serializes all libraries as a payload for FUNCTION RESTORE. */
   dump(): Buffer;
-  /** @throws ReplyError; all is as it was then */
+  /** @throws ReplyError, leaving all libraries unchanged */
   restore(payload: Uint8Array, policy: 'flush' | 'append' | 'replace'): void;
-  /** Engines, and what they have. */
+  /** The engines with their library and function counts. */
   engines(): readonly { name: string; libraries: number; functions: number }[];
 }
 
@@ -84,10 +87,10 @@ export interface FunctionInfo {
   readonly flagNames: readonly string[];
 }
 
-/** Libraries that are loaded beside those in use. */
+/** A temporary set of libraries, loaded while the current ones stay in use. */
 export interface SpareFunctions {
-  /** @returns what is wrong with the library, if anything is */
+  /** @returns an error message if the library is invalid */
   loadFrom(code: Buffer): string | undefined;
-  /** Has them used from now on, in the place of the others. */
+  /** Replaces the current libraries with this set. */
   adopt(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * The server as commands see it: each part behind its own small interface. Commands import these
- * types and nothing else of src/server.
+ * The server as commands see it, with each component behind its own small interface. Commands
+ * import only src/server/api, nothing else from src/server.
  */
 
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -67,7 +67,7 @@ export interface ServerApi {
   readonly loading: LoadingApi;
   readonly propagation: PropagationApi;
   readonly replication: ReplicationApi;
-  /** Undefined: the server is no node of one. */
+  /** Undefined outside cluster mode. */
   readonly cluster: ClusterApi | undefined;
   readonly routes: SlotRoutes | undefined;
   readonly appendOnly: AppendOnlyApi;
@@ -79,15 +79,15 @@ export interface ServerApi {
   randomHex(bytes: number): string;
 }
 
-/** Counters of INFO stats and others; plain numbers, reset by CONFIG RESETSTAT. */
+/** The counters of INFO stats and other sections, which CONFIG RESETSTAT resets. */
 export interface ServerStats {
-  /** Zeroes all that CONFIG RESETSTAT resets. */
+  /** CONFIG RESETSTAT. */
   reset(): void;
   dirty(): number;
 }
 
 export interface InfoApi {
-  /** INFO's text for these section names (none: the default ones). */
+  /** Renders these INFO sections, or the default ones if none is given. */
   render(sections: readonly string[]): string;
 }
 
@@ -99,11 +99,11 @@ export interface ShutdownOptions {
 
 export interface Lifecycle {
   /**
-   * Ends the server as SHUTDOWN does: the process (or library instance) ends, and no reply is sent. If
-   * it can't end, the client is answered with an error, later.
+   * SHUTDOWN: stops the process (or library instance) without replying. If the shutdown fails, the
+   * client gets an error reply later.
    */
   shutdown(options: ShutdownOptions, client: ClientApi): void;
-  /** Gives a shutdown up that was asked for and has not begun. The client is answered, a little later. */
+  /** SHUTDOWN ABORT: cancels a pending shutdown. The client gets its reply slightly later. */
   abortShutdown(client: ClientApi): void;
 }
 
@@ -115,18 +115,18 @@ export type CrashCause =
   | { readonly kind: 'assertion'; readonly expression: string }
   | { readonly kind: 'out of memory'; readonly bytes: number };
 
-/** What DEBUG can switch. */
+/** The switches and actions of DEBUG. */
 export interface DebugSwitches {
   activeExpire: boolean;
   /** Whether the cron is stopped (DEBUG PAUSE-CRON). */
   cronPaused: boolean;
   /** Blocks the event loop. */
   sleep(ms: number): void;
-  /** Writes a bug report to the log and ends the process, as a bug would. */
+  /** Writes a bug report to the server log and ends the process, like a real crash. */
   crash(cause: CrashCause): void;
 }
 
-/** Names the allocator in INFO and reports. */
+/** The allocator name in INFO and reports. */
 export const ALLOCATOR = 'arena';
 
 export interface MemoryApi {
@@ -134,45 +134,48 @@ export interface MemoryApi {
   used(): number;
   peak(): number;
   resident(): number;
-  /** Bytes in use right after the start. */
+  /** Bytes in use right after startup. */
   startup(): number;
   /** Bytes of client buffers. */
   clients(): number;
-  /** All of it at one moment, and what it is used for. */
+  /** A consistent breakdown of memory usage. */
   report(): MemoryReport;
-  /** Gives memory back that is held for nothing, as far as that can be done at once. */
+  /** MEMORY PURGE: releases the unused memory that can be released immediately. */
   purge(): void;
 }
 
 export interface MemoryReport {
   readonly usedBytes: number;
   readonly peakBytes: number;
-  /** When that was, Unix ms. */
+  /** The time of the peak, Unix ms. */
   readonly peakMs: number;
   readonly peakPercent: number;
   readonly startupBytes: number;
   readonly residentBytes: number;
   readonly clientBytes: number;
-  /** Bytes that wait to be written to the append-only file. */
+  /** The size of the AOF buffer. */
   readonly aofBufferBytes: number;
-  /** Of the replication stream: up to `repl-backlog-size`, and what slow replicas need beyond that. */
+  /**
+   * The replication backlog up to `repl-backlog-size`. `replicaBytes` is the excess held for slow
+   * replicas.
+   */
   readonly backlogBytes: number;
   readonly replicaBytes: number;
-  /** Scripts that are cached. */
+  /** The number of cached scripts. */
   readonly scripts: number;
-  /** Bytes of cached scripts, and of functions. */
+  /** The memory of cached scripts. */
   readonly scriptBytes: number;
   readonly functionBytes: number;
-  /** Those that have keys. */
+  /** The non-empty databases. */
   readonly databases: readonly DatabaseMemory[];
   readonly keys: number;
-  /** All that is no data: startup, clients, scripts, tables. */
+  /** Everything except the dataset: startup memory, clients, scripts, hash tables. */
   readonly overheadBytes: number;
   readonly datasetBytes: number;
-  /** Of what was added since the start. */
+  /** The dataset's share of the memory added since startup. */
   readonly datasetPercent: number;
   readonly bytesPerKey: number;
-  /** Bytes given out, and those held for it, free blocks included. */
+  /** The allocated bytes. `activeBytes` also includes the allocator's free blocks. */
   readonly allocatedBytes: number;
   readonly activeBytes: number;
 }

@@ -1,13 +1,13 @@
-/** The slow log, as commands see it. */
+/** The slow log interface for commands. */
 
 export interface SlowLogEntry {
-  /** Counts up from 0 for the server's whole life, SLOWLOG RESET or not. */
+  /** Increases from 0 for the server's lifetime; SLOWLOG RESET does not reset it. */
   readonly id: number;
-  /** When it was noted, Unix seconds. */
+  /** When the entry was recorded, Unix seconds. */
   readonly timeSec: number;
-  /** Microseconds; bytes in a log of large requests or replies. */
+  /** Microseconds, or bytes in COMMANDLOG's lists of large requests and replies. */
   readonly cost: number;
-  /** The request, shortened where it is long, secrets redacted. */
+  /** The request, truncated if long, with secrets redacted. */
   readonly args: readonly Uint8Array[];
   readonly addr: string;
   /** The client's name, '' if it has none. */
@@ -16,7 +16,7 @@ export interface SlowLogEntry {
 
 export interface SlowLogApi {
   readonly length: number;
-  /** The newest entries, newest first, `count` of them at most. */
+  /** Up to `count` entries, newest first. */
   newest(count: number): readonly SlowLogEntry[];
   reset(): void;
 }

@@ -1,41 +1,45 @@
 /**
- * Client-side caching, as commands see it: CLIENT TRACKING, CACHING, TRACKINGINFO, GETREDIR.
+ * The interface for client-side caching: CLIENT TRACKING, CACHING, TRACKINGINFO, GETREDIR.
  *
  * Source: https://redis.io/docs/latest/develop/reference/client-side-caching/
  */
 import type { ClientApi } from './client.js';
 
-/** What CLIENT TRACKING ON is given. */
+/** The options of CLIENT TRACKING ON. */
 export interface TrackingOptions {
-  /** The client that gets the messages, by its number; 0: the client itself. */
+  /** The ID of the client that receives the invalidation messages; 0 for the client itself. */
   readonly redirect: number;
-  /** Told of every change of a key with one of the prefixes, whether it has read it or not. */
+  /**
+   * BCAST: invalidate every changed key that matches a prefix, whether or not the client read it.
+   */
   readonly isBcast: boolean;
-  /** The keys of a command are remembered only if CLIENT CACHING YES stands before it. */
+  /** OPTIN: a command's keys are tracked only after CLIENT CACHING YES. */
   readonly optin: boolean;
-  /** … unless CLIENT CACHING NO stands before it. */
+  /** OPTOUT: a command's keys are tracked except after CLIENT CACHING NO. */
   readonly optout: boolean;
-  /** Not told of what it changes itself. */
+  /** NOLOOP: no invalidations for the client's own changes. */
   readonly noLoop: boolean;
-  /** In broadcasting mode; none: all keys. */
+  /** The BCAST prefixes; empty for all keys. */
   readonly prefixes: readonly Uint8Array[];
 }
 
 export interface TrackingApi {
-  /** @throws ReplyError when the options do not fit each other, or what the client has set before */
+  /**
+   * @throws ReplyError if the options conflict with each other or with the client's current ones
+   */
   enable(client: ClientApi, options: TrackingOptions): void;
-  /** Off, if it was on. */
+  /** Turns tracking off, if it is on. */
   disable(client: ClientApi): void;
-  /** Whether messages can be sent to a client of this number. */
+  /** Whether the client with this ID exists and can receive invalidation messages. */
   canRedirect(id: number): boolean;
-  /** CLIENT CACHING: the next command's keys are the exception. The client must be tracking. */
+  /** CLIENT CACHING: opts the next command in or out. The client must have tracking on. */
   chooseNext(client: ClientApi): void;
 }
 
-/** What INFO tells. */
+/** The tracking figures of INFO. */
 export interface TrackingCounts {
   readonly clientCount: number;
-  /** Keys that are remembered, and for how many clients altogether. */
+  /** The number of tracked keys. `itemCount` is the number of (key, client) pairs. */
   readonly keyCount: number;
   readonly itemCount: number;
   readonly prefixCount: number;

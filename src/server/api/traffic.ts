@@ -1,7 +1,7 @@
-/** What is known of the sizes of requests and replies, as commands see it. */
+/** Request and reply size statistics, for COMMANDLOG and CLUSTER SLOT-STATS. */
 import type { SlowLogApi } from './slowlog.js';
 
-/** Sums over the commands of each slot. */
+/** Totals per slot. */
 export interface SlotCounters {
   readonly usec: Float64Array;
   readonly bytesIn: Float64Array;
@@ -11,6 +11,6 @@ export interface SlotCounters {
 export interface TrafficApi {
   readonly largeRequests: SlowLogApi;
   readonly largeReplies: SlowLogApi;
-  /** Undefined: nothing is counted. */
+  /** Undefined while slot statistics are disabled. */
   readonly slots: SlotCounters | undefined;
 }

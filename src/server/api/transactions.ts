@@ -1,5 +1,5 @@
 /**
- * Transactions, as commands see them: MULTI, EXEC, DISCARD, WATCH, UNWATCH.
+ * The interface for transactions: MULTI, EXEC, DISCARD, WATCH, UNWATCH.
  *
  * Source: https://redis.io/docs/latest/develop/interact/transactions/
  */
@@ -7,17 +7,17 @@ import type { Database } from '../../keyspace/database.js';
 import type { ClientApi } from './client.js';
 
 export interface TransactionsApi {
-  /** Begins to queue the client's commands. @throws ReplyError inside a transaction */
+  /** MULTI: starts queuing the client's commands. @throws ReplyError inside a transaction */
   begin(client: ClientApi): void;
-  /** Runs what is queued, and writes the reply. @throws ReplyError outside of a transaction */
+  /** EXEC: runs the queued commands and replies. @throws ReplyError outside a transaction */
   execute(client: ClientApi): void;
-  /** Forgets what is queued and watched. @throws ReplyError outside of a transaction */
+  /** DISCARD: drops the queue and unwatches all keys. @throws ReplyError outside a transaction */
   discard(client: ClientApi): void;
-  /** As `discard`, inside of a transaction or not. */
+  /** Like `discard`, but also allowed outside a transaction. */
   reset(client: ClientApi): void;
   /**
-   * Has the client's transaction fail if this key is changed before it is executed.
-   * @param isExpired whether the key is due and only still there
+   * WATCH: makes the client's next EXEC fail if this key changes first.
+   * @param isExpired whether the key has expired but is not deleted yet
    * @throws ReplyError inside a transaction
    */
   watch(client: ClientApi, db: Database, key: Uint8Array, isExpired: boolean): void;

@@ -1,23 +1,26 @@
-/** The cluster that this server is a node of, as commands see it. Changes are named like the commands that ask. */
+/**
+ * The cluster interface for commands. Methods that change state are named after their CLUSTER
+ * subcommands.
+ */
 import type { ClientApi } from '../client.js';
 import type { SlotMovesApi, SlotRange } from './slot-moves.js';
 
-/** The bus has a port of its own, by default so much above that of clients. */
+/** The default offset of the cluster bus port from the client port. */
 export const BUS_PORT_OFFSET = 10_000;
 
-/** Where a node is found. */
+/** The address of a node. */
 export interface NodeAddress {
   readonly id: string;
-  /** How it is to be named to clients; undefined: they are to use the host that they have asked. */
+  /** The endpoint announced to clients; undefined if they should use the host they connected to. */
   readonly endpoint: string | undefined;
   readonly ip: string;
-  /** Empty: there is none. */
+  /** Empty if there is none. */
   readonly hostname: string;
 }
 
-/** Slots that follow each other, with who serves them. */
+/** A contiguous slot range and the nodes that serve it. */
 export interface ServedRange extends SlotRange {
-  /** The master first. Ports are of the kind that the client uses. */
+  /** The master comes first. Ports are TLS or plain TCP, matching the client's connection. */
   readonly nodes: readonly (NodeAddress & { readonly port: number })[];
 }
 
@@ -28,7 +31,7 @@ export interface Shard {
 }
 
 export interface ShardNode extends NodeAddress {
-  /** 0: there is none. */
+  /** 0 if there is none. */
   readonly port: number;
   readonly tlsPort: number;
   readonly role: 'master' | 'replica';
@@ -36,47 +39,47 @@ export interface ShardNode extends NodeAddress {
   readonly health: 'online' | 'loading' | 'fail';
 }
 
-/** A connection with another node. */
+/** A cluster bus link to another node. */
 export interface LinkFacts {
   readonly isInbound: boolean;
   readonly nodeId: string;
   readonly createdUnixMs: number;
-  /** That wait to be sent. */
+  /** The size of the send buffer. */
   readonly queuedBytes: number;
 }
 
-/** How the cluster is, in numbers. */
+/** The figures of CLUSTER INFO. */
 export interface ClusterSummary {
   readonly isUp: boolean;
   readonly slotsAssigned: number;
-  /** Of these: whose owner answers, may have failed, has failed. */
+  /** The assigned slots by the state of their owner: OK, PFAIL, FAIL. */
   readonly slotsOk: number;
   readonly slotsPfail: number;
   readonly slotsFail: number;
   readonly knownNodes: number;
-  /** Masters that have slots. */
+  /** The number of masters that serve slots. */
   readonly size: number;
   readonly currentEpoch: number;
   readonly myEpoch: number;
-  /** Packets by type, with the names that CLUSTER INFO has for them. */
+  /** Message counts by type, named as in CLUSTER INFO. */
   readonly sent: Readonly<Record<string, number>>;
   readonly received: Readonly<Record<string, number>>;
-  /** Connections that were ended since too much waited to be sent. */
+  /** The number of links closed for exceeding the send buffer limit. */
   readonly linksOverLimit: number;
 }
 
-/** Functions that ask for a node by its id throw a ReplyError if there is none such. */
+/** Methods that take a node ID throw a ReplyError if the node is unknown. */
 export interface ClusterReports {
   readonly myId: string;
   readonly myShardId: string;
-  /** Bytes that connections with other nodes hold, and how many connections there are. */
+  /** The memory held by cluster bus links. */
   readonly linkBytes: number;
   readonly linkCount: number;
 
   summary(): ClusterSummary;
-  /** A line for each node, as CLUSTER NODES has them. */
+  /** The output of CLUSTER NODES. */
   nodes(client: ClientApi): string;
-  /** Such lines for the replicas of a master. */
+  /** The CLUSTER NODES lines of a master's replicas. */
   replicas(id: string, client: ClientApi): readonly string[];
   slots(client: ClientApi): readonly ServedRange[];
   shards(client: ClientApi): readonly Shard[];
@@ -85,7 +88,7 @@ export interface ClusterReports {
   hasOwner(slot: number): boolean;
 }
 
-/** What can't be done throws a ReplyError. */
+/** Methods throw a ReplyError if the operation is not possible. */
 export interface ClusterAdmin {
   meet(ip: string, port: number, busPort: number): void;
   forget(id: string): void;
@@ -93,17 +96,17 @@ export interface ClusterAdmin {
   failover(how: 'plain' | 'force' | 'takeover'): void;
   reset(isHard: boolean): void;
 
-  /** All of these slots, or none. */
+  /** Adds all of these slots or none. */
   addSlots(slots: readonly number[]): void;
   deleteSlots(slots: readonly number[]): void;
   flushSlots(): void;
-  /** SETSLOT: the slot is about to go to a node, or to come from it; is not on its way; is a node's. */
+  /** CLUSTER SETSLOT MIGRATING. The next three methods are IMPORTING, STABLE and NODE. */
   migrate(slot: number, id: string): void;
   import(slot: number, id: string): void;
   stabilize(slot: number): void;
   assign(slot: number, id: string): void;
 
-  /** @returns whether this node has another epoch than before */
+  /** @returns whether this node's config epoch changed */
   bumpEpoch(): boolean;
   setConfigEpoch(epoch: number): void;
 }
@@ -113,16 +116,16 @@ export type LinkDirection = 'to' | 'from' | 'all';
 export interface ClusterApi {
   readonly reports: ClusterReports;
   readonly moves: SlotMovesApi;
-  /** Makes changes, and has them saved and told. */
+  /** Applies changes, then saves and broadcasts the configuration. */
   change(run: (admin: ClusterAdmin) => void): void;
   /** @throws ReplyError */
   saveConfig(): void;
-  /** What is wrong and what to do, in sentences. */
+  /** Describes the cluster's problems and how to fix them, in sentences. */
   explain(): readonly string[];
-  /** Sends a message to the other nodes: to all, or to those of this shard. */
+  /** Forwards a Pub/Sub message over the bus: to all nodes, or only to this shard. */
   publish(channel: Uint8Array, message: Uint8Array, kind: 'channel' | 'shard'): void;
-  /** For tests: packets of the type with this number are lost. */
+  /** For tests: drops the bus packets with this type number. */
   dropPackets(type: number): void;
-  /** For tests: connections with a node end. @throws ReplyError */
+  /** For tests: closes the links to a node. @throws ReplyError */
   killLinks(id: string, direction: LinkDirection): void;
 }

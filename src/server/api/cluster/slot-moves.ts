@@ -1,20 +1,20 @@
-/** Whole slots that move from one node of a cluster to another, atomically, as commands see it. */
+/** The interface for atomic slot migration: moving whole slots between cluster nodes. */
 import type { ClientApi } from '../client.js';
 
-/** Slots that follow each other, both ends included. */
+/** A contiguous range of slots, inclusive at both ends. */
 export interface SlotRange {
   readonly from: number;
   readonly to: number;
 }
 
 export interface SlotOrder {
-  /** Unset: it gets a new one. */
+  /** Generated if unset. */
   readonly name?: string;
   readonly ranges: readonly SlotRange[];
   readonly targetId: string;
 }
 
-/** In Valkey's words. The last three are ends. */
+/** The states, as Valkey names them. The last three are final. */
 export type MoveState =
   | 'connecting'
   | 'snapshotting'
@@ -31,40 +31,45 @@ export interface MoveFacts extends SlotOrder {
   readonly name: string;
   readonly operation: 'EXPORT' | 'IMPORT';
   readonly sourceId: string;
-  /** Unix ms: of its begin, its last change of state, and the other node's last word. */
+  /** Unix ms of the start, the last state change, and the other node's last message. */
   readonly createdMs: number;
   readonly updatedMs: number;
   readonly ackedMs: number;
-  /** For how long commands have waited at the source. */
+  /** How long commands were paused at the source. */
   readonly pausedMs: number;
   readonly state: MoveState;
-  /** Why it has failed. */
+  /** The reason for the failure. */
   readonly message: string;
-  /** That wait to be sent. */
+  /** The bytes waiting to be sent. */
   readonly queuedBytes: number;
 }
 
-/** What can't be done throws a ReplyError. */
+/** Methods throw a ReplyError if the operation is not possible. */
 export interface SlotMovesApi {
-  /** Begins to send slots: all of these orders, or none. */
+  /** Starts exporting slots: all of these orders or none. */
   start(orders: readonly SlotOrder[]): void;
   cancel(): void;
-  /** At either end. @returns false: it is over, or too far for that */
+  /** Cancels a migration, on either node. @returns false if it has ended or is too far along */
   cancelOne(name: string): boolean;
-  /** Asks the owner of these slots to send them here. @returns the name of the move */
+  /** Asks the owner of these slots to send them here. @returns the name of the migration */
   requestImport(slots: readonly number[]): string;
-  /** Another node has asked so. */
+  /** Starts an export that another node requested with `requestImport`. */
   sendRequested(name: string, targetId: string, ranges: string): void;
-  /** Those under way and the last that have ended, the newest first. */
+  /** The running and the recently finished migrations, newest first. */
   all(): readonly MoveFacts[];
-  /** Refuses while any is under way: slots can't move key by key as well. */
+  /**
+   * Throws while a migration is running, since key-by-key migration cannot run at the same time.
+   */
   requireNone(): void;
 
-  /** The client is a node that is about to send slots. @returns how many replicas follow this node */
+  /** Starts an import from the source node `client`. @returns the number of this node's replicas */
   beginImport(client: ClientApi, name: string, sourceId: string, ranges: string): number;
-  /** All has come. The slots may be taken within so long. */
+  /** All data has arrived; this node may take over the slots within `withinMs`. */
   prepareImport(client: ClientApi, withinMs: number): void;
   finishImport(client: ClientApi, sourceEpoch: number): void;
-  /** The master's stream has brought a message. @returns whether it was about slots, and is for no client */
+  /**
+   * Handles a Pub/Sub message from the replication stream.
+   * @returns true if it was an internal message about slots, which clients must not receive
+   */
   hearMaster(channel: string, message: string): boolean;
 }

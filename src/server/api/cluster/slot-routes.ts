@@ -1,34 +1,39 @@
-/** Whose the slots of a cluster are: what has to be known to run a command or to send its client elsewhere. */
+/** Slot ownership in a cluster: what is needed to serve a command or redirect its client. */
 import type { ClientApi } from '../client.js';
 
-/** Who may use a slot's keys here without a further question. */
+/** Which clients may use a slot's keys on this node without further checks. */
 export const Served = { Nobody: 0, All: 1, Readers: 2 } as const;
 
 export interface SlotRoutes {
-  /** By slot, one of Served. */
+  /** A Served value for each slot. */
   readonly served: Uint8Array;
   /**
-   * Until when all this holds, by the monotonic clock. A process that has stood still for longer may have been
-   * replaced meanwhile.
+   * The monotonic time until which these routes are valid. A node whose process stalled beyond that
+   * may have been failed over meanwhile.
    */
   readonly validUntilMs: number;
   /** Whether the cluster is up. */
   readonly isUp: boolean;
-  /** False also while this node and another master both claim the slot, and neither has won. */
+  /** Also false while this node and another master both claim the slot and neither has won. */
   hasOwner(slot: number): boolean;
   isMine(slot: number): boolean;
-  /** Whether this is a replica of the slot's owner. */
+  /** Whether this node is a replica of the slot's owner. */
   isMasters(slot: number): boolean;
-  /** Whether the slot is on its way to another node, or from another to this one, key by key. */
+  /** Whether the slot is in the MIGRATING or IMPORTING state of a key-by-key migration. */
   isMigrating(slot: number): boolean;
   isImporting(slot: number): boolean;
-  /** Whether a command with these bits has to wait: the slot is being copied, or handed over. */
+  /**
+   * Whether a command with these bits must wait because the slot is being copied or handed over.
+   */
   holds(slot: number, bits: number): boolean;
   /** Whether any slot is held. */
   readonly isHolding: boolean;
-  /** `host:port` of the slot's owner, for a redirection; undefined: another node has taken its address. */
+  /**
+   * `host:port` of the slot's owner, for MOVED; undefined if another node has taken over its
+   * address.
+   */
   ownerAddress(slot: number, client: ClientApi): string | undefined;
-  /** `host:port` of the node that the slot is on its way to. */
+  /** `host:port` of the node that the slot is migrating to, for ASK. */
   targetAddress(slot: number, client: ClientApi): string;
 }
 
