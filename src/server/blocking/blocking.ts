@@ -1,22 +1,23 @@
 /**
- * Clients that wait for keys: BLPOP, BLMOVE, BZPOPMIN, XREAD BLOCK and their like.
+ * Clients blocked on keys: BLPOP, BLMOVE, BZPOPMIN, XREAD BLOCK and similar. Corresponds to
+ * blockForKeys and handleClientsBlockedOnKeys in Redis's blocked.c.
  *
- * A command that finds nothing has its client wait, with a copy of its request. When a key comes
- * that it waits for, its *whole command runs again*, as if it had been sent only now; so there is
- * one piece of code for taking an element, and whoever disconnects has not taken any.
+ * A command that finds no data blocks its client and keeps a copy of its request. When one of its
+ * keys becomes ready, the *whole command runs again*, as if it had just arrived. There is thus only
+ * one code path that pops an element, and a client that disconnects has consumed nothing.
  *
- *     LPUSH jobs x ──keyAdded──> "jobs" is ready     (nothing else happens inside the command)
- *     … the command is done ──serve──> BLPOP jobs of client 7 runs again: [jobs, x]
- *                                      BLMOVE jobs mail of client 9: nothing left, waits on
- *                                      … has a served command made other keys ready? serve them
- *     the client's next command runs
+ *     LPUSH jobs x ──keyAdded──> "jobs" is marked ready  (nothing else happens inside LPUSH)
+ *     … LPUSH has finished ──serve──> client 7's BLPOP jobs runs again: [jobs, x]
+ *                                     client 9's BLMOVE jobs mail finds nothing and stays blocked
+ *                                     … keys that these commands made ready are served too
+ *     the pushing client's next command runs
  *
- * Order: keys in the order in which they became ready, the clients of a key in the order in which
- * they came. A command that still finds nothing keeps its place and its deadline. All of that is
- * over before the command after the one that made the keys ready, and what the served commands
- * propagate follows what that one has propagated.
+ * Keys are served in the order in which they became ready, and the clients of a key in the order in
+ * which they blocked. A command that still finds nothing keeps its position and its timeout. All of
+ * this happens before the next command runs, and the served commands are propagated after the one
+ * that made the keys ready.
  *
- * A command that waits is counted once, when it is answered, with the time that all its runs took.
+ * A blocked command is counted once, when it replies, with the total time of all its runs.
  *
  * Source of the behaviour: https://redis.io/docs/latest/commands/blpop/ and blocked.c of Redis 7.2.
  */
@@ -48,33 +49,33 @@ export interface BlockingParts {
   readonly pauses: Pauses;
   readonly stats: Stats;
   readonly turn: Turn;
-  /** Something went wrong with this client alone. */
+  /** Handles an internal error that affects only this client. */
   failed(client: Client, error: unknown): void;
 }
 
-/** What a command of a group waits for: a key of another type doesn't wake it. */
+/** The value kinds that wake the commands of each group. A key of another type does not. */
 const KINDS_OF_GROUP: { readonly [group in CommandGroup]?: number } = {
   list: KindSet.List,
   'sorted-set': KindSet.Zset,
   stream: KindSet.Stream,
   module: KindSet.Module,
 };
-/** Of a command of another group, which is woken by deletions at most. */
+/** Commands of other groups are woken only by deletions, if at all. */
 const NO_KINDS = 0;
 
-/** One client's waiting. */
+/** The state of one client that is blocked on keys. */
 class KeyWaiting implements BlockReason, ResumedCommand, Waiting {
   readonly kind = 'keys';
   readonly deadlineMs: number | undefined;
   readonly onDeletion: boolean;
   readonly queues: KeyQueue<KeyWaiting>[] = [];
-  /** Kinds of values that wake it, as bits. */
+  /** The value kinds that wake it, as bits. */
   readonly kinds: number;
-  /** Time that the command's runs have taken, in microseconds. */
+  /** The total time of the command's runs, in microseconds. */
   usec = 0;
-  /** Whether the last run has found nothing. */
+  /** Whether the last run found no data. */
   waitsOn = true;
-  /** Whether it was not allowed to run again: the client's rights have changed. */
+  /** Whether the gate rejected the rerun, for example because the user's permissions changed. */
   isRefused = false;
   retry: TimerHandle | undefined = undefined;
 
@@ -117,15 +118,15 @@ class KeyWaiting implements BlockReason, ResumedCommand, Waiting {
 type Queue = KeyQueue<KeyWaiting>;
 
 export class Blocking implements BlockingApi {
-  /** By the number of the database. */
+  /** Keyed by database index. */
   private readonly queues = new Map<number, KeyQueues<KeyWaiting>>();
   private waitingClients = 0;
-  /** Queues to serve, in order. */
+  /** The queues of ready keys, in serving order. */
   private readonly ready: Queue[] = [];
-  /** Queues of which some clients must wait for the end of a pause, too. */
+  /** Queues with clients that could not be served because of a pause. */
   private readonly paused = new Set<Queue>();
   private isServing = false;
-  /** Whose command is being run again. */
+  /** The client whose command is being rerun. */
   private running: KeyWaiting | undefined = undefined;
   private readonly onReady = (queue: Queue) => {
     this.ready.push(queue);
@@ -136,27 +137,27 @@ export class Blocking implements BlockingApi {
     parts.pauses.onRelease = () => this.pauseEnded();
   }
 
-  /** Keys that somebody waits for. */
+  /** The number of keys that clients are blocked on. */
   get keyCount(): number {
     let count = 0;
     for (const { size } of this.queues.values()) count += size;
     return count;
   }
 
-  /** Keys whose going somebody waits for. */
+  /** The number of those keys whose deletion unblocks a client. */
   get onDeletionKeyCount(): number {
     let count = 0;
     for (const { onDeletionSize } of this.queues.values()) count += onDeletionSize;
     return count;
   }
 
-  // ---- waiting
+  // ---- blocking
 
   block(call: WaitingCall, wait: KeyWait): void {
     const { running } = this;
     const client = call.client as Client;
     const command = call.command as RegisteredCommand;
-    command.calls--; // once it is answered, it counts
+    command.calls--; // counted when it replies
     if (running !== undefined) {
       running.waitsOn = true;
       this.retryIn(running, wait.retryInMs);
@@ -169,7 +170,7 @@ export class Blocking implements BlockingApi {
     this.retryIn(waiting, wait.retryInMs);
   }
 
-  /** @param ms undefined: never */
+  /** @param ms undefined for no retry */
   private retryIn(waiting: KeyWaiting, ms: number | undefined): void {
     const { clock } = this.parts;
     if (waiting.retry !== undefined) clock.clearTimer(waiting.retry);
@@ -196,7 +197,7 @@ export class Blocking implements BlockingApi {
     return queues;
   }
 
-  /** Takes a client out of all its queues. */
+  /** Removes a client from all its queues. */
   leave(waiting: KeyWaiting): void {
     this.retryIn(waiting, undefined);
     for (const queue of waiting.queues) queue.leave(waiting);
@@ -205,7 +206,10 @@ export class Blocking implements BlockingApi {
     }
   }
 
-  /** Of these clients, those that wait for keys get an error instead, if there is one for them. */
+  /**
+   * Unblocks each of these clients that is blocked on keys and for which `errorFor` returns an
+   * error.
+   */
   refuse(
     clients: Iterable<ClientApi>,
     errorFor: (waiting: ResumedCommand) => string | undefined,
@@ -219,12 +223,12 @@ export class Blocking implements BlockingApi {
 
   // ---- serving
 
-  /** Whether keys are ready that clients wait for. */
+  /** Whether any key with blocked clients is ready. */
   get hasReady(): boolean {
     return this.ready.length > 0;
   }
 
-  /** Serves the clients whose keys are ready; to be called between two commands. */
+  /** Serves the clients blocked on ready keys. Call only between two commands. */
   serve(): void {
     const { ready } = this;
     if (this.isServing || this.parts.gate.has(ServerGate.Scripting)) return;
@@ -241,7 +245,7 @@ export class Blocking implements BlockingApi {
     }
   }
 
-  /** Clients that were not served for a pause may be now. */
+  /** Marks the queues that a pause held back as ready again. */
   private pauseEnded(): void {
     for (const queue of this.paused) queue.home.ready(queue);
     this.paused.clear();
@@ -250,7 +254,7 @@ export class Blocking implements BlockingApi {
   private serveQueue(queue: Queue): void {
     const { clock } = this.parts;
     clock.tick();
-    // Whoever comes while these are served has to wait for the next time.
+    // Clients that block during this loop wait for the next round.
     let left = queue.waiting.size;
     for (const waiting of queue.waiting) {
       if (left-- === 0) return;
@@ -259,7 +263,7 @@ export class Blocking implements BlockingApi {
       if (!waiting.onDeletion && ((waiting.kinds >>> kind) & 1) === 0) continue;
       if (this.isHeld(waiting)) this.paused.add(queue);
       else if (waitsForSnapshot(waiting.client.db, waiting.command, waiting.request)) {
-        // BLMOVE's destination, for example. The clients behind it keep their order.
+        // For example for BLMOVE's destination. Stopping here preserves the order of the queue.
         clock.defer(() => queue.home.ready(queue));
         return;
       } else this.reprocess(waiting);
@@ -285,12 +289,12 @@ export class Blocking implements BlockingApi {
     }
   }
 
-  /** Whether the command may not run now for a pause. */
+  /** Whether a pause keeps the command from running. */
   private isHeld({ command }: KeyWaiting): boolean {
     return this.parts.pauses.holds(command.bits);
   }
 
-  /** Counts a command that is done: served, or answered otherwise (its deadline, CLIENT UNBLOCK). */
+  /** Counts a finished command: served, timed out, or ended by CLIENT UNBLOCK. */
   count(waiting: KeyWaiting, failed: boolean): void {
     const { client, command, request, usec, waitsOn } = waiting;
     const { commandStats, stats } = this.parts;

@@ -1,33 +1,33 @@
 /**
- * Who waits for which key of one database, in order of arrival.
+ * The clients blocked on each key of one database, in FIFO order (`blocking_keys` in Redis).
  *
  *     hash of "jobs" ──> KeyQueue "jobs": BLPOP of client 7, BLMOVE of client 9, BLPOP of client 3
  *     hash of "mail" ──> KeyQueue "mail": BLPOP of client 7
  *
- * A queue exists while somebody is in it, and the database knows of its queues while there are any.
- * A write to a key that nobody waits for costs one hash and allocates nothing. Keys come from
- * strangers, so they are found by the keyspace's keyed hash.
+ * A queue exists only while it has clients, and the database references its queues only while there
+ * are any. A write to a key without blocked clients costs one hash and allocates nothing. Keys are
+ * untrusted input, so the keyspace's keyed hash is used.
  *
- * The queues stay with the database's number: after SWAPDB they look at the other's keys.
+ * The queues belong to the database index: after SWAPDB they refer to the swapped-in keys.
  */
 import { sameBytes } from '../../datastructs/memory/move-bytes.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyWaiters } from '../../keyspace/key-waiters.js';
 
-/** One that waits. */
+/** A blocked client. */
 export interface Waiting {
-  /** Whether the going of a key matters to it, too. */
+  /** Whether deleting a key also wakes it. */
   readonly onDeletion: boolean;
 }
 
 export class KeyQueue<W extends Waiting> {
-  /** In order of arrival (a Set keeps it, and lets anyone leave at once). */
+  /** In arrival order. A Set preserves that and removes any member in O(1). */
   readonly waiting = new Set<W>();
-  /** How many of them look at deletions. */
+  /** The number of clients that a deletion wakes. */
   onDeletion = 0;
-  /** Whether it is to be served already. */
+  /** Whether the queue is already scheduled to be served. */
   isReady = false;
-  /** Another key with the same hash. */
+  /** The next queue whose key has the same hash. */
   next: KeyQueue<W> | undefined = undefined;
 
   constructor(
@@ -36,7 +36,7 @@ export class KeyQueue<W extends Waiting> {
     readonly hash: number,
   ) {}
 
-  /** The kind of what the key holds now; 0 for nothing, or something that is due. */
+  /** The kind of the key's current value; 0 if it is missing or expired. */
   kind(nowMs: number): number {
     const { db } = this.home;
     const e = db.find(this.key, 0, this.key.length, this.hash);
@@ -52,24 +52,24 @@ export class KeyQueue<W extends Waiting> {
 }
 
 export class KeyQueues<W extends Waiting> implements KeyWaiters<Database> {
-  /** Keys that somebody waits for. */
+  /** The number of keys that clients are blocked on. */
   size = 0;
   private readonly byHash = new Map<number, KeyQueue<W>>();
 
-  /** @param onReady told once of a queue that is to be served */
+  /** @param onReady called once when a queue becomes ready */
   constructor(
     public db: Database,
     private readonly onReady: (queue: KeyQueue<W>) => void,
   ) {}
 
-  /** Keys whose going matters to somebody. */
+  /** The number of keys whose deletion wakes a client. */
   get onDeletionSize(): number {
     let count = 0;
     for (const queue of this.all()) if (queue.onDeletion > 0) count++;
     return count;
   }
 
-  /** Puts one at the end of a key's queue, if it is not in it. @returns the queue */
+  /** Appends a client to a key's queue, unless it is already there. @returns the queue */
   enter(one: W, key: Uint8Array, off: number, len: number): KeyQueue<W> {
     const queue =
       this.find(key, off, len) ?? this.create(Buffer.from(key.subarray(off, off + len)));
@@ -79,7 +79,7 @@ export class KeyQueues<W extends Waiting> implements KeyWaiters<Database> {
     return queue;
   }
 
-  /** Forgets a queue that is empty. */
+  /** Removes an empty queue. */
   remove(queue: KeyQueue<W>): void {
     const { byHash, db } = this;
     const first = byHash.get(queue.hash)!;
@@ -117,7 +117,7 @@ export class KeyQueues<W extends Waiting> implements KeyWaiters<Database> {
     }
   }
 
-  /** Has a queue served after the present command. */
+  /** Schedules a queue to be served after the current command. */
   ready(queue: KeyQueue<W>): void {
     if (queue.isReady) return;
     queue.isReady = true;

@@ -1,4 +1,7 @@
-/** Long reads take turns: one slice of one of them in each turn of the event loop, however many there are. */
+/**
+ * Runs long read-only commands in time slices (api/long-reads.ts). They are served round-robin:
+ * each turn of the event loop runs one slice of one command, however many are waiting.
+ */
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Work } from '../../datastructs/work.js';
@@ -25,7 +28,9 @@ export interface LongReadsParts {
   readonly clock: Clock;
   readonly config: Config;
   readonly resumed: ResumedCommands;
-  /** Whether nobody may see the data: a script or a load is in the middle of changing them. */
+  /**
+   * Whether reads must wait because a suspended script or a load has left the data half changed.
+   */
   mustWait(): boolean;
 }
 
@@ -51,7 +56,7 @@ class LongRead implements BlockReason, ResumedCommand {
 }
 
 export class LongReads implements LongReadsApi {
-  /** The first is next. */
+  /** In round-robin order. */
   private readonly waiting = new Set<LongRead>();
   private isScheduled = false;
   /** The writer of the last `reply`. It is reused, since a new one allocates a block of 256 KB. */
@@ -106,7 +111,7 @@ export class LongReads implements LongReadsApi {
     this.schedule();
   }
 
-  /** @returns whether it has replied */
+  /** Runs one slice. @returns whether the command has replied */
   private slice(read: LongRead): boolean {
     const { call, clock, resumed } = this.parts;
     const begin = clock.micros();

@@ -1,21 +1,21 @@
 /**
- * All pauses in one table: for each purpose, what has to wait and until when.
+ * All active pauses, one row per purpose (Redis's pauseActions).
  *
- *     purpose     what waits        until
- *     client      writes, or all    the time that CLIENT PAUSE was given, or CLIENT UNPAUSE
- *     shutdown    all               the data can't be saved, and the server goes on
- *     migration   writes            the target has answered
- *     slot export  eviction         the slot is copied; commands for it are the router's business
- *     slot import  eviction         the slots are this node's, or are not to come
- *     script      eviction          it is done; what commands do meanwhile is the gate's business
- *     loading     eviction          the data are there; likewise
- *     failover    writes            it is over, or has taken too long
- *     replica     expiry            the server is a master again
- *     slow replica  writes          a moment has passed, in which it has taken some
+ *     purpose       pauses           until
+ *     client        writes or all    the CLIENT PAUSE timeout, or CLIENT UNPAUSE
+ *     shutdown      writes or all    the shutdown fails or is aborted
+ *     migration     writes           the MIGRATE target has replied
+ *     slot export   eviction         the slot is copied; the router holds its commands
+ *     slot import   eviction         the import succeeds or fails
+ *     script        eviction         the script ends; the gate handles commands meanwhile
+ *     loading       eviction         the dataset is loaded; the gate handles commands meanwhile
+ *     failover      writes           the failover ends or times out
+ *     replica       expiry           the server is a master again
+ *     slow replica  writes           a short delay has let the replica read some output
  *
- * Who waits for more waits for all that is weaker, too: expiry < eviction < writes < all. So the
- * strongest pause says what holds. It is worked out when a pause begins or ends, and put where it is
- * asked for: the gate's bit, and `Keyspace.expiryHeld`. Another reason to pause is another row.
+ * Each level includes the weaker ones: expiry < eviction < writes < all. The strongest pause is
+ * computed whenever a pause starts or ends, and cached where it is checked: in the gate bit and in
+ * `Keyspace.expiryHeld`. A new reason to pause is just another row.
  *
  * Source of the behaviour: https://redis.io/docs/latest/commands/client-pause/
  */
@@ -27,13 +27,13 @@ import type { Pause, PausePurpose, PausesApi } from '../api/pauses.js';
 import { type Gate, type PauseGate, ServerGate } from '../execution/gate.js';
 import type { ServerPart } from '../part.js';
 
-/** What can wait, the weakest first. */
+/** The pause levels, weakest first. */
 const Level = { nothing: 0, expiry: 1, eviction: 2, writes: 3, replicas: 3, all: 4 } as const;
 
 interface Row {
-  /** Of Level. */
+  /** A Level value. */
   readonly level: number;
-  /** Infinity: until it is ended. */
+  /** Infinity if the pause lasts until it is ended. */
   readonly untilMs: number;
   readonly timer: TimerHandle | undefined;
 }
@@ -44,7 +44,7 @@ export interface PausesParts {
   readonly keyspace: Keyspace;
 }
 
-/** A client whose command has to come again when a pause has ended. */
+/** A client whose command is postponed until a pause ends. */
 class PausedClient implements BlockReason {
   readonly kind = 'pause';
 
@@ -67,10 +67,10 @@ class PausedClient implements BlockReason {
 }
 
 export class Pauses implements PausesApi, PauseGate, ServerPart {
-  /** Told when commands that have waited may come again. */
+  /** Called when postponed commands may be retried. */
   onRelease: () => void = () => {};
   private readonly rows = new Map<PausePurpose, Row>();
-  /** The strongest row's. */
+  /** The level of the strongest active pause. */
   private level: number = Level.nothing;
   private readonly paused = new Set<PausedClient>();
 
@@ -118,7 +118,7 @@ export class Pauses implements PausesApi, PauseGate, ServerPart {
     return this.level >= Level[what];
   }
 
-  /** Puts what holds where it is asked for. */
+  /** Recomputes the level and updates the gate and the keyspace. */
   private apply(): void {
     const { gate, keyspace } = this.parts;
     this.level = Level.nothing;
@@ -133,19 +133,21 @@ export class Pauses implements PausesApi, PauseGate, ServerPart {
     return this.level === Level.all || (this.isPaused('writes') && (bits & MAY_CHANGE) !== 0);
   }
 
-  /** A command of this client has to wait; it comes again when a pause has ended. */
+  /** Postpones the client's command until a pause ends. */
   hold(client: ClientApi): void {
     const paused = new PausedClient(client, this);
     this.paused.add(paused);
     client.block(paused);
   }
 
-  /** The client waits no more, or is gone. */
+  /** Called when the client is unblocked or disconnects. */
   forget(paused: PausedClient): void {
     this.paused.delete(paused);
   }
 
-  /** Whether Redis would do nothing else until the pause has ended, not even see that a client goes. */
+  /**
+   * Whether Redis would block entirely during this pause, and so not notice a client's half-close.
+   */
   get isBusy(): boolean {
     return this.rows.has('migration') || this.rows.has('script');
   }

@@ -1,9 +1,8 @@
 /**
- * All commands of one server, built from their declarations.
+ * The command table of one server, built from the declarations (populateCommandTable in Redis).
  *
- * What follows from a declaration is worked out once, here: limits of the number of arguments, the
- * flags as bits, the ACL categories, where keys stand. The commands' counters live here
- * as well, so that servers in one process do not share them.
+ * Derived data is computed once, here: arity bounds, flag bits, ACL categories and key positions.
+ * The command statistics are stored here too, so that servers in one process do not share them.
  *
  * `find` and `findSubcommand` are on every request's path and allocate nothing (see NameTable).
  */
@@ -19,22 +18,26 @@ import { legacyKeyRange } from '../api/keys.js';
 import { LatencyHistogram } from './latency-histogram.js';
 import { NameTable } from './name-table.js';
 
-/** In `sampleUsec`: no call has been timed yet. (A fraction, so that the field is a double.) */
+/**
+ * The `sampleUsec` before any call is timed. A fraction, so that V8 stores the field as a double.
+ */
 const NOT_TIMED = -0.5;
-/** No request has so many arguments. */
+/** An argument count that no request reaches. */
 const ARGS_MAX = 0x7fffffff;
-/** Longest part of an unknown subcommand's name that is quoted back. */
+/** The maximum length of an unknown subcommand's name in the error message. */
 const QUOTED_NAME_MAX = 128;
-/** Commands that run at once inside of a transaction. */
+/** Commands that run immediately inside a transaction. */
 const NEVER_QUEUED = new Set(['exec', 'discard', 'multi', 'watch', 'quit', 'reset']);
-/** In Redis these may have to free a big value; here that takes no time. */
+/**
+ * Redis does not flag these `fast`, as they may free a large old value. Here that takes no time.
+ */
 const FAST_IF_SHORT = new Set(['set', 'setex', 'psetex']);
-/** They follow from a declaration alone, so all servers of a process have the same lists. */
+/** Categories depend only on the declaration, so all servers in a process share the arrays. */
 const CATEGORIES_OF = new WeakMap<CommandSpec, readonly string[]>();
 
 export class CommandTable implements CommandTableApi {
   private commands: RegisteredCommand[];
-  /** All commands and subcommands by id, whatever `rename-command` has taken away. */
+  /** All commands and subcommands by ID, including those removed by `rename-command`. */
   readonly everything: readonly RegisteredCommand[];
   readonly modules: readonly ModuleName[];
   private readonly originals: ReadonlyMap<string, RegisteredCommand>;
@@ -56,12 +59,14 @@ export class CommandTable implements CommandTableApi {
     return this.commands;
   }
 
-  /** A top-level command by the bytes of its name, in any case. */
+  /** Looks up a top-level command by the bytes of its name, case-insensitively. */
   find(buf: Uint8Array, off: number, len: number): RegisteredCommand | undefined {
     return this.names.find(buf, off, len);
   }
 
-  /** A subcommand of `parent` (which has some) by the bytes of its own word, in any case. */
+  /**
+   * Looks up a subcommand of the container `parent` by the bytes of its name, case-insensitively.
+   */
   findSubcommand(
     parent: Command,
     buf: Uint8Array,
@@ -75,16 +80,15 @@ export class CommandTable implements CommandTableApi {
     return within(name, (top) => this.names.get(top));
   }
 
-  /** As `byName`, whatever `rename-command` has made of the names: for propagation and AOF. */
+  /** Like `byName`, but ignores `rename-command`. Used for propagation and the AOF. */
   byOriginalName(name: string): RegisteredCommand | undefined {
     return within(name, (top) => this.originals.get(lowerAscii(top)));
   }
 
   /**
-   * Has a top-level command answer to another name (`rename-command`); it keeps its own in reports.
-   * Names have one character per byte.
-   * @param to the new name, '' for none: the command is gone
-   * @returns an error text, if there is no `from` or `to` is taken
+   * Implements `rename-command`. The command keeps its original name in reports. Names are latin1.
+   * @param to the new name, or '' to remove the command
+   * @returns an error message if `from` does not exist or `to` is taken
    */
   rename(from: string, to: string): string | undefined {
     const command = this.names.get(from);
@@ -101,7 +105,7 @@ export class CommandTable implements CommandTableApi {
     for (const command of this.everything) command.resetStats();
   }
 
-  /** Has these commands pass the gate, and others only when it has a reason of its own. */
+  /** Sends the matching commands through the gate even while no gate bit is set. */
   guard(isGuarded: (command: Command) => boolean): void {
     for (const command of this.everything) {
       const isClosed = command.prepare !== undefined || isGuarded(command);
@@ -110,7 +114,7 @@ export class CommandTable implements CommandTableApi {
   }
 }
 
-/** One class for commands of all kinds, so that the code that runs them stays monomorphic. */
+/** A single class for all commands, so that the dispatch code stays monomorphic. */
 export class RegisteredCommand implements Command {
   readonly spec: CommandSpec;
   readonly fullName: string;
@@ -120,13 +124,15 @@ export class RegisteredCommand implements Command {
   readonly run: (call: Call) => void;
   readonly minArgs: number;
   readonly maxArgs: number;
-  /** With so many arguments it may run without passing the gate: `minArgs`, or ARGS_MAX. */
+  /**
+   * The minimum argument count for the fast path: `minArgs`, or ARGS_MAX to force the slow path.
+   */
   openFrom: number;
   readonly prepare: CommandSpec['prepare'];
   readonly bits: number;
-  /** Whether a short request takes constant time here, though Redis does not call it `fast`. */
+  /** Whether a short request takes constant time here, although Redis does not flag it `fast`. */
   readonly isFastIfShort: boolean;
-  /** Whether it waits for EXEC inside of a transaction. */
+  /** Whether MULTI queues it. */
   readonly isQueued: boolean;
   readonly keyFirst: number;
   readonly keyLast: number;
@@ -135,20 +141,23 @@ export class RegisteredCommand implements Command {
   readonly memberStep: number;
   readonly movableKeys: boolean;
   readonly categories: readonly string[];
-  /** Its number among all commands and subcommands of this server, from 0 on. */
+  /** Its zero-based index among all commands and subcommands of this server. */
   id = 0;
   calls = DOUBLE_FIELD;
   usec = DOUBLE_FIELD;
   rejected = 0;
   failed = 0;
   private histogram: LatencyHistogram | undefined = undefined;
-  /** Calls that were charged `sampleUsec`, and are not in the histogram yet: that is far away in memory. */
+  /**
+   * Calls charged `sampleUsec` but not yet added to the histogram, which would cost a cache miss
+   * each.
+   */
   unrecorded = 0;
-  /** What the last call that was timed took, in microseconds; negative: none yet. */
+  /** The duration of the last timed call, in microseconds; negative if there is none yet. */
   sampleUsec = NOT_TIMED;
-  /** Calls until the next is timed. */
+  /** The number of calls until the next timed one. */
   untilSample = 0;
-  /** Calls since it was last charged with time that were refused or queued. */
+  /** Calls that were rejected or queued since the command was last charged time. */
   notRun = 0;
 
   constructor(spec: CommandSpec, parent: Command | undefined) {
@@ -196,7 +205,7 @@ export class RegisteredCommand implements Command {
     return this.histogram;
   }
 
-  /** From now on, calls that are not timed are charged so much. */
+  /** Sets the duration charged to untimed calls from now on. */
   setSample(usec: number): void {
     if (this.unrecorded > 0) this.recordLatency(this.sampleUsec, this.unrecorded);
     this.unrecorded = 0;
@@ -214,7 +223,9 @@ export class RegisteredCommand implements Command {
   }
 }
 
-/** The error for a second word that is no subcommand of the first, which may have been renamed. */
+/**
+ * The unknown-subcommand error. It quotes the request, since the container may have been renamed.
+ */
 export function unknownSubcommand(args: Args): ReplyError {
   return new ReplyError(
     `ERR unknown subcommand '${untilNul(args.text(1)).slice(0, QUOTED_NAME_MAX)}'. ` +
@@ -222,7 +233,7 @@ export function unknownSubcommand(args: Args): ReplyError {
   );
 }
 
-/** What a container runs when no subcommand matched. */
+/** The handler of a container when no subcommand matched. */
 function refuseSubcommand(call: Call): void {
   throw unknownSubcommand(call.args);
 }
@@ -237,7 +248,7 @@ function within(
   return find(name.slice(0, bar))?.subcommandNames?.get(name.slice(bar + 1));
 }
 
-/** Bits of the flags that are asked for while a command runs. */
+/** Converts flags to CommandBit bits. */
 export function commandBits(flags: readonly CommandFlag[]): number {
   let bits = 0;
   for (const flag of flags) bits |= FLAG_BITS[flag] ?? 0;
@@ -318,8 +329,8 @@ const GROUP_CATEGORIES: Partial<Record<CommandGroup, string>> = {
 };
 
 /**
- * A command's ACL categories: what it declares, its group's (unless it is a mere container, or takes
- * it back with `-name`), and those of its flags.
+ * A command's ACL categories: the declared ones, those implied by its flags, and its group's
+ * (unless it is only a container or removes that with `-name`).
  */
 export function commandCategories(spec: CommandSpec): readonly string[] {
   const declared = spec.categories ?? [];
@@ -328,7 +339,7 @@ export function commandCategories(spec: CommandSpec): readonly string[] {
   if (ofGroup !== undefined && !declared.includes(`-${ofGroup}`)) found.add(ofGroup);
   const has = (flag: CommandFlag) => spec.flags.includes(flag);
   if (has('write')) found.add('write');
-  // Scripts are no reads, even those that may not write.
+  // Script commands are not in @read, even the read-only ones.
   if (has('readonly') && !found.has('scripting')) found.add('read');
   if (has('admin')) found.add('admin').add('dangerous');
   if (has('pubsub')) found.add('pubsub');

@@ -1,14 +1,14 @@
 /**
- * How long a command's calls took, as a histogram: INFO latencystats and LATENCY HISTOGRAM.
+ * A histogram of a command's latencies, for INFO latencystats and LATENCY HISTOGRAM.
  *
- * Values are nanoseconds from 1 to a second, kept to two significant digits, with the bucket limits
- * of HdrHistogram, so that percentiles print as Redis prints them (1 µs is reported as 1.003). A
- * value's bucket is its power of two and the 7 bits behind the leading one:
+ * Values range from 1 ns to 1 s and are kept to two significant digits. The bucket boundaries are
+ * those of HdrHistogram, so percentiles print as in Redis (1 µs is reported as 1.003). A value's
+ * bucket is given by its power of two and the 7 bits after the leading one:
  *
  *     group 0: 0 … 255 in steps of 1      group 1: 256 … 511 in steps of 2      group 2: steps of 4 …
  *
- * Each group's counters are made when a value first falls into it: a command that always takes some
- * microseconds has three groups, 3 KiB.
+ * A group's counters are allocated on first use. A command that always takes a few microseconds
+ * needs three groups, 3 KiB.
  *
  * Source: http://hdrhistogram.org
  */
@@ -19,12 +19,12 @@ const HALF = 128;
 const MAX_NANOS = 1_000_000_000;
 /** Groups up to 2^30 ns. */
 const GROUPS = 23;
-/** Steps of the cumulative form, as powers of two of nanoseconds. */
+/** The range of the cumulative steps, as powers of two of nanoseconds. */
 const FIRST_STEP = 10;
 const LAST_STEP = 30;
 
 export class LatencyHistogram implements LatencyHistogramApi {
-  /** Values recorded. */
+  /** The number of recorded values. */
   count = 0;
   private readonly groups: (Float64Array | undefined)[] = new Array<undefined>(GROUPS).fill(
     undefined,
@@ -43,7 +43,7 @@ export class LatencyHistogram implements LatencyHistogramApi {
     this.count += times;
   }
 
-  /** @returns microseconds; the upper limit of the bucket in which that share of calls is reached */
+  /** @returns the upper bound, in microseconds, of the bucket that contains the percentile */
   percentile(percentile: number): number {
     const share = Math.min(percentile, 100) / 100;
     const wanted = Math.max(Math.floor(share * this.count + 0.5), 1);
@@ -56,8 +56,8 @@ export class LatencyHistogram implements LatencyHistogramApi {
   }
 
   /**
-   * Calls that took at most about 1 µs, 2 µs, 4 µs … (a power of two of nanoseconds, to the end of
-   * its bucket), where there are more than at the step before.
+   * The number of calls that took at most about 1 µs, 2 µs, 4 µs … (a power of two of nanoseconds,
+   * rounded up to the end of its bucket). Steps that add no calls are omitted.
    */
   cumulative(): { usec: number; count: number }[] {
     const steps: { usec: number; count: number }[] = [];
@@ -79,7 +79,7 @@ export class LatencyHistogram implements LatencyHistogramApi {
     return steps;
   }
 
-  /** Buckets that are not empty, from the fastest on. */
+  /** The non-empty buckets, in ascending order. */
   *buckets(): Generator<{ lowest: number; highest: number; count: number }> {
     for (let group = 0; group < GROUPS; group++) {
       const counters = this.groups[group];
@@ -95,7 +95,7 @@ export class LatencyHistogram implements LatencyHistogramApi {
   }
 }
 
-/** 0 for values below 256, from there on one more for each power of two. */
+/** 0 for values below 256, then one more for each power of two. */
 function groupOf(nanos: number): number {
   return 24 - Math.clz32(nanos | (2 * HALF - 1));
 }

@@ -1,21 +1,20 @@
 /**
- * Words in any case, looked up by their bytes: command and subcommand names.
+ * A case-insensitive lookup table for command and subcommand names, searched by raw bytes.
  *
- * An open hash table. The hash takes the length and four of the bytes (at a quarter, in the middle
- * and at both ends, with bit 5 set, so that case doesn't matter), which tells all of Redis's command names apart
- * but a handful; the candidate is then compared byte by byte. A name that is not there costs the
- * same as one that is.
+ * It uses open addressing. The hash combines the length and four bytes (both ends, the first
+ * quarter and the middle, with bit 5 set to ignore case), which distinguishes all but a handful of
+ * Redis's command names. A candidate is then compared byte by byte. A miss costs the same as a hit.
  *
- * `find` allocates nothing: it runs once per request (some 12 ns; guarded by `npm run bench`).
+ * `find` runs once per request and allocates nothing (about 12 ns; guarded by `npm run bench`).
  */
 import { lowerAscii } from '../../text/ascii-case.js';
 
 const SMALL_A = 97;
 const SMALL_Z = 122;
-/** What a small letter has more than its capital. */
+/** The difference between a lower-case ASCII letter and its upper case. */
 const CASE = 32;
 const MULTIPLIER = 0x9e3779b1 | 0;
-/** Free slots per name, so that chains stay short. */
+/** Slots per name, to keep probe sequences short. */
 const SPACE = 4;
 
 export class NameTable<T> {
@@ -23,11 +22,11 @@ export class NameTable<T> {
   private keys = new Int32Array(SPACE);
   private offs = new Int32Array(SPACE);
   private values: (T | undefined)[] = [];
-  /** All names, small letters in even places and capitals in odd ones. */
+  /** All names, with each character in lower case at even offsets and in upper case at odd ones. */
   private bytes = new Uint8Array(0);
   private shift = 30;
 
-  /** @param entries names and values; names of one character per byte */
+  /** @param entries pairs of a latin1 name and its value */
   constructor(entries: Iterable<readonly [string, T]> = []) {
     for (const [name, value] of entries) this.entries.set(lowerAscii(name), value);
     this.build();
@@ -43,12 +42,12 @@ export class NameTable<T> {
     this.build();
   }
 
-  /** By a whole string, for callers in no hurry. */
+  /** Lookup by string, for callers off the hot path. */
   get(name: string): T | undefined {
     return this.entries.get(lowerAscii(name));
   }
 
-  /** By bytes; hot. */
+  /** Lookup by bytes, on the hot path. */
   find(buf: Uint8Array, off: number, len: number): T | undefined {
     const key = nameKey(buf, off, len);
     const { keys } = this;
@@ -109,7 +108,7 @@ export class NameTable<T> {
   }
 }
 
-/** Never 0, which is an empty slot. */
+/** The hash key of a name. Never 0, which marks an empty slot. */
 function nameKey(buf: Uint8Array, off: number, len: number): number {
   return (
     buf[off]! |

@@ -1,6 +1,6 @@
 /**
- * Gives keys the access clock that `maxmemory-policy` needs: when a key was last used, or how often
- * (see keyspace/access-clock.ts).
+ * Selects the access clock that `maxmemory-policy` needs: last access (LRU), last modification
+ * (LRM) or access frequency (LFU). See keyspace/access-clock.ts.
  */
 
 import {
@@ -25,7 +25,7 @@ export interface AccessClockParts {
   readonly random: () => number;
 }
 
-/** Sets the clock up. @returns what the cron is to call: it tells the keyspace the time */
+/** Sets up the access clock. @returns the cron task that advances the keyspace's clock */
 export function followAccessClock(parts: AccessClockParts): () => void {
   const { call, clock, config, keyspace, random } = parts;
   const { values } = config;

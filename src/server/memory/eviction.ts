@@ -1,22 +1,23 @@
 /**
- * Keeps memory within `maxmemory`: before a command runs, keys are evicted until it is.
+ * Enforces `maxmemory` by evicting keys before a command runs. Corresponds to performEvictions in
+ * Redis's evict.c.
  *
- * What counts is what data, tables and client buffers hold, not what Node.js itself takes; and not
- * what the keys' changes are waiting in on their way to disk and to replicas, since evicting makes
- * more of that.
+ * The limit covers data, tables and client buffers. It excludes the memory of Node.js itself, and
+ * the AOF and replica buffers, because evicting would only make those grow.
  *
- * One command is not held up for long: after a time limit (`maxmemory-eviction-tenacity`) the command
- * runs and evicting goes on between turns. Where nothing can be evicted, commands that need memory are
- * refused.
+ * Eviction delays a command by at most the time limit of `maxmemory-eviction-tenacity`. Then the
+ * command runs and eviction continues between turns. If nothing can be evicted, commands that need
+ * memory are rejected.
  *
- * While there is room this costs nothing: the keyspace's meter sounds as soon as it counts more than the
- * limit, and only then ServerGate.MemoryLimited is set, until enough has gone. Clients' buffers are not in
- * the meter; they are summed up by the cron, when much comes in that is no whole request yet, and, once
- * memory is above the limit, before each command (once in a millisecond). What they take lowers the
- * meter's limit. So replies that wait for a slow client may be seen 100 ms late. Redis counts them at once,
- * from the moment they are written; but a reply's bytes pass through the turn's buffer, the client's queue
- * and Node's stream, and to count them at each of these would cost every command, not only those of a
- * server with a limit.
+ * Below the limit there is no overhead. The keyspace's meter calls back when it exceeds its limit,
+ * and ServerGate.MemoryLimited is set only from then until enough is freed.
+ *
+ * Client buffers are not in the meter; their total is subtracted from the meter's limit. That total
+ * is recomputed by the cron, when query buffers grow a lot, and before each command (at most once
+ * per millisecond) while memory is over the limit. Output for a slow client may therefore be
+ * noticed 100 ms late. Redis counts it immediately, but here a reply passes through the turn's
+ * buffer, the client's queue and Node's stream, and accounting at each step would slow every
+ * command, even without `maxmemory`.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { Evictor } from '../../keyspace/eviction/evictor.js';
@@ -29,49 +30,52 @@ export interface EvictionParts {
   readonly config: Config;
   readonly gate: Gate;
   readonly keyspace: Keyspace;
-  /** What counts beside the keyspace's: clients' buffers, as they were last summed up. */
+  /** The memory counted besides the keyspace: the last computed total of client buffers. */
   clientBytes(): number;
-  /** Has them summed up anew. */
+  /** Recomputes that total. */
   sample(): void;
-  /** The same, unless that was a moment ago. @param now ms of a clock that never goes back */
+  /** Like `sample`, unless it ran very recently. @param now monotonic ms */
   refresh(now: number): void;
-  /** Whether keys must not be evicted now: a script waits, clients are paused, data is loaded. */
+  /** Whether eviction is paused: by a suspended script, CLIENT PAUSE or loading. */
   isHeld(): boolean;
   latency: { add(event: 'eviction-cycle', ms: number): void };
-  /** Has what was removed so far passed on, by itself. */
+  /** Propagates the evictions so far, separately from any command. */
   propagatePending(): void;
   defer(go: () => void): void;
-  /** Sends what clients are due. */
+  /** Flushes the clients' pending output. */
   sendPending(): void;
 }
 
-/** Clients' buffers are summed up again when new ones for their requests come to so many bytes. */
+/** Client buffers are recounted each time new query buffers add up to this many bytes. */
 const INPUT_NOTED = 64 * 1024;
-/** Between two looks at the clock. */
+/** The number of keys evicted between two clock reads. */
 const KEYS_AT_ONCE = 16;
-/** A tenacity of up to this is so many times 50 microseconds … */
+/** Up to this tenacity, the time limit is 50 microseconds per step. */
 const LINEAR_TENACITY = 10;
 const LINEAR_MICROS = 50;
-/** … above it, 15 % more for each. */
+/** Above that, each step adds 15 %. */
 const TENACITY_FACTOR = 1.15;
 const TENACITY_MAX = 100;
 
 export class Eviction implements MemoryGate {
-  /** Whether there is too much in memory and nothing that may go: what needs memory is refused. */
+  /**
+   * Whether memory is over the limit with nothing to evict, so that commands needing memory are
+   * rejected.
+   */
   isOutOfMemory = false;
   private limitBytes = 0;
   private readonly evictor: Evictor;
   private isDeferred = false;
-  /** Bytes of clients' new buffers since they were last summed up for them. */
+  /** The size of the query buffers allocated since they last triggered a recount. */
   private inputBytes = 0;
-  /** Since when memory is above the limit, in microseconds; 0: it isn't. */
+  /** When memory exceeded the limit, in microseconds; 0 while it is below. */
   private exceededSince = DOUBLE_FIELD;
   private exceededMicros = DOUBLE_FIELD;
   private readonly resume = () => {
     this.isDeferred = false;
     this.evictIfNeeded();
-    // Messages about what was evicted must not be waiting when clients' memory is next summed up:
-    // more would be evicted for them.
+    // Flush the messages about evicted keys before client memory is recounted. Otherwise they would
+    // cause more eviction.
     this.parts.sendPending();
   };
 
@@ -93,12 +97,12 @@ export class Eviction implements MemoryGate {
     config.onChange(['maxmemory', 'maxmemory-policy'], apply);
   }
 
-  /** How long memory was above the limit in all, in microseconds: total_eviction_exceeded_time. */
+  /** INFO's total_eviction_exceeded_time, in microseconds. */
   get totalExceededMicros(): number {
     return this.exceededMicros + this.currentExceededMicros;
   }
 
-  /** … and has been since it last came above it: current_eviction_exceeded_time. */
+  /** INFO's current_eviction_exceeded_time, in microseconds. */
   get currentExceededMicros(): number {
     return this.exceededSince === 0 ? 0 : this.parts.clock.micros() - this.exceededSince;
   }
@@ -108,14 +112,14 @@ export class Eviction implements MemoryGate {
     if (this.exceededSince !== 0) this.exceededSince = this.parts.clock.micros();
   }
 
-  /** Has the keyspace keep to what clients leave of the limit. To be called after each look at them. */
+  /** Sets the meter's limit to `maxmemory` minus client memory. Call it after each recount. */
   follow(): void {
     const { limitBytes, parts } = this;
     const bytes = limitBytes === 0 ? Number.POSITIVE_INFINITY : limitBytes - parts.clientBytes();
     parts.keyspace.meter.setLimit(bytes);
   }
 
-  /** A client has a new buffer for what it sends: others' keys may have to go for it. */
+  /** Accounts for a new query buffer, which may require evicting keys. */
   noteInput(bytes: number): void {
     if (this.limitBytes === 0) return;
     this.inputBytes += bytes;
@@ -126,8 +130,8 @@ export class Eviction implements MemoryGate {
   }
 
   /**
-   * Evicts keys until memory is within the limit, for a while. To be called before a command runs
-   * while ServerGate.MemoryLimited is set; sets `isOutOfMemory`.
+   * Evicts keys until memory is within the limit or time runs out, and sets `isOutOfMemory`. Called
+   * before each command while ServerGate.MemoryLimited is set.
    */
   evictIfNeeded(): void {
     const { clock, isHeld, keyspace } = this.parts;
@@ -146,7 +150,7 @@ export class Eviction implements MemoryGate {
     if (outcome === 'late') this.defer();
   }
 
-  /** Whether there is too much, also after a closer look. @param now in microseconds */
+  /** Whether memory is over the limit even after recounting clients. @param now in microseconds */
   private isExceeded(now: number): boolean {
     const { meter } = this.parts.keyspace;
     if (!meter.isExceeded) return false;
@@ -163,7 +167,7 @@ export class Eviction implements MemoryGate {
     else this.defer();
   }
 
-  /** @param start now, in microseconds */
+  /** @param start the current time, in microseconds */
   private evict(start: number): 'enough' | 'late' | 'failed' {
     const { clock, keyspace, latency } = this.parts;
     const { evictor } = this;
@@ -196,7 +200,7 @@ export class Eviction implements MemoryGate {
     return LINEAR_MICROS * LINEAR_TENACITY * TENACITY_FACTOR ** (tenacity - LINEAR_TENACITY);
   }
 
-  /** There is room: nobody has to ask until it is used up. @param now in microseconds */
+  /** Memory is within the limit again; clears the gate bit. @param now in microseconds */
   private endExceeded(now: number): void {
     this.isOutOfMemory = false;
     this.parts.gate.set(ServerGate.MemoryLimited, false);
@@ -206,7 +210,7 @@ export class Eviction implements MemoryGate {
     this.exceededSince = 0;
   }
 
-  /** Goes on after this turn. */
+  /** Continues evicting after this turn. */
   private defer(): void {
     if (this.isDeferred) return;
     this.isDeferred = true;

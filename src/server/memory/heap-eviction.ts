@@ -1,16 +1,16 @@
 /**
- * Evicts keys to relieve V8's heap, by `maxmemory-policy`.
+ * Evicts keys, according to `maxmemory-policy`, to free space on V8's heap.
  *
- * Only keys whose value is an object can help: strings and listpacks are in the arenas. What one of them
- * frees is not known before the next full collection, so the remedy is a cap on their number, lowered
- * with each measurement that finds the heap full. Under a steady load it stays, and each new such key
- * replaces an old one.
+ * Only keys whose value is an object can help, since strings and listpacks are in the arenas. How
+ * much evicting one frees is unknown until the next full garbage collection, so this caps their
+ * number and lowers the cap whenever a measurement finds the heap full. Under a steady load the cap
+ * stays constant, and each new key of that kind replaces an old one.
  */
 import { Evictor } from '../../keyspace/eviction/evictor.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Config } from '../config/config.js';
 
-/** Evicted in one go, beyond twice the keys that were added since the last. */
+/** Each run evicts at most this many keys, plus twice the number added since the last run. */
 const KEYS_AT_ONCE = 64;
 
 export class HeapEviction {
@@ -53,7 +53,9 @@ export class HeapEviction {
     this.maxObjects = Number.POSITIVE_INFINITY;
   }
 
-  /** Evicts some keys beyond the cap. @returns false: there are such, and the policy lets none go */
+  /**
+   * Evicts some of the keys over the cap. @returns false if the policy allows none to be evicted
+   */
   run(): boolean {
     const { evictor, keyspace, objects } = this;
     const quota = KEYS_AT_ONCE + 2 * Math.max(0, objects - this.lastObjects);

@@ -1,15 +1,19 @@
 /**
- * Keeps a server away from V8's heap limit, where the process would abort. `maxmemory` can't: it may be
- * unset or above that limit, and in library mode the host fills the same heap.
+ * Keeps the server away from V8's heap limit, at which the process would abort. `maxmemory` cannot
+ * do that: it may be unset or above the heap limit, and in library mode the host program fills the
+ * same heap. Redis has no counterpart.
  *
- *     live heap above   what happens
- *     Full              keys are evicted (heap-eviction.ts), or else commands flagged `denyoom` are refused
- *     Critical          so are commands that grow a table without that flag; the tracking table shrinks
- *     Exhausted         so are such commands inside a running script or EXEC; a load fails; a replica stops
+ *     live heap above   effect
+ *     Full              keys are evicted (heap-eviction.ts), or else `denyoom` commands are rejected
+ *     Critical          commands that grow a table without that flag are rejected too, and the
+ *                       tracking table shrinks
+ *     Exhausted         both kinds are also rejected inside a running script or EXEC; a load fails;
+ *                       a replica stops
  *
- * It looks at the heap (platform/heap-gauge.ts) by the cron, and whenever enough input has arrived, or the
- * meter has counted enough, to use up the room that was left. ServerGate.HeapLimited is set only when that
- * room is small or a mark is passed; until then it costs one subtraction per read.
+ * The heap is checked (platform/heap-gauge.ts) by the cron, and whenever enough input has arrived,
+ * or the meter has grown enough, to use up the remaining headroom. ServerGate.HeapLimited is set
+ * only when the headroom is small or a threshold is exceeded. Until then the cost is one
+ * subtraction per read.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { clearScratch } from '../../datastructs/memory/scratch.js';
@@ -31,18 +35,20 @@ export interface HeapGuardParts {
   readonly gauge: HeapGauge;
   readonly keyspace: Keyspace;
   readonly log: Log;
-  /** Whether a host program has its objects in the same heap. */
+  /** Whether the heap is shared with a host program. */
   readonly isShared: boolean;
   /** `used_memory` */
   usedBytes(): number;
-  /** Whether keys must not be evicted now. */
+  /** Whether eviction is paused. */
   isHeld(): boolean;
   isReplica(): boolean;
   /** Whether a script is suspended in the middle of its run. */
   isScriptRunning(): boolean;
   /** Propagates the evictions so far. */
   propagatePending(): void;
-  /** Told of each measurement above HeapMark.Critical, and with `false` once there is room again. */
+  /**
+   * Called with true for each measurement above HeapMark.Critical, and with false after recovery.
+   */
   onCritical(isCritical: boolean): void;
   /** Stops the server, after this turn. */
   stop(): void;
@@ -88,22 +94,34 @@ const KEEPS_ARGUMENTS = new Set([
 ]);
 const ARGUMENT_BYTES = 512;
 
-/** The most heap that a byte of input is expected to take: a short script, compiled. */
+/**
+ * The most heap that one byte of input is expected to take. The worst case is a short compiled
+ * script.
+ */
 const INPUT_FACTOR = 256;
-/** With less room than this, one read could use it up: each command looks. */
+/**
+ * With less headroom than this, one read could exhaust it, so the heap is checked for each command.
+ */
 const CLOSE_BYTES = 64 * 1024 * INPUT_FACTOR;
-/** Eviction aims at this share of the limit, and its cap is lifted below the second. */
+/** Eviction targets this fraction of the limit. Its cap is lifted below the next fraction. */
 const EVICTED_TO = 0.6;
 const RELIEVED_AT = 0.5;
-/** A server with a smaller share of a host's heap is not what fills it, and leaves it alone. */
+/**
+ * A server that uses less than this fraction of a shared heap is not the cause and takes no action.
+ */
 const NEGLIGIBLE_SHARE = 0.02;
-/** A refusal is checked by a new measurement when `used_memory` has fallen by this share of the limit, … */
+/**
+ * Before a rejection, the heap is remeasured if `used_memory` has fallen by this fraction of the
+ * limit.
+ */
 const FREED_SHARE = 0.02;
-/** … or when measuring takes no more than this share of the time. */
+/** It is also remeasured as long as measuring takes at most this fraction of the time. */
 const MEASURING_SHARE = 0.02;
 
 export class HeapGuard implements HeapGate {
-  /** Whether it has stopped a replica: nothing more of the master's may be applied. */
+  /**
+   * Whether the guard has stopped this replica. No further input from the master may be applied.
+   */
   hasGivenUp = false;
   private readonly eviction: HeapEviction;
   private readonly throttle = new LogThrottle();
@@ -111,9 +129,12 @@ export class HeapGuard implements HeapGate {
   /** Whether the heap is full and eviction does not help. */
   private isFull = false;
   private isLookDue = false;
-  /** Bytes of input until the next look. */
+  /** The input bytes remaining until the next check. */
   private inputLeft = DOUBLE_FIELD;
-  /** The last of the gauge's measurements that was acted on, and `used_memory` then. */
+  /**
+   * The number of the last measurement that was acted on. `measuredBytes` is `used_memory` at that
+   * time.
+   */
   private measurement = 0;
   private measuredBytes = 0;
   private nextMeasurementUs = 0;
@@ -127,24 +148,24 @@ export class HeapGuard implements HeapGate {
     });
   }
 
-  /** @param bytes that a client has sent and that are yet to run. Allocates nothing while there is room. */
+  /** Allocates nothing while there is headroom. @param bytes a client's unprocessed input */
   noteInput(bytes: number): void {
     this.inputLeft -= bytes;
     if (this.inputLeft >= 0) return;
     this.look();
-    // The gate checks whether one long request fits.
+    // The gate checks whether a single large request fits.
     if (bytes > this.inputLeft) this.lookBeforeNextCommand();
     this.stopExhaustedReplica();
   }
 
-  /** For the cron. */
+  /** The periodic check. */
   cron(): void {
     this.look();
     this.stopExhaustedReplica();
     this.evictIfNeeded();
   }
 
-  /** Why a load must end here; undefined: it may go on. Logs it. */
+  /** Logs and returns the reason why a load must be aborted; undefined if it may continue. */
   loadFailure(): string | undefined {
     this.look();
     if (!this.isAbove(HeapMark.Exhausted)) return undefined;
@@ -188,7 +209,7 @@ export class HeapGuard implements HeapGate {
     const { gauge } = this.parts;
     let bytes = 0;
     for (let i = 1; i < args.count; i++) bytes += ARGUMENT_BYTES + args.len(i);
-    // The marks take care of small requests.
+    // The thresholds already cover small requests.
     if (bytes < NEGLIGIBLE_SHARE * gauge.limitBytes) return true;
     if (gauge.usedBytes + bytes <= HeapMark.Exhausted * gauge.limitBytes) return true;
     gauge.measure();
@@ -200,14 +221,14 @@ export class HeapGuard implements HeapGate {
     return OUT_OF_HEAP;
   }
 
-  // ---- looking
+  // ---- checking the heap
 
   private lookBeforeNextCommand(): void {
     this.isLookDue = true;
     this.parts.gate.set(ServerGate.HeapLimited, true);
   }
 
-  /** @param measures also where the gauge would not */
+  /** @param measures forces a measurement even if the gauge would skip it */
   private look(measures = false): void {
     const { clock, gauge, isScriptRunning } = this.parts;
     if (isScriptRunning()) {
@@ -229,7 +250,7 @@ export class HeapGuard implements HeapGate {
     this.planNextLook();
   }
 
-  /** What a script holds for the moment is no reason to evict, or to stop. */
+  /** A script's temporary objects are no reason to evict or to stop. */
   private lookInCommand(): void {
     if (this.weighShare()) this.parts.gauge.lookInCommand();
     this.planNextLook();
@@ -255,7 +276,7 @@ export class HeapGuard implements HeapGate {
     gate.set(ServerGate.HeapLimited, isLimited);
   }
 
-  /** Whether a new measurement that finds the heap full has counted objects which are gone by now. */
+  /** Whether a new measurement that found the heap full counted objects that are now garbage. */
   private isOverestimated(): boolean {
     const { gauge } = this.parts;
     if (gauge.measurements === this.measurement || !gauge.isAbove(HeapMark.Full)) return false;
@@ -266,7 +287,7 @@ export class HeapGuard implements HeapGate {
     return !this.isNegligible && this.parts.gauge.isAbove(mark);
   }
 
-  /** Objects that an asynchronous flush has left are as good as garbage. @returns whether there were any */
+  /** Releases the objects left by an asynchronous flush. @returns whether there were any */
   private dropFlushed(): boolean {
     clearScratch();
     let hasDropped = false;
@@ -305,7 +326,10 @@ export class HeapGuard implements HeapGate {
     this.isFull = this.isAbove(isEvicting ? HeapMark.Exhausted : HeapMark.Full);
   }
 
-  /** A replica can neither evict nor refuse: either would make it differ from its master. */
+  /**
+   * A replica can neither evict keys nor reject writes: either would make it diverge from its
+   * master.
+   */
   private stopExhaustedReplica(): void {
     const { parts } = this;
     if (this.hasGivenUp || !this.isAbove(HeapMark.Exhausted) || !parts.isReplica()) return;

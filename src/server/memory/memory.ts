@@ -1,9 +1,10 @@
 /**
- * How much memory the server uses, has used at most, and for what.
+ * Memory accounting for INFO memory and MEMORY STATS: current usage, peak and breakdown.
  *
- * `used` is what data, tables and client buffers hold, counted by those who hold it; the arenas
- * know their blocks to the byte, and objects on V8's heap are charged their measured size. What Node.js itself takes is apart: it is not the
- * data's, and `maxmemory` shall limit data as it does in Redis. It shows in the resident size.
+ * `used` is the memory of data, tables and client buffers, as counted by their owners. The arenas
+ * count their blocks exactly, and objects on V8's heap are charged a measured size. The memory of
+ * Node.js itself is excluded, so that `maxmemory` limits the data as it does in Redis; it shows
+ * only in the resident size.
  */
 
 import { clearScratch } from '../../datastructs/memory/scratch.js';
@@ -11,30 +12,35 @@ import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { DatabaseMemory, MemoryApi, MemoryReport } from '../api/server.js';
 import { recent } from '../recent.js';
 
-/** Of so many clients the buffers may be summed up once in a millisecond. */
+/** Limits recounting: the buffers of at most this many clients are summed per millisecond. */
 const CLIENTS_PER_MS = 100;
 
-/** What a server has in memory beside data and clients, in bytes. */
+/** The server's memory other than data and clients, in bytes. */
 export interface MemoryOverheads {
-  /** What collections with an arena of their own hold there and do not use. */
+  /** Unused space in the private arenas of collections. */
   readonly collections: { readonly wastedBytes: number };
   /** How many scripts are cached. */
   scripts(): number;
-  /** Scripts that are cached, and functions with their libraries: their sources and compiled code. */
+  /** The source and compiled code of cached scripts. `functionBytes` is the same for libraries. */
   scriptBytes(): number;
   functionBytes(): number;
   /** Channels, patterns and ACL users. */
   tableBytes(): number;
-  /** What waits to be written to the append-only file. */
+  /** The size of the AOF buffer. */
   aofBufferBytes(): number;
-  /** What is kept of the replication stream, and what of it beyond `repl-backlog-size`, for replicas. */
+  /**
+   * The replication backlog, and the part of it beyond `repl-backlog-size` that is held for
+   * replicas.
+   */
   readonly backlog: { readonly memoryBytes: number; readonly excessBytes: number };
 }
 
 export class MemoryTracker implements MemoryApi {
   private peakBytes = 0;
   private peakMs = 0;
-  /** Of clients and scripts, as they last were. */
+  /**
+   * The last computed total of the memory outside the meter (clients, scripts, tables, backlog).
+   */
   private sampledBytes = 0;
   private sampledAtMs = 0;
   private residentBytes = 0;
@@ -59,15 +65,14 @@ export class MemoryTracker implements MemoryApi {
   }
 
   /**
-   * Clients' buffers and scripts as they were last summed up: what evicting must look at beside the
-   * meter. What waits for the append-only file or for slow replicas is left out: evicting makes more
-   * of that.
+   * The last computed total of client buffers and scripts, which eviction adds to the meter. The
+   * AOF buffer and the output of slow replicas are excluded, because evicting would make them grow.
    */
   recentClientBytes(): number {
     return this.sampledBytes;
   }
 
-  /** Sums up clients' buffers and scripts, unless that was a moment ago. @param now in ms */
+  /** Recounts client buffers and scripts, unless that was done very recently. @param now in ms */
   refresh(now: number): void {
     const pauseMs = Math.max(1, this.clientCount() / CLIENTS_PER_MS);
     if (Math.abs(now - this.sampledAtMs) < pauseMs) return;
@@ -75,7 +80,7 @@ export class MemoryTracker implements MemoryApi {
     this.sampledBytes = this.bytesToSample();
   }
 
-  /** As `used`, but cheap enough for each command. @param now in ms */
+  /** An approximation of `used` that is cheap enough for every command. @param now in ms */
   recentUsed(now: number): number {
     this.refresh(now);
     return this.keyspace.meter.usedBytes + this.sampledBytes;
@@ -86,7 +91,7 @@ export class MemoryTracker implements MemoryApi {
     return this.peakBytes;
   }
 
-  /** Notes a new peak; called by the cron. */
+  /** Recounts and updates the peak. Called by the cron. */
   sample(): void {
     this.sampledBytes = this.bytesToSample();
     const { backlog, aofBufferBytes } = this.overheads;
@@ -97,7 +102,9 @@ export class MemoryTracker implements MemoryApi {
     this.peakMs = this.now();
   }
 
-  /** As it was last known, while the system doesn't say: it needs a file for that. */
+  /**
+   * The RSS. Reading it needs a file descriptor; if that fails, the last known value is returned.
+   */
   resident(): number {
     try {
       this.residentBytes = process.memoryUsage.rss();
@@ -116,8 +123,7 @@ export class MemoryTracker implements MemoryApi {
   }
 
   /**
-   * Gives segments and tables back that nothing needs, and has the JavaScript engine collect
-   * garbage, where it lets itself be asked (`--expose-gc`).
+   * Releases unused segments and tables, and runs the garbage collector if `--expose-gc` allows.
    */
   purge(): void {
     for (const db of this.keyspace.databases) while (db.trim());
@@ -177,7 +183,7 @@ export class MemoryTracker implements MemoryApi {
     return this.clientBytes() + scriptBytes() + functionBytes() + tableBytes() + backlogBytes;
   }
 
-  /** Tables of the databases that have keys. */
+  /** The table overhead of each non-empty database. */
   private databases(): DatabaseMemory[] {
     return this.keyspace.databases
       .filter((db) => db.size > 0)
@@ -189,7 +195,7 @@ export class MemoryTracker implements MemoryApi {
       }));
   }
 
-  /** Bytes of the arenas that were in use once and are no one's now. */
+  /** Arena bytes that were used once and are now free. */
   private unusedArenaBytes(): number {
     let total = this.overheads.collections.wastedBytes;
     for (const { arena } of this.keyspace.databases) {

@@ -1,12 +1,13 @@
 /**
- * Commands that have been carried out and are to be passed on together, in their order.
+ * A queue of executed commands that will be propagated together, in order (`also_propagate` in
+ * Redis).
  *
- * Their arguments lie one behind the other in a few arrays that are used again and again:
+ * Their arguments are packed into a few reused arrays:
  *
  *     bytes  SETk1vDELk2 …      offs, lens  of each argument     first, counts  of each command
  *
- * `at` shows one of them as Args, in place: valid until the next call. Beyond KEPT_BYTES the memory is
- * given back once the queue is empty.
+ * `at` returns one command as Args, without a copy; the result is valid until the next call. Memory
+ * beyond KEPT_BYTES is released when the queue is cleared.
  */
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 import { Args } from '../../resp/args.js';
@@ -19,7 +20,7 @@ const KEPT_ARGS = 64 * 1024;
 const SHORT_TEXT = 48;
 
 export class EffectQueue {
-  /** How many commands wait. */
+  /** The number of queued commands. */
   count = 0;
   private readonly dbs: number[] = [];
   private readonly targets: number[] = [];

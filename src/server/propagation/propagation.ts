@@ -1,26 +1,26 @@
 /**
- * Passes on what commands have changed: to the append-only file, and to replicas.
+ * Propagation: sends the effects of commands to the AOF and the replicas.
  *
- *     SET k v        changed something                    -> SET k v, from the request's own bytes
- *     EXPIRE k 10    said what is to be told instead      -> PEXPIREAT k 1700000010000
- *     GET k          k was due, and is removed            -> DEL k
- *     EXEC           three commands changed something     -> MULTI, the three, EXEC
- *     PUBLISH c m    changed nothing, but replicas have   -> PUBLISH c m, to replicas only
- *                    clients who listen
+ *     SET k v        changed the dataset                  -> SET k v, from the request's own bytes
+ *     EXPIRE k 10    called `propagateAs`                 -> PEXPIREAT k 1700000010000
+ *     GET k          found k expired and deleted it       -> DEL k
+ *     EXEC           ran three commands that wrote        -> MULTI, the three commands, EXEC
+ *     PUBLISH c m    changed nothing, but replicas may    -> PUBLISH c m, to replicas only
+ *                    have subscribers
  *
- * A command is passed on if it has raised `call.dirty`, as it was sent or as `propagateAs` has it; an
- * empty rewritten form is none. What a command brought about by itself (keys that were due, keys that
- * had to make room) goes in front of it. All that one command has brought about is a unit, and so are a
- * transaction and a script with all they have run: who gets a unit of more than one command gets it
- * between MULTI and EXEC, for it must be carried out whole or not at all. Clients that a command has
- * served (BLPOP) ran commands of their own, which are units of their own.
+ * A command is propagated verbatim if it increased `call.dirty`, or in the form given to
+ * `propagateAs`; an empty list of rewritten requests propagates nothing. Its side effects (expired
+ * and evicted keys) are propagated before it.
  *
- * SCAN, which may remove a thousand keys that were due, is excepted: these have nothing to do with each
- * other; nor have those that the expire cycle removes.
+ * All effects of one command form a unit, as do all effects of a transaction or script. A unit of
+ * more than one command is wrapped in MULTI and EXEC, so that it is applied atomically. The command
+ * of an unblocked client (BLPOP) is a unit of its own. SCAN is not wrapped: it may delete a
+ * thousand expired keys, and those are independent of each other, like the deletions of the active
+ * expire cycle.
  *
- * While there is no sink, `call.propagating` is false and nothing of this is ever called. With one, a
- * command that stands for itself is encoded from the request's bytes to the sink's, without a copy in
- * between and without allocating.
+ * Without a sink, `call.propagating` is false and none of this code runs. With one, a command
+ * propagated verbatim is encoded directly from the request's bytes into the sink's buffer, without
+ * allocating.
  *
  * Source: propagatePendingCommands and call in Redis 7.2's server.c.
  */
@@ -34,13 +34,13 @@ import { type Command, CommandBit } from '../api/command-table.js';
 import { PropagateTo, type PropagationApi } from '../api/propagation.js';
 import { EffectQueue } from './effects.js';
 
-/** Where commands go. */
+/** A propagation target: the AOF or the replication stream. */
 export interface PropagationSink {
-  /** Which bit of PropagateTo it is. */
+  /** Its PropagateTo bit. */
   readonly target: number;
-  /** @param db the number of the database @param args to be encoded or copied at once */
+  /** @param db the database index @param args valid only during the call */
   command(db: number, args: Args): void;
-  /** The commands up to `exec` are to be carried out together. */
+  /** Starts an atomic group of commands, which `exec` ends. */
   multi(): void;
   exec(): void;
 }
@@ -48,24 +48,29 @@ export interface PropagationSink {
 export interface PropagationParts {
   readonly call: Call;
   readonly keyspace: Keyspace;
-  /** `lazyfree-lazy-expire`, `lazyfree-lazy-eviction`: how a removal is told. */
+  /**
+   * Whether a removal is propagated as UNLINK or DEL (`lazyfree-lazy-expire`,
+   * `lazyfree-lazy-eviction`).
+   */
   frees(why: RemovalReason): 'lazily' | 'at once';
-  /** Something was passed on though no command runs: the turn should end. */
+  /** Schedules the end of the turn, to flush what was propagated outside a command. */
   scheduleTurn(): void;
 }
 
 export class Propagation implements PropagationApi, RemovalListener {
   targets: number = PropagateTo.All;
   sequence = DOUBLE_FIELD;
-  /** How far the replication stream is, in bytes. */
+  /** Provides the current replication offset. */
   stream: { readonly offset: number } = { offset: 0 };
 
   private readonly sinks: PropagationSink[] = [];
-  /** What the command, or unit, that runs has brought about so far. */
+  /** The effects of the current command or unit so far. */
   private readonly effects = new EffectQueue();
-  /** How many units are under way, one within the other. */
+  /** The nesting depth of open units. */
   private depth = 0;
-  /** `call.dirty` as of the last command: if it differs, the next one has changed something. */
+  /**
+   * `call.dirty` after the previous command. An increase means that the current one changed data.
+   */
   private seenDirty = DOUBLE_FIELD;
 
   constructor(private readonly parts: PropagationParts) {
@@ -73,7 +78,7 @@ export class Propagation implements PropagationApi, RemovalListener {
     this.seenDirty = 0;
   }
 
-  /** From now on this sink gets all there is, or does so no more. */
+  /** Attaches or detaches a sink. */
   feed(sink: PropagationSink, isFed: boolean): void {
     const { call, keyspace } = this.parts;
     const at = this.sinks.indexOf(sink);
@@ -82,7 +87,7 @@ export class Propagation implements PropagationApi, RemovalListener {
     else this.sinks.splice(at, 1);
     const isAny = this.sinks.length > 0;
     if (isAny !== call.propagating) {
-      // What has changed so far is nobody's business.
+      // Changes made before this point are not propagated.
       this.seenDirty = call.dirty;
       this.effects.clear();
       call.rewritten = undefined;
@@ -93,7 +98,7 @@ export class Propagation implements PropagationApi, RemovalListener {
 
   // ---- commands
 
-  /** A command is done. To be called only while `call.propagating`. */
+  /** Propagates a finished command. Call only while `call.propagating`. */
   afterCommand(call: Call, command: Command): void {
     const { dirty, rewritten } = call;
     const changed = dirty > this.seenDirty;
@@ -113,13 +118,15 @@ export class Propagation implements PropagationApi, RemovalListener {
     this.noteWrite(call);
   }
 
-  /** Up to where the client must wait, if it wants to know its change elsewhere. */
+  /**
+   * Records the position of the client's write, for WAIT, WAITAOF and replies held for an fsync.
+   */
   private noteWrite({ client }: Call): void {
     client.lastWrite = this.sequence;
     client.lastWriteOffset = this.stream.offset;
   }
 
-  /** Whether a transaction or a script is under way. */
+  /** Whether a transaction or script is running. */
   get isInUnit(): boolean {
     return this.depth > 0;
   }
@@ -139,8 +146,8 @@ export class Propagation implements PropagationApi, RemovalListener {
   }
 
   /**
-   * Passes on, one by one, what was removed outside of commands: to be called when the expire cycle
-   * has run, and before a turn's bytes are sent.
+   * Propagates the removals made outside commands, without MULTI. Called after the expire cycle and
+   * before a turn's output is flushed.
    */
   propagatePending(): void {
     if (this.effects.count === 0 || this.depth > 0) return;
@@ -148,7 +155,7 @@ export class Propagation implements PropagationApi, RemovalListener {
     this.parts.scheduleTurn();
   }
 
-  // ---- what the keyspace tells
+  // ---- RemovalListener
 
   keyRemoved(db: Database, key: Uint8Array, why: RemovalReason): void {
     const name = this.parts.frees(why) === 'lazily' ? UNLINK : DEL;
@@ -159,16 +166,16 @@ export class Propagation implements PropagationApi, RemovalListener {
     this.effects.addWords(db.index, PropagateTo.All, [HDEL, key, field]);
   }
 
-  // ---- passing on
+  // ---- writing to the sinks
 
-  /** Passes a command on to all, from its request's bytes. */
+  /** Sends a command to all sinks, directly from its request's bytes. */
   private pass(db: number, args: Args): void {
     const { sinks } = this;
     for (let i = 0; i < sinks.length; i++) sinks[i]!.command(db, args);
     this.sequence++;
   }
 
-  /** Keeps the command that is done for the end of the unit. */
+  /** Queues the finished command until the end of the unit. */
   private note(call: Call, changed: boolean): void {
     const { effects, targets } = this;
     const { rewritten } = call;
@@ -186,7 +193,7 @@ export class Propagation implements PropagationApi, RemovalListener {
     return false;
   }
 
-  /** @param asOne whether more than one command has to be carried out together */
+  /** @param asOne whether to wrap multiple commands in MULTI and EXEC */
   private flush(asOne: boolean): void {
     const { effects, sinks } = this;
     for (const sink of sinks) {

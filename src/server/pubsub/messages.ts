@@ -1,6 +1,6 @@
 /**
- * A message on its way to its subscribers: encoded when the first of them needs it, once for RESP2
- * (an array) and once for RESP3 (a push), and the same bytes for all (message-buffer.ts).
+ * Encodes a Pub/Sub message lazily, at most once for RESP2 (an array) and once for RESP3 (a push).
+ * All subscribers share the encoded bytes (clients/message-buffer.ts).
  *
  * Encoding allocates nothing; guarded by `npm run bench`.
  */
@@ -15,10 +15,10 @@ const CR = 13;
 const LF = 10;
 const NO_BYTES = Buffer.alloc(0);
 
-/** Writes one message after the other: `begin`, then `as`, then `in` for each receiver. */
+/** A reusable encoder. For each message call `begin`, then `as`, then `in` for each recipient. */
 export class Message {
   private word: Buffer = NO_BYTES;
-  /** The pattern by which it is sent. */
+  /** The matching pattern, for a `pmessage`. */
   private pattern: Buffer | undefined = undefined;
   /** The channel's name: channel[channelOff..channelOff+channelLen) */
   channel: Buffer = NO_BYTES;
@@ -32,7 +32,7 @@ export class Message {
 
   constructor(private readonly messages: MessageBuffer) {}
 
-  /** What is published: these bytes, to be there until all have been sent to. */
+  /** Sets the channel and content. The bytes must stay valid until all recipients are served. */
   begin(
     channel: Buffer,
     channelOff: number,
@@ -49,7 +49,7 @@ export class Message {
     this.contentLen = contentLen;
   }
 
-  /** How it is sent. @param word what the message is: `message`, `pmessage`, … */
+  /** Sets the message type. @param word `message`, `pmessage` or `smessage` */
   as(word: Buffer, pattern: Buffer | undefined): void {
     this.word = word;
     this.pattern = pattern;
@@ -57,7 +57,10 @@ export class Message {
     this.isInResp3 = false;
   }
 
-  /** Its bytes: the lane's last message. @param resp the protocol, 2 or 3 */
+  /**
+   * Encodes the message if needed. @param resp 2 or 3 @returns the lane in which it is the last
+   * message
+   */
   in(resp: number): MessageLane {
     const { resp2, resp3 } = this.messages;
     if (resp === 2) {
@@ -84,7 +87,7 @@ export class Message {
   }
 }
 
-/** Bytes of `$<n>\r\n`, the string and its line break. */
+/** The encoded size of a bulk string of `n` bytes. */
 function bulkSize(n: number): number {
   return (n < 10 ? 1 : integerLength(n)) + n + 5;
 }

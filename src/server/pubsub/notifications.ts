@@ -1,18 +1,18 @@
 /**
- * Keyspace notifications: what happens to keys, as Pub/Sub messages.
+ * Keyspace notifications: publishes key events as Pub/Sub messages, like Redis's notify.c.
  *
  *     SET k v   in database 0, class `$`, event `set`
  *       K:  channel __keyspace@0__:k     message set
  *       E:  channel __keyevent@0__:set   message k
- *     HSET k f 1 gg 2   has four more forms, with the fields
+ *     HSET k f 1 gg 2   has four more forms, which include the fields
  *       S:  channel __subkeyspace@0__:k             message hset|1:f,2:gg
  *       T:  channel __subkeyevent@0__:hset          message 1:k|1:f,2:gg
  *       I:  channel __subkeyspaceitem@0__:k\nf      message hset           for each field
  *       V:  channel __subkeyspaceevent@0__:hset|k   message 1:f,2:gg
  *
- * `notify-keyspace-events` says in which of the forms, and for which classes of events. While it
- * leaves nothing to publish, the keyspace is not even listened to. Permissions do not
- * apply: an event is published by the server, not by the client that caused it.
+ * `notify-keyspace-events` selects the forms and the event classes. While it selects nothing, the
+ * keyspace is not observed at all. ACL channel permissions do not apply, because the server
+ * publishes the event, not the client that caused it.
  *
  * Source: https://redis.io/docs/latest/develop/use/keyspace-notifications/
  */
@@ -39,15 +39,15 @@ const CLASS_OF_LETTER: { readonly [letter: string]: number } = {
   c: EventClass.TypeChanged,
   a: EventClass.Array,
 };
-/** What `A` stands for: all but misses, new keys and replaced ones. */
+/** The expansion of `A`: every class except key misses, new keys, overwrites and type changes. */
 const ALL_LETTERS = 'g$lshzxetda';
 const LINE_FEED = 10;
 
 type Piece = string | Uint8Array;
 
-/** Where events go. */
+/** The publisher of the events. */
 export interface EventSink {
-  /** Whether nobody could get a message that is published now. */
+  /** Whether there are no channel or pattern subscribers at all. */
   readonly hasNoSubscribers: boolean;
   announce(channel: Buffer, message: Uint8Array): number;
 }
@@ -57,9 +57,9 @@ export class Notifications implements KeyspaceObserver, FieldListener {
   private classes = 0;
   private byKey = false;
   private byEvent = false;
-  /** The letters of the forms with fields. */
+  /** The enabled letters among S, T, I and V. */
   private fieldForms = '';
-  /** Of the event that comes next. */
+  /** The changed fields for the next event. */
   private fields: Buffer[] = [];
 
   constructor(
@@ -73,7 +73,7 @@ export class Notifications implements KeyspaceObserver, FieldListener {
     );
   }
 
-  /** @param letters of `notify-keyspace-events`, known ones only */
+  /** @param letters the validated value of `notify-keyspace-events` */
   configure(letters: string): void {
     this.classes = 0;
     for (const letter of letters.replaceAll('A', ALL_LETTERS)) {
@@ -114,7 +114,7 @@ export class Notifications implements KeyspaceObserver, FieldListener {
     const list = joined(fields.flatMap((field) => [`,${field.length}:`, field])).subarray(1);
     if (fieldForms.includes('S')) announce('space', [key], [event, '|', list]);
     if (fieldForms.includes('T')) announce('event', [event], [`${key.length}:`, key, '|', list]);
-    // Nobody could tell where a key with a line feed ends.
+    // A key that contains a line feed would make the channel name ambiguous.
     if (fieldForms.includes('I') && !key.includes(LINE_FEED)) {
       for (const field of fields) announce('spaceitem', [key, '\n', field], [event]);
     }

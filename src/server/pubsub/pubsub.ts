@@ -1,14 +1,16 @@
 /**
- * Pub/Sub: messages from whoever publishes to all who listen, at once and never again.
+ * Pub/Sub (pubsub.c in Redis): delivers each message to the current subscribers and does not store
+ * it.
  *
- * A message goes first to those who listen to its channel, in the order in which they came, then,
- * pattern by pattern, to those who listen to one that matches. Who listens to both gets it twice.
- * However many listen, it is encoded once for each protocol (messages.ts); a publisher pays per
- * subscriber for making that client's output a message longer, and per pattern for one match, which
- * takes no more than pattern times name length (text/glob.ts).
+ * A message goes first to the subscribers of its channel, in subscription order, and then to the
+ * subscribers of each matching pattern. A client subscribed to both receives it twice.
  *
- * A client that listens to anything carries ClientFlag.Pubsub and has its gate bit set, since in
- * RESP2 it may do little else, and since what it publishes to itself must wait for the reply.
+ * The message is encoded once per protocol, however many subscribers there are (messages.ts).
+ * Publishing costs one output append per subscriber and one match per pattern. A match is bounded
+ * by pattern length times channel length (text/glob.ts).
+ *
+ * A subscriber has ClientFlag.Pubsub and a gate bit set, because RESP2 restricts its commands, and
+ * because a message that it publishes to itself must follow the reply.
  */
 import type { Args } from '../../resp/args.js';
 import { globMatch } from '../../text/glob.js';
@@ -25,7 +27,7 @@ const SHARD_MESSAGE = Buffer.from('smessage');
 
 export interface PubsubParts {
   readonly messages: MessageBuffer;
-  /** Sends a message behind the reply to the client's running command, if any; see Pushes. */
+  /** Sends a push message, after the reply to the client's running command if any; see Pushes. */
   push(client: Client, buf: Buffer, start: number, end: number): void;
 }
 
@@ -33,7 +35,7 @@ export class Pubsub implements PubsubApi {
   private readonly channels = new TopicTable('channel');
   private readonly patterns = new TopicTable('pattern');
   private readonly shardChannels = new TopicTable('shard');
-  /** What is being published. */
+  /** The message being published. */
   private readonly message: Message;
 
   constructor(private readonly parts: PubsubParts) {
@@ -49,7 +51,7 @@ export class Pubsub implements PubsubApi {
     return this.tableOf(kind).all;
   }
 
-  // ---- listening
+  // ---- subscribing
 
   subscribe(client: ClientApi, kind: TopicKind, name: Buffer): number {
     const impl = client as Client;
@@ -88,7 +90,7 @@ export class Pubsub implements PubsubApi {
 
   // ---- publishing
 
-  /** Whether nobody could get a message that is published now. */
+  /** Whether there are no channel or pattern subscribers at all. */
   get hasNoSubscribers(): boolean {
     return this.channels.all.size === 0 && this.patterns.all.size === 0;
   }
@@ -103,14 +105,14 @@ export class Pubsub implements PubsubApi {
     return this.sendTo(this.shardChannels, SHARD_MESSAGE);
   }
 
-  /** The server's own message to all who listen to a channel. @returns as `publish` */
+  /** Publishes a message from the server itself. @returns the same as `publish` */
   announce(channel: Buffer, content: Uint8Array): number {
     this.message.begin(channel, 0, channel.length, content, 0, content.length);
     return this.sendAll();
   }
 
   tell(client: ClientApi, message: Buffer): void {
-    // What ends after its reply gets nothing behind it.
+    // A client that closes after its reply receives nothing more.
     if ((client.flags & ClientFlag.CloseAfterReply) !== 0) return;
     this.parts.push(client as Client, message, 0, message.length);
   }
@@ -145,7 +147,7 @@ export class Pubsub implements PubsubApi {
     return topic === undefined ? 0 : this.send(topic, word, undefined);
   }
 
-  /** @returns to how many, those included whose connection is about to end */
+  /** @returns the number of subscribers, including those that are being closed */
   private send({ subscribers }: Topic, word: Buffer, pattern: Buffer | undefined): number {
     const { message, parts } = this;
     message.as(word, pattern);
@@ -163,7 +165,7 @@ export class Pubsub implements PubsubApi {
   }
 }
 
-/** The client listens to nothing more. */
+/** Takes the client out of subscriber mode. */
 function leaveMode(client: ClientApi): void {
   client.subscriptions = undefined;
   client.flags &= ~ClientFlag.Pubsub;

@@ -1,9 +1,9 @@
 /**
- * Messages of client-side caching, encoded once for each protocol and shared by all who get them.
+ * Invalidation messages for client-side caching, encoded once per protocol and shared by all
+ * recipients.
  *
- * In RESP3 they are pushes of their own kind. In RESP2 only a client that is subscribed to something
- * can be told of anything, and what it gets looks like a message of the channel
- * `__redis__:invalidate`.
+ * In RESP3 they are push messages of their own type. RESP2 can deliver them only to a subscriber,
+ * as messages on the channel `__redis__:invalidate`.
  *
  *     >2                       *3
  *     $10 invalidate           $7  message
@@ -11,7 +11,7 @@
  *     $3  key                  *1
  *                              $3  key
  *
- * A null instead of the array of keys says that all are invalid.
+ * A null instead of the array invalidates all keys.
  */
 const HEAD_RESP3 = Buffer.from('>2\r\n$10\r\ninvalidate\r\n');
 const HEAD_RESP2 = Buffer.from('*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n');
@@ -19,12 +19,12 @@ const NULL_RESP3 = Buffer.from('_\r\n');
 const NULL_RESP2 = Buffer.from('$-1\r\n');
 const CRLF = Buffer.from('\r\n');
 
-/** Keys that have changed, or all. */
+/** An invalidation of some keys, or of all. */
 export class Invalidation {
   private resp2: Buffer | undefined = undefined;
   private resp3: Buffer | undefined = undefined;
 
-  /** @param keys an array of keys as RESP; undefined: all keys */
+  /** @param keys a RESP-encoded array of keys; undefined for all keys */
   private constructor(private readonly keys: Buffer | undefined) {}
 
   static ofAll(): Invalidation {
@@ -53,7 +53,7 @@ export class Invalidation {
   }
 }
 
-/** Tells a client that the one its messages go to is gone. RESP3 only. */
+/** The message for a client whose REDIRECT target has disconnected. RESP3 only. */
 export function redirectBroken(id: number): Buffer {
   return Buffer.from(`>2\r\n$21\r\ntracking-redir-broken\r\n:${id}\r\n`);
 }

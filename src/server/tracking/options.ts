@@ -1,4 +1,6 @@
-/** Whether the options of CLIENT TRACKING ON fit each other, and what the client has set before. */
+/**
+ * Validates the options of CLIENT TRACKING ON against each other and the client's current settings.
+ */
 import { ReplyError } from '../../resp/reply-error.js';
 import { untilNul } from '../../text/c-string.js';
 import type { ClientTracking } from '../api/client-tracking.js';
@@ -14,7 +16,7 @@ const CHOICE_SWITCHED = new ReplyError(
   "ERR You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then re-enabling it with a different mode.",
 );
 
-/** @param before what the client has set, if it tracks already @throws ReplyError */
+/** @param before the client's current settings, if tracking is already on @throws ReplyError */
 export function checkOptions(before: ClientTracking | undefined, options: TrackingOptions): void {
   const { isBcast, optin, optout, prefixes } = options;
   if (!isBcast && prefixes.length > 0) throw PREFIX_WITHOUT_BCAST;
@@ -27,7 +29,7 @@ export function checkOptions(before: ClientTracking | undefined, options: Tracki
   if (isBcast) checkPrefixes(before?.prefixes ?? [], prefixes);
 }
 
-/** No key may have two of a client's prefixes: it would be told of it twice. */
+/** A client's prefixes must not overlap, or it would get two invalidations for one key. */
 function checkPrefixes(before: readonly Uint8Array[], added: readonly Uint8Array[]): void {
   added.forEach((prefix, i) => {
     const old = before.find((other) => overlaps(prefix, other));
@@ -37,7 +39,7 @@ function checkPrefixes(before: readonly Uint8Array[], added: readonly Uint8Array
   });
 }
 
-/** Whether one is the beginning of the other. */
+/** Whether one is a prefix of the other. */
 function overlaps(a: Uint8Array, b: Uint8Array): boolean {
   const length = Math.min(a.length, b.length);
   return Buffer.compare(a.subarray(0, length), b.subarray(0, length)) === 0;

@@ -1,50 +1,50 @@
 /**
- * The tracking table: which clients may have a copy of which key.
+ * The tracking table: which clients may have cached which key (TrackingTable in Redis's
+ * tracking.c).
  *
- *     rax:  key -> place        owners[place]:  17            one client, by its number
- *                                               Set(3, 9)     several
+ *     rax:  key -> place        owners[place]:  17            the ID of one client
+ *                                               Set(3, 9)     several IDs
  *
- * Most keys are read by one client, so the common entry is a leaf of the radix tree and one number:
- * a million of them are no object for the garbage collector to visit.
+ * Most keys are read by one client, so the usual entry is a radix tree leaf and one number. A
+ * million of those add no objects for the garbage collector to trace.
  *
- * As in Redis, databases are not told apart, and a client that goes away is not looked for: its
- * number stays until the key changes, and then there is nobody to tell. What is removed to keep the
- * table within its limit goes in the order of the keys, round and round, so that every key has its
- * turn (Redis takes keys at random).
+ * As in Redis, the table ignores databases, and a disconnected client is not removed: its ID stays
+ * until the key changes, and is then skipped. When the table is over its limit, keys are evicted
+ * cyclically in key order, so that every key is reached (Redis picks them at random).
  */
 import { Arena } from '../../datastructs/memory/arena.js';
 import type { MemoryMeter } from '../../datastructs/memory/memory-meter.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import { NOT_FOUND, Rax } from '../../datastructs/rax/rax.js';
 
-/** The clients of a key: one number, or several. */
+/** The clients that track a key: one ID or a set of IDs. */
 export type Owners = number | ReadonlySet<number>;
 
-/** What a number and a member of a set take in V8, about. */
+/** The approximate size in V8 of an array element and of a set member. */
 const PLACE_BYTES = 8;
 const MEMBER_BYTES = 32;
-/** A set itself takes as much as so many members. */
+/** The overhead of a set, expressed in members. */
 const SET_MEMBERS = 4;
 
 export class TrackingTable {
-  /** Clients of all keys, each counted for each of its keys. */
+  /** The number of (key, client) pairs. */
   items = 0;
   private arena = new Arena();
   private keys = new Rax(this.arena);
   private owners: (number | Set<number>)[] = [];
   private vacant: number[] = [];
-  /** Members of all sets, and SET_MEMBERS for each. */
+  /** The members of all sets, plus SET_MEMBERS per set. */
   private members = 0;
   private readonly sweep = new RaxIterator();
-  /** The last key that was given out by `next`. */
+  /** The last key that `next` returned. */
   private swept: Buffer = Buffer.alloc(0);
 
-  /** @param meter counts `bytes` along with others' */
+  /** @param meter the shared meter to which `bytes` is charged */
   constructor(private readonly meter: MemoryMeter) {
     this.arena.setMeter(meter);
   }
 
-  /** Keys. */
+  /** The number of keys. */
   get size(): number {
     return this.keys.size;
   }
@@ -53,7 +53,7 @@ export class TrackingTable {
     return this.arena.usedBytes + this.owners.length * PLACE_BYTES + this.members * MEMBER_BYTES;
   }
 
-  /** Remembers that this client has read the key. */
+  /** Records that this client has read the key. */
   add(key: Uint8Array, off: number, len: number, id: number): void {
     const place = this.keys.find(key, off, len);
     if (place === NOT_FOUND) {
@@ -77,7 +77,7 @@ export class TrackingTable {
     this.items++;
   }
 
-  /** Forgets the key. @returns its clients; undefined: it is not in the table */
+  /** Removes the key. @returns its clients, or undefined if it was not tracked */
   take(key: Uint8Array, off: number, len: number): Owners | undefined {
     const place = this.keys.remove(key, off, len);
     if (place === NOT_FOUND) return undefined;
@@ -93,7 +93,7 @@ export class TrackingTable {
     return owners;
   }
 
-  /** The key whose turn it is to be removed; undefined: the table is empty. */
+  /** The next key to evict; undefined if the table is empty. */
   next(): Buffer | undefined {
     const { sweep, swept } = this;
     sweep.attach(this.keys);

@@ -1,17 +1,17 @@
 /**
- * Client-side caching: a client that keeps copies of what it has read is told when a key changes.
+ * Client tracking, the server side of client-side caching (tracking.c in Redis): a client gets an
+ * invalidation message when a key that it may have cached changes.
  *
- *     default:  GET k ──> table: k -> { A }          SET k ──> A: invalidate [k], and k is forgotten
- *     BCAST:    A listens to "user:"                 SET user:7, SET user:9
+ *     default:  GET k ──> table: k -> { A }          SET k ──> A: invalidate [k]; k leaves the table
+ *     BCAST:    A tracks the prefix "user:"          SET user:7, SET user:9
  *                                                      ──> at the turn's end: invalidate [user:7 user:9]
  *
- * A message goes out at once, but never into the middle of a reply: what concerns the client whose
- * command (or transaction) is running waits until that is answered. Messages are pushes of RESP3; a
- * client may have them sent to another one (REDIRECT), which in RESP2 has to be subscribed to
- * something, as it can be told of nothing else.
+ * A message is sent immediately, but never in the middle of a reply: invalidations for the client
+ * whose command or transaction is running wait until it has replied. They are RESP3 push messages.
+ * A client may REDIRECT them to another client, which in RESP2 must be a subscriber.
  *
- * The keyspace is listened to only while somebody tracks or the table holds keys. A change then
- * costs one lookup in the table, and one for each length of prefix in the prefix table.
+ * The keyspace is observed only while a client has tracking on or the table holds keys. A change
+ * then costs one lookup in the table, plus one per distinct prefix length in the prefix table.
  *
  * Source: https://redis.io/docs/latest/develop/reference/client-side-caching/
  */
@@ -37,16 +37,22 @@ import { TrackingTable } from './tracking-table.js';
 
 type Tracked = TrackedClient<Client>;
 
-/** Keys that are removed at a time while there are too many; more each time that it was not enough. */
+/**
+ * The keys evicted per round while the table is over its limit. Each insufficient round adds as
+ * many.
+ */
 const EVICTED_AT_ONCE = 100;
 
 export interface TrackingParts {
   readonly gate: Gate;
-  /** A client that tracks passes the gate, and so is the current one while its command runs. */
+  /**
+   * Tracking clients take the slow path, so `pushes.current` identifies them while their command
+   * runs.
+   */
   readonly pushes: Pushes;
   readonly keyspace: Keyspace;
   clientById(id: number): Client | undefined;
-  /** There is something to do at the turn's end. */
+  /** Schedules the end of the turn, at which BCAST messages are sent. */
   scheduleTurn(): void;
 }
 
@@ -54,15 +60,15 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   private readonly table: TrackingTable;
   private readonly prefixes = new PrefixTable<Tracked, Client>();
   private readonly tracked = new Set<Tracked>();
-  /** How many clients have their messages sent to the client of this number. */
+  /** By client ID, the number of clients that redirect to it. */
   private readonly redirections = new Map<number, number>();
-  /** For the client whose command is running: to be sent once it is answered. */
+  /** Invalidations for the client whose command is running, sent after its reply. */
   private pending: { readonly to: Tracked; readonly message: Invalidation }[] = [];
-  /** `tracking-table-max-keys`; 0: no limit. */
+  /** `tracking-table-max-keys`; 0 for no limit. */
   private maxKeys = 0;
-  /** A second limit, while V8's heap is short. */
+  /** An additional limit while V8's heap is nearly full. */
   private heapMaxKeys = Number.POSITIVE_INFINITY;
-  /** Times in a row that evicting was not enough. */
+  /** The number of consecutive eviction rounds that were not enough. */
   private exceeded = 0;
 
   constructor(private readonly parts: TrackingParts) {
@@ -122,7 +128,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     impl.flags &= ~(ClientFlag.Tracking | ClientFlag.TrackingBroken | ClientFlag.TrackingBcast);
     this.tracked.delete(state);
     this.redirected(state.redirect, -1);
-    // While its command is running, `done` is still to come.
+    // While its command is running, the gate bit must stay set so that `done` is called.
     if (impl !== this.parts.pushes.current) this.updateGate(impl);
     this.listen();
   }
@@ -135,15 +141,18 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     return this.receiver(id) !== undefined;
   }
 
-  // ---- what is told of commands
+  // ---- command hooks
 
-  /** A command of a client that tracks has run; EXEC's commands one by one. */
+  /**
+   * Tracks the keys that a command has read (trackingRememberKeys). Called for each command of an
+   * EXEC.
+   */
   remember(client: Client, command: Command, args: Args): void {
     const { tracking: state } = client;
     if (state === undefined || (command.bits & CommandBit.Readonly) === 0) return;
     if (!state.remembers) return;
     if ((command.bits & CommandBit.Pubsub) !== 0) return;
-    // Of a script, the keys count that its commands read.
+    // For a script, the keys that its commands read are tracked, not the declared ones.
     if (command.spec.group === 'scripting') return;
     const { keyFirst, keyStep } = command;
     if (command.movableKeys || keyFirst === 0) {
@@ -161,7 +170,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     this.table.add(args.buf, args.off(i), args.len(i), id);
   }
 
-  /** A request of a client that tracks has been answered. @param command undefined: unknown */
+  /** Called once a tracking client's request has replied. @param command undefined if unknown */
   done(client: Client, command: Command | undefined): void {
     if (this.pending.length > 0) {
       const { pending } = this;
@@ -174,7 +183,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     if (state === undefined) this.updateGate(client);
   }
 
-  // ---- what the keyspace tells
+  // ---- KeyspaceObserver
 
   keyChanged(_db: Database, key: Uint8Array, by: 'command' | 'server'): void {
     if (this.prefixes.size > 0) {
@@ -184,7 +193,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     if (this.table.size > 0) this.invalidate(key);
   }
 
-  /** Which database it is does not matter: keys are not told apart by it. */
+  /** Invalidates everything whichever database was flushed, since tracking ignores databases. */
   flushed(): void {
     const { current } = this.parts.pushes;
     const message = Invalidation.ofAll();
@@ -196,14 +205,14 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     this.listen();
   }
 
-  /** As in Redis, whoever exchanges databases has to tell the clients. */
+  /** As in Redis, SWAPDB sends no invalidations; the application must handle it. */
   swapped(): void {}
 
   keyEvent(): void {}
 
   // ---- messages
 
-  /** The turn's end: tells of the changes of keys with a prefix. */
+  /** Sends the BCAST invalidations at the end of the turn. */
   broadcast(): void {
     if (!this.prefixes.isDirty) return;
     for (const prefix of this.prefixes.takeDirty()) {
@@ -221,7 +230,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     }
   }
 
-  /** Forgets a key and tells its clients. */
+  /** Removes a key from the table and sends an invalidation to its clients. */
   private invalidate(key: Uint8Array): void {
     const owners = this.table.take(key, 0, key.length);
     if (owners === undefined) return;
@@ -233,7 +242,7 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
 
   private tell(id: number, message: Invalidation): void {
     const state = this.parts.clientById(id)?.tracking;
-    // In broadcasting mode, what was read before that is not told.
+    // A client now in BCAST mode gets no invalidations for keys that it read earlier.
     if (state === undefined || state.isBcast) return;
     const isCurrent = state.client === this.parts.pushes.current;
     if (isCurrent && state.noLoop) return;
@@ -257,14 +266,14 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     }
   }
 
-  /** The client of this number, unless it is leaving. */
+  /** The client with this ID, unless it is being closed. */
   private receiver(id: number): Client | undefined {
     const client = this.parts.clientById(id);
     if (client === undefined || (client.flags & ClientFlag.CloseAfterReply) !== 0) return undefined;
     return client;
   }
 
-  /** One client more or less has its messages sent to this one. */
+  /** Updates the number of clients that redirect to the client `id`. */
   private redirected(id: number, step: 1 | -1): void {
     if (id === 0) return;
     const count = (this.redirections.get(id) ?? 0) + step;
@@ -274,7 +283,10 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     if (receiver !== undefined) this.updateGate(receiver);
   }
 
-  /** Who tracks, or gets messages that its own commands may cause, has its commands observed. */
+  /**
+   * Tracking clients and REDIRECT targets take the slow path: their commands may cause pushes to
+   * them.
+   */
   private updateGate(client: Client): void {
     const isConcerned = client.tracking !== undefined || this.redirections.has(client.id);
     if (isConcerned) client.gate |= ClientGate.Tracking;
@@ -299,13 +311,13 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     cron.every(0, () => this.evict());
   }
 
-  /** @param maxKeys `tracking-table-max-keys`; 0: no limit */
+  /** @param maxKeys `tracking-table-max-keys`; 0 for no limit */
   setLimit(maxKeys: number): void {
     this.maxKeys = maxKeys;
     this.checkSize();
   }
 
-  /** Each time the heap is found critical the table is halved. */
+  /** Halves the table each time the heap is found critical. */
   followHeap(isCritical: boolean): void {
     this.heapMaxKeys = isCritical ? Math.floor(this.table.size / 2) : Number.POSITIVE_INFINITY;
     this.checkSize();
@@ -316,12 +328,14 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     return this.maxKeys > 0 && this.table.size > this.maxKeys && this.tracked.size > 0;
   }
 
-  /** While there are too many keys, every command is preceded by `evict`. */
+  /** While the table is over its limit, `evict` runs before every command. */
   private checkSize(): void {
     if (this.isFull) this.parts.gate.set(ServerGate.TrackingFull, true);
   }
 
-  /** Removes keys beyond the limit, and tells the clients that have read them. */
+  /**
+   * Evicts keys over the limit and sends invalidations for them (trackingLimitUsedSlots in Redis).
+   */
   evict(): void {
     const { gate } = this.parts;
     for (let left = EVICTED_AT_ONCE * (this.exceeded + 1); left > 0 && this.isFull; left--) {

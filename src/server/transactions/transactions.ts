@@ -1,13 +1,13 @@
 /**
- * Transactions: commands are queued from MULTI on and run by EXEC, one after the other, with no other
+ * Transactions (multi.c in Redis): MULTI queues commands, and EXEC runs them in order with no other
  * client's command in between.
  *
- * A command that is refused while it is to be queued (unknown, wrong number of arguments, no
- * permission) has the whole transaction refused. One that fails while it runs fails alone: the
- * others are run, as Redis knows no rollback.
+ * A command that is rejected while being queued (unknown, wrong arity, no permission) aborts the
+ * whole transaction. A command that fails while running fails alone; the others still run, since
+ * Redis has no rollback.
  *
- * Commands that may wait do not wait inside of a transaction. A script that runs long is gone on with
- * later (scripting/scripting.ts), and so is then the rest of its transaction.
+ * Blocking commands do not block inside a transaction. If a long script is suspended
+ * (scripting/scripting.ts), the rest of its transaction runs after the script has finished.
  */
 import type { Database } from '../../keyspace/database.js';
 import type { Args } from '../../resp/args.js';
@@ -27,24 +27,24 @@ const WATCH_INSIDE = new ReplyError('ERR WATCH inside MULTI is not allowed');
 const EXEC_OUTSIDE = new ReplyError('ERR EXEC without MULTI');
 const DISCARD_OUTSIDE = new ReplyError('ERR DISCARD without MULTI');
 const ABORTED = new ReplyError('EXECABORT Transaction discarded because of previous errors.');
-/** So many stores of transactions that are done are kept for the next ones. */
+/** The number of argument stores pooled for reuse by later transactions. */
 const SPARE_STORES = 64;
 
 export interface TransactionsParts {
   readonly call: Call;
   readonly watches: Watches;
   readonly propagation: Propagation;
-  /** Runs a queued command, as if its request had come now. */
+  /** Runs a queued command as if its request had just arrived. */
   run(client: Client, command: RegisteredCommand, args: Args): void;
 }
 
-/** A transaction whose script was left. */
+/** A transaction that is waiting for its suspended script. */
 interface Unfinished {
   readonly client: Client;
   readonly transaction: Transaction;
-  /** The command to run next. */
+  /** The index of the next command to run. */
   readonly next: number;
-  /** EXEC. */
+  /** The EXEC command. */
   readonly command: RegisteredCommand;
 }
 
@@ -67,7 +67,7 @@ export class Transactions implements TransactionsApi {
     const { transaction } = client;
     if (transaction === undefined) throw EXEC_OUTSIDE;
     const isBroken = this.parts.watches.isBroken(client);
-    // It is seen to be inside of the transaction (CLIENT INFO) until all is done.
+    // CLIENT INFO shows the client inside MULTI until all commands have run.
     if (!isBroken && !transaction.isRefused) {
       this.parts.watches.remove(client);
       if (!this.runAll(client, transaction)) return;
@@ -100,7 +100,10 @@ export class Transactions implements TransactionsApi {
     this.parts.watches.remove(client);
   }
 
-  /** A script of the client's that was left is done: the rest of its transaction follows, if any. */
+  /**
+   * Called when the client's suspended script has finished; runs the rest of its transaction, if
+   * any.
+   */
   resume(client: Client): void {
     const { unfinished } = this;
     if (unfinished === undefined || unfinished.client !== client) return;
@@ -113,7 +116,7 @@ export class Transactions implements TransactionsApi {
     if (call.propagating) propagation.afterCommand(call, command);
   }
 
-  /** @returns whether all of it is done: not when a script was left */
+  /** @returns false if a script was suspended before all commands ran */
   private runAll(client: Client, transaction: Transaction): boolean {
     const { call, propagation } = this.parts;
     call.reply.array(transaction.queue.length);
@@ -137,7 +140,7 @@ export class Transactions implements TransactionsApi {
         }
       }
     });
-    call.db = client.db; // one of them may have selected another
+    call.db = client.db; // the transaction may have run SELECT
     const isDone = this.unfinished === undefined;
     if (isDone) propagation.end();
     return isDone;

@@ -1,27 +1,27 @@
 /**
- * Keys that clients watch: WATCH's optimistic lock. A change of one breaks the watch of every client
- * that has it, and its EXEC then does nothing.
+ * Watched keys, the optimistic locking of WATCH (touchWatchedKey in Redis). Changing a watched key
+ * marks every client that watches it, and that client's EXEC then replies with a null.
  *
- *     (database, key) -> watches of that key      (client) -> its watches
+ *     (database, key) -> the watches on that key      client -> its watches
  *
- * A key that was due when it was watched counts as not there: that it is removed is no change. A key
- * that has become due since is one, whether it has been removed or not.
+ * A key that had already expired when it was watched counts as missing, so deleting it is not a
+ * change. A key that expires afterwards counts as changed, whether or not it has been deleted yet.
  *
- * It listens to the keyspace only while anybody watches anything.
+ * The keyspace is observed only while at least one key is watched.
  */
 import type { Database } from '../../keyspace/database.js';
 import type { KeyspaceObserver } from '../../keyspace/events.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { type ClientApi, ClientFlag } from '../api/client.js';
 
-/** What a watch takes beside its key: its object, and entries in two maps (measured: 290 to 440). */
+/** The memory of a watch besides its key: its object and two map entries (measured: 290 to 440). */
 const WATCH_BYTES = 440;
 
 interface Watch {
   readonly client: ClientApi;
   readonly database: number;
   readonly key: Buffer;
-  /** Whether the key was due when it was watched, and is still there. */
+  /** Whether the key had expired when it was watched and has not been deleted yet. */
   wasExpired: boolean;
 }
 
@@ -71,7 +71,7 @@ export class Watches implements KeyspaceObserver {
     return this.countOf(client) * WATCH_BYTES + (this.keyBytes.get(client) ?? 0);
   }
 
-  /** Ends all watches of a client. */
+  /** Removes all watches of a client. */
   remove(client: ClientApi): void {
     const mine = this.byClient.get(client);
     if (mine === undefined) return;
@@ -87,7 +87,7 @@ export class Watches implements KeyspaceObserver {
     if (this.byKey.size === 0) this.keyspace.removeObserver(this);
   }
 
-  /** Whether a key that the client watches has changed or has become due. */
+  /** Whether a key that the client watches has changed or expired. */
   isBroken(client: ClientApi): boolean {
     if (this.broken.has(client)) return true;
     for (const watch of this.byClient.get(client)?.values() ?? []) {
@@ -96,7 +96,7 @@ export class Watches implements KeyspaceObserver {
     return false;
   }
 
-  // ---- what the keyspace tells
+  // ---- KeyspaceObserver
 
   keyChanged(db: Database, key: Uint8Array): void {
     if (this.byKey.size === 0) return;
@@ -128,16 +128,13 @@ export class Watches implements KeyspaceObserver {
 
   keyEvent(): void {}
 
-  /** @param e the key's entry now */
+  /** @param e the key's current entry */
   private touch(watch: Watch, e: number): void {
     if (watch.wasExpired && e === 0) watch.wasExpired = false;
     else this.break(watch);
   }
 
-  /**
-   * The key's database is exchanged for another. That a key that is due takes the place of another
-   * one, or of none, is no change.
-   */
+  /** Handles SWAPDB. Swapping among missing and already expired keys is not a change. */
   private replaced(watch: Watch, from: Database, to: Database): void {
     const before = find(from, watch.key);
     const after = find(to, watch.key);
