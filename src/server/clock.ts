@@ -1,8 +1,9 @@
 /**
- * The two clocks: real time, and one that tests move by hand.
+ * The two Clock implementations: real time, and a manual clock that tests advance.
  *
- * `tick` reads the time once per batch of requests; `ms`, `monotonicMs` and `us` then hold it, so that
- * the commands of a batch agree on it and don't each pay for a clock.
+ * `tick` reads the time once per batch of requests and caches it in `ms`, `monotonicMs` and `us`,
+ * like Redis's updateCachedTime. The commands of a batch thus see the same time and do not each pay
+ * for a clock read.
  */
 import { performance } from 'node:perf_hooks';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
@@ -10,7 +11,7 @@ import { type ErrorSink, guarded } from '../platform/guarded.js';
 import { clearTimeout, dateNow, setImmediate, setTimeout } from '../platform/timers.js';
 import type { Clock, TimerHandle } from './api/clock.js';
 
-/** How far the time counted from the process's start may be from the system's. */
+/** How far the high-resolution time may drift from the system clock before it is distrusted. */
 const TOLERANCE_MS = 3;
 /** Timers longer than this are set in steps (Node's limit is 2^31-1 ms). */
 const LONGEST_TIMER_MS = 0x7fffffff;
@@ -22,18 +23,18 @@ export interface ServerClock extends Clock {
   monotonicMs: number;
   /** `micros`, as of the last `tick`. */
   us: number;
-  /** Whether `ms` is of an earlier turn of the event loop. */
+  /** Whether `ms` was cached in an earlier turn of the event loop. */
   stale: boolean;
-  /** `micros` at the first `tick` of this turn, or of the last one while `stale`. */
+  /** `micros` at the first `tick` of this turn, or of the previous turn while `stale`. */
   turnUs: number;
-  /** Called when a turn begins: it should have an end, for `stale` to be set. */
+  /** Called at a turn's first `tick`. It must schedule the end of the turn, which sets `stale`. */
   onTurn: () => void;
   tick(): void;
-  /** A clock for another server, which shows the same time now. */
+  /** Creates a clock for another server, starting at the same time. */
   clone(): ServerClock;
 }
 
-/** How often the monotonic clock is compared with the system's, in microseconds. */
+/** How often the cached date is resynchronized with the system clock, in microseconds. */
 const SYNC_PERIOD_US = 50_000;
 
 export class RealClock implements ServerClock {
@@ -43,16 +44,16 @@ export class RealClock implements ServerClock {
   stale = false;
   onTurn: () => void = () => {};
   monotonicMs = DOUBLE_FIELD;
-  /** What `monotonicNow` began with. */
+  /** The starting value of `monotonicNow`. */
   private readonly originMs = performance.timeOrigin;
   /**
-   * Unix ms minus monotonic ms. It starts with the fraction that Date.now() cuts off, since a clock
-   * that is a millisecond behind would answer 10001 to a PTTL of a key that expires in 10 s.
+   * Unix ms minus `performance.now()`. It includes the fraction that Date.now() truncates: a clock
+   * that lags by a millisecond would answer 10001 to PTTL for a key that expires in 10 s.
    */
   private offsetMs = this.originMs;
   private lastSyncUs = Number.NEGATIVE_INFINITY;
 
-  /** @param keepsProcess whether the process goes on while there are timers */
+  /** @param keepsProcess whether pending timers keep the process alive */
   constructor(
     private readonly keepsProcess = true,
     readonly onError: ErrorSink = undefined,
@@ -73,7 +74,7 @@ export class RealClock implements ServerClock {
     this.onTurn();
   }
 
-  /** Follows the system's clock when it was set, without losing the fraction when it was not. */
+  /** Follows changes to the system clock, and otherwise preserves the sub-millisecond fraction. */
   private sync(us: number): void {
     this.lastSyncUs = us;
     const system = dateNow();
@@ -92,7 +93,7 @@ export class RealClock implements ServerClock {
 
   unixMicros(): number {
     const ms = performance.timeOrigin + performance.now();
-    // The system's clock may have been set since the process began.
+    // The system clock may have been set since the process started.
     const trueMs = dateNow();
     return Math.floor((Math.abs(ms - trueMs) < TOLERANCE_MS ? ms : trueMs) * 1000);
   }
@@ -133,8 +134,8 @@ interface ManualTimer {
 }
 
 /**
- * Stands still but for `advance`, which runs the timers that fall due, in order of their time. To set
- * `ms` is what an administrator does who sets the system's clock: only the date changes.
+ * A clock that moves only with `advance`, which runs the elapsed timers in time order. Setting `ms`
+ * simulates an administrator setting the system clock: only the date changes.
  */
 export class ManualClock implements ServerClock {
   us = performance.now() * 1000;
@@ -207,7 +208,7 @@ export class ManualClock implements ServerClock {
     setImmediate(guarded(callback, this.onError));
   }
 
-  /** Moves time on by `ms`. */
+  /** Advances the time by `ms`. */
   advance(ms: number): void {
     const end = this.monotonicMs + ms;
     for (;;) {
@@ -223,7 +224,10 @@ export class ManualClock implements ServerClock {
     this.monotonicMs = end;
   }
 
-  /** As if the process had slept for `ms`: what has fallen due meanwhile runs once, now. */
+  /**
+   * Jumps ahead as if the process had slept for `ms`: each elapsed timer fires once, at the new
+   * time.
+   */
   leap(ms: number): void {
     this.monotonicMs += ms;
     for (const timer of this.timers.filter(({ atMs }) => atMs <= this.monotonicMs)) {

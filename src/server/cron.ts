@@ -1,8 +1,9 @@
 /**
- * The server's periodic work: `hz` times per second, each task at its own period.
+ * The server's periodic work, like Redis's serverCron: it runs `hz` times per second, and each task
+ * has its own period.
  *
- * A task must be short: what may take long is done in slices with a time limit. Time comes from the
- * server's clock, so a test that moves a manual clock runs the cron as well.
+ * Tasks must be short; long work is done in time-limited slices. The time comes from the server's
+ * clock, so a test that advances a manual clock also runs the cron.
  */
 import { nextTick } from '../platform/timers.js';
 import type { Clock, TimerHandle } from './api/clock.js';
@@ -11,21 +12,21 @@ import type { Stats } from './stats.js';
 interface Task {
   readonly periodMs: number;
   readonly run: () => void;
-  /** By the monotonic clock: a system whose date is set must not wait for its cron. */
+  /** Monotonic time, so that setting the system clock does not delay the task. */
   dueMs: number;
 }
 
 export class Cron {
-  /** Whether tasks wait (DEBUG PAUSE-CRON). */
+  /** Set by DEBUG PAUSE-CRON. */
   paused = false;
-  /** Runs so far. */
+  /** The number of runs so far. */
   runs = 0;
   private readonly tasks: Task[] = [];
   private timer: TimerHandle | undefined = undefined;
 
   /**
-   * @param stats where the time that it takes is counted
-   * @param onFailed told what a task has thrown; the others run all the same
+   * @param stats records the time that the cron takes
+   * @param onFailed receives a task's exception; the other tasks still run
    */
   constructor(
     private readonly clock: Clock,
@@ -34,7 +35,7 @@ export class Cron {
     private readonly onFailed = clock.onError ?? throwLater,
   ) {}
 
-  /** Has `run` called about every `periodMs` (0: at every run of the cron). */
+  /** Registers a task that runs about every `periodMs`, or on every cron run if that is 0. */
   every(periodMs: number, run: () => void): void {
     this.tasks.push({ periodMs, run, dueMs: 0 });
   }
@@ -70,7 +71,7 @@ export class Cron {
   }
 }
 
-/** An error that nobody catches: what becomes of it is for the process to say. */
+/** Rethrows an error as an uncaught exception, for the process to handle. */
 function throwLater(error: unknown): void {
   nextTick(() => {
     throw error;

@@ -1,8 +1,10 @@
 /**
- * Time as `Date.now()` tells it, which test tools fake: whoever moves their date moves the server.
+ * A clock driven by `Date.now()`, so that a test framework's fake timers also move the server's
+ * time.
  *
- * The date is looked at with each batch of requests, and while there are timers every few milliseconds
- * besides. So the server notices a leap by itself, and goes on if the fake is taken away.
+ * The date is read for each batch of requests, and polled every few milliseconds while timers are
+ * pending. The server therefore notices a jump by itself, and keeps working when the fake timers
+ * are removed.
  */
 import type { ErrorSink } from '../platform/guarded.js';
 import { clearInterval, setInterval } from '../platform/timers.js';
@@ -15,7 +17,7 @@ export class DateClock extends ManualClock {
   private seenMs = this.ms;
   private looking: NodeJS.Timeout | undefined = undefined;
 
-  /** @param keepsProcess whether the process goes on while there are timers */
+  /** @param keepsProcess whether pending timers keep the process alive */
   constructor(
     private readonly keepsProcess = true,
     onError?: ErrorSink,
@@ -53,7 +55,7 @@ export class DateClock extends ManualClock {
     this.looking = undefined;
   }
 
-  /** A date that was set back makes no time pass. */
+  /** Advances by the change in the date. Setting the date back counts as no elapsed time. */
   private look(): void {
     const ms = Date.now();
     const passed = Math.max(0, ms - this.seenMs);

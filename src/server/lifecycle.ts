@@ -1,21 +1,21 @@
 /**
- * How a server ends: SHUTDOWN and signals.
+ * Shutdown, by SHUTDOWN or a signal.
  *
- *     asked (a signal) ──cron──> waiting ──replicas have all──> preparing ──data are safe──> stopped
- *           └──SHUTDOWN ABORT       └──SHUTDOWN ABORT              └──they can't be saved
- *                                                                     ──> as if nothing had been
+ *     asked (a signal) ──cron──> waiting ──replicas in sync──> preparing ──data is saved──> stopped
+ *           └──SHUTDOWN ABORT       └──SHUTDOWN ABORT              └──the save fails
+ *                                                                     ──> the server keeps running
  *
- * Replicas that lag behind are waited for first, `shutdown-timeout` at most, and nothing is written
- * meanwhile: else what was acknowledged last would be lost with the server.
+ * The server first pauses writes and waits up to `shutdown-timeout` for lagging replicas. Otherwise
+ * the last acknowledged writes would be lost with the server.
  *
- * What has to be done about the data is the DataKeeper's: children that write in the background are
- * ended, and a last snapshot is saved if there are save points. It is saved in slices, so that signals are
- * heard meanwhile; but clients wait, for whatever they changed now would not be in it. If it fails the
- * server goes on, unless it was told to end by all means.
+ * The DataKeeper then stops background saves and rewrites, and saves a final snapshot if save
+ * points are configured. That save runs in slices, so that signals are still handled, but all
+ * clients are paused, since their changes would be missing from it. If it fails, the server keeps
+ * running unless the shutdown is forced.
  *
- * Then the server stops listening, forces the append-only file to disk, sends what is due, ends all
- * connections, and whoever started it is told, so that the command line can end the process and a library
- * can go on.
+ * Finally the server stops listening, fsyncs the AOF, flushes pending output, closes all
+ * connections and notifies its owner. The command line then exits the process, while a library's
+ * host keeps running.
  *
  * Source: prepareForShutdown and finishShutdown in Redis 7.2's server.c.
  */
@@ -28,30 +28,33 @@ import type { PausesApi } from './api/pauses.js';
 import type { Lifecycle, ShutdownOptions } from './api/server.js';
 import type { Cron } from './cron.js';
 
-/** What is being written in the background: an RDB file, or the append-only file's (first) base. */
+/**
+ * The running background job: an RDB save, an AOF rewrite, or the rewrite that first creates the
+ * AOF.
+ */
 export type BackgroundWork = 'snapshot' | 'rewrite' | 'first base';
 
-/** Sees to it that no data are lost when the server ends. */
+/** The persistence operations that shutdown needs. */
 export interface DataKeeper {
   readonly work: BackgroundWork | undefined;
-  /** Ends what is being written in the background, and removes what was written. */
+  /** Aborts the background job and removes its partial output. */
   endWork(): void;
   /** Whether save points are configured. */
   readonly hasSavePoints: boolean;
-  /** Saves all keys, in slices. @returns whether that was possible; if not, the log says why */
+  /** Saves a snapshot in slices. @returns whether it succeeded; a failure is logged */
   save(): Promise<boolean>;
-  /** Removes what `save` has written so far: the process ends at once. */
+  /** Removes the partial output of `save`, before the process exits immediately. */
   abandonSave(): void;
 }
 
-/** Replicas, which are to have all before the server ends. */
+/** The replicas, which should catch up before the server stops. */
 export interface ShutdownReplicas {
   readonly areInSync: boolean;
-  /** Nothing is written any more: has them asked how far they are. */
+  /** Requests acknowledgements from the replicas, as writes are being paused. */
   ask(): void;
-  /** The server goes on. */
+  /** Called when the shutdown is cancelled. */
   forget(): void;
-  /** Tells the log who has all, and who hasn't. */
+  /** Logs which replicas are in sync and which lag. */
   report(): void;
 }
 
@@ -61,19 +64,22 @@ export interface LifecycleParts {
   readonly log: Log;
   readonly pauses: PausesApi;
   replicas(): ShutdownReplicas;
-  /** How long replicas are waited for, in ms: `shutdown-timeout`. */
+  /** `shutdown-timeout` in ms: how long to wait for replicas. */
   timeoutMs(): number;
-  /** Whether a dump.rdb may have more than the server: it is loading, or is a Sentinel. */
+  /**
+   * Whether saving could overwrite an RDB file with less data: the server is loading, or is a
+   * Sentinel.
+   */
   lacksData(): boolean;
-  /** Whether a script is halfway through: signals wait until it is done. */
+  /** Whether a script is suspended. Signals are handled after it has finished. */
   isBusy(): boolean;
-  /** Whether the cron stands still (DEBUG PAUSE-CRON): signals wait for it then. */
+  /** Whether the cron is paused (DEBUG PAUSE-CRON), which also delays signals. */
   isCronPaused(): boolean;
-  /** Has the append-only file on disk, and ends everything. */
+  /** Fsyncs the AOF and stops the server. */
   stop(): Promise<void>;
 }
 
-/** The words of `shutdown-on-sigterm` and `shutdown-on-sigint`. */
+/** The keywords of `shutdown-on-sigterm` and `shutdown-on-sigint`. */
 export type ShutdownWord = 'default' | 'save' | 'nosave' | 'now' | 'force';
 
 interface WaitingForReplicas {
@@ -85,27 +91,27 @@ const NOT_SHUTTING_DOWN = 'ERR No shutdown in progress.';
 const REFUSED = 'ERR Errors trying to SHUTDOWN. Check logs.';
 
 export class ServerLifecycle implements Lifecycle {
-  /** What a signal has asked for, that was not begun yet. */
+  /** A shutdown requested by a signal that has not started yet. */
   private asked: ShutdownOptions | undefined = undefined;
-  /** The end that is coming: whether it has come. */
+  /** The shutdown in progress. Resolves to whether the server stopped. */
   private ending: Promise<boolean> | undefined = undefined;
-  /** While replicas are waited for. */
+  /** Set while waiting for replicas. */
   private waiting: WaitingForReplicas | undefined = undefined;
 
   constructor(private readonly parts: LifecycleParts) {}
 
-  /** Whether a signal has asked for the end, or it is coming. */
+  /** Whether a shutdown is requested or in progress. */
   get isShutdownPending(): boolean {
     return this.asked !== undefined || this.ending !== undefined;
   }
 
-  /** When replicas will not be waited for any longer, by the monotonic clock; undefined: they aren't. */
+  /** The monotonic time at which the wait for replicas times out; undefined if not waiting. */
   get waitsUntilMs(): number | undefined {
     return this.waiting?.untilMs;
   }
 
   shutdown(options: ShutdownOptions, client: ClientApi): void {
-    // It gets no reply unless the server goes on.
+    // The client gets a reply only if the shutdown fails.
     client.block({ kind: 'async' });
     void this.end(options)
       .then((isOver) => {
@@ -114,7 +120,7 @@ export class ServerLifecycle implements Lifecycle {
       .catch(this.parts.clock.onError);
   }
 
-  /** A signal that was sent before the client's request may be heard after it: both have come by then. */
+  /** Deferred, because a signal sent before the client's request may be delivered after it. */
   abortShutdown(client: ClientApi): void {
     client.block({ kind: 'async' });
     setImmediate(() => {
@@ -131,7 +137,10 @@ export class ServerLifecycle implements Lifecycle {
     return true;
   }
 
-  /** As `shutdown`, in the words of the configuration, a little later: until then it can be aborted. */
+  /**
+   * Requests a shutdown with the configured keywords. It starts slightly later and can be aborted
+   * until then.
+   */
   shutdownBySignal(words: readonly ShutdownWord[]): void {
     if (this.isShutdownPending) return;
     this.asked = {
@@ -149,7 +158,7 @@ export class ServerLifecycle implements Lifecycle {
     });
   }
 
-  /** Does what a signal has asked for. */
+  /** Starts the shutdown that a signal requested. */
   runRequested(): void {
     const { asked } = this;
     if (asked === undefined || this.parts.isBusy()) return;
@@ -157,14 +166,14 @@ export class ServerLifecycle implements Lifecycle {
     void this.end(asked);
   }
 
-  /** The process ends at once: leaves no half-written file behind. */
+  /** Removes a partly written file before the process exits immediately. */
   abandon(): void {
     this.parts.data.abandonSave();
   }
 
   /**
-   * Ends the server.
-   * @returns whether it has ended: not if the data can't be saved, unless forced
+   * Shuts the server down.
+   * @returns whether it stopped; false if aborted, or if saving failed without FORCE
    */
   end(options: ShutdownOptions): Promise<boolean> {
     if (options.now) this.waiting?.end('over');
@@ -190,7 +199,7 @@ export class ServerLifecycle implements Lifecycle {
     return true;
   }
 
-  /** The server doesn't end after all. */
+  /** Resumes normal operation after a failed or aborted shutdown. */
   private keepRunning(): void {
     const { pauses, replicas } = this.parts;
     this.ending = undefined;
@@ -219,7 +228,7 @@ export class ServerLifecycle implements Lifecycle {
     if (isOver || this.parts.replicas().areInSync) waiting.end('over');
   }
 
-  /** @returns false: the server must go on */
+  /** @returns false if the shutdown must be cancelled */
   private endWork(force: boolean): boolean {
     const { data, log } = this.parts;
     const { work } = data;
@@ -227,7 +236,7 @@ export class ServerLifecycle implements Lifecycle {
     if (work === 'snapshot') {
       log.warning('There is a child saving an .rdb. Killing it!');
     } else {
-      // Without its base the log is worth nothing, and there may be no other copy of the data.
+      // An AOF without its base file is useless, and there may be no other copy of the data.
       if (work === 'first base') {
         log.warning(`Writing initial AOF${force ? '. Exit anyway.' : ", can't exit."}`);
         if (!force) return false;
@@ -238,10 +247,10 @@ export class ServerLifecycle implements Lifecycle {
     return true;
   }
 
-  /** @returns false: the server must go on */
+  /** @returns false if the shutdown must be cancelled */
   private async savesIfDue({ save, force }: ShutdownOptions): Promise<boolean> {
     const { data, lacksData, log, pauses } = this.parts;
-    // Half of the data must not take the place of all.
+    // A partly loaded dataset must not overwrite the complete file.
     if (save === false || lacksData() || !(save ?? data.hasSavePoints)) return true;
     log.notice('Saving the final RDB snapshot before exiting.');
     pauses.set('shutdown', { waits: 'all' });

@@ -1,11 +1,11 @@
 /**
- * Where the log's lines go: standard output, or a file, which is opened anew for each, so that it can
- * be rotated.
+ * Writes the server log to standard output or to a file. The file is reopened for each line, so
+ * that it can be rotated.
  *
- * A line is written before the call returns, so that none is lost in a crash. Where that can't be (the
- * reader of a pipe is slow, the disk is full, the folder is gone, no descriptor is free), it waits in
- * memory with those that follow, and is tried again several times a second and once more at the end of
- * the process. So whatever happens to the log, the server serves on, and nobody waits for it.
+ * Lines are written synchronously, so that none is lost in a crash. If a write fails (a slow pipe
+ * reader, a full disk, a missing directory, no free descriptor), that line and later ones are
+ * buffered in memory. They are retried several times per second and once more at exit. Logging
+ * problems therefore never stop or block the server.
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -15,33 +15,33 @@ import { systemErrorText } from '../text/system-error.js';
 const STDOUT = 1;
 const STDERR = 2;
 const RETRY_MS = 100;
-/** More than this is not kept, in bytes. */
+/** The buffer limit in bytes. Further lines are dropped. */
 export const WAITING_MAX_BYTES = 4 * 1024 * 1024;
-/** How long the end of the process waits for a reader that takes nothing. */
+/** How long to wait at exit for a reader that makes no progress. */
 const PATIENCE_MS = 2000;
 const NAP_MS = 5;
-/** Nobody reads what is written there, now or later. */
+/** Errors that mean the reader is gone for good. */
 const GONE = ['EPIPE', 'EIO', 'ECONNRESET'];
 
 export class LogOutput {
   private waiting: Buffer[] = [];
   private waitingBytes = 0;
   private lostLines = 0;
-  /** Why lines wait, in the system's words; undefined: only for a reader. */
+  /** The system error that made lines wait; undefined if the reader is merely slow. */
   private trouble: string | undefined = undefined;
   private timer: NodeJS.Timeout | undefined = undefined;
   private readonly path: string;
 
   /**
-   * @param path '' is standard output
-   * @param onBack told when all that waited is written, if there is something to say about it
-   * @throws Error when the file can't be written
+   * @param path '' for standard output
+   * @param onBack called with a notice once the buffer has drained after an error or lost lines
+   * @throws Error if the file cannot be opened for writing
    */
   constructor(
     path: string,
     private readonly onBack: (text: string) => void,
   ) {
-    // The working directory itself may go and come back.
+    // Resolve the path now: the working directory may be removed and recreated.
     this.path = path === '' ? '' : resolve(path);
     if (path !== '') closeSync(openSync(path, 'a'));
   }
@@ -56,7 +56,7 @@ export class LogOutput {
     if (at < bytes.length) this.keep(bytes.subarray(at));
   }
 
-  /** Writes what waits, as far as it is taken; for the end of the process. */
+  /** Writes as much of the buffer as possible. Called at process exit. */
   finish(): void {
     let idleSinceMs = performance.now();
     while (this.waiting.length > 0) {
@@ -100,7 +100,7 @@ export class LogOutput {
     this.onBack(`The log could not be written for a while: ${why}. Lines lost: ${lostLines}`);
   }
 
-  /** @returns how many bytes were taken */
+  /** @returns the number of bytes written */
   private put(bytes: Buffer): number {
     const isFile = this.path !== '';
     let at = 0;
@@ -127,7 +127,7 @@ export class LogOutput {
     try {
       writeSync(STDERR, `Can't write the log to ${name}: ${why}. Its lines wait in memory.\n`);
     } catch {
-      // It is said in the log, once that is back.
+      // The failure is reported in the server log once that works again.
     }
   }
 }

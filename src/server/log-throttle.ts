@@ -1,4 +1,4 @@
-/** Keeps the log readable where the same thing goes wrong again and again: it is told once a minute. */
+/** Rate-limits the server log: a repeated message is logged at most once a minute. */
 import { performance } from 'node:perf_hooks';
 
 const PERIOD_MS = 60_000;
@@ -7,10 +7,10 @@ export class LogThrottle {
   private last = '';
   private toldMs = Number.NEGATIVE_INFINITY;
 
-  /** @param now in ms, from anywhere; by default the process's own clock, which test tools do not fake */
+  /** @param now a clock in ms; defaults to the process's own, which test frameworks do not fake */
   constructor(private readonly now = () => performance.now()) {}
 
-  /** Whether this has to be told: it is new, or was told long ago. */
+  /** Whether to log this message: it differs from the last one, or the period has passed. */
   allows(text: string): boolean {
     const now = this.now();
     if (text === this.last && now - this.toldMs <= PERIOD_MS) return false;

@@ -1,11 +1,11 @@
 /**
- * The server's log: in Redis's form on a terminal and in files (tools look for its wording), or as
- * pino's JSON lines. Pino is loaded for these only: that takes a quarter of the time of a start.
+ * The server log: Redis's format for terminals and files (tools depend on its wording), or pino's
+ * JSON lines. Pino is loaded only for JSON, because loading it takes a quarter of the startup time.
  *
  *     4711:M 21 Nov 2026 10:15:00.123 * Ready to accept connections tcp
  *
- * pid, role (M master, S replica, C child, X sentinel), time, level (. debug, - verbose, * notice,
- * # warning), message. See log-output.ts for where they go.
+ * The fields are pid, role (M master, S replica, C child, X sentinel), time, level (. debug, -
+ * verbose, * notice, # warning) and message. log-output.ts writes the lines.
  */
 import { createRequire } from 'node:module';
 import type { pino as Pino } from 'pino';
@@ -31,19 +31,19 @@ export interface LogOptions {
 }
 
 export interface ServerLog extends Log {
-  /** Called before each line: what else is on the terminal may have to go. */
+  /** Called before each line, for example to clear a status line from the terminal. */
   beforeLine?: () => void;
   setLevel(level: LogLevel): void;
   setFormat(format: LogFormat): void;
 }
 
-/** A log that has an output. */
+/** A server log that writes to a file or standard output. */
 export interface OpenLog extends ServerLog {
-  /** The process ends: what could not be written so far is tried a last time. */
+  /** Makes a last attempt to write buffered lines. Called at process exit. */
   finish(): void;
 }
 
-/** Opens the log. @throws Error when the file can't be written */
+/** Opens the server log. @throws Error if the file cannot be opened for writing */
 export function openLog(options: LogOptions): OpenLog {
   const { file, role = () => 'M' } = options;
   let { format } = options;
@@ -81,7 +81,7 @@ function thresholdOf(level: LogLevel): number {
   return level === 'nothing' ? Number.POSITIVE_INFINITY : LEVELS[level];
 }
 
-/** What is below the level never comes to it. */
+/** The caller filters by level, so this logger accepts everything. */
 function jsonLogger(write: (text: string) => void) {
   const { pino } = createRequire(import.meta.url)('pino') as { pino: typeof Pino };
   const options = {

@@ -1,18 +1,18 @@
 /**
- * A part of a server that brings what is its own: what it does now and then, which directives it follows,
- * what CONFIG RESETSTAT zeroes. Every member is optional. `Server` keeps its parts in a list and asks each of
- * them, so that a new part is one line in that list.
+ * The hooks of a server component: its cron tasks, the directives that it follows, and the counters
+ * that CONFIG RESETSTAT resets. Every member is optional. The server keeps its parts in a list and
+ * calls each hook on all of them, so adding a part takes one line.
  */
 import type { Config } from './config/config.js';
 import type { Cron } from './cron.js';
 
 export interface ServerPart {
-  /** Has done what is to be done now and then. */
+  /** Registers the part's cron tasks. */
   schedule?(cron: Cron, config: Config): void;
-  /** Keeps what it has taken from the configuration at what the configuration says. */
+  /** Subscribes to the directives that the part caches. */
   applyConfig?(config: Config): void;
-  /** CONFIG RESETSTAT: its counters begin anew. */
+  /** CONFIG RESETSTAT: resets the part's counters. */
   resetStats?(): void;
-  /** The server stops: nothing is begun any more. */
+  /** Called when the server stops. The part must start no new work. */
   stop?(): void;
 }

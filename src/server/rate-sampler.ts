@@ -1,12 +1,11 @@
 /**
- * A rate over the last second and a half: the mean of 16 samples, each the growth of one number
- * against the growth of another (commands per microsecond, microseconds per turn, …).
- *
- * INFO's `instantaneous_*` fields. The cron takes a sample every 100 ms, as Redis does.
+ * A rate for INFO's `instantaneous_*` fields, covering about the last 1.5 seconds. It is the mean
+ * of 16 samples, each the increase of one counter divided by the increase of another (commands per
+ * second, microseconds per turn, …). The cron takes a sample every 100 ms, as Redis does.
  */
 
 const SAMPLES = 16;
-/** How far apart two samples are at least. */
+/** The minimum interval between two samples. */
 export const SAMPLE_PERIOD_MS = 100;
 
 export class RateSampler {
@@ -15,7 +14,7 @@ export class RateSampler {
   private lastValue = 0;
   private lastBase = 0;
 
-  /** @param value what grows @param base what it is counted against */
+  /** @param value the numerator's counter @param base the denominator's counter */
   sample(value: number, base: number): void {
     if (this.lastBase > 0) {
       const grown = base - this.lastBase;

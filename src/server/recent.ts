@@ -1,14 +1,17 @@
-/** A figure that is costly to get from the system, and may be a little old: Redis's are as old as its last cron. */
+/**
+ * Briefly caches a figure that is expensive to get from the system. Redis caches such figures until
+ * its next cron run.
+ */
 
-/** A tick of the clock that Linux counts a process's times in. */
+/** One clock tick of Linux's process time accounting. */
 const MAX_AGE_MS = 10;
 
-/** @returns what calls `read`, unless it has done so a moment ago */
+/** @returns a function that calls `read` at most once every MAX_AGE_MS */
 export function recent<T>(read: () => T): () => T {
   let value: T;
   let readAtMs = Number.NEGATIVE_INFINITY;
   return () => {
-    // The process's own time: such figures change while a test holds a server's clock.
+    // Use real time: these figures keep changing while a test stops the server's clock.
     const nowMs = process.uptime() * 1000;
     if (nowMs - readAtMs >= MAX_AGE_MS) {
       value = read();

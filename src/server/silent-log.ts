@@ -1,4 +1,4 @@
-/** A log that writes nothing: the default of a server inside another program. */
+/** A server log that discards everything: the default in library mode. */
 import type { ServerLog } from './log.js';
 
 export const silentLog: ServerLog = {

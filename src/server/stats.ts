@@ -1,20 +1,18 @@
 /**
- * The counters behind INFO: what the server has done since its start or CONFIG RESETSTAT.
- *
- * Hot paths add to these fields directly; everything that can be derived is derived when asked.
+ * The counters behind INFO, since startup or the last CONFIG RESETSTAT. Hot paths increment the
+ * fields directly; derived values are computed on demand.
  */
 import { performance } from 'node:perf_hooks';
 import { DOUBLE_FIELD } from '../datastructs/double-field.js';
 import type { ServerStats } from './api/server.js';
 import { RateSampler } from './rate-sampler.js';
 
-/** Kinds of errors that are counted each for itself: a script can make up any number of them. */
+/** The maximum number of distinct error codes tracked, since a script can invent any number. */
 const ERROR_CODES_MAX = 128;
 
 export class Stats implements ServerStats {
   connectionsReceived = DOUBLE_FIELD;
   connectionsRejected = 0;
-  /** TLS handshakes that came to nothing. */
   tlsHandshakesFailed = 0;
   commandsProcessed = DOUBLE_FIELD;
   netInputBytes = DOUBLE_FIELD;
@@ -22,45 +20,45 @@ export class Stats implements ServerStats {
   /** Read and write calls on sockets. */
   readsProcessed = DOUBLE_FIELD;
   writesProcessed = DOUBLE_FIELD;
-  /** Those that I/O threads have made, and whether there are such threads now. */
+  /** The reads and writes made by I/O threads. */
   threadedReads = DOUBLE_FIELD;
   threadedWrites = DOUBLE_FIELD;
   hasIoThreads = false;
   errorReplies = DOUBLE_FIELD;
   /** Error replies by code, for INFO errorstats. */
   readonly errorsByCode = new Map<string, number>();
-  /** Turns of the event loop in which something was done: requests, or the cron. */
+  /** Turns of the event loop that ran requests or the cron. */
   turns = 0;
   commandMicros = DOUBLE_FIELD;
   /** The longest turn. */
   longestTurnMicros = DOUBLE_FIELD;
-  /** A turn that takes so long, or longer, is told to `onLongTurn`, in microseconds. */
+  /** The threshold for `onLongTurn`, in microseconds. */
   longTurnMicros = Number.POSITIVE_INFINITY;
   onLongTurn: (micros: number) => void = () => {};
   /** Most commands in one turn. */
   mostCommandsInTurn = 0;
   /** Microseconds spent in the cron. */
   cronMicros = 0;
-  /** Errors that went to a client which must not get any: the one that replays the log. */
+  /** Error replies to a client that should never get any: the one that replays the AOF. */
   unexpectedErrorReplies = 0;
-  /** Wrong user names and passwords. */
+  /** Failed authentication attempts. */
   authFailures = 0;
-  /** Refused by ACL, by what was not allowed. */
+  /** ACL denials, by reason. */
   deniedCommands = 0;
   deniedKeys = 0;
   deniedDatabases = 0;
   deniedChannels = 0;
   clientOutputLimitDisconnections = 0;
   queryBufferLimitDisconnections = 0;
-  // Rates, sampled by the cron: per second, but for the last, which is per turn.
+  // Rates sampled by the cron: per second, except `turnDuration`, which is per turn.
   readonly commandRate = new RateSampler();
   readonly inputRate = new RateSampler();
   readonly outputRate = new RateSampler();
   readonly turnRate = new RateSampler();
   readonly turnDuration = new RateSampler();
-  /** Changes made in all: `Call.dirty` is its home. */
+  /** Returns `Call.dirty`, the total number of changes. */
   dirtyOf: () => number = () => 0;
-  /** Resets counters that live elsewhere. */
+  /** Resets the counters that other components own. */
   resetOthers: () => void = () => {};
 
   dirty(): number {
@@ -77,12 +75,12 @@ export class Stats implements ServerStats {
   private commandsBefore = 0;
   private busyAtReset = 0;
 
-  /** Microseconds in which the event loop was not waiting. Its turns are not timed one by one. */
+  /** The event loop's busy time in microseconds, taken from Node.js instead of timing each turn. */
   get turnMicros(): number {
     return busyMicros() - this.busyAtReset;
   }
 
-  /** Counts a turn's end. @param micros from its first request to its last reply */
+  /** Counts a finished turn. @param micros the time from its first request to its last reply */
   countTurn(micros: number): void {
     this.turns++;
     if (micros > this.longestTurnMicros) this.longestTurnMicros = micros;
@@ -92,7 +90,7 @@ export class Stats implements ServerStats {
     if (commands > this.mostCommandsInTurn) this.mostCommandsInTurn = commands;
   }
 
-  /** Takes a sample for the rates. @param micros of a clock that never goes back */
+  /** Samples the rates. @param micros monotonic time */
   sample(micros: number): void {
     const seconds = micros / 1e6;
     this.commandRate.sample(this.commandsProcessed, seconds);
@@ -137,7 +135,7 @@ export class Stats implements ServerStats {
   }
 }
 
-/** Microseconds since the process's start in which its event loop was not waiting. */
+/** The event loop's busy time since the process started, in microseconds. */
 function busyMicros(): number {
   return performance.eventLoopUtilization().active * 1000;
 }

@@ -1,10 +1,13 @@
-/** Two streams joined inside of the process: what is written to one is read from the other. */
+/**
+ * An in-process pair of connected streams, like a socketpair: data written to one is read from the
+ * other.
+ */
 import { Duplex } from 'node:stream';
 
 class End extends Duplex {
   /** The other end. */
   peer: End = undefined!;
-  /** Called once the other end takes more. */
+  /** The other end's write callback, called when this end is read again. */
   private onDrained: (() => void) | undefined = undefined;
 
   override _read(): void {

@@ -1,13 +1,13 @@
 /**
- * The ACL file: a `user` line per user, as ACL LIST shows them, and nothing else (comments would be
- * lost when it is written anew).
+ * Parses the ACL file: one `user` line per user, in the format of ACL LIST. Comments are not
+ * allowed, because ACL SAVE would lose them.
  *
  *     user alice on #2bd806c9… ~cache:* resetchannels -@all +@read
  *     user default on nopass sanitize-payload ~* &* +@all
  *
- * It is read whole or not at all; all that is wrong in it is told at once, by line.
+ * The file is loaded atomically, and all its errors are reported together with their line numbers.
  *
- * Source of the texts: ACLLoadFromFile in acl.c of Redis 7.2.
+ * Source of the error messages: ACLLoadFromFile in acl.c of Redis 7.2.
  */
 import { isDoubtful, lookalikeAdvice, withPlainBlanks } from '../../text/lookalikes.js';
 import { fromLatin1, toLatin1 } from '../config/config-text.js';
@@ -24,9 +24,9 @@ const AROUND_LINE = /^[ \t\r\n]+|[ \t\r\n]+$/g;
 const AROUND_WORD = /^[\t\r\n]+|[\t\r\n]+$/g;
 
 /**
- * @param text one character per byte
- * @param file its name as configured, for messages
- * @returns the users by name, or what is wrong with the file
+ * @param text the file's content as latin1
+ * @param file its configured name, for error messages
+ * @returns the users by name, or the error messages
  */
 export function readAclFile(
   text: string,
@@ -46,7 +46,7 @@ export function readAclFile(
   return errors === '' ? users : errors + NOTHING_CHANGED;
 }
 
-/** Where a line stands, for messages. */
+/** The location of a line, for error messages. */
 interface Place {
   readonly name: string;
   readonly line: number;
@@ -55,8 +55,8 @@ interface Place {
 type Users = ReadonlyMap<string, User>;
 
 /**
- * Reads a line as it stands; where that makes no sense, with plain blanks in place of those that
- * only look like some. @returns the user, or what is wrong with the line
+ * Parses a line. If that fails, retries with Unicode lookalike spaces replaced by plain ones.
+ * @returns the user, or the error message
  */
 function readLine(content: string, place: Place, users: Users, context: RuleContext) {
   const text = fromLatin1(content);
@@ -111,7 +111,8 @@ function applyAll(
     if (error === RuleError.UnknownCommand) {
       errors += `${place}: Error in applying operation '${rule}': ${error}. `;
     } else if (error !== undefined && !isMisspelt) {
-      // What follows may be wrong only because of this; nor is it shown: it may be a password.
+      // Later errors may only follow from this one. The rule is not quoted, as it may be a
+      // password.
       errors += `${place}: ${error}. `;
       isMisspelt = true;
     }

@@ -1,16 +1,16 @@
 /**
- * ACL LOG: what was refused to whom. Similar refusals within a minute are one entry with a count, so
- * that a client that tries again and again doesn't push all else out.
+ * The ACL log: denied commands and failed logins. Similar denials at most a minute apart share one
+ * entry with a count, so that a client that keeps retrying does not push out all other entries.
  */
 import type { AclLogEntry, DenialContext, DenialReason } from '../api/acl.js';
 import type { Clock } from '../api/clock.js';
 
-/** Refusals this far apart are not similar any more. */
+/** Denials further apart than this are not grouped. */
 const GROUPING_MS = 60_000;
-/** How many of the newest entries are looked at for a similar one. */
+/** The number of newest entries searched for a similar one. */
 const SIMILAR_AMONG = 10;
 
-/** Something that was refused. */
+/** One denied command or failed login. */
 export interface Denial {
   readonly reason: DenialReason;
   readonly context: DenialContext;
@@ -26,7 +26,7 @@ export class AclLog {
   private entries: Entry[] = [];
   private nextId = 0;
 
-  /** @param maxLength how many entries may be kept */
+  /** @param maxLength returns `acllog-max-len` */
   constructor(private readonly maxLength: () => number) {}
 
   all(): readonly AclLogEntry[] {

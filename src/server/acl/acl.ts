@@ -1,15 +1,15 @@
 /**
- * Access control of one server: its users, what each client may do, and the log of refusals.
+ * A server's access control (acl.c in Redis): users, permission checks and the ACL log.
  *
- * A client's rights are looked at only if they have limits. What the gate of a client says of that
- * (ClientGate.Restricted, ClientGate.NeedsAuth) is kept up to date here, whenever it gets another
- * user or its user's rights change:
+ * Permissions are checked only for restricted users. This file keeps each client's gate bits
+ * (ClientGate.Restricted, ClientGate.NeedsAuth) up to date whenever the client's user or that
+ * user's permissions change:
  *
- *     SETUSER alice … ──draft──rules──> all right? ──> alice ──> gates of alice's clients
- *                                   └─> an error: the draft is thrown away
+ *     SETUSER alice … ──draft──rules──> all valid? ──> alice ──> gate bits of alice's clients
+ *                                   └─> an error: the draft is discarded
  *
- * The default user is always there, as the same object: it is what every client is at first. Its
- * password is `requirepass`, unless rules say otherwise later.
+ * The default user always exists and is always the same object; every client starts as that user.
+ * Its password is `requirepass`, unless later rules change it.
  */
 import { resolve } from 'node:path';
 import type { Args } from '../../resp/args.js';
@@ -41,7 +41,7 @@ import { Permissions } from './permissions.js';
 import { applyRule, hasBlanks, joinSelectors, newSelector, type RuleContext } from './rules.js';
 import { mayLogIn, passwordDigest, User } from './user.js';
 
-/** A client as access control needs it: with its user's rights. */
+/** A client with the full User object, as permission checks need it. */
 export interface AclClient extends ClientApi {
   user: User;
   readonly transaction?: { selected: number | undefined };
@@ -58,15 +58,15 @@ export interface AclParts {
   clients(): Iterable<AclClient>;
 }
 
-/** A `user` line of the config file. Texts are those of config files (see config-text.ts). */
+/** A `user` line of the config file. Strings use the encoding of config-text.ts. */
 export interface UserLine {
   readonly name: string;
   readonly rules: readonly string[];
 }
 
-/** Why users can't be had as they are configured: the server can't start. */
+/** The configured users are invalid, so the server cannot start. */
 export class AclStartError extends Error {
-  /** @param reason what exactly is wrong, where the message is Redis's general one */
+  /** @param reason the specific cause, where `message` is Redis's generic one */
   constructor(
     message: string,
     readonly reason = message,
@@ -95,7 +95,7 @@ const NO_PERMISSION = {
   key: 'NOPERM No permissions to access a key',
   channel: 'NOPERM No permissions to access a channel',
 } as const;
-/** What EXEC says of a command that may not run any more. */
+/** The reasons that EXEC gives for a queued command that is no longer permitted. */
 const WHY_NOT_IN_EXEC = {
   auth: 'no permission',
   database: 'no permission to access the database',
@@ -107,7 +107,9 @@ const WHY_NOT_IN_EXEC = {
 export class Acl implements AclApi {
   readonly categories = ACL_CATEGORIES;
   readonly defaultUser: User;
-  /** Who may do everything, for good: the server that this one follows. Nobody can log in as it. */
+  /**
+   * The unrestricted user of the link to this server's master. Clients cannot authenticate as it.
+   */
   readonly superuser: User;
   /** Memory of all users but the default one. */
   bytes = 0;
@@ -127,11 +129,11 @@ export class Acl implements AclApi {
     this.users.set(DEFAULT_USER, this.defaultUser);
   }
 
-  // ---- at the start
+  // ---- startup
 
   /**
-   * Takes the users of the config file, or of the ACL file.
-   * @throws AclStartError when something is wrong with them; that has been logged
+   * Loads the users from the config file or the ACL file.
+   * @throws AclStartError if they are invalid; the error has already been logged
    */
   loadAtStart(lines: readonly UserLine[]): void {
     const { aclfile } = this.parts.config.values;
@@ -152,7 +154,7 @@ export class Acl implements AclApi {
     if (errors !== undefined) fail(`Aborting Redis startup because of ACL errors: ${errors}`);
   }
 
-  /** @returns what is wrong with it, if anything */
+  /** @returns an error message if the user is invalid */
   private addConfigured(name: string, words: readonly string[]): string | undefined {
     if (hasBlanks(name)) return 'Spaces not allowed in ACL usernames';
     const user = new User(name, newSelector(this.context));
@@ -177,7 +179,7 @@ export class Acl implements AclApi {
     config.follow(['requirepass'], ({ requirepass }) => this.setDefaultPassword(requirepass ?? ''));
   }
 
-  /** Gives the default user `requirepass` for its password; '': it needs none. */
+  /** Sets the default user's password from `requirepass`; '' makes it `nopass`. */
   setDefaultPassword(password: string): void {
     const draft = this.defaultUser.draft();
     draft.clearPasswords(password === '');
@@ -185,13 +187,13 @@ export class Acl implements AclApi {
     this.replace(DEFAULT_USER, draft);
   }
 
-  // ---- who a client is
+  // ---- authentication
 
   get defaultNeedsNoPassword(): boolean {
     return this.defaultUser.needsNoPassword;
   }
 
-  /** Whether whoever connects is the default user at once. */
+  /** Whether new connections are authenticated as the default user automatically. */
   private get isOpen(): boolean {
     return this.defaultUser.needsNoPassword && this.defaultUser.isOn;
   }
@@ -230,13 +232,12 @@ export class Acl implements AclApi {
     for (const client of this.parts.clients()) this.updateGate(client);
   }
 
-  // ---- what a client may do
+  // ---- permission checks
 
   /**
-   * Whether the client may run this; if not, that is logged. Asked only of clients with
-   * ClientGate.Restricted.
-   * @param name the full name of the command that the client has sent
-   * @returns the error; undefined if it may
+   * Checks whether the client may run this command, and records a denial in the ACL log. Called
+   * only for clients with ClientGate.Restricted.
+   * @returns the error, or undefined if the command is allowed
    */
   refusal(client: AclClient, command: Command, args: Args): string | undefined {
     const { permissions } = this;
@@ -251,7 +252,7 @@ export class Acl implements AclApi {
     return `NOPERM ${denialOfCommand(client.user, command)}`;
   }
 
-  /** As `refusal`, for a command that was queued and that EXEC is about to run. */
+  /** Like `refusal`, for a queued command that EXEC is about to run. */
   refusalInExec(client: AclClient, command: Command, args: Args): string | undefined {
     const { permissions } = this;
     if (permissions.allows(client.user, command, args, client.db.index)) return undefined;
@@ -264,8 +265,8 @@ export class Acl implements AclApi {
   }
 
   /**
-   * As `refusal`, for a command that a script of the client runs: without a code.
-   * @param sent full name of the command that the client has sent
+   * Like `refusal`, for a command called by the client's script. The error has no error code.
+   * @param sent the full name of the command that the client sent
    */
   refusalInScript(
     client: AclClient,
@@ -283,7 +284,7 @@ export class Acl implements AclApi {
     return `ACL failure in script: ${why}`;
   }
 
-  /** Whether the client's user may run this. */
+  /** Whether the client's user may run this command. A denial is not logged. */
   mayRun(client: AclClient, command: Command, args: Args): boolean {
     return this.permissions.allows(client.user, command, args, client.db.index);
   }
@@ -385,7 +386,7 @@ export class Acl implements AclApi {
     return this.userNames().map((name) => `${name} ${this.users.get(name)!.toRules()}`);
   }
 
-  /** As `userLines`, for the config file; none when an ACL file holds the users. */
+  /** Like `userLines`, for CONFIG REWRITE; empty if the users are in an ACL file. */
   configuredLines(): readonly string[] {
     return this.parts.config.values.aclfile === '' ? this.userLines().map(fromLatin1) : [];
   }
@@ -434,7 +435,7 @@ export class Acl implements AclApi {
     return deleted;
   }
 
-  /** Puts a user in its place: what refers to an older one of that name follows. */
+  /** Installs a draft. An existing user is updated in place, so references to it stay valid. */
   private replace(name: string, draft: User): void {
     const user = this.users.get(name) ?? new User(name, draft.root);
     if (name !== DEFAULT_USER) this.bytes += draft.bytes - (this.users.get(name)?.bytes ?? 0);
@@ -443,7 +444,7 @@ export class Acl implements AclApi {
     this.updateGates();
   }
 
-  /** A user that may do everything. */
+  /** Creates a user with all permissions. */
   private makeUser(name: string): User {
     const user = new User(name, newSelector(this.context));
     for (const rule of ['+@all', '~*', '&*', 'on', 'nopass']) applyRule(this.context, user, rule);
@@ -451,17 +452,17 @@ export class Acl implements AclApi {
     return user;
   }
 
-  /** @param by whose command it is: it is still answered */
+  /** Disconnects a user's clients. @param by the calling client, which still gets its reply */
   private endClientsOf(user: User, by: ClientApi | undefined): void {
     for (const client of this.parts.clients()) {
       if (client.user !== user) continue;
-      // Should it yet do anything, it is nobody.
+      // Deauthenticate it, in case it runs anything before it is closed.
       this.become(client, this.defaultUser, false);
       client.close(client === by);
     }
   }
 
-  /** Ends connections that listen to channels which their user may not use any more. */
+  /** Disconnects clients subscribed to channels that their user may no longer access. */
   private endForbiddenSubscribers(user: User, next: User, by: ClientApi): void {
     if (next.selectors.some(({ allChannels }) => allChannels)) return;
     const allowed = next.selectors.flatMap(({ channels }) => channels);
@@ -500,7 +501,10 @@ export class Acl implements AclApi {
     return resolve(dir, aclfile);
   }
 
-  /** Has the file's users replace all. @returns what is wrong with it; nothing has changed then */
+  /**
+   * Replaces all users with those in the file. @returns its errors, in which case nothing has
+   * changed
+   */
   private readFile(by: ClientApi | undefined): string | undefined {
     const name = this.parts.config.values.aclfile;
     const content = this.parts.files.read(this.filePath());
@@ -523,7 +527,7 @@ export class Acl implements AclApi {
     return undefined;
   }
 
-  // ---- commands by category; the log
+  // ---- categories and the ACL log
 
   commandsOf(category: string): readonly string[] | undefined {
     return this.commands.inCategory(untilNul(category))?.map(({ fullName }) => fullName);
@@ -538,7 +542,7 @@ export class Acl implements AclApi {
   }
 }
 
-/** What rules depend on, from where it is kept. */
+/** Builds the context for applying rules. */
 export function ruleContext(
   commands: CommandIndex,
   config: Config,
@@ -560,7 +564,7 @@ function denialOfCommand(user: User, { fullName }: Command): string {
   return `User ${user.name} has no permissions to run the '${fullName}' command`;
 }
 
-/** Whether a client listens to something that none of these patterns allows. */
+/** Whether a client has a subscription that none of these patterns allows. */
 function listensBeyond({ subscriptions }: ClientApi, allowed: readonly Pattern[]): boolean {
   if (subscriptions === undefined) return false;
   const { channels, patterns, shardChannels } = subscriptions;

@@ -1,10 +1,10 @@
 /**
- * The commands as ACL rules name them: under their original names, whatever `rename-command` has
- * made of those, and by category.
+ * Looks up commands as ACL rules name them: by category, or by their original name regardless of
+ * `rename-command`.
  *
- * Each command and each subcommand has a number (its id); what a user may run is a table of bytes by
- * that number. Containers count too: `CLIENT` itself is a command, and `+client` means it and all
- * of its subcommands.
+ * Each command and subcommand has a numeric ID, and a selector's allowed commands are a byte table
+ * indexed by it. Containers have an ID too: `CLIENT` is itself a command, and `+client` covers it
+ * and all its subcommands.
  */
 import {
   ACL_CATEGORIES,
@@ -15,24 +15,24 @@ import {
 export class CommandIndex {
   /** All commands and subcommands by id. */
   readonly all: readonly RegisteredCommand[];
-  /** Worked out when a rule first asks: a server without such rules starts sooner. */
+  /** Built lazily, so that a server without category rules starts faster. */
   private readonly categories = new Map<string, Category>();
 
   constructor(private readonly table: CommandTable) {
     this.all = table.everything;
   }
 
-  /** A command or subcommand (`config|get`) by its original name, in any case. */
+  /** Finds a command or subcommand (`config|get`) by its original name, case-insensitively. */
   find(name: string): RegisteredCommand | undefined {
     return this.table.byOriginalName(name);
   }
 
-  /** Those that have the category, in any case. */
+  /** The commands in a category. The name is case-insensitive. */
   inCategory(name: string): readonly RegisteredCommand[] | undefined {
     return this.category(name.toLowerCase())?.members;
   }
 
-  /** The ids that a rule on a category is about: those that have it, and their subcommands. */
+  /** The IDs that a category rule covers: the category's commands and their subcommands. */
   idsOfCategory(name: string): readonly number[] | undefined {
     return this.category(name.toLowerCase())?.ids;
   }
@@ -53,7 +53,7 @@ interface Category {
   readonly ids: readonly number[];
 }
 
-/** The ids that a rule on a command is about. */
+/** The IDs that a command rule covers. */
 export function withSubcommands(command: RegisteredCommand): number[] {
   return [command.id, ...Array.from(command.ownSubcommands(), ({ id }) => id)];
 }

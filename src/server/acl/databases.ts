@@ -1,11 +1,14 @@
-/** Which databases a request uses, for users that may not use all (`db=1,2`, as in Valkey 9.1). */
+/**
+ * Database permissions (`db=1,2`, as in Valkey 9.1): checks the databases that a request accesses.
+ */
 import type { Args } from '../../resp/args.js';
 import { type Command, CommandBit } from '../api/command-table.js';
 import { takesKeys } from '../api/keys.js';
 
 /**
- * @param selected the client's database
- * @returns the argument that names a forbidden one; 0: the command itself uses one; undefined: all are allowed
+ * @param selected the client's selected database
+ * @returns the index of the argument that names a forbidden database, 0 if the command accesses one
+ *   implicitly, or undefined if all are allowed
  */
 export function deniedDatabase(
   allowed: readonly number[],
@@ -17,7 +20,7 @@ export function deniedDatabase(
   if (!allowed.includes(selected) && usesSelected(command)) return 0;
   return databaseArguments(command, args).find((i) => {
     const index = Number(args.text(i));
-    // What is no number is refused by the command.
+    // The command itself rejects an argument that is not a number.
     return !Number.isNaN(index) && !allowed.includes(index);
   });
 }

@@ -1,17 +1,17 @@
 /**
- * Patterns of keys and channels, made ready for matching.
+ * ACL key and channel patterns, prepared for matching.
  *
- * Most patterns are a plain name (`jobs`), a prefix (`cache:*`) or `*`; those are compared byte by
- * byte where the key stands in the read buffer. What is left goes through the glob matcher.
+ * Most patterns are a literal name (`jobs`), a prefix (`cache:*`) or `*`. Those are compared byte
+ * by byte, directly in the read buffer; all others go through the glob matcher.
  *
- *     ~cache:*      all permissions         %R~cache:*    only to read
- *     %W~cache:*    only to write           &news.*       a channel
+ *     ~cache:*      read and write          %R~cache:*    read only
+ *     %W~cache:*    write only              &news.*       a channel
  *
- * As with every glob of Redis, `*` does not match the empty name.
+ * As in all Redis globs, `*` does not match the empty name.
  */
 import { globMatch, isPlainPattern } from '../../text/glob.js';
 
-/** What may be done to a key, one bit each. */
+/** Key permissions, as bits. */
 export const Permission = { Read: 1, Write: 2, All: 3 } as const;
 
 const STAR = 42;
@@ -22,11 +22,11 @@ const GLOB = 2;
 
 /** One glob pattern. */
 export class Pattern {
-  /** As written, one character per byte. */
+  /** The pattern as written, in latin1. */
   readonly text: string;
   private readonly bytes: Buffer;
   private readonly shape: number;
-  /** Bytes of the name, or of the prefix. */
+  /** The length of the literal name or prefix, in bytes. */
   private readonly length: number;
 
   constructor(text: string) {
@@ -48,13 +48,13 @@ export class Pattern {
     return true;
   }
 
-  /** As `matches`, for a name with one character per byte. */
+  /** Like `matches`, for a latin1 string. */
   matchesText(name: string): boolean {
     return this.matches(Buffer.from(name, 'latin1'), 0, name.length);
   }
 }
 
-/** A pattern of keys, and what may be done to those that match. */
+/** A key pattern with the permissions that it grants. */
 export class KeyPattern extends Pattern {
   /** @param permissions bits of Permission */
   constructor(
@@ -64,15 +64,15 @@ export class KeyPattern extends Pattern {
     super(text);
   }
 
-  /** Whether it surely matches every key with this prefix. */
+  /** Whether the pattern is certain to match every key with this prefix. */
   covers(prefix: string): boolean {
     if (this.text === '*') return true;
-    // It ends in a star that is neither escaped nor in a class.
+    // The pattern must end in a `*` that is neither escaped nor in a character class.
     const isOpen = this.text.endsWith('*') && !/[[\\]/.test(this.text);
     return isOpen && this.matchesText(prefix);
   }
 
-  /** As in a rule. */
+  /** The pattern as an ACL rule. */
   describe(): string {
     if (this.permissions === Permission.All) return `~${this.text}`;
     return this.permissions === Permission.Read ? `%R~${this.text}` : `%W~${this.text}`;

@@ -1,16 +1,17 @@
 /**
- * Whether a user may run a command, on the keys and channels among its arguments.
+ * Checks whether a user may run a command with the keys and channels in its arguments. Corresponds
+ * to Redis's ACLCheckAllUserCommandPerm.
  *
- * This is on the path of every command of a user that may not do everything, so it makes no strings
- * and, for commands with keys at fixed places, no objects: what the key specs say is turned once per
- * command into a few numbers (KeyPlan), and what they need into bits. For the other commands, whose
- * arguments must be understood first (SET … GET, SORT … STORE), the keys are found the general way.
+ * This runs for every command of a restricted user, so it creates no strings, and no objects for
+ * commands with keys at fixed positions. Each command's key specs are compiled once into index
+ * ranges and permission bits (KeyPlan). Commands whose arguments must be parsed first (SET … GET,
+ * SORT … STORE) use the general key extraction.
  *
  *     GET        { first 1, last 1, step 1, needs Read }
  *     COPY       { first 1, …, needs Read }, { first 2, …, needs Write }
  *
- * If no selector allows the command, one reason is told: the command, if all of them lack it; else
- * the key or channel that came furthest.
+ * If no selector allows the request, one reason is reported: the command, if every selector denies
+ * it, otherwise the denial from the selector whose check got furthest.
  */
 
 import type { Args } from '../../resp/args.js';
@@ -25,7 +26,7 @@ import { Permission } from './patterns.js';
 import type { Selector } from './selector.js';
 import type { User } from './user.js';
 
-/** Outcomes, by how much they tell. */
+/** The outcomes of a check, from least to most specific denial. */
 const ALLOWED = 0;
 const DENIED_COMMAND = 1;
 const DENIED_DATABASE = 2;
@@ -33,10 +34,10 @@ const DENIED_KEY = 3;
 const DENIED_CHANNEL = 4;
 const REASONS = ['command', 'database', 'key', 'channel'] as const;
 
-/** Where some of a command's keys are, and what it needs to do with them. */
+/** A range of key arguments and the permissions that they need. */
 interface KeyRange {
   readonly first: number;
-  /** From `first` on; negative: from the end. */
+  /** Relative to `first`; counted from the end if negative. */
   readonly lastKey: number;
   readonly step: number;
   readonly needs: number;
@@ -44,22 +45,26 @@ interface KeyRange {
 
 interface KeyPlan {
   readonly takesKeys: boolean;
-  /** Undefined: to be found the general way. */
+  /** Undefined if the keys need the general extraction. */
   readonly ranges: readonly KeyRange[] | undefined;
   readonly comparesValue: ((args: Args) => boolean) | undefined;
-  /** Only if it uses channels; to leave one is always allowed. */
+  /** Set if the command's channels must be checked. Unsubscribing is always allowed. */
   readonly channels: ChannelSpec | undefined;
 }
 
 export class Permissions {
-  /** Of the last refusal: why, and the argument that it is about (0 for the command). */
+  /**
+   * The reason for the last denial. `deniedArg` is the index of its argument (0 for the command).
+   */
   reason: DenialReason = 'command';
   deniedArg = 0;
   private readonly plans: (KeyPlan | undefined)[] = [];
-  /** Keys that were found the general way for the command that is being checked. */
+  /** Caches the result of the general key extraction during one check. */
   private positions: readonly KeyPosition[] | undefined = undefined;
 
-  /** Whether the user may run this in database `db`. Else `reason` and `deniedArg` say why not. */
+  /**
+   * Whether the user may run the request in database `db`. If not, sets `reason` and `deniedArg`.
+   */
   allows(user: User, command: Command, args: Args, db: number): boolean {
     this.positions = undefined;
     let worst = DENIED_COMMAND;
@@ -77,7 +82,9 @@ export class Permissions {
     return false;
   }
 
-  /** Whether one selector allows the command, and to do this to all keys there may be with this prefix. */
+  /**
+   * Whether a single selector allows both the request and `needs` on every key with this prefix.
+   */
   allowsWithAllKeys(
     user: User,
     command: Command,
@@ -93,7 +100,9 @@ export class Permissions {
     );
   }
 
-  /** Whether one selector allows the command, and to do this to a key that is no argument. */
+  /**
+   * Whether a single selector allows both the request and `needs` on a key that is not an argument.
+   */
   allowsWithKey(
     user: User,
     command: Command,
@@ -111,7 +120,7 @@ export class Permissions {
     );
   }
 
-  /** Sets `deniedArg`, unless it is the command that is denied. */
+  /** Checks one selector. On a denial, sets `deniedArg` (0 for the command). */
   private check(selector: Selector, command: Command, args: Args, db: number): number {
     if (!allowsCommand(selector, command, args)) {
       this.deniedArg = 0;
@@ -146,7 +155,7 @@ export class Permissions {
     return plan;
   }
 
-  /** @returns the first argument that is a key which may not be used so; 0 if there is none */
+  /** @returns the index of the first denied key, or 0 if there is none */
   private deniedKey(selector: Selector, plan: KeyPlan, command: Command, args: Args): number {
     const { comparesValue, ranges } = plan;
     if (comparesValue?.(args) && !allowsKey(selector, args, 1, Permission.All)) return 1;
@@ -186,7 +195,7 @@ function allowsKey(selector: Selector, args: Args, i: number, needs: number): bo
   return false;
 }
 
-/** Channels match a pattern; a pattern of channels must be one of the user's patterns, literally. */
+/** A channel must match an allowed pattern; a PSUBSCRIBE pattern must equal one literally. */
 function deniedChannel({ channels }: Selector, spec: ChannelSpec, args: Args): number {
   const last = spec.last < 0 ? args.count + spec.last : Math.min(spec.last, args.count - 1);
   for (let i = spec.first; i <= last; i++) {
@@ -198,7 +207,7 @@ function deniedChannel({ channels }: Selector, spec: ChannelSpec, args: Args): n
   return 0;
 }
 
-/** What must be permitted to use a key so, as bits of Permission. */
+/** The Permission bits needed for a key with these flags. */
 function needsOf(flags: readonly KeyFlag[]): number {
   let needs = 0;
   for (const flag of flags) {
@@ -208,7 +217,7 @@ function needsOf(flags: readonly KeyFlag[]): number {
   return needs;
 }
 
-/** The keys as ranges, if the specs say all of them by their places alone. */
+/** The keys as index ranges, or undefined unless the specs give all of them by position alone. */
 function fixedRanges(specs: readonly KeySpec[]): readonly KeyRange[] | undefined {
   const ranges: KeyRange[] = [];
   for (const { begin, find, flags } of specs) {
@@ -228,8 +237,8 @@ function lastOf({ first, lastKey }: KeyRange, count: number): number {
 }
 
 /**
- * Whether there are arguments for all ranges; if not, specs tell nothing. A list at the end may be empty
- * (PFMERGE without sources): the keys before it still count.
+ * Whether the request has arguments for all ranges; if not, the ranges cannot be used. A trailing
+ * key list may be empty (PFMERGE without sources), and the keys before it are still checked.
  */
 function allFit(ranges: readonly KeyRange[], count: number): boolean {
   for (let r = 0; r < ranges.length; r++) {

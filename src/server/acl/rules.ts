@@ -1,6 +1,6 @@
 /**
- * The language of ACL rules: what ACL SETUSER, `user` lines and ACL files say of a user, applied
- * word by word.
+ * The ACL rule language of ACL SETUSER, `user` directives and ACL files, applied one rule at a
+ * time. Corresponds to Redis's ACLSetUser and ACLSetSelector.
  *
  *     on off nopass >password <password #hash !hash resetpass reset
  *     ~keys %R~keys %W~keys %RW~keys allkeys resetkeys
@@ -10,11 +10,11 @@
  *     (rules of another selector) clearselectors
  *     sanitize-payload skip-sanitize-payload
  *
- * Words are texts of one character per byte. Callers apply all words of a line to a draft and throw
- * it away at the first error, so that a line counts whole or not at all.
+ * Rules are latin1 strings. Callers apply all rules of a line to a draft user and discard it at the
+ * first error, so that a line takes effect atomically.
  *
- * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/; texts of
- * errors are those of Redis 7.2's acl.c.
+ * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/; the error
+ * messages are those of Redis 7.2's acl.c.
  */
 
 import { untilNul } from '../../text/c-string.js';
@@ -25,7 +25,7 @@ import { KeyPattern, Pattern, Permission } from './patterns.js';
 import { Selector } from './selector.js';
 import { passwordDigest, type User } from './user.js';
 
-/** What may be wrong with a rule, in Redis's words. */
+/** Redis's error messages for invalid rules. */
 export const RuleError = {
   UnknownCommand: 'Unknown command or category name in ACL',
   Syntax: 'Syntax error',
@@ -44,32 +44,32 @@ export const RuleError = {
 } as const;
 export type RuleError = (typeof RuleError)[keyof typeof RuleError];
 
-/** What rules depend on besides themselves. */
+/** The server state that rules depend on. */
 export interface RuleContext {
   readonly commands: CommandIndex;
   /** Whether a new selector may use all channels (`acl-pubsub-default`). */
   channelsByDefault(): boolean;
-  /** Takes what an administrator should read. */
+  /** Logs a warning for the administrator. */
   warn(text: string): void;
 }
 
 const HASH = /^[0-9a-f]{64}$/;
-/** What C's isspace takes for blank, and NUL. */
+/** Whitespace as in C's isspace, and NUL. */
 const BLANK = /[ \t\n\v\f\r\0]/;
-/** What could not be read back from a file. */
+/** Characters that could not be parsed back from a config or ACL file. */
 const UNSAFE_IN_FIRST_ARG = /[ \t\n\v\f\r\0"']/;
 
-/** A selector that allows nothing (but perhaps all channels). */
+/** Creates a selector that allows nothing, except all channels if that is the default. */
 export function newSelector(context: RuleContext): Selector {
   return new Selector(context.commands.all.length, context.channelsByDefault());
 }
 
-/** Whether a text has blanks or NUL bytes, which names and patterns must not have. */
+/** Whether a string contains whitespace or NUL, which user names and patterns must not. */
 export function hasBlanks(text: string): boolean {
   return BLANK.test(text);
 }
 
-/** Applies one rule to a user. @returns what is wrong with it, if anything; the user is spoilt then */
+/** Applies one rule to a user. @returns an error, after which the user must be discarded */
 export function applyRule(context: RuleContext, user: User, rule: string): RuleError | undefined {
   if (rule === '') return undefined;
   const keyword = USER_KEYWORDS[untilNul(rule).toLowerCase()];
@@ -97,8 +97,8 @@ export function applyRule(context: RuleContext, user: User, rule: string): RuleE
 }
 
 /**
- * Joins selectors that were written in several words.
- * @returns the words; or the number of the one that opens a parenthesis which none closes
+ * Joins selectors that span several arguments.
+ * @returns the rules, or the index of the argument with an unmatched opening parenthesis
  */
 export function joinSelectors(words: readonly string[]): string[] | number {
   const joined: string[] = [];
@@ -255,7 +255,7 @@ function addChannels(selector: Selector, text: string): RuleError | undefined {
   return undefined;
 }
 
-/** @param name what stands behind the plus or minus */
+/** @param name the rule without its leading `+` or `-` */
 function changeCommands(
   context: RuleContext,
   selector: Selector,
@@ -291,7 +291,7 @@ function allowFirstArg(
   command: { readonly id: number; readonly fullName: string },
   word: string,
 ): RuleError | undefined {
-  // Redis takes such words too, and then can't show the user any more.
+  // Redis accepts such arguments, but then cannot list the user any more.
   if (UNSAFE_IN_FIRST_ARG.test(word)) return RuleError.Syntax;
   warn(
     'Deprecation warning: Allowing a first arg of an otherwise blocked command is a misuse of ACL ' +

@@ -1,15 +1,16 @@
 /**
- * A set of permissions: which commands, on which keys, with which channels.
+ * An ACL selector: a set of permissions for commands, keys, channels and databases.
  *
- * Each user has one, its root, and may have more, given in parentheses. A command is allowed if one
- * of them allows all of it: its name, every key, every channel. They do not add up.
+ * Each user has a root selector and may have more, written in parentheses. A request is allowed if
+ * a single selector allows all of it: the command, every key and every channel. Selectors are not
+ * combined.
  *
  *     alice on >secret ~cache:* +@read (~jobs +lpush +rpop)
  *                      \__ root ____/  \__ another one ___/
  *
- * Commands are kept twice: as a table of bytes by command id, which is what a check looks at, and as
- * the list of rules that made it, which is what ACL LIST shows. Of rules about the same command or
- * category only the last is kept; `+@all` and `-@all` clear the list.
+ * Commands are stored twice: as a byte table indexed by command ID, for checks, and as the list of
+ * rules that produced it, for ACL LIST. Only the last rule for a given command or category is kept;
+ * `+@all` and `-@all` clear the list.
  *
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/
  */
@@ -20,22 +21,22 @@ import type { KeyPattern, Pattern } from './patterns.js';
 export class Selector {
   allKeys = false;
   allChannels: boolean;
-  /** Whether every command is allowed, so that nobody need look into the table. */
+  /** Whether every command is allowed, so that the table lookup can be skipped. */
   allCommands = false;
-  /** Whether it began with all commands (`+@all`), and not with none. */
+  /** Whether the rules start from `+@all` rather than `-@all`. */
   beganWithAll = false;
   /** 1 for each command that is allowed, by id. */
   readonly allowed: Uint8Array;
   /**
-   * Words that a command that isn't allowed may have behind its name (`+select|0`), in small letters,
-   * by command id.
+   * By command ID, the lower-case first arguments that allow an otherwise denied command
+   * (`+select|0`).
    */
   readonly firstArgs = new Map<number, Set<string>>();
   keys: readonly KeyPattern[] = [];
   channels: readonly Pattern[] = [];
-  /** In rising order; undefined: all. */
+  /** The allowed databases in ascending order; undefined for all. */
   databases: readonly number[] | undefined = undefined;
-  /** The rules on commands, in order. */
+  /** The command rules, in order. */
   commandRules: readonly string[] = [];
 
   /** @param commandCount how many commands and subcommands there are */
@@ -58,7 +59,7 @@ export class Selector {
     return copy;
   }
 
-  /** Whether there is nothing that it does not allow. */
+  /** Whether the selector allows everything. */
   get isUnlimited(): boolean {
     if (!this.allKeys || !this.allChannels || this.databases !== undefined) return false;
     return this.allCommands || this.allowed.every((bit) => bit === 1);
@@ -73,7 +74,7 @@ export class Selector {
     this.firstArgs.clear();
   }
 
-  /** @param rule what the rule is about: `get`, `config|set`, `@read`, `select|0` */
+  /** @param rule the subject of the rule: `get`, `config|set`, `@read`, `select|0` */
   setCommands(ids: readonly number[], rule: string, allow: boolean): void {
     for (const id of ids) {
       this.allowed[id] = allow ? 1 : 0;
@@ -83,7 +84,7 @@ export class Selector {
     this.addRule(rule, allow);
   }
 
-  /** Allows a command if this word is behind its name. */
+  /** Allows a command when `word` is its first argument. */
   allowFirstArg(id: number, command: string, word: string): void {
     let words = this.firstArgs.get(id);
     if (words === undefined) {
@@ -94,13 +95,13 @@ export class Selector {
     this.addRule(`${command}|${word}`, true);
   }
 
-  /** Whether it allows this to be done to every key with this prefix. @param needs bits of Permission */
+  /** Whether the selector grants `needs` (Permission bits) on every key with this prefix. */
   hasAllKeys(needs: number, prefix = ''): boolean {
     if (this.allKeys) return true;
     return this.keys.some((key) => (key.permissions & needs) === needs && key.covers(prefix));
   }
 
-  /** A rule takes the place of older ones on the same, and on subcommands of it. */
+  /** A rule replaces earlier rules for the same name and for its subcommands. */
   private addRule(about: string, allow: boolean): void {
     const name = lowerAscii(about);
     const others = this.commandRules.filter((rule) => {
@@ -120,7 +121,7 @@ export class Selector {
     };
   }
 
-  /** All of it as one line of rules. */
+  /** The selector as one line of ACL rules. */
   toRules(): string {
     const { commands, keys, channels, databases } = this.describe();
     const reset = this.allChannels ? '' : 'resetchannels';

@@ -1,7 +1,7 @@
 /**
- * `user` lines of the config file, looked at while it is read: what is wrong with one is told with
- * its line. Whether commands exist is only asked when the users are made (Acl.loadAtStart), as in
- * Redis, where modules bring more of them in between.
+ * Validates the `user` lines of a config file while it is parsed, so that errors carry a line
+ * number. Unknown commands are detected only when the users are created (Acl.loadAtStart), as in
+ * Redis, where modules may add commands in between.
  */
 import type { CommandSpec } from '../api/command.js';
 import { CommandTable } from '../command-table/command-table.js';
@@ -13,13 +13,13 @@ import { CommandIndex } from './command-index.js';
 import { applyRule, joinSelectors, newSelector, RuleError } from './rules.js';
 import { User } from './user.js';
 
-/** What is wrong with a `user` line. */
+/** The invalid rule of a `user` line, and the reason. */
 interface UserLineError {
   readonly rule: string;
   readonly reason: string;
 }
 
-/** What the reader of a configuration asks about the rules of a `user` line (texts of a config file). */
+/** The config parser's callbacks for `user` lines. Strings use the config file's encoding. */
 export function userLineRules(
   specs: readonly CommandSpec[],
   config: Config,

@@ -1,32 +1,35 @@
 /**
- * A user: whether and how one may log in as it, and what it may do then.
+ * An ACL user: its credentials, flags and selectors.
  *
- * Passwords are kept as SHA-256 digests only. Comparing takes the same time whatever is wrong: the
- * given password is hashed in any case, and compared with every digest that the user has.
+ * Passwords are stored only as SHA-256 digests. Authentication takes the same time whatever the
+ * cause of a failure: the given password is always hashed, and compared with all of the user's
+ * digests.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { USER_FLAGS, type UserFlag } from '../api/acl.js';
 import type { AclUser } from '../api/client.js';
 import type { Selector } from './selector.js';
 
-/** What a user, a selector apart from its table, and a password or rule take, in bytes (measured). */
+/**
+ * The memory of a user, a selector without its table, and a password or rule, in bytes (measured).
+ */
 const USER_BYTES = 300;
 const SELECTOR_BYTES = 700;
 const RULE_BYTES = 200;
 
 export class User implements AclUser {
   isOn = false;
-  /** Whether any password will do. */
+  /** `nopass`: any password is accepted. */
   needsNoPassword = false;
-  /** Whether RESTORE takes its payloads without a close look. */
+  /** Whether RESTORE skips deep payload validation for this user (`skip-sanitize-payload`). */
   skipsSanitizing = false;
   passwords: readonly Buffer[] = [];
-  /** The root and the others. */
+  /** The root selector, followed by any others. */
   selectors: readonly Selector[];
-  /** Whether nothing is denied to it. */
+  /** Whether the user has all permissions. */
   isUnlimited = false;
 
-  /** @param name one character per byte */
+  /** @param name latin1 */
   constructor(
     readonly name: string,
     root: Selector,
@@ -38,7 +41,7 @@ export class User implements AclUser {
     return this.selectors[0]!;
   }
 
-  /** The memory that it takes, about. */
+  /** Its approximate memory. */
   get bytes(): number {
     let bytes = USER_BYTES + this.name.length + RULE_BYTES * this.passwords.length;
     for (const { allowed, channels, commandRules, keys } of this.selectors) {
@@ -48,7 +51,7 @@ export class User implements AclUser {
     return bytes;
   }
 
-  /** A user with the same rights, to try changes on. */
+  /** A copy to which rules can be applied before they are committed. */
   draft(): User {
     const draft = new User(this.name, this.root);
     draft.become(this);
@@ -56,7 +59,7 @@ export class User implements AclUser {
     return draft;
   }
 
-  /** Takes over all that another user is but its name. That one is not to be changed any more. */
+  /** Takes over everything but the name from `other`, which must not be modified afterwards. */
   become(other: User): void {
     this.isOn = other.isOn;
     this.needsNoPassword = other.needsNoPassword;
@@ -66,7 +69,7 @@ export class User implements AclUser {
     this.derivePermissions();
   }
 
-  /** Works out what follows from its rules, once they are complete. */
+  /** Computes `isUnlimited`. Call it after the last rule has been applied. */
   derivePermissions(): void {
     this.isUnlimited = this.selectors.some(({ isUnlimited }) => isUnlimited);
   }
@@ -78,7 +81,7 @@ export class User implements AclUser {
     this.needsNoPassword = false;
   }
 
-  /** @returns whether it was one of the user's */
+  /** @returns whether the user had this password */
   removePassword(digest: Buffer): boolean {
     const others = this.passwords.filter((password) => !password.equals(digest));
     const isThere = others.length < this.passwords.length;
@@ -100,7 +103,7 @@ export class User implements AclUser {
     });
   }
 
-  /** All rules that make this user, as ACL LIST and the files have them. */
+  /** The rules that recreate this user, for ACL LIST and the config and ACL files. */
   toRules(): string {
     const hashes = this.passwords.map((digest) => `#${digest.toString('hex')}`);
     const [root, ...others] = this.selectors.map((selector) => selector.toRules());
@@ -108,15 +111,15 @@ export class User implements AclUser {
   }
 }
 
-/** What is kept of a password. */
+/** The stored form of a password. */
 export function passwordDigest(password: Uint8Array): Buffer {
   return createHash('sha256').update(password).digest();
 }
 
-/** Compared with when there is no user or no password, so that this takes as long. */
+/** A dummy digest for unknown users and users without a password, to keep the timing equal. */
 const NO_DIGESTS = [Buffer.alloc(32)];
 
-/** Whether one may log in as this user with this password. */
+/** Whether this password authenticates this user. */
 export function mayLogIn(user: User | undefined, password: Uint8Array): boolean {
   const digest = passwordDigest(password);
   const known = user !== undefined && user.passwords.length > 0 ? user.passwords : NO_DIGESTS;

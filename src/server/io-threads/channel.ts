@@ -1,9 +1,11 @@
 /**
- * One end of the way between two threads: a ring each way, and the waking of the other side.
+ * One end of the channel between two threads: a ring buffer in each direction, and a way to wake
+ * the other side.
  *
- * What a turn of the event loop has put is published once, after it. A thread that has found records
- * looks again after its turn, and sleeps only when it finds none: while both are busy, nobody is woken.
- * Nobody spins. To wake is to write a byte to a socket, which costs less than a message does.
+ * Records written during a turn of the event loop are published once, after it. A thread that found
+ * records polls again after its turn and sleeps only when it finds none, so two busy threads need
+ * no wake-ups. No thread spins. A wake-up is one byte written to a socket, which is cheaper than
+ * postMessage.
  */
 import type { Socket } from 'node:net';
 import { setImmediate } from '../../platform/timers.js';
@@ -17,9 +19,9 @@ export interface ChannelParts {
   readonly input: SharedArrayBuffer;
   readonly output: SharedArrayBuffer;
   readonly onRecord: OnRecord;
-  /** What `offer` has refused may be offered again. */
+  /** Called when the ring has free space again after `offer` failed. */
   onRoom?(): void;
-  /** Has the other end's `receive` called, where there is no socket for that. */
+  /** Triggers the other end's `receive` while there is no wake-up socket. */
   wake(): void;
 }
 
@@ -27,7 +29,7 @@ export class Channel {
   private readonly input: Ring;
   private readonly output: Ring;
   private wakeSocket: Transport | undefined = undefined;
-  /** Records of `send` that wait for room. */
+  /** Records from `send` that are waiting for free space. */
   private readonly unsent: { id: number; kind: number; bytes: Buffer }[] = [];
   private lacksRoom = false;
   private isScheduled = false;
@@ -38,7 +40,7 @@ export class Channel {
     this.schedule();
   }
 
-  /** From now on the two ends wake each other by this socket. */
+  /** Uses this socket for wake-ups from now on. */
   wakeBy(socket: Socket): void {
     const transport = StreamTransport.accept(socket, Buffer.alloc(64));
     transport.listen({
@@ -50,7 +52,7 @@ export class Channel {
     this.wakeSocket = transport;
   }
 
-  /** Sends a record if there is room. */
+  /** Sends a record if it fits. @returns false if the ring is full */
   offer(id: number, kind: number, buf: Buffer, start: number, end: number): boolean {
     if (this.lacksRoom) return false;
     this.schedule();
@@ -58,12 +60,12 @@ export class Channel {
     return !this.lacksRoom;
   }
 
-  /** Sends a record, or keeps it until there is room. */
+  /** Sends a record, or queues it until it fits. */
   send(id: number, kind: number, bytes: Buffer = NO_BYTES): void {
     if (!this.offer(id, kind, bytes, 0, bytes.length)) this.unsent.push({ id, kind, bytes });
   }
 
-  /** Sends a record, and stops this thread until there is room. The main thread never does that. */
+  /** Sends a record, blocking this thread until it fits. Never called on the main thread. */
   sendBlocking(id: number, kind: number, buf: Buffer, start: number, end: number): void {
     this.schedule();
     while (!this.output.put(id, kind, buf, start, end)) {
@@ -72,12 +74,12 @@ export class Channel {
     }
   }
 
-  /** Takes what has come. */
+  /** Processes the incoming records. */
   receive(): void {
     try {
       if (this.input.drain(this.parts.onRecord)) this.wake();
     } finally {
-      // Last, so that it comes behind the end of the turn that these records have begun.
+      // Scheduled last, so that it runs after the end of the turn that these records started.
       this.schedule();
     }
   }

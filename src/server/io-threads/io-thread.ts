@@ -1,4 +1,6 @@
-/** One I/O thread and its connections, as the main thread sees them. Its program is worker-main.ts. */
+/**
+ * The main thread's handle for one I/O thread and its connections. The thread runs worker-main.ts.
+ */
 import type { Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { builtFile } from '../../platform/built-file.js';
@@ -14,16 +16,16 @@ import { copyShared, newRingMemory } from './ring.js';
 import { RingTransport, type RingTransportHost } from './ring-transport.js';
 import { WakeListener } from './wake-listener.js';
 
-/** Ids begin anew here, long after the last record of an earlier connection. */
+/** Connection IDs wrap around here, long after the last record of an earlier connection. */
 const ID_LIMIT = 2 ** 30;
-/** How long a thread may take for its last replies. */
+/** How long a stopping thread may take to send its last replies. */
 const STOP_LIMIT_MS = 1000;
 
 export class IoThread implements RingTransportHost {
   readonly channel: Channel;
   readonly stats: Stats;
   readonly refused = new Set<RingTransport>();
-  /** Connections that are clients once their handshake is done. */
+  /** Connections whose TLS handshake is in progress. */
   readonly handshakes = new Map<number, Peer>();
   private readonly transports = new Map<number, RingTransport>();
   private readonly rings = {
@@ -33,7 +35,9 @@ export class IoThread implements RingTransportHost {
   private worker: Worker | undefined = undefined;
   private lastId = 0;
 
-  /** @param onEnd told once, when the thread and its connections are gone, or it could not start */
+  /**
+   * @param onEnd called once, when the thread and its connections are gone or it failed to start
+   */
   constructor(
     private readonly parts: SocketThreadsParts,
     private readonly onEnd: (why: string) => void,
@@ -56,7 +60,7 @@ export class IoThread implements RingTransportHost {
     return this.transports.size + this.handshakes.size;
   }
 
-  /** @returns whether it runs */
+  /** @returns whether the thread started */
   async start(): Promise<boolean> {
     const listener = new WakeListener();
     let onStarted = () => {};
@@ -95,7 +99,7 @@ export class IoThread implements RingTransportHost {
     return worker;
   }
 
-  /** Ends it, once it has written what it was given. */
+  /** Stops the thread after it has written its pending output. */
   async stop(): Promise<void> {
     const { worker } = this;
     if (worker === undefined) return;
@@ -110,14 +114,14 @@ export class IoThread implements RingTransportHost {
     this.post({ kind: 'tls', settings });
   }
 
-  /** Hands it a socket that has not read yet. */
+  /** Transfers a socket that has not been read from yet. */
   adopt(socket: Socket, peer: Peer): void {
     const id = this.newId();
     const descriptor = descriptorOf(socket);
     try {
       this.post({ kind: 'socket', id, socket, tlsPeer: peer.isTls ? peer : undefined }, [socket]);
     } catch {
-      // It takes a second descriptor for a moment, and there was none.
+      // The transfer briefly needs a second descriptor, and none was free.
       this.stats.connectionsRejected++;
       socket.destroy();
       return;
@@ -127,7 +131,7 @@ export class IoThread implements RingTransportHost {
   }
 
   private post(message: ThreadMessage, sockets: Socket[] = []): void {
-    // The types are those of a Node.js that can't hand over sockets.
+    // The type definitions predate transferable sockets.
     this.worker?.postMessage(message, sockets as never[]);
   }
 
@@ -147,7 +151,7 @@ export class IoThread implements RingTransportHost {
     const transport = this.transports.get(id);
     if (transport === undefined) this.endHandshake(id, kind, bytes.subarray(start, end));
     else if (kind === ToMain.Data) {
-      // Commands get their bytes where they always do, and never see shared memory.
+      // Copy to the usual read buffer, so that commands never see shared memory.
       const { readBuffer } = this.parts;
       copyShared(bytes, start, end, readBuffer, 0);
       this.stats.threadedReads++;
@@ -168,7 +172,9 @@ export class IoThread implements RingTransportHost {
     else this.parts.onHandshakeFailed(peer, bytes.toString());
   }
 
-  /** A socket gets another descriptor on its way, and only that one tells how many files are open. */
+  /**
+   * A transferred socket gets a new descriptor, and only that one shows how many files are open.
+   */
   private renumber(transport: RingTransport, descriptor: number): void {
     transport.descriptor = descriptor;
     if (!this.parts.files.isTouchedBy(descriptor)) return;

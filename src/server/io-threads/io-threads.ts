@@ -1,13 +1,14 @@
 /**
- * `io-threads`: other threads have the sockets, and the main thread parses and executes.
+ * `io-threads`: worker threads own the sockets, while the main thread parses and executes commands.
  *
  *     main thread   accept ──socket──────────────────────> thread: TLS, read, write
  *                   client <── RingTransport <══ rings ══> ThreadConnection <──> peer
  *
- * A connection goes to the thread with the fewest, and stays there: so its order holds. A client knows
- * nothing of all this. Unix sockets, and links that the server opens, stay on the main thread.
+ * A connection is assigned to the thread with the fewest connections and stays there, which keeps
+ * its data in order. A Client sees only a Transport. Unix sockets and outgoing links stay on the
+ * main thread.
  *
- * A thread that dies takes its connections with it, and another one is started.
+ * If a thread dies, its connections are closed and a replacement is started.
  */
 import type { Socket } from 'node:net';
 import { IS_NODE } from '../../platform/runtime.js';
@@ -16,11 +17,11 @@ import type { SocketThreads, SocketThreadsParts } from '../network/socket-thread
 import type { TlsSettings } from '../network/tls/acceptor.js';
 import { IoThread } from './io-thread.js';
 
-/** When so many threads have died within that time, the last one is not replaced. */
+/** Once this many threads have died within the period, the last one is not replaced. */
 const DEATHS_MAX = 3;
 const DEATHS_PERIOD_MS = 60_000;
 
-/** Whether this version of Node.js can hand a socket to another thread. */
+/** Whether this version of Node.js can transfer a socket to another thread. */
 export function handsOverSockets(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return major > 26 || (major === 26 && minor >= 6) || (major === 24 && minor >= 20);

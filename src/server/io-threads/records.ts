@@ -1,31 +1,35 @@
-/** What the main thread and an I/O thread say to each other. A record's id is its connection's. */
+/**
+ * The protocol between the main thread and an I/O thread. A record's ID identifies its connection.
+ */
 import type { Socket } from 'node:net';
 import type { Peer } from '../clients/peers.js';
 import type { TlsSettings } from '../network/tls/acceptor.js';
 
 export const RING_BYTES = 1024 * 1024;
-/** The most bytes of one record. */
+/** The maximum payload of one record. */
 export const RECORD_BYTES = 64 * 1024;
-/** So many bytes of one connection may be on their way to the kernel: the ring stays open to others. */
+/**
+ * The limit on one connection's output in flight, which leaves space in the ring for the others.
+ */
 export const WINDOW_BYTES = RING_BYTES / 4;
 
 export enum ToMain {
   Data,
-  /** The thread has the connection, and its handshake is done. With the descriptor's number. */
+  /** The thread has the connection and any handshake is done. Payload: the descriptor. */
   Open,
-  /** The handshake has failed. With the reason in words. */
+  /** The handshake failed. Payload: the error message. */
   Failed,
-  /** With a number: the kernel has taken so many more bytes. */
+  /** Payload: the number of further bytes that the kernel has accepted. */
   Sent,
-  /** The same, and it takes no more for now. */
+  /** Like Sent, but the kernel's buffer is now full. */
   Stalled,
-  /** The peer has ended its side. */
+  /** The peer has half-closed the connection. */
   End,
   /** The last record of a connection that was open. */
   Close,
 }
 
-/** But for the last one, these are the methods of a Transport. */
+/** Except for Stop, these correspond to the methods of a Transport. */
 export enum ToThread {
   Data,
   End,
@@ -36,16 +40,16 @@ export enum ToThread {
   Stop,
 }
 
-/** What no ring can carry goes as a message. */
+/** Messages sent with postMessage, for values that cannot go through a ring. */
 export type ThreadMessage =
   | { kind: 'socket'; id: number; socket: Socket; tlsPeer: Peer | undefined }
   | { kind: 'tls'; settings: TlsSettings | undefined }
   | { kind: 'wake' };
 
-/** What a thread is started with. */
+/** The `workerData` of an I/O thread. */
 export interface ThreadData {
   readonly toMain: SharedArrayBuffer;
   readonly toThread: SharedArrayBuffer;
-  /** Of the Unix socket by which the two wake each other; undefined: by messages. */
+  /** The path of the wake-up Unix socket; undefined to wake by postMessage. */
   readonly wakePath: string | undefined;
 }

@@ -1,12 +1,13 @@
 /**
- * A connection whose socket another thread has, as the main thread sees it. The other half is
+ * The main thread's side of a connection whose socket belongs to an I/O thread. The other side is
  * thread-connection.ts.
  *
- * Out: as with TCP, there is a window. At most WINDOW_BYTES are on their way, and the thread says now and
- * then how many the kernel has taken. All else waits with the client, where its limits count it.
+ * Output uses a window, as in TCP. At most WINDOW_BYTES are in flight, and the thread periodically
+ * reports how many the kernel has accepted. The rest stays in the client's output buffer, where its
+ * limits apply.
  *
- * In: bytes may be in the ring already when reading is paused. They wait here, and the thread reads on
- * only when they are all taken.
+ * Input may already be in the ring when reading is paused. It is buffered here, and the thread
+ * resumes reading only after all of it has been consumed.
  */
 import { setImmediate } from '../../platform/timers.js';
 import type { Transport, TransportEvents } from '../clients/transport.js';
@@ -17,19 +18,22 @@ import { RECORD_BYTES, ToThread, WINDOW_BYTES } from './records.js';
 export interface RingTransportHost {
   readonly channel: Channel;
   readonly stats: Stats;
-  /** Those who have found the ring full, and are told `drained` when it has room. */
+  /** Transports that found the ring full. Their `drained` is called when it has space again. */
   readonly refused: Set<RingTransport>;
 }
 
 export class RingTransport implements Transport {
   isReading = true;
   private events: TransportEvents | undefined = undefined;
-  /** Bytes of which it is not known that the kernel has them. */
+  /** Bytes not yet confirmed as accepted by the kernel. */
   private unconfirmed = 0;
   private isStalled = false;
   private hasPeerEnded = false;
   private isDestroyed = false;
-  /** What has come while reading was paused; undefined: nothing, and the thread reads. */
+  /**
+   * Input that arrived while reading was paused; undefined if there is none and the thread is
+   * reading.
+   */
   private unread: (Buffer | 'end')[] | undefined = undefined;
 
   constructor(
@@ -42,7 +46,9 @@ export class RingTransport implements Transport {
     this.events = events;
   }
 
-  /** Bytes that flow count as sent, unless the connection would be closed for having sent all. */
+  /**
+   * Bytes in flight count as sent, unless the socket is stalled or a half-close would drop them.
+   */
   get buffered(): number {
     return this.isStalled || this.hasPeerEnded ? this.unconfirmed : 0;
   }
@@ -103,7 +109,7 @@ export class RingTransport implements Transport {
     if (!this.isDestroyed) this.host.channel.send(this.id, kind, bytes);
   }
 
-  // ---- what the thread says
+  // ---- events from the I/O thread
 
   received(buf: Buffer, length: number): void {
     if (this.isDestroyed) return;

@@ -1,15 +1,15 @@
 /**
- * A queue of records in shared memory, from one thread (the producer) to another (the consumer).
+ * A lock-free single-producer, single-consumer ring buffer of records in shared memory.
  *
- *     header   TAIL | HEAD | ASLEEP, FULL          64 bytes apart: each has a cache line
+ *     header   TAIL | HEAD | ASLEEP, FULL          64 bytes apart, on separate cache lines
  *     record   id: i32 | length << 4 | kind: i32 | bytes, padded to 8
  *
- * TAIL and HEAD count bytes modulo 2^32; the producer alone moves TAIL, the consumer alone HEAD. A record
- * never wraps: the id WRAP says that the next one is at the ring's begin. Each thread has a Ring of its
- * own over the same memory.
+ * TAIL and HEAD count bytes modulo 2^32. Only the producer advances TAIL, and only the consumer
+ * HEAD. A record never wraps: the ID WRAP means that the next record is at the start of the ring.
+ * Each thread has its own Ring object over the same memory.
  *
- * Who raises a flag looks again afterwards, and who moves a counter looks at the flag afterwards. So one
- * of the two always sees the other, and no wake-up is lost.
+ * A thread that sets a flag rechecks the counter afterwards, and a thread that advances a counter
+ * checks the flag afterwards. One of the two always sees the other's write, so no wake-up is lost.
  */
 import { copyBytes } from '../../datastructs/memory/move-bytes.js';
 
@@ -20,10 +20,12 @@ const ASLEEP = 32;
 const FULL = 33;
 const WRAP = -1;
 const KIND_BITS = 4;
-/** `set` copies shared memory byte by byte unless both sides are aligned; from here on that counts. */
+/**
+ * `set` copies unaligned shared memory byte by byte. From this length on, `copy` is used instead.
+ */
 const LONG_BYTES = 64;
 
-/** Takes a record: `bytes[start..end)` are valid during the call. */
+/** Receives a record. `bytes[start..end)` is valid only during the call. */
 export type OnRecord = (
   id: number,
   kind: number,
@@ -48,7 +50,7 @@ export class Ring {
   private readonly words: Int32Array;
   private readonly bytes: Buffer;
   private readonly size: number;
-  /** The counters, as far as this thread knows them. */
+  /** This thread's cached copies of the counters. */
   private tail = 0;
   private head = 0;
   private published = 0;
@@ -62,7 +64,7 @@ export class Ring {
 
   // ---- the producer
 
-  /** Adds a record, which the consumer sees after `publish`. @returns false: there is no room */
+  /** Adds a record, which the consumer sees after `publish`. @returns false if the ring is full */
   put(id: number, kind: number, buf: Buffer, start: number, end: number): boolean {
     const { size, words } = this;
     const needed = recordBytes(end - start);
@@ -92,17 +94,17 @@ export class Ring {
     return ((tail - this.head) | 0) <= this.size;
   }
 
-  /** Whether the consumer has taken nothing since a record found no room. */
+  /** Whether the consumer has consumed nothing since a record failed to fit. */
   get isFull(): boolean {
     return Atomics.load(this.header, FULL) === 1;
   }
 
-  /** Stops this thread while `isFull`. */
+  /** Blocks this thread while `isFull`. */
   waitForRoom(): void {
     Atomics.wait(this.header, FULL, 1);
   }
 
-  /** @returns whether the consumer has to be woken */
+  /** Makes the added records visible. @returns whether the consumer must be woken */
   publish(): boolean {
     if (this.tail === this.published) return false;
     this.published = this.tail;
@@ -116,7 +118,7 @@ export class Ring {
     return Atomics.load(this.header, TAIL) === this.head;
   }
 
-  /** Takes the records that are there now. @returns whether the producer has waited for room */
+  /** Consumes all published records. @returns whether the producer was waiting for space */
   drain(onRecord: OnRecord): boolean {
     const { bytes, header, size, words } = this;
     const tail = Atomics.load(header, TAIL);
@@ -135,13 +137,13 @@ export class Ring {
     return true;
   }
 
-  /** Asks to be woken for the next record. @returns false: one is there already */
+  /** Asks to be woken for the next record. @returns false if one has already arrived */
   sleep(): boolean {
     Atomics.store(this.header, ASLEEP, 1);
     return this.isEmpty;
   }
 
-  /** Says that it will look by itself. */
+  /** Signals that the consumer will poll and needs no wake-up. */
   stayAwake(): void {
     Atomics.store(this.header, ASLEEP, 0);
   }

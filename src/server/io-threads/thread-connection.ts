@@ -1,4 +1,7 @@
-/** A connection in an I/O thread: between its socket and the rings. The other half is ring-transport.ts. */
+/**
+ * The I/O thread's side of a connection, between its socket and the rings. The other side is
+ * ring-transport.ts.
+ */
 
 import { setTimeout } from '../../platform/timers.js';
 import type { OutputBudget } from '../clients/output-budget.js';
@@ -7,11 +10,11 @@ import type { Transport, TransportEvents } from '../clients/transport.js';
 import { type Channel, NO_BYTES } from './channel.js';
 import { RECORD_BYTES, ToMain, ToThread, WINDOW_BYTES } from './records.js';
 
-/** While bytes flow, the main thread is told after so many. */
+/** While output flows, progress is reported to the main thread after this many bytes. */
 const CONFIRM_BYTES = WINDOW_BYTES / 4;
-/** Time for the end of a connection to leave. */
+/** The time allowed for the FIN to be sent before the socket is destroyed. */
 const SHUTDOWN_MS = 20;
-/** Holds a record's number, during the call only. */
+/** Scratch space for a record's numeric payload, valid only during the call. */
 const NUMBER = Buffer.alloc(4);
 
 export interface ConnectionHost {
@@ -21,9 +24,9 @@ export interface ConnectionHost {
 }
 
 export class ThreadConnection implements TransportEvents {
-  /** What the socket has not taken: a window at most. */
+  /** Output that the socket has not accepted: at most one window. */
   private readonly output: OutputQueue;
-  /** Bytes that the main thread takes to be on their way. */
+  /** Bytes that the main thread considers in flight. */
   private unconfirmed = 0;
   private isStalled = false;
   private isEnding = false;
@@ -38,7 +41,7 @@ export class ThreadConnection implements TransportEvents {
     transport.listen(this);
   }
 
-  /** Does what a record of the main thread says. */
+  /** Handles a record from the main thread. */
   take(kind: ToThread, bytes: Buffer, start: number, end: number): void {
     const { transport } = this;
     if (kind === ToThread.Data) this.write(bytes, start, end);
@@ -88,8 +91,8 @@ export class ThreadConnection implements TransportEvents {
   }
 
   /**
-   * Node.js lets child processes inherit a socket that was handed to a thread. While one has it, the peer learns
-   * nothing of a close; of a shutdown it does.
+   * Node.js lets child processes inherit a socket that was transferred to a thread. While a child
+   * holds it, close(2) does not reach the peer, but shutdown(2) does.
    */
   private destroy(): void {
     this.output.clear();
@@ -103,7 +106,7 @@ export class ThreadConnection implements TransportEvents {
     else if (this.unconfirmed >= CONFIRM_BYTES && this.sentBytes >= CONFIRM_BYTES) this.confirm();
   }
 
-  /** What the kernel has taken since the main thread was told last. */
+  /** The bytes that the kernel has accepted since the last report to the main thread. */
   private get sentBytes(): number {
     return this.unconfirmed - this.output.bytes - this.transport.buffered;
   }

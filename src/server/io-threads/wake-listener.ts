@@ -1,4 +1,7 @@
-/** Node.js has no `socketpair`: two threads meet at a Unix socket, in a folder that only this user may enter. */
+/**
+ * Node.js has no `socketpair`, so two threads connect through a Unix socket in a private temporary
+ * directory.
+ */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
@@ -10,7 +13,10 @@ export class WakeListener {
   private readonly server = createServer({ pauseOnConnect: true });
   private folder: string | undefined = undefined;
 
-  /** @returns the socket's path; undefined: there is no place for one, as on a disk that is read-only */
+  /**
+   * @returns the socket's path, or undefined if it cannot be created (on a read-only disk, for
+   *   example)
+   */
   async open(onSocket: (socket: Socket) => void): Promise<string | undefined> {
     try {
       this.folder = mkdtempSync(join(tmpdir(), 'respd-io-'));
@@ -23,7 +29,7 @@ export class WakeListener {
     }
   }
 
-  /** The connection stays. */
+  /** Removes the listener and its directory. The accepted connection stays open. */
   close(): void {
     this.server.close();
     if (this.folder !== undefined) rmSync(this.folder, { recursive: true, force: true });

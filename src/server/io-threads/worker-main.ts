@@ -1,4 +1,7 @@
-/** The program of an I/O thread: it is handed sockets, does their handshakes, reads and writes. */
+/**
+ * The entry point of an I/O thread: it receives sockets and does their TLS handshakes, reads and
+ * writes.
+ */
 import { connect } from 'node:net';
 import {
   type MessagePort,
@@ -21,7 +24,7 @@ class SocketWorker implements ConnectionHost {
   readonly budget = new OutputBudget();
   readonly connections = new Map<number, ThreadConnection>();
   private readonly readBuffer = newReadBuffer();
-  /** The ids of connections that came for a handshake. */
+  /** The IDs of connections that need a TLS handshake. */
   private readonly ids = new WeakMap<Peer, number>();
   private readonly acceptor = new TlsAcceptor({
     clock: new RealClock(),
@@ -40,7 +43,7 @@ class SocketWorker implements ConnectionHost {
       input: data.toThread,
       output: data.toMain,
       onRecord: (id, kind, bytes, start, end) => {
-        // In a thread, this ends the thread only.
+        // In a worker, process.exit ends only the thread.
         if (kind === ToThread.Stop) setImmediate(() => process.exit());
         else (this.connections.get(id) ?? this.findNew(id))?.take(kind, bytes, start, end);
       },
@@ -69,7 +72,10 @@ class SocketWorker implements ConnectionHost {
     this.connections.set(id, new ThreadConnection(this, id, transport));
   }
 
-  /** A record can overtake the message with its socket. @returns undefined: the connection is gone */
+  /**
+   * A record can overtake the message with its socket. @returns undefined if the connection is
+   * closed
+   */
   private findNew(id: number): ThreadConnection | undefined {
     for (;;) {
       const message: ThreadMessage | undefined = receiveMessageOnPort(this.port)?.message;

@@ -1,17 +1,17 @@
 /**
- * Moves keys to other servers (MIGRATE), while the event loop goes on.
+ * MIGRATE: moves keys to another server without blocking the event loop.
  *
- *     MIGRATE   from now on nothing may be written …
- *     encode    what the keys hold becomes RESTOREs, a slice in each turn
- *     link      RESTOREs go out, replies come in; others read meanwhile
- *     end       what the target has taken is removed here; … and who wanted to write goes on
+ *     MIGRATE   pauses writes
+ *     encode    the keys are serialized as RESTORE commands, one slice per turn
+ *     link      the commands are sent and their replies read; other clients can still read
+ *     end       the keys that the target accepted are deleted here, and writes resume
  *
- * Redis does nothing else until the last reply has come. Here only writes wait, for as long as CLIENT
- * PAUSE WRITE would have them wait, and nothing expires: so each key is in one place or the other for
- * whoever writes, as if MIGRATE had stopped the world. Therefore one runs at a time.
+ * Redis blocks completely until the last reply has arrived. Here only writes are paused, as with
+ * CLIENT PAUSE WRITE, and no key expires. To writers the migration is therefore just as atomic:
+ * each key is on exactly one of the two servers. It follows that only one MIGRATE runs at a time.
  *
- * Links are kept for ten seconds; one that turns out to be dead before the first reply has come is
- * replaced by another, once.
+ * Connections are cached for ten seconds. If one turns out to be dead before the first reply, the
+ * command retries once on a new connection.
  *
  * Source: https://redis.io/docs/latest/commands/migrate/ and cluster.c of Redis 7.2.
  */
@@ -42,7 +42,7 @@ import { TargetLink } from './target-link.js';
 
 const LINKS_MAX = 64;
 const LINK_TTL_MS = 10_000;
-/** How soon to look again whether a script has ended that was left in the middle. */
+/** The polling interval while waiting for a suspended script to finish. */
 const SCRIPT_POLL_MS = 1;
 
 export interface MigrationsParts {
@@ -52,11 +52,11 @@ export interface MigrationsParts {
   readonly resumed: ResumedCommands;
   readonly log: Log;
   readonly pauses: PausesApi;
-  /** Whether a script was left in the middle: nothing may be changed. */
+  /** Whether a script is suspended, in which case no data may be changed. */
   isScriptSuspended(): boolean;
 }
 
-/** A MIGRATE that waits for the target. */
+/** A MIGRATE command that is waiting for the target. */
 class MigrationWait implements BlockReason, ResumedCommand {
   readonly kind = 'async';
   readonly client: Client;
@@ -65,7 +65,7 @@ class MigrationWait implements BlockReason, ResumedCommand {
   readonly accepted: boolean[] = [];
   error: string | undefined = undefined;
   mayRetry = true;
-  /** What the command has taken so far, in microseconds. */
+  /** The command's execution time so far, in microseconds. */
   usec = 0;
 
   constructor(
@@ -89,7 +89,7 @@ class MigrationWait implements BlockReason, ResumedCommand {
 }
 
 export class Migrations implements MigrationApi {
-  /** By `host:port`, the one that was used longest ago first. */
+  /** Cached connections by `host:port`, least recently used first. */
   private readonly links = new Map<string, TargetLink>();
   private isStopped = false;
 
@@ -123,7 +123,7 @@ export class Migrations implements MigrationApi {
     cron.every(1000, () => this.closeUnused());
   }
 
-  /** Closes links that nobody has used for long. */
+  /** Closes links that have been idle for longer than LINK_TTL_MS. */
   private closeUnused(): void {
     const now = this.parts.clock.monotonicNow();
     for (const [name, link] of this.links) {
@@ -131,7 +131,7 @@ export class Migrations implements MigrationApi {
     }
   }
 
-  /** The server ends. */
+  /** Closes all links at shutdown. */
   stop(): void {
     this.isStopped = true;
     for (const [name, link] of this.links) this.drop(name, link);
@@ -142,7 +142,7 @@ export class Migrations implements MigrationApi {
     const name = `${host}:${port}`;
     const link = this.link(name, host, port);
     if (link === undefined) {
-      // Not at once: the command is not done yet.
+      // Deferred, because the command's handler has not returned yet.
       this.parts.clock.setTimer(() => this.conclude(wait, 'connect'), 0);
       return;
     }
@@ -177,7 +177,7 @@ export class Migrations implements MigrationApi {
     });
   }
 
-  /** A link that was kept, or a new one; undefined: there can't be any. */
+  /** Returns a cached or new link; undefined if none can be opened. */
   private link(name: string, host: string, port: number): TargetLink | undefined {
     const kept = this.links.get(name);
     this.links.delete(name);
@@ -197,7 +197,7 @@ export class Migrations implements MigrationApi {
     try {
       return new (onDemand(TargetLink))((onReady) => dial(target, onReady), clock);
     } catch (error) {
-      // No such port, or no certificate.
+      // An invalid port, or a missing certificate.
       log.warning(`MIGRATE: can't connect to ${host}:${port}: ${(error as Error).message}`);
       return undefined;
     }
@@ -208,7 +208,7 @@ export class Migrations implements MigrationApi {
     link.close();
   }
 
-  /** All is known that will ever be: the command goes on. */
+  /** Resumes the command with its final result. */
   private conclude(wait: MigrationWait, failure: LinkFailure | undefined): void {
     const { clock, isScriptSuspended, resumed, pauses } = this.parts;
     if (this.isStopped) return;

@@ -1,6 +1,7 @@
 /**
- * The RESTORE commands that have another server make some keys. They are encoded a slice at a time, and stay in
- * pieces: a big key holds the event loop for no longer than a small one. Nothing may be written meanwhile.
+ * The RESTORE commands that MIGRATE sends. They are serialized one slice at a time and kept in
+ * pieces, so a large key blocks the event loop no longer than a small one. Writes must be paused
+ * meanwhile.
  */
 import type { Dict } from '../../datastructs/dict.js';
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
@@ -13,7 +14,7 @@ import type { Config } from '../api/config.js';
 import type { MigratedKeys } from '../api/migration.js';
 
 export class RestoreRequests {
-  /** What is to be sent, as far as it is encoded. */
+  /** The output serialized so far. */
   readonly pieces: Uint8Array[] = [];
   bytes = 0;
   private readonly dict: Dict;
@@ -32,12 +33,12 @@ export class RestoreRequests {
     return this.keys.entries.length;
   }
 
-  /** Whether other data have taken the place of all keys: a file's, or a master's. */
+  /** Whether the whole dataset has since been replaced, by a load or a full sync. */
   get areGone(): boolean {
     return this.db.dict !== this.dict;
   }
 
-  /** @returns whether all is encoded */
+  /** Serializes one slice. @returns whether everything is serialized */
   encodeSome(): boolean {
     return runFor(this.steps, this.parts.clock, SLICE_US.migrate);
   }
@@ -60,7 +61,7 @@ export class RestoreRequests {
     }
   }
 
-  /** All of a request that stands before its payload. */
+  /** The part of a request before its payload. */
   private head(e: number, payloadBytes: number): Buffer {
     const { db, keys } = this;
     const { clock, config } = this.parts;

@@ -1,7 +1,7 @@
 /**
- * A connection to the server that MIGRATE sends keys to: requests go out as fast as it takes them, and
- * replies come back in their order. Whatever goes on restarts the clock; when nothing has for as long
- * as the command allows, the link is given up.
+ * A connection to the target of MIGRATE. Requests are pipelined as fast as the target accepts them,
+ * and replies arrive in order. Any activity restarts the timeout; when the command's timeout
+ * elapses, the link is closed.
  *
  *     write AUTH, SELECT, RESTORE a, RESTORE b … ──>
  *                                                <── OK, OK, OK, BUSYKEY …
@@ -11,17 +11,17 @@ import type { Clock, TimerHandle } from '../api/clock.js';
 import type { LinkFailure } from '../api/migration.js';
 import { RespClient } from '../network/resp-client.js';
 
-/** So much is written in one turn, in bytes. */
+/** The number of bytes written per turn. */
 const TURN_BYTES = 1024 * 1024;
 
 export interface ExchangeEvents {
-  /** A reply. @param error its text, if it is one */
+  /** Called for each reply. @param error its message, if it is an error */
   onReply(error: string | undefined): void;
-  /** All replies have come, or no more will. @param isTimeout nothing has happened for too long */
+  /** Called when all replies have arrived or the link has failed. */
   onEnd(failure: LinkFailure | undefined, isTimeout: boolean): void;
 }
 
-/** Requests under way. */
+/** The requests in flight. */
 interface Exchange {
   readonly events: ExchangeEvents;
   readonly pieces: Iterator<Uint8Array>;
@@ -32,17 +32,17 @@ interface Exchange {
 }
 
 export class TargetLink {
-  /** The database that the other side has selected; -1: unknown. */
+  /** The database selected on the target; -1 if unknown. */
   database = -1;
-  /** When it was used last, by the monotonic clock. */
+  /** The monotonic time of its last use. */
   usedMs = 0;
-  /** Whether it has ever come about. */
+  /** Whether the connection was ever established. */
   private isConnected = false;
   private exchange: Exchange | undefined = undefined;
 
   private readonly client: RespClient;
 
-  /** @param open begins to connect, and calls when that is done */
+  /** @param open starts connecting and calls `onReady` when connected */
   constructor(
     open: (onReady: () => void) => Duplex,
     private readonly clock: Clock,
@@ -54,7 +54,7 @@ export class TargetLink {
       },
       onReply: (reply) => this.replied(reply instanceof Error ? reply.message : undefined),
       onClose: (error) => {
-        // Nobody listens there: Redis finds out only when it writes, and says so.
+        // Redis notices a refused connection only when it writes, and reports a write error.
         this.end(error?.syscall === 'connect' ? 'write' : this.failure, false);
       },
     });
@@ -64,7 +64,7 @@ export class TargetLink {
     return this.client.state === 'closed';
   }
 
-  /** Sends requests; their replies are told one by one. */
+  /** Sends requests and reports each reply to `events`. */
   send(
     pieces: Iterable<Uint8Array>,
     replies: number,
@@ -98,7 +98,7 @@ export class TargetLink {
     if (exchange === undefined) return;
     this.restartClock();
     for (let bytes = 0; !exchange.hasWritten; ) {
-      // A target that reads as fast as it is written to must not keep others waiting.
+      // Yield, so that a fast target does not starve other clients.
       if (bytes > TURN_BYTES) {
         this.clock.defer(() => this.resume());
         return;
@@ -112,7 +112,7 @@ export class TargetLink {
 
   private replied(error: string | undefined): void {
     const { exchange } = this;
-    // Nobody has asked: it talks nonsense.
+    // An unsolicited reply is a protocol error.
     if (exchange === undefined) {
       this.close();
       return;

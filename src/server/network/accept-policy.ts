@@ -1,10 +1,10 @@
 /**
- * Who may come in: no more than `maxclients` at once, and in protected mode nobody from outside
- * while the default user has no password.
+ * Decides whether to accept a connection: at most `maxclients` at once, and in protected mode no
+ * remote clients while the default user has no password.
  *
- * A new client is told why it can't stay, in one error reply, before it has said anything. Over TLS
- * the number is checked before the handshake, when nothing can be told yet, so that a flood of
- * connections can't have the server do the most expensive part of its work.
+ * A rejected client gets one error reply before it has sent anything. For TLS, the limit is checked
+ * before the handshake, when no error can be sent yet, so that a connection flood cannot force the
+ * server through expensive handshakes.
  */
 
 import type { Peer } from '../clients/peers.js';
@@ -30,23 +30,23 @@ const PROTECTED = Buffer.from(
 
 export interface AcceptPolicyParts {
   readonly values: DirectiveValues;
-  /** Connections that are clients, or are about to be. */
+  /** The number of clients, including pending TLS handshakes. */
   connections(): number;
   readonly files: SpareFiles;
-  /** Whether anybody can be the default user. */
+  /** Whether the default user needs no authentication. */
   defaultUserIsOpen(): boolean;
 }
 
 export class AcceptPolicy {
   constructor(private readonly parts: AcceptPolicyParts) {}
 
-  /** Whether there is no place for one more. @param descriptor of its socket, -1: unknown */
+  /** Whether there is no capacity for another connection. @param descriptor of its socket, or -1 */
   isFull(descriptor: number): boolean {
     const { connections, files, values } = this.parts;
     return connections() >= values.maxclients || files.isTouchedBy(descriptor);
   }
 
-  /** The reply for a connection that may not stay; undefined: it may. */
+  /** The error with which to reject a connection, or undefined to accept it. */
   refusal(peer: Peer, descriptor: number): Buffer | undefined {
     const { values } = this.parts;
     if (this.isFull(descriptor)) return values['cluster-enabled'] ? FULL_CLUSTER : FULL;

@@ -1,9 +1,10 @@
 /**
- * The kernel's queue of connections that wait to be accepted. Who finds it full is not told, and tries
- * again after a second. Node.js accepts slower than Redis does, so the queue is as long as the system allows.
+ * Watches the kernel's accept queue (the listen backlog). A client that finds it full gets no error
+ * and retries after a second. Node.js accepts more slowly than Redis, so the backlog is set to the
+ * system's maximum.
  *
- * Linux counts overflows, but for all programs together. After an overflow of ours, a whole queue of
- * connections is accepted without a rest: only then is the counter looked at.
+ * Linux counts overflows only system-wide. An overflow of this server's queue is followed by a full
+ * queue of connections accepted back to back, so the counter is read only after such a burst.
  */
 import { readFileSync } from 'node:fs';
 import type { Log } from '../api/log.js';
@@ -11,15 +12,15 @@ import type { DirectiveValues } from '../config/directives/index.js';
 import { LogThrottle } from '../log-throttle.js';
 
 export const SOMAXCONN = '/proc/sys/net/core/somaxconn';
-/** Each system cuts it down to its own limit. */
+/** Each system clamps this to its own limit. */
 export const LONGEST_BACKLOG = 0x7fffffff;
 
-/** How many connections the system lets wait. */
+/** The system's limit on the backlog. */
 export function waitingConnections(read = readSystemFile): number {
   return Number(read(SOMAXCONN)) || Number.POSITIVE_INFINITY;
 }
 
-/** `tcp-backlog` is the least that is wanted. @returns Redis's warning, if the system allows less */
+/** `tcp-backlog` is treated as a minimum. @returns Redis's warning if the system allows less */
 export function backlogAdvice(values: DirectiveValues, most: number): string | undefined {
   const backlog = values['tcp-backlog'];
   if (most >= backlog) return undefined;
@@ -33,7 +34,7 @@ export class AcceptQueueWatch {
   private readonly limit: number;
   private readonly throttle = new LogThrottle();
   private overflows: number;
-  /** Connections since the last rest, or the last look at the counter. */
+  /** Connections accepted since the last idle period or the last read of the counter. */
   private inARow = 0;
   private isResting = true;
 
@@ -57,7 +58,7 @@ export class AcceptQueueWatch {
     if (this.overflows > before && this.throttle.allows(text)) this.log.warning(text);
   }
 
-  /** No connection between two calls is a rest. */
+  /** A cron interval without a new connection counts as an idle period. */
   cron(): void {
     if (this.isResting) this.inARow = 0;
     this.isResting = true;
@@ -69,7 +70,7 @@ export class AcceptQueueWatch {
   }
 }
 
-/** @returns '' where the system has no such file */
+/** @returns '' if the system has no such file */
 function readSystemFile(path: string): string {
   try {
     return readFileSync(path, 'latin1');

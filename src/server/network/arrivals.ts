@@ -1,9 +1,10 @@
 /**
- * Node.js accepts one connection in each turn of its event loop, so in a storm each first request would
- * have a whole turn to itself. While turn after turn brings a connection, they are gathered here and
- * opened together, in their order. A connection that comes alone never waits.
+ * Batches new connections during a connection storm. Node.js accepts one connection per turn of its
+ * event loop, so each first request would otherwise take a turn of its own. While every turn brings
+ * a connection, they are collected here and opened together, in order. An isolated connection is
+ * never delayed.
  */
-/** After so many connections without a turn of rest, it is a storm. */
+/** Batching starts after this many connections without an idle turn. */
 const STORM_FROM = 16;
 const GATHERED_MAX = 128;
 
@@ -12,7 +13,7 @@ export class Arrivals<Connection> {
   private inARow = 0;
   private hasCome = false;
 
-  /** @param defer calls after this turn */
+  /** @param defer schedules a callback after this turn */
   constructor(
     private readonly open: (connection: Connection) => void,
     private readonly defer: (callback: () => void) => void,
@@ -25,7 +26,7 @@ export class Arrivals<Connection> {
     if (this.inARow <= STORM_FROM || this.gathered.length === GATHERED_MAX) this.flush();
   }
 
-  /** Opens those that wait. */
+  /** Opens the collected connections. */
   flush(): void {
     for (const connection of this.gathered.splice(0)) this.open(connection);
   }

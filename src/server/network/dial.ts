@@ -1,8 +1,6 @@
 /**
- * Connections that the server opens itself: to its master, to other nodes, to where MIGRATE sends keys.
- *
- * Whoever needs one is handed a `Dial`, so that a simulation can put its own network in the place of
- * sockets.
+ * Outgoing connections: to the master, to other nodes, and to the target of MIGRATE. Components
+ * receive a `Dial` function, so that a simulation can replace sockets with its own network.
  */
 import { connect, isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -14,23 +12,25 @@ export interface DialTarget {
   readonly host: string;
   readonly port: number;
   readonly tls: boolean;
-  /** The own address to connect from (`bind-source-addr`); undefined or empty: the system's choice. */
+  /**
+   * The local address to bind (`bind-source-addr`); undefined or empty to let the system choose.
+   */
   readonly from?: string | undefined;
 }
 
 /**
- * Begins to connect. A failure is the stream's 'error', and its 'close' comes in any case.
- * @param onReady called once bytes can go, over TLS after the handshake
- * @throws TlsConfigError, or what Node says of a port that can't be
+ * Starts connecting. A failure is emitted as the stream's 'error' event; 'close' is always emitted.
+ * @param onReady called once the connection is established, including any TLS handshake
+ * @throws TlsConfigError, or Node's error for an invalid port
  */
 export type Dial = (target: DialTarget, onReady: () => void) => Duplex;
 
 /**
- * Makes sockets, with the certificates that are configured.
- * @param keepsProcess whether the process goes on for their sake
+ * Returns a Dial for real sockets, using the configured certificates.
+ * @param keepsProcess whether the sockets keep the process alive
  */
 export function socketDial(config: Config, keepsProcess = true): Dial {
-  /** As in Redis, an own address that can't be used is no obstacle: the next attempt goes without. */
+  /** As in Redis, binding the source address is best effort: after a failure, it is skipped. */
   let unusable: string | undefined;
   return ({ host, port, tls, from = '' }, onReady) => {
     const isBound = isIP(from) !== 0 && from !== unusable;

@@ -1,4 +1,7 @@
-/** A RespClient for code that awaits its replies: the web face, `respd cli`, the first data of a library's server. */
+/**
+ * A promise-based wrapper around RespClient, for the web UI, `respd cli` and seeding a library
+ * server.
+ */
 import type { Duplex } from 'node:stream';
 import Denque from 'denque';
 import { encodeWords } from '../../resp/encode-request.js';
@@ -9,7 +12,7 @@ export type { Reply };
 
 /** An error reply, such as `NOPERM …`. */
 export class CommandError extends Error {
-  /** Its first word. */
+  /** The error code: the first word of the message. */
   readonly code: string;
 
   constructor(message: string) {
@@ -19,11 +22,11 @@ export class CommandError extends Error {
   }
 }
 
-/** Texts are sent as UTF-8. */
+/** Strings are sent as UTF-8. */
 export type Argument = string | number | Uint8Array;
 
 export class Link {
-  /** Told of pushes, and of replies that no request waits for. */
+  /** Receives push messages, and replies for which no request is waiting. */
   onMessage: (message: TypedReply) => void = () => {};
   onClose: (error: CommandError) => void = () => {};
   private readonly client: RespClient;
@@ -31,10 +34,10 @@ export class Link {
     resolve(reply: TypedReply): void;
     reject(error: Error): void;
   }>();
-  /** Why it has ended; its code is CLOSED. */
+  /** The reason that the link closed, with the code CLOSED. */
   private end: CommandError | undefined = undefined;
 
-  /** @param stream connected, or about to be */
+  /** @param stream connected or connecting */
   constructor(stream: Duplex) {
     const tagger = new ReplyTagger();
     this.client = new RespClient(() => stream, {
@@ -57,7 +60,7 @@ export class Link {
     this.client.write(encodeWords(args.map(argumentBytes)));
   }
 
-  /** @returns the reply, also if it is an error @throws CommandError when the connection has ended */
+  /** @returns the reply, even if it is an error @throws CommandError if the connection is closed */
   request(args: readonly Argument[]): Promise<TypedReply> {
     if (this.end !== undefined) return Promise.reject(this.end);
     return new Promise((resolve, reject) => {
@@ -66,14 +69,14 @@ export class Link {
     });
   }
 
-  /** @throws CommandError when that is the reply, or the connection has ended */
+  /** @throws CommandError for an error reply or a closed connection */
   async command(...args: Argument[]): Promise<Reply> {
     const reply = untyped(await this.request(args));
     if (reply instanceof Error) throw reply;
     return reply;
   }
 
-  /** As `command`, for a text. */
+  /** Like `command`, with the reply converted to a string. */
   async text(...args: Argument[]): Promise<string> {
     return String(await this.command(...args));
   }
@@ -88,7 +91,9 @@ export class Link {
   }
 }
 
-/** What not every server or user can say, as null. */
+/**
+ * Turns an error reply into null, for commands that some servers lack or some users may not run.
+ */
 export async function optional(reply: Promise<Reply>): Promise<Reply> {
   try {
     return await reply;

@@ -1,6 +1,6 @@
 /**
- * Sockets that listen: a TCP port on each `bind` address (one for clear text, one for TLS), and a
- * Unix socket. What becomes of an accepted connection is the network's business (network.ts).
+ * Listening sockets: a plain TCP port and a TLS port on each `bind` address, and a Unix socket.
+ * network.ts handles the accepted connections.
  */
 import type { LookupAddress, LookupAllOptions } from 'node:dns';
 import { lookup } from 'node:dns/promises';
@@ -13,22 +13,22 @@ import { LogThrottle } from '../log-throttle.js';
 import { LONGEST_BACKLOG } from './accept-queue.js';
 import { type TcpHandle, takeHandles } from './tcp-handles.js';
 
-/** As INFO and the log call them. */
+/** The listener names used in INFO and the server log. */
 export type ListenerKind = 'tcp' | 'tls' | 'unix' | 'cluster';
 
-/** What is listened on, as INFO tells it. */
+/** A listener, as INFO reports it. */
 export interface ListenerFacts {
   readonly kind: 'tcp' | 'tls' | 'unix';
   /** As configured: addresses, or the socket's path. */
   readonly addresses: readonly string[];
-  /** 0 where there is none. */
+  /** 0 for a Unix socket. */
   readonly port: number;
 }
 
 export interface ListenOptions {
-  /** As in `bind`: a leading `-` makes an address optional, `*` is all of a family. */
+  /** As in `bind`: a leading `-` makes an address optional, and `*` is the wildcard address. */
   bind: readonly string[];
-  /** 0: any free one. */
+  /** 0 for any free port. */
   port: number;
 }
 
@@ -42,16 +42,16 @@ export interface UnixOptions {
 export interface AcceptOptions {
   readonly kind: ListenerKind;
   readonly log: Log;
-  /** Whether the process goes on for its sake. */
+  /** Whether the listener keeps the process alive. */
   readonly keepsProcess: boolean;
   onSocket(socket: Socket): void;
-  /** Gets TCP connections instead, where Node.js lets it. */
+  /** Receives bare TCP handles instead of `onSocket`, where the runtime allows it. */
   readonly onHandle?: ((handle: TcpHandle) => void) | undefined;
 }
 
-/** An address can't be listened on. */
+/** Thrown when the server cannot listen on an address, for example because the port is in use. */
 export class ListenError extends Error {
-  /** The system's name for the reason: 'EADDRINUSE', 'EACCES' … */
+  /** The system error code, such as 'EADDRINUSE' or 'EACCES'. */
   readonly code: string | undefined;
   readonly host: string | undefined;
   readonly port: number | undefined;
@@ -71,17 +71,17 @@ export class ListenError extends Error {
 }
 
 export class PortListener {
-  /** The port in use (the one the system chose, where any was asked for); 0: none. */
+  /** The bound port (chosen by the system if 0 was requested); 0 while not listening. */
   port = 0;
-  /** The addresses in use, as `bind` has them. */
+  /** The bound addresses, as written in `bind`. */
   addresses: readonly string[] = [];
   private servers: Server[] = [];
 
   constructor(private readonly accept: AcceptOptions) {}
 
   /**
-   * Listens on these addresses instead of the present ones, which are kept if that fails (unless it
-   * is the same port: that can't be had twice, so the old ones go first).
+   * Moves to these addresses. On failure the current sockets stay open, unless the port is
+   * unchanged: it cannot be bound twice, so they are closed first.
    * @throws ListenError
    */
   async listen(options: ListenOptions): Promise<void> {
@@ -115,7 +115,10 @@ export class PortListener {
     await Promise.all(servers.map(closeServer));
   }
 
-  /** Listens on one address; undefined: this machine lacks it, and may. @throws ListenError */
+  /**
+   * Listens on one address. @returns undefined if it is unavailable and may be skipped @throws
+   * ListenError
+   */
   private async open(entry: string, port: number): Promise<Server | undefined> {
     const isOptional = entry.startsWith('-');
     const address = isOptional ? entry.slice(1) : entry;
@@ -140,7 +143,7 @@ export class PortListener {
   }
 }
 
-/** A Unix socket's path has room for so many bytes, the zero at its end included. */
+/** The maximum size of a Unix socket's path, including the terminating NUL. */
 export const UNIX_PATH_MAX_BYTES = process.platform === 'linux' ? 108 : 104;
 
 export class UnixListener {
@@ -153,7 +156,7 @@ export class UnixListener {
   /** @throws ListenError */
   async listen(options: UnixOptions): Promise<void> {
     const length = Buffer.byteLength(options.path);
-    // Node.js would cut it off in silence.
+    // Node.js would truncate the path silently.
     if (length >= UNIX_PATH_MAX_BYTES && process.platform !== 'win32') {
       const reason = `unix socket path too long (${length}), must be under ${UNIX_PATH_MAX_BYTES}`;
       throw new ListenError(options.path, reason, 'unix');
@@ -170,7 +173,7 @@ export class UnixListener {
     this.path = options.path;
   }
 
-  /** Stops listening; connections stay. */
+  /** Stops listening. Existing connections stay open. */
   async close(): Promise<void> {
     const { server, path } = this;
     if (server === undefined || path === undefined) return;
@@ -182,7 +185,7 @@ export class UnixListener {
 }
 
 function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
-  // A handshake begins by itself, and a peer that ends its side meanwhile is gone.
+  // TLS sockets must not start paused, and a half-close during the handshake closes them.
   const isClear = kind === 'tcp' || kind === 'unix';
   const options = { pauseOnConnect: isClear, allowHalfOpen: isClear, noDelay: true };
   const server = createServer(options, (socket) => {
@@ -192,7 +195,7 @@ function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
   return keepsProcess ? server : server.unref();
 }
 
-/** Has a server listen. Later, a connection that can't be accepted is a line in the log. */
+/** Starts listening. Later accept errors are only logged. */
 function listen(server: Server, log: Log, options: object): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
@@ -204,7 +207,7 @@ function listen(server: Server, log: Log, options: object): Promise<void> {
   });
 }
 
-/** What goes wrong while a server listens is told in the log, and does no more harm. */
+/** Logs a listening server's errors, which would otherwise be uncaught. */
 export function tellAcceptErrors(server: Server, log: Log): void {
   const throttle = new LogThrottle();
   server.on('error', (error) => {
@@ -213,7 +216,9 @@ export function tellAcceptErrors(server: Server, log: Log): void {
   });
 }
 
-/** Connections that were taken over are not counted by the server any more: 'close' may not come. */
+/**
+ * Does not wait for 'close', which may never come: the server no longer counts adopted connections.
+ */
 function closeServer(server: Server): Promise<void> {
   server.close();
   return new Promise((resolve) => setImmediate(resolve));
@@ -223,11 +228,11 @@ function removeSocket(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // It was not there.
+    // The file did not exist.
   }
 }
 
-/** `bind` addresses that mean all of this machine's, and how it reaches itself there. */
+/** The wildcard `bind` addresses, each with its loopback address. */
 const ALL_ADDRESSES: Readonly<Record<string, string>> = {
   '*': '127.0.0.1',
   '0.0.0.0': '127.0.0.1',
@@ -235,7 +240,7 @@ const ALL_ADDRESSES: Readonly<Record<string, string>> = {
   '::': '::1',
 };
 
-/** The host at which this machine reaches what listens on these `bind` addresses. */
+/** The host to connect to locally, for a server bound to these `bind` addresses. */
 export function reachableAt([bound = '*']: readonly string[]): string {
   const address = bound.startsWith('-') ? bound.slice(1) : bound;
   return ALL_ADDRESSES[address] ?? address;
@@ -244,15 +249,14 @@ export function reachableAt([bound = '*']: readonly string[]): string {
 type FindAddresses = (name: string, options: LookupAllOptions) => Promise<LookupAddress[]>;
 
 /**
- * The address that an entry of `bind` means. As in Redis, a name stands for its IPv4 address if it has
- * one: some clients know no other.
- *
- * @param find how names are looked up; by default, the system's way
+ * Resolves a `bind` entry. As in Redis, a host name resolves to its IPv4 address if it has one,
+ * because some clients support nothing else.
+ * @param find the resolver; defaults to the system's
  */
 export async function addressOf(name: string, find: FindAddresses = lookup): Promise<string> {
   if (name === '*') return '0.0.0.0';
   if (name === '::*') return '::';
-  // No name has a colon; the pattern of IPv6 would take milliseconds to compile.
+  // Host names have no colon. Node's IPv6 regular expression would take milliseconds to compile.
   if (name.includes(':') || isIPv4(name)) return name;
   const addresses = await find(name, { all: true });
   return (addresses.find(({ family }) => family === 4) ?? addresses[0]!).address;

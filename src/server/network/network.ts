@@ -1,13 +1,13 @@
 /**
- * The server's face to the world: which sockets it listens on, and how a connection becomes a client.
+ * The server's listeners, and the path from an accepted connection to a client.
  *
  *     tcp  (port)       ──────────────────────────────────┐
  *     unix (unixsocket) ──────────────────────────────────┼─> accept policy ──> clients
  *     tls  (tls-port)   ──> accept policy ──> handshake ──┘
  *
- * It follows the configuration: CONFIG SET of `port`, `tls-port` or `bind` moves the sockets,
- * CONFIG SET of anything about certificates reloads them, and connections that are there stay.
- * Whatever can't be done is refused, and what was before goes on.
+ * CONFIG SET of `port`, `tls-port` or `bind` rebinds the sockets, and CONFIG SET of a TLS directive
+ * reloads the certificates. Existing connections stay open. If a change fails, it is rejected and
+ * the previous setting stays in effect.
  */
 
 import type { Socket } from 'node:net';
@@ -44,7 +44,7 @@ import { CertificateFiles } from './tls/certificate-files.js';
 import { TlsConfigError } from './tls/pem-files.js';
 import { acceptorSettings, serverOptions } from './tls/settings.js';
 
-/** Names of ports that, where they are 0, are any free one. */
+/** The port directives for which 0 means any free port instead of disabled. */
 export type FreePorts = ReadonlySet<string>;
 
 export interface NetworkParts {
@@ -55,14 +55,14 @@ export interface NetworkParts {
   readonly log: Log;
   readonly stats: Stats;
   readonly freePorts: FreePorts;
-  /** Whether the process goes on while it listens. */
+  /** Whether the listeners keep the process alive. */
   readonly keepsProcess: boolean;
   onConnection(transport: Transport, peer: Peer): void;
-  /** Asked only where `io-threads` wants some. */
+  /** Called only if `io-threads` is greater than 1. */
   makeThreads(parts: SocketThreadsParts): SocketThreads;
 }
 
-/** Directives that a reload of certificates reads. */
+/** The directives whose change reloads the certificates. */
 const TLS_DIRECTIVES: readonly DirectiveName[] = [
   'tls-cert-file',
   'tls-key-file',
@@ -87,13 +87,16 @@ const PORT_FAILURE = 'Unable to listen on this port. Check server logs.';
 const TLS_FAILURE = 'Unable to update TLS configuration. Check server logs.';
 
 export class Network {
-  /** Told when certificates were read anew. May throw TlsConfigError. */
+  /** Called after the certificates were reloaded. May throw TlsConfigError. */
   onCertificates: () => void = () => {};
   private readonly tcp: PortListener;
   private readonly tls: PortListener;
   private readonly unix: UnixListener;
   private acceptor: TlsAcceptor | undefined = undefined;
-  /** What the certificates' files have said; undefined: they are read before the next use. */
+  /**
+   * The options built from the certificate files; undefined if they must be read before the next
+   * use.
+   */
   private tlsOptions: TlsOptions | undefined = undefined;
   private readonly arrivals = new Arrivals<TcpHandle>(
     (handle) => this.openHandle(handle),
@@ -102,7 +105,7 @@ export class Network {
   private queue: AcceptQueueWatch | undefined = undefined;
   private threads: SocketThreads | undefined = undefined;
   private readonly certificates = new CertificateFiles();
-  /** Shared by all connections whose bytes come by their descriptor. */
+  /** The read buffer shared by all plain socket connections. */
   private readonly readBuffer = newReadBuffer();
 
   constructor(private readonly parts: NetworkParts) {
@@ -128,22 +131,22 @@ export class Network {
     this.followConfig(config);
   }
 
-  /** The port for clear text, 0 when there is none. */
+  /** The plain TCP port, or 0 if there is none. */
   get port(): number {
     return this.tcp.port;
   }
 
-  /** The port for TLS, 0 when there is none. */
+  /** The TLS port, or 0 if there is none. */
   get tlsPort(): number {
     return this.tls.port;
   }
 
-  /** Connections that are clients once their handshake is done. */
+  /** The number of TLS handshakes in progress. */
   get handshakes(): number {
     return (this.acceptor?.pending ?? 0) + (this.threads?.handshakes ?? 0);
   }
 
-  /** Where it listens now, in INFO's order. */
+  /** The active listeners, in INFO's order. */
   listeners(): ListenerFacts[] {
     const facts: ListenerFacts[] = [];
     const { tcp, unix, tls } = this;
@@ -154,8 +157,8 @@ export class Network {
   }
 
   /**
-   * Begins to listen.
-   * @throws ListenError, or TlsConfigError; nothing is left open then
+   * Starts listening.
+   * @throws ListenError or TlsConfigError, after closing everything that it opened
    */
   async open(): Promise<void> {
     const { values } = this.parts.config;
@@ -191,14 +194,17 @@ export class Network {
     cron.every(10_000, () => this.renewCertificates());
   }
 
-  /** Serves certificates that were replaced on disk. */
+  /** Reloads the certificates if their files have changed. */
   private renewCertificates(): void {
     const { config, log } = this.parts;
     if (this.tlsOptions === undefined || !this.certificates.haveChanged(config.values)) return;
     if (this.configured()) log.notice('TLS certificates were replaced: new connections get them.');
   }
 
-  /** Stops listening. Connections stay, but those of threads: these end when this turn's replies are out. */
+  /**
+   * Stops listening. Connections stay open, except that I/O threads close theirs after this turn's
+   * replies.
+   */
   async close(): Promise<void> {
     this.arrivals.flush();
     this.acceptor?.close();
@@ -221,7 +227,7 @@ export class Network {
   private acceptedHandle(handle: TcpHandle): void {
     this.queue?.accepted();
     this.arrivals.add(handle);
-    // Who will be refused must not keep a file meanwhile.
+    // A connection that will be rejected must not hold a descriptor while it waits.
     if (this.parts.acceptPolicy.isFull(handle.fd)) this.arrivals.flush();
   }
 
@@ -237,7 +243,10 @@ export class Network {
     );
   }
 
-  /** A place is taken before the handshake: without one, there is nobody to talk to yet. */
+  /**
+   * Checks `maxclients` before the handshake. No error can be sent yet, so the socket is just
+   * closed.
+   */
   private acceptedTls(socket: Socket): void {
     const { acceptPolicy, stats } = this.parts;
     const peer = networkPeer(socket, true);
@@ -271,7 +280,7 @@ export class Network {
       config.onChange([name], hook, true);
     onListening('port', () => this.attempt(PORT_FAILURE, () => this.listenTcp()));
     onListening('tls-port', () => {
-      // As in Redis: certificates that nobody needed so far are read now.
+      // As in Redis, certificates that were not needed until now are loaded here.
       if (this.tlsOptions === undefined && !this.configured()) return TLS_FAILURE;
       return this.attempt(PORT_FAILURE, () => this.listenTls());
     });
@@ -304,7 +313,7 @@ export class Network {
     );
   }
 
-  /** Reads all certificates anew. @throws TlsConfigError */
+  /** Reloads all certificates. @throws TlsConfigError */
   private configure(): void {
     const { values } = this.parts.config;
     this.certificates.see(values);
@@ -312,7 +321,7 @@ export class Network {
     this.onCertificates();
   }
 
-  /** For the handshakes to come, in whichever thread. @throws TlsConfigError */
+  /** Applies the options to future handshakes on all threads. @throws TlsConfigError */
   private useTls(options: TlsOptions | undefined): void {
     const settings = options && onDemand(acceptorSettings)(options, this.parts.config.values);
     this.acceptor ??= new (onDemand(TlsAcceptor))({
@@ -325,7 +334,7 @@ export class Network {
     this.tlsOptions = options;
   }
 
-  /** Reads all certificates anew. @returns whether they can be used; if not, the log says why */
+  /** Reloads all certificates. @returns whether that succeeded; a failure is logged */
   private configured(): boolean {
     try {
       this.configure();
@@ -337,21 +346,21 @@ export class Network {
     }
   }
 
-  /** Listens on what `bind` and `port` say now. @throws ListenError */
+  /** Listens according to the current `bind` and `port`. @throws ListenError */
   private listenTcp(): Promise<void> {
     const { bind, port } = this.parts.config.values;
     if (port === 0 && !this.parts.freePorts.has('port')) return this.tcp.close();
     return this.tcp.listen({ bind, port });
   }
 
-  /** Listens on what `bind` and `tls-port` say now. @throws ListenError */
+  /** Listens according to the current `bind` and `tls-port`. @throws ListenError */
   private listenTls(): Promise<void> {
     const { bind, 'tls-port': port } = this.parts.config.values;
     if (port === 0 && !this.parts.freePorts.has('tls-port')) return this.tls.close();
     return this.tls.listen({ bind, port });
   }
 
-  /** @returns `failure` if it can't be done */
+  /** @returns `failure` if the action throws */
   private async attempt(failure: string, action: () => Promise<void>): Promise<string | undefined> {
     try {
       await action();

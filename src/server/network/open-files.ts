@@ -1,17 +1,20 @@
 /**
- * How many files the system lets this process open, which bounds `maxclients`: a client is a socket,
- * a socket a file. Node raises the limit itself as far as it may, so it only has to be looked up;
- * where it can't be (no /proc), any number is taken.
+ * The process's limit on open files, which bounds `maxclients` (adjustOpenFilesLimit in Redis).
+ * Node.js already raises the limit as far as it may, so it only has to be read. Where that is
+ * impossible (no /proc), any `maxclients` is accepted.
  */
 import { readFileSync } from 'node:fs';
 import type { Log } from '../api/log.js';
 
-/** Files for all else: Node.js's own (about 25), listening sockets, data files, the log, HTTP. */
+/**
+ * Descriptors reserved for Node.js itself (about 25), listeners, data files, the server log and
+ * HTTP.
+ */
 export const RESERVED_FILES = 64;
-/** Of these, so many are for no connection at all: to save data takes a worker, and that takes pipes. */
+/** Of those, the number that no connection may use: a background save needs pipes to its worker. */
 const SPARE_FILES = 16;
 
-/** The system's limit. */
+/** The soft limit on open files, or Infinity if it is unknown. */
 export function openFileLimit(): number {
   try {
     const limits = readFileSync('/proc/self/limits', 'latin1');
@@ -22,7 +25,7 @@ export function openFileLimit(): number {
   }
 }
 
-/** Why `maxclients` can't be this number, in Redis's words; undefined: it can. */
+/** Redis's error if `maxclients` cannot be this high, otherwise undefined. */
 export function maxClientsRefusal(maxClients: number): string | undefined {
   const most = openFileLimit() - RESERVED_FILES;
   if (maxClients <= most) return undefined;
@@ -32,7 +35,7 @@ export function maxClientsRefusal(maxClients: number): string | undefined {
   );
 }
 
-/** Keeps the last files free of connections, whoever has taken the others. */
+/** Keeps connections from using the last file descriptors, whatever is using the others. */
 export class SpareFiles {
   private isTold = false;
 
@@ -42,8 +45,8 @@ export class SpareFiles {
   ) {}
 
   /**
-   * Whether a connection has come by one of the last files, and must go. The system gives the lowest
-   * number that is free, so the number tells how many are in use.
+   * Whether a connection got one of the last descriptors and must be rejected. The system assigns
+   * the lowest free number, so the number shows how many are in use.
    */
   isTouchedBy(descriptor: number): boolean {
     const isLast = descriptor >= this.limit - SPARE_FILES;
@@ -53,7 +56,7 @@ export class SpareFiles {
           "with 'ulimit -n', or lower maxclients.",
       );
     }
-    // Told anew when it comes back after a while of ease.
+    // Warn again only after usage has dropped well below the limit.
     if (isLast || descriptor < this.limit - 2 * SPARE_FILES) this.isTold = isLast;
     return isLast;
   }

@@ -1,10 +1,11 @@
 /**
- * A connection on which respd is the client: to where keys or slots are sent, to what a Sentinel watches, and
- * below each Link. It speaks RESP2, and replies come in the order of their requests.
+ * A minimal RESP2 client for connections that respd opens: to the target of MIGRATE or a slot
+ * migration, to the instances that a Sentinel monitors, and underneath each Link. Replies are
+ * matched to requests in order.
  *
- *     connecting ──> open ──> closed          whoever ends it; nothing is told after `onClose`
+ *     connecting ──> open ──> closed          by either side; no event follows `onClose`
  *
- * It has no clock: how long to wait is for its owner to say.
+ * It has no timeouts; those are up to its owner.
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -12,17 +13,22 @@ import Denque from 'denque';
 import Parser from 'redis-parser';
 import { encodeWords } from '../../resp/encode-request.js';
 
-/** A reply as RESP2 has it. */
+/** A RESP2 reply. */
 export type Reply = Buffer | number | null | Error | Reply[];
 
 export interface RespClientEvents {
-  /** Changes the bytes that come before they are parsed. May throw. */
+  /** Transforms incoming bytes before they are parsed. May throw. */
   convert?(bytes: Buffer): Buffer;
-  /** It has come about, or what waited to be sent is gone: there is room. */
+  /** Called when the connection is established, and whenever its send buffer has drained. */
   onWritable?(): void;
-  /** A reply that no `send` waits for: to what `write` has sent, or a message. Without this, it ends the connection. */
+  /**
+   * Receives messages and the replies to `write`. If absent, such a reply closes the connection.
+   */
   onReply?(reply: Reply): void;
-  /** It has ended, and not by `close`. @param error undefined: the other side has ended it */
+  /**
+   * Called when the connection ends, except through `close`. @param error undefined if the peer
+   * closed it
+   */
   onClose(error: NodeJS.ErrnoException | undefined): void;
 }
 
@@ -31,7 +37,9 @@ export class RespClient {
   private readonly stream: Duplex;
   private readonly waiting = new Denque<(reply: Reply) => void>();
 
-  /** @param open begins to connect, and calls when that is done @throws what `open` throws */
+  /**
+   * @param open starts connecting and calls `onReady` when connected; its exceptions are passed on
+   */
   constructor(
     open: (onReady: () => void) => Duplex,
     private readonly events: RespClientEvents,
@@ -61,26 +69,27 @@ export class RespClient {
     for (const event of ['end', 'close']) stream.on(event, () => this.lost(undefined));
   }
 
-  /** The address of this end; '' where there is none. */
+  /** The local IP address, or '' if there is none. */
   get localIp(): string {
     return (this.stream as Socket).localAddress ?? '';
   }
 
-  /** Bytes that wait to be sent. */
+  /** The size of the send buffer. */
   get queuedBytes(): number {
     return this.stream.writableLength;
   }
 
   /**
-   * Sends a request, at once or when the connection has come about.
-   * @param words texts have one byte per character @param onReply not called if the connection ends first
+   * Sends a request, buffering it until the connection is established.
+   * @param words strings are latin1
+   * @param onReply not called if the connection closes first
    */
   send(words: readonly (string | Uint8Array)[], onReply: (reply: Reply) => void): void {
     this.waiting.push(onReply);
     this.write(encodeWords(words));
   }
 
-  /** Sends requests that are encoded already, or a piece of one. @returns false: wait for `onWritable` */
+  /** Sends already encoded requests, or part of one. @returns false to wait for `onWritable` */
   write(bytes: Uint8Array): boolean {
     return this.state !== 'closed' && this.stream.write(bytes);
   }
@@ -106,7 +115,9 @@ export class RespClient {
   }
 }
 
-/** @returns why the bytes are no replies: a wrong first byte, an impossible length, nesting without end */
+/**
+ * @returns the protocol error, if any: a wrong type byte, an invalid length, or excessive nesting
+ */
 function parse(parser: Parser, bytes: Buffer, { convert }: RespClientEvents): Error | undefined {
   try {
     const converted = convert?.(bytes) ?? bytes;

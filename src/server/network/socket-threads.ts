@@ -1,4 +1,4 @@
-/** What the network wants of threads that take over its sockets. They are in ../io. */
+/** The network's interface to the I/O threads that take over its sockets. See ../io-threads. */
 import type { Socket } from 'node:net';
 import type { Clock } from '../api/clock.js';
 import type { Log } from '../api/log.js';
@@ -21,14 +21,19 @@ export interface SocketThreadsParts {
 }
 
 export interface SocketThreads {
-  /** How many handshakes are under way. */
+  /** The number of TLS handshakes in progress. */
   readonly handshakes: number;
-  /** Where there can be no threads, the log says so. @param count with the main thread */
+  /**
+   * Starts the threads, or logs a warning if they are unsupported. @param count includes the main
+   * thread
+   */
   start(count: number): Promise<void>;
-  /** Ends them, once they have written what they were given. */
+  /** Stops the threads after they have written their pending output. */
   stop(): Promise<void>;
-  /** For the handshakes to come. */
+  /** Applies the settings to future handshakes. */
   useTls(settings: TlsSettings | undefined): void;
-  /** Takes a TCP connection that has not read yet. @returns false: there is no thread for it */
+  /**
+   * Takes over a TCP connection that has not been read from. @returns false if no thread is running
+   */
   adopt(socket: Socket, peer: Peer): boolean;
 }

@@ -1,8 +1,10 @@
 /**
- * Accepted TCP connections, before Node.js has made a net.Socket of them. A transport needs a socket of
- * another kind (clients/transport.ts), and to make two would be a large part of what a connection costs.
+ * Takes accepted TCP handles before Node.js wraps them in a net.Socket. A transport needs a socket
+ * with different options (clients/transport.ts), and creating two sockets would be a large part of
+ * a connection's cost.
  *
- * These are insides of Node.js. Where they are not as expected, the server's public event does the work.
+ * This uses Node.js internals. If they are not as expected, the public 'connection' event is used
+ * instead.
  */
 import type { AddressInfo, Server } from 'node:net';
 import { IS_NODE } from '../../platform/runtime.js';
@@ -21,7 +23,7 @@ interface ListeningHandle {
   onconnection?(error: number, accepted?: TcpHandle): void;
 }
 
-/** Has `onHandle` get the connections of a server that listens, instead of its event. */
+/** Delivers a listening server's connections to `onHandle` instead of its 'connection' event. */
 export function takeHandles(server: Server, onHandle: (handle: TcpHandle) => void): void {
   const listening = (server as unknown as { _handle?: ListeningHandle })._handle;
   const usual = listening?.onconnection;

@@ -1,13 +1,12 @@
 /**
- * Hot keys: which keys take most of the server's time, and most of its network traffic.
+ * HOTKEYS: finds the keys that account for most of the server's CPU time and network traffic.
  *
- * While a session is on, ServerGate.HotKeys is set and each command, or by chance one in so many, is
- * looked at: its time and its bytes (request and reply) are shared out evenly among its keys and added
- * up in two sketches (heavy-hitters.ts). A command in a script counts as the script's.
+ * During a session, ServerGate.HotKeys is set and every command, or a random sample, is measured.
+ * Its time and bytes (request and reply) are split evenly among its keys and added to two sketches
+ * (heavy-hitters.ts). Commands inside a script are attributed to the script.
  *
- * A reading of the clock costs a tenth of a GET. So the constant-time commands of a pipeline, which the
- * executor times as one run, share the run's time here, too; one that moves much data has more of it
- * than others:
+ * A clock read costs a tenth of a GET. The executor therefore times the constant-time commands of a
+ * pipeline as one run, and they share its time here too, weighted by the data that they move:
  *
  *     run      GET a | GET b | GET c (4 KB) | GET a        7 us
  *     weights    1       1         5            1      -> a: 1.75 us, b: 0.9 us, c: 4.4 us
@@ -27,25 +26,25 @@ import type { Stats } from '../stats.js';
 
 export interface HotKeysParts {
   readonly clock: ServerClock;
-  /** A session has begun, or ended: whether commands are to be told from now on. */
+  /** Called when a session starts or ends, to switch the reporting of commands on or off. */
   onActive(isActive: boolean): void;
   readonly stats: Stats;
-  /** Of keys. */
+  /** The keyspace's hasher. */
   readonly hasher: SipHasher;
   readonly random: () => number;
 }
 
 const MICROS_PER_MS = 1000;
-/** Of an argument on the wire, besides its bytes: `$12\r\n` and `\r\n`, about. */
+/** The approximate protocol overhead of an argument: `$12\r\n` and `\r\n`. */
 const ARGUMENT_BYTES = 6;
-/** Of the time of a run, a command has as much for each so many bytes as for being there at all. */
+/** A command's weight in a run is 1, plus 1 for each this many bytes. */
 const BYTES_PER_WEIGHT = 1024;
 
-/** What was counted of the whole server and process when a session began, or ended. */
+/** The server's and the process's counters at the start or end of a session. */
 class Totals {
   readonly micros: number;
   readonly bytes: number;
-  /** The date: Unix ms. */
+  /** Wall-clock Unix ms. */
   readonly dateMs: number;
   readonly ms: number;
   private readonly cpu = process.cpuUsage();
@@ -70,7 +69,7 @@ class Session {
   readonly byCpu: HeavyHitters | undefined;
   readonly byNet: HeavyHitters | undefined;
   readonly begin: Totals;
-  /** Once it has ended. */
+  /** Set once the session has ended. */
   end: Totals | undefined = undefined;
 
   constructor(
@@ -83,15 +82,15 @@ class Session {
   }
 }
 
-/** The commands of a run that were looked at, of which the time is not yet known. */
+/** The sampled commands of the current run, whose duration is not yet known. */
 class Run {
   length = 0;
   readonly commands: RegisteredCommand[] = [];
-  /** Where their arguments are in the batch. */
+  /** The positions of their arguments in the batch. */
   readonly bases: number[] = [];
   readonly counts: number[] = [];
   readonly bytes: number[] = [];
-  /** Of all commands of the run. */
+  /** The total weight of the run's commands, sampled or not. */
   weight = DOUBLE_FIELD;
 
   constructor() {
@@ -107,7 +106,7 @@ class Run {
 export class HotKeys implements HotKeysApi {
   private session: Session | undefined = undefined;
   private timer: TimerHandle | undefined = undefined;
-  /** Commands until the next is looked at. */
+  /** The number of commands until the next sample. */
   private untilSample = 0;
   private readonly run = new Run();
 
@@ -121,7 +120,7 @@ export class HotKeys implements HotKeysApi {
     const { clock, onActive } = this.parts;
     this.session = new Session(this.parts, options);
     this.untilSample = this.gap(options.sampleRatio);
-    this.run.clear(); // that of the request which has ended the last session
+    this.run.clear(); // may hold the request that ended the previous session
     onActive(true);
     if (options.durationMs > 0) {
       this.timer = clock.setTimer(() => this.stop(), options.durationMs);
@@ -142,21 +141,22 @@ export class HotKeys implements HotKeysApi {
     this.session = undefined;
   }
 
-  /** Whether the command that is about to run is to be looked at, and told of. */
+  /** Whether to sample the command that is about to run. */
   takes(): boolean {
     if (--this.untilSample > 0) return false;
     this.untilSample = this.gap(this.session!.options.sampleRatio);
     return true;
   }
 
-  /** A command has run that takes() named. @param replyBytes of its reply */
+  /** Records a command that `takes` selected. */
   note(command: RegisteredCommand, args: Args, micros: number, replyBytes: number): void {
     this.count(command, args, micros, requestBytes(args) + replyBytes);
   }
 
   /**
-   * A command has run that is timed together with others: `noteRun` follows, and finds its arguments
-   * where they are. @param isTaken whether takes() named it
+   * Records a command that is timed as part of a run. Its arguments must stay in place until
+   * `noteRun`.
+   * @param isTaken whether `takes` selected it
    */
   noteLater(command: RegisteredCommand, args: Args, replyBytes: number, isTaken: boolean): void {
     const { run } = this;
@@ -170,7 +170,7 @@ export class HotKeys implements HotKeysApi {
     run.bytes[i] = bytes;
   }
 
-  /** All of those have taken so long. @param args of their batch */
+  /** Distributes a run's duration among its commands. @param args the batch's arguments */
   noteRun(args: Args, micros: number): void {
     const { run } = this;
     const { base, count } = args;
@@ -235,7 +235,9 @@ export class HotKeys implements HotKeysApi {
     };
   }
 
-  /** To the next command that is looked at, each with the same probability. */
+  /**
+   * A geometrically distributed gap to the next sample, so that every command is equally likely.
+   */
   private gap(ratio: number): number {
     if (ratio === 1) return 1;
     const gap = Math.ceil(Math.log(1 - this.parts.random()) / Math.log(1 - 1 / ratio));
@@ -243,7 +245,7 @@ export class HotKeys implements HotKeysApi {
   }
 }
 
-/** What share of its run's time a command has. */
+/** A command's weight within its run. */
 function weightOf(bytes: number): number {
   return 1 + bytes / BYTES_PER_WEIGHT;
 }

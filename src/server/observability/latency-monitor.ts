@@ -1,11 +1,11 @@
 /**
- * Latency monitoring: what took longer than `latency-monitor-threshold` milliseconds, by event.
+ * The latency monitor: records events that take at least `latency-monitor-threshold` milliseconds.
  *
- *     command:       [12:00:07 31 ms][12:00:09 12 ms] …     the worst of each second in which it
- *     expire-cycle:  [11:58:00 14 ms]                       happened, the last 160 such seconds
+ *     command:       [12:00:07 31 ms][12:00:09 12 ms] …     the maximum of each second with an event,
+ *     expire-cycle:  [11:58:00 14 ms]                       for the last 160 such seconds
  *
- * Nothing is kept or measured while the threshold is 0. Pauses of the garbage collector are asked
- * of the engine only while it is not: being told of them costs the engine something.
+ * Nothing is measured or recorded while the threshold is 0. That includes garbage collection
+ * pauses, since observing them has a cost in the engine.
  *
  * Source of the idea and the numbers: latency.c of Redis.
  */
@@ -13,12 +13,12 @@ import { PerformanceObserver } from 'node:perf_hooks';
 import type { Clock } from '../api/clock.js';
 import type { LatencyApi, LatencyEvent, LatencySample, LatencySeries } from '../api/latency.js';
 
-/** Seconds that are remembered of each event. */
+/** The number of one-second samples kept per event type. */
 const MAX_SAMPLES = 160;
 
 class Series implements LatencySeries {
   maxMs = 0;
-  /** A ring: the oldest is at `next` once it is full. */
+  /** A ring buffer. Once it is full, the oldest sample is at `next`. */
   private readonly ring: LatencySample[] = [];
   private next = 0;
 
@@ -55,14 +55,14 @@ export class LatencyMonitor implements LatencyApi {
     return this.thresholdMs;
   }
 
-  /** `latency-monitor-threshold`, ms. What is known stays known. */
+  /** Applies `latency-monitor-threshold`, in ms. Existing samples are kept. */
   setThreshold(ms: number): void {
     this.thresholdMs = ms;
     if (ms > 0) this.watchCollector();
     else this.stop();
   }
 
-  /** Ends what runs in the background. */
+  /** Stops observing the garbage collector. */
   stop(): void {
     this.collector?.disconnect();
     this.collector = undefined;

@@ -1,17 +1,18 @@
 /**
- * MONITOR: clients that are told of every command that anyone runs, in the order in which they ran.
+ * MONITOR: sends a line for every command to the monitoring clients, in execution order.
+ * Corresponds to Redis's replicationFeedMonitors.
  *
  *     1795265160.570440 [0 127.0.0.1:44362] "set" "k" "a \"word\"\n"
- *     seconds.micros     | by whom           the request, as C would write it; secrets redacted
- *                        the client's database, when the command is done
+ *     seconds.micros     | the client        the request with C-style quoting, secrets redacted
+ *                        the client's database after the command
  *
- * A command is told of once it is done, so EXEC follows what it has run. One that waits is told of
- * when it begins to wait, and not again when it is served. Commands of administration are not told
- * of (flag `admin`). Those that run a script (`skip_monitor`) are told of before what that runs.
+ * A command is reported after it has run, so EXEC appears after its queued commands. A blocking
+ * command is reported when it blocks, and not again when it is served. Commands flagged `admin` are
+ * not reported. Commands that run a script (`skip_monitor`) are reported before the script's own
+ * commands.
  *
- * The gate's bit is set only while there are monitors: without any, this costs nothing.
- *
- * To Redis a monitor is a kind of replica, and may not touch data.
+ * The gate bit is set only while there are monitors, so otherwise there is no overhead. As in
+ * Redis, a monitor counts as a kind of replica and may not access the keyspace.
  */
 import type { Args } from '../../resp/args.js';
 import { quotedLength, writeQuoted } from '../../text/quote.js';
@@ -25,12 +26,12 @@ import type { Pushes } from '../execution/pushes.js';
 import { REDACTED, redactedArgs } from './redacted-args.js';
 
 const MONITOR_FLAGS = ClientFlag.Monitor | ClientFlag.Replica;
-/** Monitors that are told nothing: the connection ends, or they don't want replies. */
+/** Monitors with one of these flags receive nothing. */
 const SILENT = ClientFlag.ReplyOff | ClientFlag.CloseAfterReply;
 const NOT_TOLD = CommandBit.Admin | CommandBit.SkipMonitor;
-/** Who has run what a script runs, whatever its language. */
+/** The origin shown for commands called by a script, whatever its language. */
 const SCRIPT = 'lua';
-/** Behind the path of a Unix socket in a client's address. */
+/** The suffix after a Unix socket's path in a client's address. */
 const NO_PORT = ':0';
 const SPACE = 32;
 const LINE_END = Buffer.from('\r\n');
@@ -56,13 +57,13 @@ export class Monitors implements MonitorsApi {
     if (this.clients.size === 0) this.gate.set(ServerGate.Monitored, false);
   }
 
-  /** Tells of a command that has run. @param isInScript whether by a script of the client */
+  /** Reports a command that has run. @param isInScript whether the client's script called it */
   tell(client: ClientApi, command: Command, args: Args, isInScript: boolean): void {
     if ((command.bits & NOT_TOLD) !== 0) return;
     this.send(client, isInScript ? SCRIPT : origin(client), command, args);
   }
 
-  /** Tells of a command that is about to run a script. */
+  /** Reports a command that is about to run a script. */
   tellOfScript(client: ClientApi, command: Command, args: Args): void {
     this.send(client, origin(client), command, args);
   }
@@ -75,7 +76,7 @@ export class Monitors implements MonitorsApi {
     }
   }
 
-  /** Built as bytes: a big value, quoted, may be longer than any string. */
+  /** Built as a Buffer, because a large quoted value may exceed the maximum string length. */
   private line(client: ClientApi, by: string, command: Command, args: Args): Buffer {
     const redacted = redactedArgs(command, args);
     const shown = (i: number) => (redacted.includes(i) ? REDACTED : args.view(i));
@@ -99,7 +100,7 @@ export class Monitors implements MonitorsApi {
   }
 }
 
-/** Who has sent the request. */
+/** The client's address, as MONITOR shows it. */
 function origin({ addr, flags }: ClientApi): string {
   if ((flags & ClientFlag.UnixSocket) === 0) return addr;
   return `unix:${addr.endsWith(NO_PORT) ? addr.slice(0, -NO_PORT.length) : addr}`;

@@ -1,11 +1,10 @@
 /**
- * Who wants to know of slow commands: the slow log and latency monitoring.
+ * Passes slow commands to the slow log and the latency monitor.
  *
- * Commands are timed by execution/command-stats.ts, which compares with one number, the lower of the two
- * thresholds, and only what it has timed anyway. Where that is too coarse (constant-time commands are
- * timed together, and few of those that come one at a time), it is asked to time each: when someone
- * wants to know of commands that took less than a millisecond, or of single constant-time commands at
- * all (latency monitoring).
+ * execution/command-stats.ts compares the durations that it measures anyway with a single
+ * threshold, the lower of the two. It normally times constant-time commands in runs or by sampling.
+ * That is too coarse if the slow log's threshold is below a millisecond or the latency monitor is
+ * on, so in those cases every command is timed individually.
  */
 import type { Args } from '../../resp/args.js';
 import type { ClientApi } from '../api/client.js';
@@ -16,11 +15,11 @@ import type { Stats } from '../stats.js';
 import type { LatencyMonitor } from './latency-monitor.js';
 import type { SlowLog } from './slowlog.js';
 
-/** Thresholds below this have each constant-time command timed, in microseconds. */
+/** A slow log threshold below this many microseconds makes every command be timed individually. */
 const TIME_EACH_BELOW = 1000;
 
 export class SlowCommands {
-  /** `slowlog-log-slower-than`; infinite when it notes nothing. */
+  /** `slowlog-log-slower-than`; Infinity while the slow log is disabled. */
   private slowLogUsec = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -28,7 +27,7 @@ export class SlowCommands {
     private readonly latency: LatencyMonitor,
   ) {}
 
-  /** Keeps the thresholds at what the configuration says. */
+  /** Keeps the thresholds in sync with the configuration. */
   follow(config: Config, commandStats: CommandStats, stats: Stats): void {
     const apply = () => {
       const { values } = config;
@@ -50,7 +49,7 @@ export class SlowCommands {
     });
   }
 
-  /** A command has taken at least as long as someone wants to know of. */
+  /** Records a command that reached at least one of the two thresholds. */
   note(client: ClientApi, command: Command, args: Args, usec: number): void {
     const isFast = (command.bits & CommandBit.Fast) !== 0;
     this.latency.add(isFast ? 'fast-command' : 'command', usec / 1000);

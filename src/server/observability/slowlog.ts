@@ -1,14 +1,14 @@
 /**
- * The slow log: the last commands that took longer than `slowlog-log-slower-than`.
+ * The slow log (slowlog.c in Redis): the latest commands that reached `slowlog-log-slower-than`.
  *
  *     newest                                   oldest
  *     [ id 41 ][ id 40 ][ id 39 ] … [ id 12 ]           at most `slowlog-max-len`
  *
- * An entry is a copy, and a small one however long the request was: 32 arguments of 128 bytes at
- * most, with a note of how much is missing. Arguments that are secret are redacted (redacted-args.ts).
+ * An entry holds a truncated copy of the request: at most 32 arguments of 128 bytes, with a note of
+ * how much was omitted. Secret arguments are redacted (redacted-args.ts).
+ * execution/command-stats.ts and slow-commands.ts decide which commands are recorded.
  *
- * Which commands get here is told in execution/command-stats.ts and slow-commands.ts.
- * The logs of large requests and replies are of the same kind (traffic.ts).
+ * COMMANDLOG uses the same class for large requests and replies (traffic.ts).
  */
 import Denque from 'denque';
 import type { Args } from '../../resp/args.js';
@@ -17,9 +17,9 @@ import type { Command } from '../api/command-table.js';
 import type { SlowLogApi, SlowLogEntry } from '../api/slowlog.js';
 import { REDACTED, redactedArgs } from './redacted-args.js';
 
-/** Arguments that are kept of a request; the last one tells how many more there were. */
+/** The maximum number of stored arguments. If there are more, the last one says how many. */
 const MAX_ARGS = 32;
-/** Bytes that are kept of an argument. */
+/** The maximum number of stored bytes per argument. */
 const MAX_ARG_BYTES = 128;
 
 export class SlowLog implements SlowLogApi {
@@ -58,14 +58,14 @@ export class SlowLog implements SlowLogApi {
     this.entries.clear();
   }
 
-  /** Forgets what is beyond the limit. */
+  /** Drops the oldest entries over the limit. */
   trim(): void {
     const max = this.maxLength();
     while (this.entries.length > max) this.entries.pop();
   }
 }
 
-/** A request as it is kept. */
+/** The truncated and redacted copy of a request. */
 function shortened(command: Command, args: Args): Uint8Array[] {
   const redacted = redactedArgs(command, args);
   const isLong = args.count > MAX_ARGS;

@@ -1,6 +1,6 @@
 /**
- * Who wants to know the size of each request and reply: COMMANDLOG's logs of large ones, and the statistics of
- * slots. Commands are measured only while one of them is on (ServerGate.Measured).
+ * Records request and reply sizes for COMMANDLOG (large requests and replies) and CLUSTER
+ * SLOT-STATS. Commands are measured only while one of those is enabled (ServerGate.Measured).
  */
 import { SLOT_COUNT } from '../../keyspace/key-slot.js';
 import type { Args } from '../../resp/args.js';
@@ -122,7 +122,7 @@ function encodedBytes(args: Args): number {
   return bytes;
 }
 
-/** Of `$12\r\n`. */
+/** The length of a header such as `$12\r\n`. */
 function headerBytes(count: number): number {
   return integerLength(count) + 3;
 }

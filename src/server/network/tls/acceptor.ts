@@ -1,16 +1,16 @@
 /**
- * Handshakes: from an accepted TCP connection to one whose bytes are clear.
+ * TLS handshakes: turns an accepted TCP connection into a Transport of decrypted data.
  *
  *     raw socket ──accept──> tls.Server ──secureConnection──> Transport (public events)
- *                                       └─tlsClientError────> one line in the log
+ *                                       └─tlsClientError────> one line in the server log
  *
- * The tls.Server listens nowhere; it is handed connections. To reload certificates is to make
- * another one: handshakes under way end with the old one, connections know nothing of either, and
- * tickets of the old one are worth nothing to the new one, so a client can't resume a session that
- * was made under rules that no longer hold.
+ * The tls.Server does not listen; connections are handed to it. Reloading certificates creates a
+ * new one. Handshakes in progress finish on the old server, and established connections are
+ * unaffected. The new server rejects the old one's session tickets, so a client cannot resume a
+ * session that was established under outdated settings.
  *
- * Until its handshake is done, a connection is no client: it takes a place (see AcceptPolicy), and nothing
- * else. It has HANDSHAKE_LIMIT_MS for it.
+ * Until its handshake is done, a connection is not a client, but it counts toward `maxclients` (see
+ * AcceptPolicy). The handshake times out after HANDSHAKE_LIMIT_MS.
  */
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
@@ -21,14 +21,17 @@ import { descriptorOf, StreamTransport, type Transport } from '../../clients/tra
 import { errorWords, TlsConfigError } from './pem-files.js';
 import { SessionCache } from './session-cache.js';
 
-/** Longer than the slowest honest client takes; how long a silent one may hold its place. */
+/**
+ * Long enough for the slowest legitimate client; limits how long a silent one holds a connection
+ * slot.
+ */
 const HANDSHAKE_LIMIT_MS = 30_000;
 const UNEXPECTED_EOF = 'error:0A000126:SSL routines::unexpected eof while reading';
 
-/** All that handshakes go by, as plain data that other threads can be sent. */
+/** All handshake settings, as plain data that can be sent to other threads. */
 export interface TlsSettings {
   readonly options: TlsOptions;
-  /** Undefined: sessions are not kept. */
+  /** Undefined if session caching is off. */
   readonly sessions: SessionLimits | undefined;
 }
 
@@ -40,11 +43,11 @@ interface SessionLimits {
 export interface AcceptorParts {
   readonly clock: Clock;
   onConnection(transport: Transport, peer: Peer): void;
-  /** A handshake has failed. @param words OpenSSL's, for the log */
+  /** Called when a handshake fails. @param words OpenSSL's error message, for the server log */
   onFailed(peer: Peer, words: string): void;
 }
 
-/** A connection whose handshake is under way. */
+/** A connection whose handshake is in progress. */
 interface Handshake {
   readonly peer: Peer;
   readonly fd: number;
@@ -57,15 +60,15 @@ export class TlsAcceptor {
 
   constructor(private readonly parts: AcceptorParts) {}
 
-  /** How many handshakes are under way. */
+  /** The number of handshakes in progress. */
   get pending(): number {
     return this.handshakes.size;
   }
 
   /**
-   * Takes over new certificates and rules for the connections to come.
-   * @param settings undefined: nobody needs certificates any more
-   * @throws TlsConfigError and keeps the old ones
+   * Applies new certificates and settings to future connections.
+   * @param settings undefined if TLS is no longer in use
+   * @throws TlsConfigError, keeping the old settings
    */
   use(settings: TlsSettings | undefined): void {
     try {
@@ -92,7 +95,7 @@ export class TlsAcceptor {
     server.on('resumeSession', (id, done) => done(null, cache.find(id) ?? null));
   }
 
-  /** Begins the handshake of a connection. */
+  /** Starts the handshake on a connection. */
   accept(raw: Socket, peer: Peer): void {
     const { clock } = this.parts;
     if (this.server === undefined) {
@@ -105,12 +108,12 @@ export class TlsAcceptor {
     }, HANDSHAKE_LIMIT_MS);
     this.handshakes.set(raw, { peer, fd: descriptorOf(raw), limit });
     raw.on('error', () => raw.destroy());
-    // The server may have more to say of it.
+    // Deferred, because the tls.Server may still report a more specific error.
     raw.on('close', () => setImmediate(() => this.report(raw, UNEXPECTED_EOF)));
     this.server.emit('connection', raw);
   }
 
-  /** Ends the handshakes that are under way. */
+  /** Aborts the handshakes in progress. */
   close(): void {
     for (const raw of [...this.handshakes.keys()]) {
       this.take(raw);
@@ -119,7 +122,8 @@ export class TlsAcceptor {
   }
 
   private established(socket: TLSSocket): void {
-    // `optional`: nobody has to show a certificate, but one that is shown has to be good.
+    // With `tls-auth-clients optional`, a certificate is not required, but must be valid if
+    // presented.
     if (!socket.authorized && socket.getPeerX509Certificate() !== undefined) {
       this.failed(socket, undefined);
       socket.destroy();
@@ -130,7 +134,7 @@ export class TlsAcceptor {
       socket.destroy();
       return;
     }
-    // Whoever ends its side during the handshake is gone; later, it may still read.
+    // A half-close ends a handshake, but an established client may still read after one.
     socket.allowHalfOpen = true;
     this.parts.onConnection(StreamTransport.over(socket, handshake.fd), handshake.peer);
   }
@@ -139,13 +143,13 @@ export class TlsAcceptor {
     this.report(rawSocket(socket), failureWords(socket, error));
   }
 
-  /** Tells once of a handshake that has failed. */
+  /** Reports a failed handshake, at most once. */
   private report(raw: Socket, words: string): void {
     const handshake = this.take(raw);
     if (handshake !== undefined) this.parts.onFailed(handshake.peer, words);
   }
 
-  /** The connection's handshake, which is over one way or the other. */
+  /** Removes and returns the connection's handshake, which has succeeded or failed. */
   private take(raw: Socket): Handshake | undefined {
     const handshake = this.handshakes.get(raw);
     if (handshake === undefined) return undefined;
@@ -155,17 +159,19 @@ export class TlsAcceptor {
   }
 }
 
-/** The log's line for a handshake that has failed. */
+/** The server log message for a failed handshake. */
 export function handshakeFailure({ addr, laddr }: Peer, words: string): string {
   return `Error accepting a client connection: ${words} (addr=${addr} laddr=${laddr})`;
 }
 
-/** The connection below; Node has no public name for it. */
+/** The underlying TCP socket, which Node.js does not expose publicly. */
 function rawSocket(socket: TLSSocket): Socket {
   return (socket as unknown as { _parent: Socket })._parent;
 }
 
-/** OpenSSL's words, also where Node has others: a bad certificate, and a peer that went away. */
+/**
+ * OpenSSL's error message, also where Node.js substitutes its own: a bad certificate or a reset.
+ */
 function failureWords(socket: TLSSocket, error: Error | undefined): string {
   if (socket.authorizationError) return 'error:0A000086:SSL routines::certificate verify failed';
   if ((error as NodeJS.ErrnoException | undefined)?.code === 'ECONNRESET') {

@@ -1,4 +1,4 @@
-/** Whether certificates have been replaced on disk: they run out, and programs such as certbot renew them. */
+/** Detects certificate files that were replaced on disk, as tools such as certbot do on renewal. */
 import { statSync } from 'node:fs';
 import { systemErrorText } from '../../../text/system-error.js';
 import type { DirectiveName, DirectiveValues } from '../../config/directives/index.js';
@@ -14,12 +14,12 @@ const FILES = [
 export class CertificateFiles {
   private seen = '';
 
-  /** Takes what is there now for known. */
+  /** Records the current state of the files. */
   see(values: DirectiveValues): void {
     this.seen = stateOf(values);
   }
 
-  /** @returns whether something else is there than at the last look, and takes it for known */
+  /** Whether the files have changed since the last call. Records their new state. */
   haveChanged(values: DirectiveValues): boolean {
     const before = this.seen;
     this.see(values);
@@ -36,7 +36,7 @@ function fileState(path: string): string {
     const { ino, mtimeMs, size } = statSync(path);
     return `${ino} ${size} ${mtimeMs}`;
   } catch (error) {
-    // Whoever then reads the file reports the error.
+    // The error is reported when the file is loaded.
     return systemErrorText(error);
   }
 }

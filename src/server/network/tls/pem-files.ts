@@ -1,16 +1,19 @@
 /**
- * Reading certificates and keys from files, with OpenSSL's words for what is wrong with them.
+ * Reads certificates and keys from PEM files, and reports problems with OpenSSL's error messages.
  *
- * A server must say why it can't use a file, or an administrator is left to guess. Node tells what
- * OpenSSL said of a key or a certificate, but passes over an authority's file without a certificate
- * and over broken Diffie-Hellman parameters in silence; so those are looked at here.
+ * The server must say why it cannot use a file. Node.js passes on OpenSSL's errors for keys and
+ * certificates, but silently ignores a CA file without certificates and malformed Diffie-Hellman
+ * parameters, so those are validated here.
  */
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorText } from '../../../text/system-error.js';
 
-/** TLS can't be set up; the message is a line for the log. */
+/**
+ * Thrown when the TLS configuration is invalid, for example because a certificate or key cannot be
+ * loaded. The message gives the cause.
+ */
 export class TlsConfigError extends Error {
   override readonly name = 'TlsConfigError';
 }
@@ -19,24 +22,24 @@ const NO_START_LINE = 'error:0480006C:PEM routines::no start line';
 const NO_CERTIFICATE = 'error:05800088:x509 certificate routines::no certificate or crl found';
 const CERTIFICATE = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[\s\S]+?-----END [^-]+-----/g;
 const DH_PARAMETERS = /-----BEGIN (?:X9\.42 )?DH PARAMETERS-----([\s\S]+?)-----END/;
-/** How `openssl rehash` names a certificate, which is how OpenSSL finds one in a directory. */
+/** The file names that `openssl rehash` creates, which OpenSSL looks for in a CA directory. */
 const HASHED_NAME = /^[0-9a-f]{8}\.\d+$/;
-/** What a DER file of parameters begins with. */
+/** The first byte of DER-encoded parameters. */
 const DER_SEQUENCE = 0x30;
 
 /**
- * The text of a certificate's or a key's file.
- * @param failure how the log's line begins
+ * Reads a certificate or key file.
+ * @param failure the prefix of the error message
  * @throws TlsConfigError
  */
 export function readPem(path: string, failure: string): string {
   const text = readText(path, failure);
-  // Node takes nothing for no certificate at all.
+  // Node.js would treat an empty string as no certificate.
   if (text.trim() === '') throw new TlsConfigError(`${failure}: ${NO_START_LINE}`);
   return text;
 }
 
-/** @param place ends the line, where `failure` does not name the file */
+/** @param place a suffix for the error message, if `failure` does not name the file */
 function readText(path: string, failure: string, place = ''): string {
   try {
     return readFileSync(path, 'latin1');
@@ -46,7 +49,7 @@ function readText(path: string, failure: string, place = ''): string {
 }
 
 /**
- * The certificates of authorities, from a file, a directory, or both.
+ * Reads the CA certificates from a file, a directory, or both.
  * @throws TlsConfigError
  */
 export function readAuthorities(file: string | null, directory: string | null): string[] {
@@ -96,7 +99,7 @@ export function readDhParameters(path: string): string {
   return text;
 }
 
-/** An error as OpenSSL would print it. */
+/** Formats an error as OpenSSL would print it. */
 export function errorWords(error: unknown): string {
   const { code, errno, message } = error as NodeJS.ErrnoException;
   if (typeof errno === 'number' && code !== undefined && !code.startsWith('ERR_')) {
@@ -107,9 +110,9 @@ export function errorWords(error: unknown): string {
 }
 
 /**
- * OpenSSL's own words in what Node makes of them:
- * `80DB…:error:0A00010B:SSL routines:ssl3_get_record:wrong version number:../ssl3_record.c:355:`
- * is `error:0A00010B:SSL routines::wrong version number`.
+ * Extracts OpenSSL's message from Node's. For example, `80DB…:error:0A00010B:SSL
+ * routines:ssl3_get_record:wrong version number:../ssl3_record.c:355:` becomes `error:0A00010B:SSL
+ * routines::wrong version number`.
  */
 export function openSslWords(message: string): string {
   const parts = /(error:[0-9A-F]{8}):([^:]*):([^:]*):([^:\n]*)/.exec(message);

@@ -1,11 +1,12 @@
 /**
- * Sessions of TLS that clients may resume, by their ids.
+ * The server-side cache of resumable TLS sessions, by session ID.
  *
- * Most clients are given a ticket: the session itself, encrypted, which they keep and show again.
- * That costs the server no memory. This cache is for those that ask for no ticket and send an id
- * instead, which only TLS 1.2 and older have: sessions of TLS 1.3 are passed by.
+ * Most clients use a session ticket instead: they store the encrypted session themselves, which
+ * costs the server no memory. This cache serves clients that send an ID and request no ticket. Only
+ * TLS 1.2 and older do that, so TLS 1.3 sessions are not stored.
  *
- * Invariant: at most `maxSessions` (0: no limit), none older than `timeoutMs`; the oldest goes first.
+ * Invariant: at most `maxSessions` entries (0 for no limit), none older than `timeoutMs`. The
+ * oldest is evicted first.
  */
 import type { Clock } from '../../api/clock.js';
 
@@ -15,8 +16,8 @@ interface Session {
 }
 
 /**
- * A session is ASN.1: SEQUENCE { INTEGER 1, INTEGER version, … }, the version in two bytes. Behind
- * the sequence's length, of 1 to 3 bytes, stands this:
+ * A session is ASN.1: SEQUENCE { INTEGER 1, INTEGER version, … }, with a two-byte version. For TLS
+ * 1.3, these bytes follow the sequence's length (1 to 3 bytes).
  */
 const TLS13_MARK = Buffer.from([2, 1, 1, 2, 2, 3, 4]);
 const MARK_END_MAX = 12;

@@ -1,15 +1,15 @@
 /**
- * What the tls-* directives say, as Node's options for a server and for outgoing connections.
+ * Translates the tls-* directives into Node's options for the server and for outgoing connections.
  *
  *     files ──read and checked──> SecureContextOptions ──┬─> serverOptions   (tls-port)
  *     protocols, ciphers ────────────────────────────────┴─> clientOptions   (master, cluster bus)
  *
- * Everything is read and tried out before anything of it is used, so a server that can't use its new
- * certificates keeps its old ones. What is wrong is said in Redis's order and words.
+ * Everything is loaded and validated before any of it is used, so a server with unusable new
+ * certificates keeps its old ones. Errors are reported in Redis's order and wording.
  *
- * Two of Node's kindnesses must be declined: without `ca` it trusts every public authority in the
- * world (which would let in anybody with a certificate of any of them), and from a list of ciphers
- * that names only some of TLS 1.2 it concludes that TLS 1.3 is not wanted. So both are always given.
+ * Two Node.js defaults must be overridden. Without `ca`, it trusts every public CA, which would
+ * admit any holder of a publicly issued certificate. And if the cipher list names only TLS 1.2
+ * ciphers, it disables TLS 1.3. So `ca` and the TLS 1.3 cipher suites are always passed.
  *
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/security/encryption/ and
  * tlsConfigure in Redis's tls.c.
@@ -44,19 +44,21 @@ const PROTOCOLS: Readonly<Record<string, number>> = {
   'tlsv1.3': constants.SSL_OP_NO_TLSv1_3,
 };
 const DEFAULT_PROTOCOLS = 'TLSv1.2 TLSv1.3';
-/** OpenSSL's own choices. */
+/** OpenSSL's defaults. */
 const DEFAULT_CIPHERS = 'DEFAULT';
 const DEFAULT_SUITES = 'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256';
 const TICKET_KEYS_BYTES = 48;
 
-/** A certificate and its key, by the paths in the configuration. */
+/** The configured paths of a certificate and its key. */
 interface Identity {
   readonly certFile: string;
   readonly keyFile: string;
   readonly passphrase: string | null;
 }
 
-/** Options of a `tls.Server`, but for those of `acceptorSettings`. @throws TlsConfigError */
+/**
+ * The options of a `tls.Server`, except those that `acceptorSettings` adds. @throws TlsConfigError
+ */
 export function serverOptions(values: DirectiveValues): TlsOptions {
   const identity = serverIdentity(values);
   const needsAuthorities =
@@ -73,13 +75,14 @@ export function serverOptions(values: DirectiveValues): TlsOptions {
   };
   options.secureOptions! |= constants.SSL_OP_NO_RENEGOTIATION;
   if (values['tls-session-caching']) {
-    // Node takes 0 for its default, too; OpenSSL for a session that has ended already.
+    // Node.js treats 0 as its default timeout, whereas to OpenSSL it means already expired.
     options.sessionTimeout = Math.max(1, values['tls-session-cache-timeout']);
   } else {
     options.secureOptions! |= constants.SSL_OP_NO_TICKET;
   }
   options.dhparam = dhParameters(values, options);
-  // As in Redis, a certificate for outgoing connections that can't be used is found now, not later.
+  // As in Redis, the certificate for outgoing connections is validated now rather than on first
+  // use.
   if (values['tls-client-cert-file'] && values['tls-client-key-file']) {
     contextOptions(values, clientIdentity(values));
   }
@@ -87,8 +90,8 @@ export function serverOptions(values: DirectiveValues): TlsOptions {
 }
 
 /**
- * Adds what clients must show (with `optional`, what is shown has to be good: see the acceptor), and new
- * keys for tickets, so that each thread knows the tickets of the others. Reads no file.
+ * Adds the client certificate policy (the acceptor verifies `optional` certificates) and new ticket
+ * keys, which all threads share so that they accept each other's tickets. Reads no file.
  */
 export function acceptorSettings(options: TlsOptions, values: DirectiveValues): TlsSettings {
   const mode = values['tls-auth-clients'];
@@ -106,9 +109,9 @@ export function acceptorSettings(options: TlsOptions, values: DirectiveValues): 
 }
 
 /**
- * Options of `tls.connect` for links to other servers: the master, or nodes of a cluster. The other
- * side must show a certificate of a known authority; like Redis, we don't ask for whom it was made.
- * @param host name or address that is connected to
+ * The `tls.connect` options for links to the master or to cluster nodes. The peer must present a
+ * certificate from a trusted CA. As in Redis, its host name is not verified.
+ * @param host the name or address to connect to
  * @throws TlsConfigError
  */
 export function clientOptions(values: DirectiveValues, host: string): ConnectionOptions {
@@ -121,7 +124,7 @@ export function clientOptions(values: DirectiveValues, host: string): Connection
   };
 }
 
-/** Begins to connect to another server. @throws TlsConfigError */
+/** Starts a TLS connection to another server. @throws TlsConfigError */
 export function connectTls(
   values: DirectiveValues,
   where: { host: string; port: number },
@@ -149,7 +152,7 @@ function clientIdentity(values: DirectiveValues): Identity {
   };
 }
 
-/** What both sides of a connection need, tried out piece by piece. */
+/** The options common to both directions, validated one at a time to identify the faulty one. */
 function contextOptions(values: DirectiveValues, identity: Identity): SecureContextOptions {
   const { certFile, keyFile, passphrase } = identity;
   const at = (path: string) => resolve(values.dir, path);
@@ -177,7 +180,7 @@ function contextOptions(values: DirectiveValues, identity: Identity): SecureCont
   return options;
 }
 
-/** Has OpenSSL look at the options. @param failure how the log's line begins */
+/** Validates the options with OpenSSL. @param failure the prefix of the error message */
 function tryOut(options: SecureContextOptions, failure: string): void {
   try {
     createSecureContext(options);
@@ -188,8 +191,8 @@ function tryOut(options: SecureContextOptions, failure: string): void {
 }
 
 /**
- * Node takes one list for all versions and tells suites of TLS 1.3 by their names, so a name in the
- * wrong directive must not get through.
+ * Node.js takes one list for all versions and recognizes TLS 1.3 suites by name, so a name given in
+ * the wrong directive must be filtered out or rejected.
  */
 function cipherList(text: string | null, fallback: string, isOfSuites: boolean): string {
   const words = (text || fallback).split(/[:, ]/).filter((word) => word !== '');
