@@ -1,12 +1,13 @@
 /**
- * BACKUP: an append-only file of its own in `backupdirname`, which ends at an instant that the user chooses.
+ * BACKUP: writes a separate multi-part AOF into `backupdirname`, which ends at the instant of
+ * BACKUP SEAL.
  *
- *     idle ──START──> pending ──no other snapshot──> snapshotting ──the base is there──> incrementing
+ *     idle ──START──> pending ──no other snapshot──> snapshotting ──base file written──> incrementing
  *       ^                └──────────── ABORT, or an error: failed, and no file is left ───────┤ SEAL
  *       └───────────────────────────────── CLEANUP ────────────────────────────────────── sealed
  *
- * The manifest is written last: a folder that has one is whole. The server's own log is not touched.
- *
+ * The manifest is written last, so a directory that has one holds a complete backup. The server's
+ * own AOF is not affected.
  * Source of states and replies: https://redis.io/docs/latest/commands/backup-status/
  */
 import { join } from 'node:path';
@@ -34,11 +35,11 @@ export interface BackupParts {
   readonly disk: Disk;
   readonly log: Log;
   readonly propagation: Propagation;
-  /** Path of the last file of the server's own log. */
+  /** The path of the last file of the server's own AOF. */
   lastAofFile(): string | undefined;
 }
 
-/** More than this is written at once, and does not wait for the cron. */
+/** A larger buffer is flushed at once, without waiting for the cron. */
 const PENDING_BYTES_MAX = 256 * 1024;
 const NO_BASE = 'the snapshot could not be written, see the log';
 
@@ -128,7 +129,7 @@ export class Backup implements BackupApi {
     } else this.attempt(() => this.increment?.flush());
   }
 
-  /** Ends one that is in progress. */
+  /** Fails the backup if one is in progress, and deletes its files. */
   fail(why: string): void {
     if (!this.isInProgress) return;
     this.state = 'failed';
@@ -140,7 +141,7 @@ export class Backup implements BackupApi {
 
   private beginSnapshot(): void {
     const { base, config, disk, lastAofFile, propagation } = this.parts;
-    // Who may read the server's data may read their backup.
+    // The backup inherits the permissions of the server's data files.
     const like = lastAofFile() ?? join(config.values.dir, config.values.dbfilename);
     propagation.propagatePending();
     this.increment = new Increment(this.parts, disk.open(this.paths[1]!, 'fresh', like));
@@ -184,7 +185,7 @@ export class Backup implements BackupApi {
     return new ManifestStore(this.parts.disk, dir, backupdirname, appendfilename);
   }
 
-  /** Of the base, the increment and the manifest. */
+  /** The paths of the base file, the incr file and the manifest. */
   private get paths(): string[] {
     const { manifest, store } = this;
     const names = [...manifest.parts.map(({ name }) => name), manifestName(store.filename)];
@@ -196,7 +197,7 @@ export class Backup implements BackupApi {
   }
 }
 
-/** The writes since the snapshot began. No reply waits for them. */
+/** The backup's incr file: the writes since the snapshot's cut. Replies do not wait for it. */
 class Increment implements PropagationSink {
   readonly target = PropagateTo.Aof;
   private readonly writer: AofWriter;
@@ -237,7 +238,7 @@ class Increment implements PropagationSink {
     this.writer.flush();
   }
 
-  /** Has all of it on the disk, or throws. */
+  /** Flushes and fsyncs. Throws on failure. */
   sync(): void {
     this.writer.flush(true);
     this.flush();

@@ -1,4 +1,4 @@
-/** What becomes of the data when the server ends: see lifecycle.ts. */
+/** Implements `DataKeeper`, the persistence operations that a shutdown needs (see lifecycle.ts). */
 import { join } from 'node:path';
 import type { Disk } from '../../persistence/disk.js';
 import type { Config } from '../api/config.js';
@@ -35,7 +35,7 @@ export class ServerDataKeeper implements DataKeeper {
     }
     const path = join(config.values.dir, `temp-${snapshots.pid}.rdb`);
     snapshots.kill();
-    // The process may be over before the worker's end is noticed.
+    // Remove the file now: the process may exit before the worker's exit is handled.
     disk.remove(path);
   }
 

@@ -1,22 +1,21 @@
 /**
- * Refuses writes while what is written can't be kept: the last snapshot failed, or the append-only file
- * can't be written or synced. Better that somebody notices than that data are lost in silence.
+ * Refuses writes with MISCONF while they cannot be persisted: the last BGSAVE failed, or the AOF
+ * cannot be written or fsynced. This makes the problem visible instead of losing data silently.
  *
- * The parts that write say so when their state may have changed (`update`); while nothing is wrong, no
- * command is asked (ServerGate.DiskFailing).
- *
- * Source: writeCommandsDeniedByDiskError in Redis 7.2's server.c.
+ * The persistence components call `update` when their state may have changed. While there is no
+ * error, ServerGate.DiskFailing is clear and commands are not checked.
+ * Source: `writeCommandsDeniedByDiskError` in Redis 7.2's server.c.
  */
 import { type DiskGate, type Gate, ServerGate } from '../execution/gate.js';
 
 export interface DiskErrorsParts {
   readonly gate: Gate;
   /**
-   * Whether the last snapshot in the background has failed, there are save points, and
-   * `stop-writes-on-bgsave-error` is set.
+   * Whether the last BGSAVE failed, there are save points, and `stop-writes-on-bgsave-error` is
+   * set.
    */
   snapshotFailed(): boolean;
-  /** The system's words for what keeps the append-only file from being written, if anything does. */
+  /** The system error text if the AOF cannot be written. */
   appendFailure(): string | undefined;
 }
 
@@ -27,7 +26,7 @@ const SNAPSHOT_FAILED =
   'the Redis logs for details about the RDB error.';
 
 export class DiskErrors implements DiskGate {
-  /** The error that writes are refused with; undefined: all is well. */
+  /** The error reply for writes, or undefined if they are allowed. */
   refusal: string | undefined = undefined;
 
   constructor(private readonly parts: DiskErrorsParts) {}

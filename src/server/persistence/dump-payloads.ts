@@ -1,4 +1,7 @@
-/** Writes and reads the payloads of DUMP, RESTORE and MIGRATE, as the configuration asks. */
+/**
+ * Creates and parses the payloads of DUMP, RESTORE and MIGRATE, with the configured compression and
+ * validation.
+ */
 
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
 import type { Database } from '../../keyspace/database.js';
@@ -24,7 +27,7 @@ export interface DumpPayloadsParts {
 export class DumpPayloads implements DumpPayloadsApi {
   skipsChecksums = false;
   private readonly context: LoadContext;
-  /** Held weakly: its cursors would keep the memory of a value that is long gone. */
+  /** Held weakly, because its cursors would keep the memory of a deleted value alive. */
   private payloads: WeakRef<PayloadWriter> | undefined = undefined;
 
   constructor(private readonly parts: DumpPayloadsParts) {

@@ -1,9 +1,10 @@
 /**
- * Keeps what modules have written into the data besides keys (persistence/rdb/module-data.ts). Search
- * takes what is its own. The rest may go back to a server that has those modules: so each save writes it again.
+ * Holds the modules' auxiliary RDB data (persistence/rdb/module-data.ts). The search module takes
+ * its own. The rest belongs to unknown modules, and is written back by every save in case the file
+ * returns to a server that has them.
  *
- * Commands can't make it anew. As long as there is any, the base of an append-only log is RDB data.
- * FLUSHALL removes it, as modules do with theirs: it says something of keys that are gone.
+ * Commands cannot recreate this data, so while there is any, the AOF base file is written as RDB.
+ * FLUSHALL discards it, as real modules do, since it describes keys that no longer exist.
  */
 import type { ModuleData } from '../../persistence/rdb/module-data.js';
 import type { Log } from '../api/log.js';
@@ -25,7 +26,7 @@ export class ModuleKeep {
     return this.unread.length === 0 && this.owner.isEmpty;
   }
 
-  /** Takes what was loaded, in place of what the same modules had written before. */
+  /** Adds loaded data. It replaces earlier data of the same modules. */
   add(found: readonly ModuleData[]): void {
     const loaded = this.owner.take(found);
     if (loaded.length === 0) return;
@@ -41,7 +42,7 @@ export class ModuleKeep {
     );
   }
 
-  /** All keys are gone. */
+  /** Called when all keys have been flushed. */
   flushed(): void {
     if (this.unread.length === 0) return;
     this.unread = [];

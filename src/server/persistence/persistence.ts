@@ -1,10 +1,11 @@
 /**
- * All that keeps a server's data on the disk and brings them back, put together.
+ * Persistence: wires up everything that saves the data set and loads it again.
  *
- *     Snapshots ──┬── RdbSaves   dump.rdb: save points, SAVE, BGSAVE      FinalSave   … at the end
- *                 └── AofBase ── AppendOnly   the log of changes, and its rewriting
- *     Loading ── DataLoader      at the start, and for DEBUG: dump.rdb, or the log (AofReplay)
- *     DiskErrors                 no writes while none of that works
+ *     Snapshots ──┬── RdbSaves                dump.rdb: save points, SAVE, BGSAVE
+ *                 └── AofBase ── AppendOnly   the AOF and its rewrites
+ *     FinalSave                               dump.rdb at shutdown
+ *     Loading ── DataLoader                   loads dump.rdb or the AOF (AofReplay), at startup and for DEBUG
+ *     DiskErrors                              refuses writes while saving fails
  */
 
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -47,9 +48,9 @@ import { FinalSave } from './rdb/final-save.js';
 import { RdbSaves } from './rdb/saves.js';
 import { Snapshots } from './snapshots.js';
 
-/** Scripts and functions, as far as what is saved and loaded is concerned. */
+/** The part of scripting that persistence needs. */
 interface StoredScripts extends ReplayedScripts {
-  /** Whether one was left in the middle: what it has changed so far is not to be saved. */
+  /** Whether a script is suspended halfway. Its partial changes must not be saved. */
   readonly isSuspended: boolean;
   readonly functions: StoredFunctions;
 }
@@ -84,22 +85,22 @@ export interface PersistenceParts {
   history: DataLoaderParts['history'];
   /** See RdbSettingsParts. */
   position(): StreamPosition | undefined;
-  /** Memory in use, in bytes; and has it looked at. */
+  /** Memory in use, in bytes. `sampleMemory` updates the memory statistics. */
   usedBytes(): number;
   sampleMemory(): void;
   /** As in LoadingParts. */
   heapFailure(): string | undefined;
   /** A client without a connection. */
   makeClient(): Client;
-  /** Has a client forget the transaction that it is in. */
+  /** Discards a client's open transaction. */
   dropTransaction(client: Client): void;
-  /** A command of the log has answered with an error. */
+  /** A command from the AOF has replied with an error. */
   onUnexpectedError(command: string): void;
   /** A worker has started. */
   onWorker(pid: number): void;
   /** Blocks the event loop. */
   sleep(ms: number): void;
-  /** What has happened allows no going on. */
+  /** Exits after an unrecoverable error. */
   onFatal(): void;
 }
 
@@ -113,14 +114,14 @@ export class Persistence implements PersistenceApi {
   readonly appendOnly: AppendOnly;
   readonly dataLoading: Loading;
   readonly loading: DataLoader;
-  /** What all that loads RDB data needs. */
+  /** The dependencies of all code that loads RDB data. */
   readonly rdbLoading: RdbLoadParts;
-  /** Why writes are refused: what writes to disk says when that may have changed. */
+  /** Refuses writes after disk errors. */
   readonly diskErrors: DiskErrors;
   readonly payloads: DumpPayloads;
-  /** What becomes of the data when the server ends. */
+  /** The persistence operations for shutdown. */
   readonly keeper: DataKeeper;
-  /** Undefined until somebody asks for it. */
+  /** Created on first use. */
   private usedBackup: Backup | undefined = undefined;
 
   constructor(private readonly parts: PersistenceParts) {
@@ -173,12 +174,12 @@ export class Persistence implements PersistenceApi {
   }
 
   flushed(): void {
-    // First: the file follows at once.
+    // This comes first, because `rdbSaves.flushed` saves at once.
     this.moduleKeep.flushed();
     this.rdbSaves.flushed();
   }
 
-  /** Has done what is to be done now and then. */
+  /** Registers the periodic tasks. */
   schedule(cron: Cron): void {
     const { appendOnly, rdbSaves, snapshots } = this;
     cron.every(0, () => snapshots.cron());
@@ -201,14 +202,14 @@ export class Persistence implements PersistenceApi {
   get backup(): Backup {
     this.usedBackup ??= new (onDemand(Backup))({
       ...this.parts,
-      // Writes follow its base, so it is of no place in the history that replicas share.
+      // Omit the replication position: the incr file continues past it.
       base: new AofBase({ ...this.rdbParts(), position: () => undefined }),
       lastAofFile: () => this.appendOnly.file.lastFile,
     });
     return this.usedBackup;
   }
 
-  /** Gives up a backup that is in progress. */
+  /** Fails a backup that is in progress. */
   endBackup(why: string): void {
     this.usedBackup?.fail(why);
   }
@@ -217,23 +218,26 @@ export class Persistence implements PersistenceApi {
     return this.usedBackup?.isInProgress ?? false;
   }
 
-  /** The libraries of functions, which are data too. */
+  /** The function libraries, which are part of the data set. */
   get functions(): StoredFunctions {
     return this.parts.scripts().functions;
   }
 
-  /** Whether a script was left in the middle: its data are not to be touched. */
+  /** Whether a script is suspended halfway. The data set must not be replaced then. */
   get isScripting(): boolean {
     return this.parts.scripts().isSuspended;
   }
 
-  /** Whether what is in memory is worth to be saved: no script is halfway through, nor is a load. */
+  /**
+   * Whether the data set is consistent and may be saved: no script is suspended, and it is not
+   * being loaded.
+   */
   get isWhole(): boolean {
     const { isActive, isBeside } = this.dataLoading;
     return !this.isScripting && (!isActive || isBeside);
   }
 
-  /** The server stops: nothing is begun any more. What the log is due is written by `finish`. */
+  /** Stops all background work at shutdown. `finish` flushes the AOF afterwards. */
   stop(): void {
     this.dataLoading.stop();
     this.endBackup(SHUTTING_DOWN);
@@ -260,7 +264,7 @@ export class Persistence implements PersistenceApi {
     });
   }
 
-  /** What all that writes keys in RDB's format needs. */
+  /** The dependencies of all code that writes RDB data. */
   rdbParts() {
     const { clock, config, disk, keyspace, log, position, scripts, usedBytes } = this.parts;
     const { snapshots } = this;

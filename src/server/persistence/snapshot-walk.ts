@@ -1,12 +1,12 @@
 /**
- * The walk of a snapshot beside clients: a slice in each turn of the event loop, which takes as long as
- * the rest of the turn did, 0.2 to 1 ms.
+ * Schedules a snapshot's slices between client work: one per turn, about as long as the rest of
+ * that turn took, from 0.2 to 1 ms.
  *
  *     turn    clients     slice   clients   slice   clients
  *           |-----------|-------|---------|-------|---------|
  *
- * A sink that is full makes it wait (whoever drains the sink calls `resume`), and so does
- * `rdb-key-save-delay`: the walk, not the server.
+ * The walk pauses while the sink is full, until the sink's owner calls `resume`.
+ * `rdb-key-save-delay` also pauses only the walk, not the server.
  */
 import { DOUBLE_FIELD } from '../../datastructs/double-field.js';
 import { SLICE_US } from '../../datastructs/slice-lengths.js';
@@ -15,16 +15,16 @@ import type { Clock, TimerHandle } from '../api/clock.js';
 
 export interface SnapshotWalkParts {
   readonly clock: Clock;
-  /** Sets or clears the gate's bit: writers may have to wait for the snapshot. */
+  /** Sets or clears the gate bit that lets writers wait for the snapshot. */
   onWalking(isWalking: boolean): void;
-  /** Calls soon, after the event loop has served others. */
+  /** Runs the callback in a later turn. */
   defer(go: () => void): void;
-  /** Told how long a slice has taken, in microseconds. */
+  /** Reports the duration of a slice, in microseconds. */
   onSlice(micros: number): void;
 }
 
 export class SnapshotWalk {
-  /** For how many entries the walk has waited, and what it is to wait yet. */
+  /** The entries already counted for `rdb-key-save-delay`, and the delay still owed. */
   private delayed = 0;
   private owedUs = 0;
   /** When the last slice has ended. */
@@ -37,7 +37,10 @@ export class SnapshotWalk {
     this.walk();
   };
 
-  /** @param delayUs after each entry @param onDone the sink has all; not called after `stop` */
+  /**
+   * @param delayUs the delay per entry
+   * @param onDone called when the sink has received everything; not called after `stop`
+   */
   constructor(
     private readonly snapshot: Snapshot,
     private readonly delayUs: number,
@@ -49,14 +52,14 @@ export class SnapshotWalk {
   }
 
   /**
-   * Begins, or goes on now that the sink has room. Not at once: a pipe may have taken all before this
-   * turn ends, and the next slice, and the next.
+   * Starts the walk, or resumes it after the sink has drained. The slice is deferred: a fast pipe
+   * could otherwise run slice after slice within one turn.
    */
   resume(): void {
     this.parts.defer(this.slice);
   }
 
-  /** Ends it, if it has not ended. */
+  /** Ends the walk. Does nothing if it has already ended. */
   stop(): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -82,7 +85,10 @@ export class SnapshotWalk {
     } else if (end === 'more' && !this.isDelayed()) this.resume();
   }
 
-  /** Whether the walk goes on later, for the entries that were encoded since the last time. */
+  /**
+   * Applies `rdb-key-save-delay` for the entries of the last slice. @returns whether a timer will
+   * resume the walk
+   */
   private isDelayed(): boolean {
     if (this.delayUs === 0) return false;
     const { processed } = this.snapshot;

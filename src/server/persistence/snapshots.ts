@@ -1,15 +1,14 @@
 /**
- * The one snapshot that may be under way (Redis: the child process): for BGSAVE, as the base of a
- * rewritten append-only file, straight to replicas, or as the data of another server in this process.
+ * Runs the one snapshot that may be active at a time, the counterpart of Redis's child process. It
+ * serves BGSAVE, an AOF rewrite, a diskless full sync, or a copy to another server in this process.
  *
- *     start   the cut, and a worker, which opens its file
- *     slices  the walk, a piece in each turn of the event loop (snapshot-walk.ts), while the worker
- *             keeps up
- *     end     the worker has answered: the file is on disk, or nothing is left of it
+ *     start   take the cut, and start a worker, which opens its file
+ *     slices  the walk, one slice per turn (snapshot-walk.ts), as fast as the worker keeps up
+ *     end     the worker has answered: the file is on disk, or has been deleted
  *
- * While the walk goes on, a bit of the gate is set: a command that is about to change a large value waits
- * until that is encoded (execution/snapshot-wait.ts). After the walk nothing is left to pay for, though the
- * worker may still be busy.
+ * During the walk, a gate bit makes a command that would change a large value wait until that value
+ * is encoded (execution/snapshot-wait.ts). After the walk, commands pay nothing, even if the worker
+ * is still busy.
  */
 import { join } from 'node:path';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -28,51 +27,51 @@ import type {
 import type { Config } from '../api/config.js';
 import { SnapshotWalk, type SnapshotWalkParts } from './snapshot-walk.js';
 
-/** With so many bytes of data, to start a process takes 2 ms, and longer with more. */
+/** With this much data, starting a process takes 2 ms, and the time grows with the size. */
 const LARGE_BYTES = 32 * 1024 * 1024;
-/** What Redis ends its child with when it wants to: no error. */
+/** The signal with which Redis cancels its child. It does not count as an error. */
 export const SIGUSR1 = 10;
 
 export type SnapshotKind = 'rdb' | 'aof';
-/** Those that no worker writes: for replicas' sockets, and for another server in this process. */
+/** Snapshots without a worker: for replicas' sockets, and for another server in this process. */
 export type CopyKind = 'sync' | 'fork';
 
 export interface SnapshotRequest {
   readonly kind: SnapshotKind;
   readonly format: SnapshotFormat;
-  /** Whether strings are to be compressed; `format` must write RDB for that. */
+  /** Whether to compress strings. Requires an RDB `format`. */
   readonly compresses: boolean;
   /** Where the file is written. */
   readonly directory: string;
-  /** Begin and end of its temporary name; the worker's process number is between them. */
+  /** Prefix and suffix of the temporary file name, around the worker's PID. */
   readonly temporary: readonly [string, string];
-  /** The name that it gets in the end; if none, it keeps the temporary one. */
+  /** The final file name. If absent, the file keeps its temporary name. */
   readonly name?: string;
-  /** Path of a file: who may read that may read this. By default, the one whose place it takes. */
+  /** A file whose permissions the new file inherits. Defaults to the file that it replaces. */
   readonly like?: string;
-  /** Whether the file is written to disk as it grows. */
+  /** Whether to fsync the file incrementally. */
   readonly syncs: boolean;
-  /** Runs once it is over, whatever has become of it. */
+  /** Called when the snapshot has ended, whatever the outcome. */
   onEnd(end: SnapshotEnd): void;
 }
 
-/** What has become of a snapshot. */
+/** The outcome of a snapshot. */
 export type SnapshotEnd = SnapshotFacts & (Saved | Failed | Killed);
 
-/** How long a snapshot takes of which nothing is known yet, and how long its end does, in ms. */
+/** For `remainingMs`: the estimate before any key has been encoded, and the minimum. */
 const UNKNOWN_MS = 60_000;
 const LAST_MS = 1000;
 
 interface SnapshotFacts {
-  /** When it began, Unix ms. */
+  /** Monotonic start time. */
   readonly startedMs: number;
-  /** Bytes that were encoded ahead, because their keys were about to change. */
+  /** Bytes that were encoded early, because their keys were about to change. */
   readonly copiedBytes: number;
 }
 
 interface Saved {
   readonly kind: 'saved';
-  /** The file, and how long it is. */
+  /** The file's path and size. */
   readonly path: string;
   readonly bytes: number;
 }
@@ -81,13 +80,13 @@ interface Saved {
 interface Failed {
   readonly kind: 'failed';
   readonly step: SaveStep;
-  /** In the system's words. */
+  /** The system error text. */
   readonly why: string;
-  /** The temporary file, which is gone. */
+  /** The temporary file, which has been deleted. */
   readonly path: string;
 }
 
-/** The worker was killed; by SIGUSR1 if that was the server's own wish. */
+/** The worker was killed. The signal is SIGUSR1 if the server cancelled it. */
 interface Killed {
   readonly kind: 'killed';
   readonly signal: number;
@@ -97,7 +96,10 @@ export interface CopyRequest {
   readonly kind: CopyKind;
   readonly format: SnapshotFormat;
   readonly sink: SnapshotSink;
-  /** Runs once the sink has it all (true), or when the copy was ended before its time. */
+  /**
+   * Called with true when the sink has received everything, or with false if the copy was
+   * cancelled.
+   */
   onEnd(isWhole: boolean): void;
 }
 
@@ -111,7 +113,10 @@ export interface SnapshotsParts extends SnapshotWalkParts {
 }
 
 export class Snapshots {
-  /** Snapshots that were begun (total_forks), and how long the last has held the server up, in µs. */
+  /**
+   * Number of snapshots started (`total_forks`), and how long the last start blocked the server, in
+   * µs.
+   */
   started = 0;
   lastStartUsec = 0;
   private running: Running | Copy | undefined = undefined;
@@ -119,12 +124,12 @@ export class Snapshots {
 
   constructor(private readonly parts: SnapshotsParts) {}
 
-  /** What is under way: undefined, nothing; another can't begin before it has ended. */
+  /** The kind of the running snapshot, if any. No other can start until it has ended. */
   get active(): SnapshotKind | CopyKind | undefined {
     return this.running?.request.kind;
   }
 
-  /** Of the snapshot under way: the process that writes it, keys in all, and those encoded so far. */
+  /** The PID of the process that writes the running snapshot; 0 if there is none. */
   get pid(): number {
     return this.running?.pid ?? 0;
   }
@@ -137,12 +142,12 @@ export class Snapshots {
     return this.running?.snapshot.processed ?? 0;
   }
 
-  /** … when it began, by the monotonic clock (0: none is under way) … */
+  /** Monotonic start time of the running snapshot; 0 if there is none. */
   get startedMs(): number {
     return this.running?.startedMs ?? 0;
   }
 
-  /** … how long it will still take at its pace so far, in ms … */
+  /** Estimated remaining time, from the rate so far. */
   get remainingMs(): number {
     const { processed, startedMs, total } = this;
     if (processed === 0) return UNKNOWN_MS;
@@ -150,15 +155,15 @@ export class Snapshots {
     return Math.max(LAST_MS, (elapsedMs * (total - processed)) / processed);
   }
 
-  /** … and how many bytes were encoded ahead, because their keys were about to change. */
+  /** Bytes that were encoded early, because their keys were about to change. */
   get copiedBytes(): number {
     return this.running?.snapshot.copiedBytes ?? 0;
   }
 
   /**
-   * Makes the cut, and has a file written in the background. None may be under way.
-   * @param onFailed told, soon, why no worker could be started, in the system's words
-   * @returns whether it has begun
+   * Takes the cut, and writes a file in the background. No other snapshot may be running.
+   * @param onFailed called asynchronously with the system error text if no worker can be started
+   * @returns whether it has started
    */
   start(request: SnapshotRequest, onFailed: (why: string) => void): boolean {
     if (this.active !== undefined) throw new Error('a snapshot is under way');
@@ -179,7 +184,10 @@ export class Snapshots {
     return true;
   }
 
-  /** Makes the cut, and has a sink given all of it, a slice in every turn. None may be under way. */
+  /**
+   * Takes the cut, and writes the snapshot to a sink, one slice per turn. No other snapshot may be
+   * running.
+   */
   copy(request: CopyRequest): Copy {
     if (this.active !== undefined) throw new Error('a snapshot is under way');
     const begin = this.parts.clock.micros();
@@ -189,29 +197,32 @@ export class Snapshots {
     return copy;
   }
 
-  /** The cron's part: a server that grows large takes care that workers start quickly. */
+  /** Called by the cron: prepares the launcher shell once the data set grows large. */
   cron(): void {
     const { keyspace, launcher } = this.parts;
     if (keyspace.usedBytes > LARGE_BYTES) launcher.prepare();
   }
 
-  /** So many bytes are about to be loaded. */
+  /**
+   * Prepares the launcher shell before `bytes` of data are loaded, while the process is still
+   * small.
+   */
   expect(bytes: number): void {
     if (bytes > LARGE_BYTES / 2) this.parts.launcher.prepare();
   }
 
-  /** The server ends. */
+  /** Called at shutdown. */
   stop(): void {
     this.kill();
     this.parts.launcher.stop();
   }
 
-  /** Ends the snapshot under way, as Redis does with SIGUSR1; its `onEnd` runs soon. */
+  /** Cancels the running snapshot, as Redis does with SIGUSR1. Its `onEnd` is still called. */
   kill(): void {
     this.running?.kill();
   }
 
-  /** Has been begun, at this time. */
+  /** Records a started snapshot. @param atUs when starting it began */
   private begun(running: Running | Copy, atUs: number): void {
     this.running = running;
     this.pauseResizing(true);
@@ -224,13 +235,15 @@ export class Snapshots {
     this.pauseResizing(false);
   }
 
-  /** Tables keep their sizes meanwhile, unless they become much too small: memory is short enough. */
+  /**
+   * Pauses resizing of the keyspace's hash tables to save memory, unless a table gets far too full.
+   */
   private pauseResizing(isPaused: boolean): void {
     for (const { dict } of this.parts.keyspace.databases) dict.resizePaused = isPaused;
   }
 }
 
-/** A snapshot under way that a worker writes. */
+/** A running snapshot that a worker writes. */
 class Running {
   readonly snapshot: Snapshot;
   readonly startedMs: number;
@@ -275,7 +288,7 @@ class Running {
     return this.worker.pid;
   }
 
-  /** Begins with the walk. */
+  /** Starts the walk. */
   resume(): void {
     this.walk.resume();
   }
@@ -283,7 +296,8 @@ class Running {
   kill(): void {
     this.wasKilled = true;
     this.walk.stop();
-    // A signal takes a moment, in which the file could still take the place of a newer one.
+    // Remove the file first: until the signal arrives, the worker could still rename it over a
+    // newer one.
     if (this.request.name !== undefined) removeFile(this.parts.disk, this.temporaryPath);
     this.worker.kill();
   }
@@ -310,7 +324,7 @@ class Running {
   }
 }
 
-/** A snapshot under way that goes to a sink of this process. */
+/** A running snapshot that goes to a sink in this process. */
 export class Copy {
   readonly snapshot: Snapshot;
   readonly startedMs: number;
@@ -318,7 +332,9 @@ export class Copy {
   private readonly walk: SnapshotWalk;
   private isOver = false;
 
-  /** @param onOver told before the request's `onEnd`: another may begin */
+  /**
+   * @param onOver called before the request's `onEnd`, so that `onEnd` can start another snapshot
+   */
   constructor(
     readonly request: CopyRequest,
     parts: SnapshotsParts,
@@ -339,12 +355,12 @@ export class Copy {
     this.walk = new SnapshotWalk(this.snapshot, delay, parts, () => this.end(true));
   }
 
-  /** The sink has room again. */
+  /** Called when the sink has drained. */
   resume(): void {
     this.walk.resume();
   }
 
-  /** Ends it before its time, if it has not ended. */
+  /** Cancels the copy, unless it has already ended. */
   kill(): void {
     this.end(false);
   }
@@ -358,7 +374,7 @@ export class Copy {
   }
 }
 
-/** `rdb-key-save-delay`: microseconds for each key. */
+/** `rdb-key-save-delay` in microseconds per key. A setting of -n means 1 µs per n keys. */
 function saveDelay({ values }: Config): number {
   const delay = values['rdb-key-save-delay'];
   return delay < 0 ? -1 / delay : delay;

@@ -1,23 +1,24 @@
 /**
- * The append-only file of a running server: every change is appended to it before it is answered.
+ * The AOF of a running server. Every change is appended to it before the client gets its reply.
  *
- *     commands ── Propagation ──> AofWriter's buffer ── the turn's end ──> incr file ──> replies
+ *     commands ── Propagation ──> AofWriter's buffer ── end of the turn ──> incr file ──> replies
  *
- *     off ──appendonly yes──> waiting ──the first base is there──> on ──appendonly no──> off
+ *     off ──appendonly yes──> waiting ──first base file written──> on ──appendonly no──> off
  *
- * Switched on while there are keys, the log needs a base first: a rewrite (aof-rewriter.ts) is begun,
- * and what is changed meanwhile goes to a temporary file. Only once the base is there do both become
- * part of the manifest, and only then is the log worth anything ('on').
+ * An AOF that is enabled at run time needs a base file first. A rewrite (rewriter.ts) starts, and
+ * writes go to a temporary incr file meanwhile. Both files enter the manifest when the base is
+ * complete, and only then can the AOF restore the data.
  *
- * What the log is made of changes on the disk first (`storing`), which takes syncs and is not waited for;
- * until it has, the log goes on as it was. Whoever has more to change has that done at once (`propagatePending`).
+ * A change to the set of files is first stored in the manifest (`storing`). Its fsyncs run in the
+ * background, and the AOF continues with the old manifest until they finish. Code that needs
+ * another change first completes the pending one with `finishPendingWrites`.
  *
- * Promise: a reply to a client that has written leaves after its commands are in the file (with
- * `appendfsync always`: on the disk). Where Redis answers while a write waits for a sync that is slow
- * (everysec), here the replies of those who have written wait with it (`heldFrom`); others get theirs.
- * Only when the file can't be written at all are clients answered regardless, and further writes refused.
+ * Guarantee: a write's reply is sent only after its commands are in the file, and with `appendfsync
+ * always` on disk. Under `everysec`, Redis replies even while a flush is postponed by a slow fsync.
+ * respd holds back the replies of the clients that have written, and serves the others. Only if the
+ * file cannot be written at all are replies sent regardless, and further writes refused.
  *
- * Source: aof.c of Redis 7.2.
+ * Source: Redis 7.2's aof.c.
  */
 
 import { basename } from 'node:path';
@@ -44,7 +45,7 @@ import type { ServerClock } from '../../clock.js';
 import type { Propagation, PropagationSink } from '../../propagation/propagation.js';
 import { FirstBase } from './first-base.js';
 
-/** off; on; or on as soon as there is a base. */
+/** 'waiting' is Redis's AOF_WAIT_REWRITE: enabled, but without a base file yet. */
 export type AofState = 'off' | 'waiting' | 'on';
 
 export interface AppendOnlyParts {
@@ -53,27 +54,29 @@ export interface AppendOnlyParts {
   readonly files: Disk;
   readonly log: Log;
   readonly propagation: Propagation;
-  /** Where the data are in a history that replicas share; undefined: in none. */
+  /** The replication ID and offset of the data set, if it has valid ones. */
   position(): StreamPosition | undefined;
-  /** Whether a snapshot is being written, for whatever purpose. */
+  /** Whether a snapshot of any kind is running. */
   isSaving(): boolean;
-  /** Writes all keys to a file while everything else waits. @returns whether that was possible */
+  /** Writes a base file, blocking the server. @returns whether that succeeded */
   saveBase(path: string, format: BaseFormat): boolean;
-  /** Whether there are data that commands can't make anew. */
+  /** Whether the data set has module data, which needs an RDB base file. */
   needsRdb(): boolean;
-  /** Whether anybody wants to know how long writes take; and they are told. */
+  /** Whether the latency monitor is enabled. `onLatency` receives its samples. */
   timesWrites(): boolean;
   onLatency(event: AofLatencyEvent | 'aof-rename', micros: number): void;
   /** Blocks the event loop (DEBUG AOF-FLUSH-SLEEP). */
   sleep(ms: number): void;
-  /** What was promised can't be kept: the server ends with code 1. */
+  /** Durability can no longer be guaranteed: the server must exit with code 1. */
   onFatal(): void;
-  /** Whether it can be written may have changed. */
+  /** The error state (`failure`) may have changed. */
   onHealth(): void;
-  /** From now on it gets what is propagated, and has to be flushed; or does so no more. */
-  /** Bytes have left, or are on the disk: replies, and clients that wait, may be due. */
+  /** A write or fsync has completed, which may release held replies and WAITAOF clients. */
   onProgress(): void;
-  /** The log was switched on and needs its first base; or was switched off: no more of that. */
+  /**
+   * Starts the first rewrite when the AOF is enabled, or stops rewriting when it is disabled.
+   * @returns false on failure
+   */
   onSwitched(isOn: boolean): boolean;
 }
 
@@ -81,23 +84,28 @@ export class AppendOnlyFile implements PropagationSink {
   readonly target = PropagateTo.Aof;
   readonly writer: AofWriter;
   state: AofState = 'off';
-  /** What the log is made of, as it is on disk. */
+  /** The manifest that is on disk. */
   manifest = Manifest.EMPTY;
-  /** Bytes of all its files after the last rewrite: from there its growth is reckoned. */
+  /**
+   * Total size after the last rewrite, from which `auto-aof-rewrite-percentage` measures growth.
+   */
   rewriteBaseSize = 0;
   /** DEBUG AOF-FLUSH-SLEEP, in microseconds. */
   flushSleepMicros = 0;
 
-  /** Up to where what was propagated is in the file. */
+  /** All commands up to this propagation sequence number are written to the file. */
   private writtenSequence = 0;
   private isDoomed = false;
-  /** Whether it gets what is propagated: not while it waits for a base that nobody writes. */
+  /**
+   * Whether it receives propagated commands. In 'waiting', that is only while the first rewrite
+   * runs.
+   */
   isFed = false;
   private wasFailing = false;
-  /** Whether it should have gone on and could not; and when that was tried, by the monotonic clock. */
+  /** Whether `resume` has failed and must be retried, and the monotonic time of that attempt. */
   private isOwed = false;
   private triedMs = DOUBLE_FIELD;
-  /** The next manifest, while it is on its way to the disk. */
+  /** The manifest replacement in progress, if any. */
   private storing: Storing | undefined = undefined;
 
   constructor(private readonly parts: AppendOnlyParts) {
@@ -147,24 +155,27 @@ export class AppendOnlyFile implements PropagationSink {
     return this.state !== 'off';
   }
 
-  /** The system's words for what keeps it from being written; undefined: nothing does. */
+  /** The system error text if the AOF cannot be written or fsynced. */
   get failure(): string | undefined {
     return this.isOn && this.writer.isFailing ? this.writer.failure : undefined;
   }
 
-  /** Up to where what was propagated is on the disk: WAITAOF. While there is no base, nothing is. */
+  /**
+   * The sequence number up to which commands are fsynced, for WAITAOF. 0 while there is no base
+   * file.
+   */
   get syncedSequence(): number {
     return this.state === 'on' ? this.writer.syncedSequence : 0;
   }
 
-  /** The manifest's file in the folder of the configuration. */
+  /** A ManifestStore for the currently configured directory and file name. */
   get store(): ManifestStore {
     const { values } = this.parts.config;
     const { files } = this.parts;
     return new ManifestStore(files, values.dir, values.appenddirname, values.appendfilename);
   }
 
-  // ---- what is appended
+  // ---- appending
 
   command(db: number, args: Args): void {
     this.writer.append(db, args);
@@ -179,9 +190,9 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   /**
-   * The turn's end: what was appended goes to the file, and to the disk as the policy has it.
-   * @returns from which write on clients must not be answered yet (their `lastWrite` is greater);
-   *   Infinity: all may be
+   * Called at the end of a turn: writes the buffer, and fsyncs as the policy requires.
+   * @returns a sequence number: clients with a greater `lastWrite` must not get their replies yet.
+   *   Infinity if all may.
    */
   flush(): number {
     if (this.isDoomed) return this.writtenSequence;
@@ -193,13 +204,13 @@ export class AppendOnlyFile implements PropagationSink {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** A restart can go on from where the file ends, if that is said there. */
+  /** Records the replication position, so that a restart can do a partial resync. */
   private notePlace(): void {
     const place = this.parts.position();
     if (place !== undefined) this.writer.notePlace(place);
   }
 
-  /** Each run of the cron; once a second also what is not urgent. */
+  /** Called on each cron run, and once a second with `isSecond`. */
   cron(isSecond: boolean): void {
     const { writer } = this;
     if (this.isOwed && this.parts.clock.monotonicNow() - this.triedMs > RETRY_MS) this.resume();
@@ -210,7 +221,7 @@ export class AppendOnlyFile implements PropagationSink {
     }
   }
 
-  /** The server ends: writes and syncs what there is. */
+  /** Flushes, fsyncs and closes the file at shutdown. */
   finish(): void {
     this.finishPendingWrites();
     if (!this.writer.isOpen || this.isDoomed) return;
@@ -237,12 +248,13 @@ export class AppendOnlyFile implements PropagationSink {
     this.parts.onFatal();
   }
 
-  // ---- the start
+  // ---- startup
 
   /**
-   * Goes on with the log that was loaded, or begins one, for the keys that there are.
-   * @param manifest what is on disk @param sizes bytes of its files
-   * @returns what is wrong, if anything: it is in the log
+   * Opens the loaded AOF for appending, or creates one from the current data set.
+   * @param manifest the manifest of the existing files
+   * @param sizes their sizes
+   * @returns an error message, which has already been logged, or undefined
    */
   begin(manifest: Manifest, sizes: PartSizes): string | undefined {
     this.manifest = manifest;
@@ -288,8 +300,8 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   /**
-   * Has the files that others follow on the disk: a process that was killed may have left that undone. If
-   * the power failed later, such a file would end too early, and what is behind it would be worth nothing.
+   * Fsyncs all incr files but the last, which a killed process may not have done. A later power
+   * failure would otherwise truncate one of them, and make the files after it unusable.
    * @throws AofError
    */
   private syncOlder({ incr }: Manifest): void {
@@ -301,24 +313,24 @@ export class AppendOnlyFile implements PropagationSink {
     }
   }
 
-  /** Writes all there is, for its files are read again (DEBUG LOADAOF). */
+  /** Flushes everything before the files are loaded again (DEBUG LOADAOF). */
   flushAll(): void {
     this.finishPendingWrites();
     this.parts.propagation.propagatePending();
     if (this.isOn) this.writer.flush(true);
   }
 
-  // ---- a replica's log, while a master's data take the place of its own
+  // ---- on a replica, while a full sync replaces the data set
 
-  /** Nothing is appended until `resume` or `begin`, though the log is on by the configuration. */
+  /** Stops appending until `resume` or `begin`, although `appendonly` is still set. */
   suspend(): void {
     this.isOwed = false;
     if (this.state !== 'off') this.switchOff();
   }
 
   /**
-   * Goes on if the log is to be on: a first base is written, of the data as they are. If that can't be, it
-   * is tried again.
+   * Re-enables the AOF if `appendonly` is set, with a new base file of the current data. The cron
+   * retries on failure.
    */
   resume(): void {
     this.isOwed = false;
@@ -328,9 +340,10 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   /**
-   * What a log must begin with that has nothing of the present one.
-   * @param rdbFile path of the file that is loaded
-   * @returns undefined if the log is off, or can't be read: that is in the server's log
+   * Prepares a new base file that is a copy of an RDB file and replaces all current files.
+   * @param rdbFile the path of the file being loaded
+   * @returns undefined unless the AOF is enabled but suspended, or if its manifest cannot be read
+   *   (which is logged)
    */
   makeFirstBase(rdbFile: string): FirstBase | undefined {
     if (!this.parts.config.values.appendonly || this.state !== 'off' || !this.reread()) {
@@ -346,7 +359,7 @@ export class AppendOnlyFile implements PropagationSink {
     this.parts.propagation.feed(this, isFed);
   }
 
-  // ---- on and off
+  // ---- enabling and disabling
 
   private switchOn(): boolean {
     this.finishPendingWrites();
@@ -379,7 +392,7 @@ export class AppendOnlyFile implements PropagationSink {
     this.parts.onProgress();
   }
 
-  /** What is on disk counts again: `dir` may be another, or files were put there meanwhile. */
+  /** Reloads the manifest from disk: `dir` may have changed, or files may have been put there. */
   private reread(): boolean {
     try {
       this.manifest = this.store.load();
@@ -392,22 +405,23 @@ export class AppendOnlyFile implements PropagationSink {
 
   // ---- for rewrites
 
-  /** Path of the file that a new one follows: who may read that may read the new one. */
+  /** The path of the AOF's last file, whose permissions a new file inherits. */
   get lastFile(): string | undefined {
     const last = this.manifest.parts.at(-1);
     return last === undefined ? undefined : this.store.path(last.name);
   }
 
-  /** How bases are written. */
+  /** The format for the next base file. */
   get baseFormat(): BaseFormat {
     const { config, needsRdb } = this.parts;
     return config.values['aof-use-rdb-preamble'] || needsRdb() ? 'rdb' : 'aof';
   }
 
   /**
-   * A rewrite begins: what is appended from now on goes to another file. While there is no base yet,
-   * that is a temporary one.
-   * @param then told, at once or soon, whether it does; if not, the log says why
+   * Switches to a new incr file at the start of a rewrite. If there is no base file yet, it is a
+   * temporary one.
+   * @param then called, possibly synchronously, with whether it succeeded. A failure has been
+   *   logged.
    */
   beginIncr(then: (hasBegun: boolean) => void): void {
     this.finishPendingWrites();
@@ -428,7 +442,7 @@ export class AppendOnlyFile implements PropagationSink {
     return true;
   }
 
-  /** The manifest names the file before anything is in it. */
+  /** Stores the manifest with the new file before anything is written to that file. */
   private beginNamedIncr(then: (hasBegun: boolean) => void): void {
     const manifest = this.manifest.withNextIncr(this.store.filename);
     const { name } = manifest.lastIncr!;
@@ -460,13 +474,16 @@ export class AppendOnlyFile implements PropagationSink {
     });
   }
 
-  /** What is in a new base must not be in the new file as well. @throws AofError */
+  /**
+   * Flushes to the old incr file, so that no command is in both the new base and the new incr file.
+   * @throws AofError
+   */
   private writeAll(): void {
     this.parts.propagation.propagatePending();
     if (this.state === 'on' && !this.writer.flush(true)) throw new AofError(UNWRITTEN);
   }
 
-  /** From now on, this file is appended to. @throws AofError: it is not, and is closed */
+  /** Switches appending to this file. @throws AofError on failure, after closing `fd` */
   private moveOn(name: string, fd: number): void {
     const { files, log } = this.parts;
     try {
@@ -480,10 +497,10 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   /**
-   * A rewrite is done: its file becomes the base, and what was appended since its beginning goes with
-   * it. Whatever fails leaves the log as it was.
-   * @param temp path of the new base, on the disk
-   * @param then told, at once or soon, whether the log has the new base
+   * Completes a rewrite: installs its file as the base, followed by the incr file written since it
+   * began. On failure, the AOF stays as it was.
+   * @param temp the path of the new, fsynced base file
+   * @param then called, possibly synchronously, with whether it succeeded
    */
   replaceBase(temp: string, format: BaseFormat, then: (isReplaced: boolean) => void): void {
     this.finishPendingWrites();
@@ -536,7 +553,10 @@ export class AppendOnlyFile implements PropagationSink {
     if (this.state === 'waiting') this.state = 'on';
   }
 
-  /** A rewrite has failed that was to give the log its first base: what was appended is worth nothing. */
+  /**
+   * Discards the temporary incr file after the first rewrite has failed. It is useless without a
+   * base.
+   */
   dropIncr(): void {
     if (this.state !== 'waiting') return;
     const { log, files } = this.parts;
@@ -548,7 +568,10 @@ export class AppendOnlyFile implements PropagationSink {
     files.removeLater(store.path(name), () => {});
   }
 
-  /** Deletes what rewrites have left behind. @param then told, at once or soon, that it is done with */
+  /**
+   * Deletes the history files that rewrites have replaced. @param then called when done, possibly
+   * synchronously
+   */
   private collectHistory(then: () => void): void {
     this.finishPendingWrites();
     const { config, files, log } = this.parts;
@@ -570,7 +593,7 @@ export class AppendOnlyFile implements PropagationSink {
     });
   }
 
-  /** The same, at once. */
+  /** Like `collectHistory`, but waits for the manifest to be stored. */
   private collectHistoryNow(): void {
     this.collectHistory(() => {});
     this.finishPendingWrites();
@@ -578,12 +601,15 @@ export class AppendOnlyFile implements PropagationSink {
 
   // ---- the manifest
 
-  /** What is on its way to the disk gets there at once. */
+  /** Completes any pending manifest replacement synchronously. */
   finishPendingWrites(): void {
     while (this.storing !== undefined) this.storing.finish();
   }
 
-  /** @param then told, at once or soon, whether this manifest is the one on disk, or the old one is */
+  /**
+   * @param then called, possibly synchronously, with whether this manifest is now on disk rather
+   *   than the old one
+   */
   private storeLater(manifest: Manifest, then: (isStored: boolean) => void): void {
     const storing = this.store.storeLater(manifest, (error, isNamed) => {
       this.storing = undefined;
@@ -596,7 +622,10 @@ export class AppendOnlyFile implements PropagationSink {
     if (!storing.isOver) this.storing = storing;
   }
 
-  /** Another is on disk than the log goes on with. @returns whether that could be mended */
+  /**
+   * Writes `this.manifest` back, after a failed operation has left another one on disk. @returns
+   * whether that succeeded
+   */
   private restoreManifest(): boolean {
     let isRepaired = false;
     const storing = this.store.storeLater(this.manifest, (error, isNamed) => {
@@ -646,7 +675,7 @@ export function writerClock(clock: Clock): AofWriterParts['clock'] {
   };
 }
 
-/** Between two tries to go on with the log. */
+/** The retry interval after `resume` has failed. */
 const RETRY_MS = 10_000;
 const CANT_SWITCH_ON = 'Unable to turn on AOF. Check server logs.';
 const BASE_FAILED = 'The base of the append-only file could not be written.';

@@ -1,6 +1,4 @@
-/**
- * The append-only file's parts, put together: the log itself (aof.ts) and its rewrites (aof-rewriter.ts).
- */
+/** Combines the AOF itself (aof.ts) with its rewrites (rewriter.ts), behind `AppendOnlyApi`. */
 import type { AppendOnlyApi, RewriteRequest } from '../../api/append-only.js';
 import type { ClientApi } from '../../api/client.js';
 import { AppendOnlyFile, type AppendOnlyParts } from './aof.js';
@@ -9,7 +7,7 @@ import { AofRewriter, type BaseWriter } from './rewriter.js';
 export interface AppendOnlyServiceParts
   extends Omit<AppendOnlyParts, 'isSaving' | 'onProgress' | 'onSwitched'> {
   readonly base: BaseWriter;
-  /** Has the turn's end come. */
+  /** Schedules the end-of-turn processing. */
   scheduleTurn(): void;
 }
 
@@ -32,39 +30,42 @@ export class AppendOnly implements AppendOnlyApi {
     });
   }
 
-  /** Whether there is anything to `flush`. */
+  /** Whether the AOF receives commands, and so needs `flush` calls. */
   get isFed(): boolean {
     return this.file.isFed;
   }
 
-  /** The turn's end: see AppendOnlyFile.flush. */
+  /** Called at the end of a turn. See `AppendOnlyFile.flush`. */
   flush(): number {
     return this.file.flush();
   }
 
-  /** Memory of what waits to be written, in bytes; 0 while it is off. */
+  /** Allocated size of the AOF buffer; 0 while the AOF is off. */
   get bufferBytes(): number {
     return this.isOn ? this.file.writer.bufferBytes : 0;
   }
 
-  /** Each run of the cron. */
+  /** Called on each cron run. */
   cron(isSecond: boolean): void {
     this.file.cron(isSecond);
     this.rewriter.cron();
   }
 
-  /** What was saved elsewhere is in the log as well: the next start is not to take the log for older. */
+  /**
+   * Updates the AOF's timestamp after an RDB save, so that the next startup does not take the AOF
+   * for the older file.
+   */
   touch(): void {
     const { lastFile, state } = this.file;
     if (state !== 'on' || lastFile === undefined) return;
     try {
       this.parts.files.touch(lastFile);
     } catch {
-      // The next start then speaks of it.
+      // Harmless: the next startup only logs a warning.
     }
   }
 
-  /** Zeroes what CONFIG RESETSTAT zeroes. */
+  /** CONFIG RESETSTAT. */
   resetCounters(): void {
     this.rewriter.resetCounters();
     this.file.writer.delayedSyncs = 0;

@@ -1,6 +1,6 @@
 /**
- * Writes the base of an append-only file: a snapshot of all keys, as RDB data or as commands. For a
- * rewrite in the background, and at once where there are hardly any keys: at the start.
+ * Writes an AOF base file: a snapshot of all keys, as RDB data or as commands. A rewrite does that
+ * in the background. Startup does it synchronously, when there are normally no keys.
  */
 import { basename } from 'node:path';
 import { CommandFormat } from '../../../persistence/aof/command-format.js';
@@ -88,7 +88,7 @@ export class AofBase implements BaseWriter {
     return new CommandFormat({ functions: this.parts.functions(), timestamp });
   }
 
-  /** Writes a base while everything else waits. @returns whether that was possible */
+  /** Writes a base file, blocking the server. @returns whether that succeeded */
   save(path: string, format: BaseFormat): boolean {
     const { keyspace } = this.parts;
     const isEmpty = keyspace.databases.every((db) => db.size === 0);
@@ -98,7 +98,10 @@ export class AofBase implements BaseWriter {
     return false;
   }
 
-  /** What is in a file is told by its first bytes, never by its name. @returns why it could not be */
+  /**
+   * RDB data is valid under any file name, because the loader detects the format. @returns the
+   * error text, if any
+   */
   private saveRdb(path: string): string | undefined {
     try {
       const { disk, keyspace } = this.parts;

@@ -1,13 +1,12 @@
 /**
- * The first base of an append-only log, where there is a dump and no log yet: a copy of the dump, made as
- * that is loaded.
+ * Creates an AOF's first base file from an RDB file, by copying that file while it is loaded.
  *
- *     dump.rdb ──┬── piece by piece ──> keys
- *                └──> appendonly.aof.1.base.rdb ── synced ──> named by the manifest
+ *     dump.rdb ──┬── chunk by chunk ──> keys
+ *                └──> appendonly.aof.1.base.rdb ── fsync ──> added to the manifest
  *
- * Until the manifest names it there is no log, and the next start begins anew; from there on the log has
- * everything. It is no hard link, which would take no time, since cp writes into the file that is there:
- * a backup put in dump.rdb's place would be in the log as well.
+ * Until the manifest names the copy there is no AOF, and an interrupted startup simply starts over.
+ * A hard link would be faster but unsafe: `cp` overwrites a file in place, so restoring a backup
+ * over dump.rdb would change the AOF too.
  */
 import { AofError } from '../../../persistence/aof/aof-error.js';
 import type { Manifest } from '../../../persistence/aof/manifest.js';
@@ -15,22 +14,24 @@ import type { ManifestStore } from '../../../persistence/aof/manifest-store.js';
 import type { Disk } from '../../../persistence/disk.js';
 import { systemErrorText } from '../../../text/system-error.js';
 
-/** So much is written between two syncs: none takes long. */
+/** Bytes between incremental fsyncs, which keeps each of them short. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 export class FirstBase {
-  /** Bytes so far. */
+  /** Bytes written so far. */
   size = 0;
   readonly manifest: Manifest;
-  /** Whether it has given up. */
+  /** Whether writing has failed and `onFailed` has been called. */
   hasFailed = false;
   private fd = -1;
   private unsynced = 0;
 
   /**
-   * Does nothing yet.
-   * @param rdbFile path of the dump @param manifest of a log without files, or with none that count any more
-   * @param onFailed told when the base can't be written, instead of who writes: the data matter more
+   * The file is created by the first `write`.
+   * @param rdbFile the path of the RDB file
+   * @param manifest a manifest that is empty, or has no files that are still needed
+   * @param onFailed if given, receives errors instead of the caller of `write`, so that loading can
+   *   continue
    */
   constructor(
     private readonly files: Disk,
@@ -46,7 +47,7 @@ export class FirstBase {
     return this.manifest.base!.name;
   }
 
-  /** Takes the next bytes of the dump. @throws AofError */
+  /** Appends the next bytes of the RDB file. @throws AofError */
   write(bytes: Uint8Array): void {
     this.attempt(() => {
       if (this.fd < 0) this.open();
@@ -59,7 +60,7 @@ export class FirstBase {
     });
   }
 
-  /** That was all: has it on the disk. @throws AofError */
+  /** Fsyncs and closes the complete copy. @throws AofError */
   finish(): void {
     this.attempt(() => {
       this.sync();
@@ -67,7 +68,7 @@ export class FirstBase {
     });
   }
 
-  /** Leaves nothing behind of a copy that was not finished. */
+  /** Deletes the copy if it is unfinished. */
   close(): void {
     if (this.fd < 0) return;
     this.closeFile();

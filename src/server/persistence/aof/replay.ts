@@ -1,10 +1,10 @@
 /**
- * Runs the commands of an append-only log: beside the executor, since they were checked when they were
- * new, are counted and timed for nobody, and their replies are dropped.
+ * Executes commands from the AOF. It bypasses the executor: the commands were checked when they
+ * first ran, they are not counted or timed, and their replies are discarded.
  *
- * Its commands only change the data: that is not propagated, no client waits, and nothing goes for
- * being due. What the server was about before is as it was afterwards: a log may be
- * replayed in the middle of a client's command (DEBUG LOADAOF).
+ * Replayed commands only change the data. They are not propagated, never block, and see no key as
+ * expired. The state of the shared Call is restored afterwards, because the AOF may be replayed in
+ * the middle of a client's command (DEBUG LOADAOF).
  */
 import type { Args } from '../../../resp/args.js';
 import type { ReplyWriter } from '../../../resp/reply-writer.js';
@@ -17,7 +17,7 @@ import type { CommandRunner } from '../../execution/command-runner.js';
 export interface AofReplayParts {
   readonly call: Call;
   readonly clock: ServerClock;
-  /** Answers with what a command has thrown. */
+  /** Turns an exception from a command into an error reply. */
   readonly runner: Pick<CommandRunner, 'failed'>;
   readonly reply: ReplyWriter;
 }
@@ -26,8 +26,8 @@ export class AofReplay {
   constructor(private readonly parts: AofReplayParts) {}
 
   /**
-   * Does `work`, which may run commands of a log.
-   * @param tally is told how many changes they make, which count as none
+   * Runs `work` in replay mode.
+   * @param tally receives the number of changes, which are not added to `dirty`
    */
   within<T>(tally: { changes: number }, work: () => T): T {
     const { call, clock } = this.parts;
@@ -49,9 +49,9 @@ export class AofReplay {
   }
 
   /**
-   * Runs a command, within `within`.
-   * @param resume with what it goes on, if it was left (a script)
-   * @returns the reply if it is an error
+   * Runs a command. Must be called inside `within`.
+   * @param resume continues a suspended script instead of starting the command
+   * @returns the error reply, if any
    */
   run(
     client: Client,

@@ -1,19 +1,17 @@
 /**
- * Rewrites of the append-only file: when one begins, and what becomes of it.
+ * Decides when an AOF rewrite starts, and handles its outcome.
  *
- *     asked for ──another snapshot is being written──> scheduled ──it is done──┐
- *         └─────────────────────────────────────────────────────────────────┬──┘
- *     the log has doubled (auto-aof-rewrite-percentage) ────────────────────┤
+ *     BGREWRITEAOF ──another snapshot is running──> scheduled ──it has ended──┐
+ *         └─────────────────────────────────────────────────────────────────┬─┘
+ *     the AOF has grown by auto-aof-rewrite-percentage ─────────────────────┤
  *                                                                           v
- *      another incr file, the keys of this instant to a temporary file ──> base of the log
+ *         open a new incr file, snapshot the keys to a temporary file ──> new base file
  *
- * After three failures in a row a rewrite is tried again only after 1, 2, 4 … 60 minutes, unless
- * somebody asks for it.
+ * After three consecutive failures, automatic rewrites back off for 1, 2, 4 … 60 minutes.
+ * BGREWRITEAOF is not affected.
  *
- * The keys are written by whoever writes snapshots (BaseWriter); the files are the log's own business
- * (aof.ts).
- *
- * Source: aof.c and serverCron of Redis 7.2.
+ * A BaseWriter writes the snapshot, and aof.ts manages the files.
+ * Source: aof.c and `serverCron` in Redis 7.2.
  */
 import { AofError } from '../../../persistence/aof/aof-error.js';
 import type { BaseFormat } from '../../../persistence/aof/manifest.js';
@@ -24,28 +22,30 @@ import type { Config } from '../../api/config.js';
 import type { Log } from '../../api/log.js';
 import type { AppendOnlyFile } from './aof.js';
 
-/** How the writing of a base has ended: all of it is on the disk, at `path`; or nothing is left of it. */
+/**
+ * The outcome of writing a base file: it is complete and fsynced at `path`, or it has been deleted.
+ */
 export type BaseOutcome =
   | { readonly kind: 'written'; readonly path: string }
   | { readonly kind: 'failed' }
-  /** Somebody killed the worker. */
+  /** The worker was killed by a signal. */
   | { readonly kind: 'killed'; readonly signal: number };
 
-/** A base that is being written. */
+/** A base file that is being written. */
 export interface BaseJob {
-  /** The worker's process. */
+  /** The worker's PID. */
   readonly pid: number;
-  /** Has it end soon; `onEnd` is not called then, and nothing is left of it. */
+  /** Cancels the job and deletes its file. `onEnd` is not called. */
   stop(): void;
 }
 
-/** Writes the keys, as they are at the call, to a file, while the server goes on. */
+/** Writes a snapshot, as of the call, to a file in the background. */
 export interface BaseWriter {
-  /** Whether a snapshot is being written, for whatever purpose. */
+  /** Whether a snapshot of any kind is running. */
   readonly isBusy: boolean;
   /**
-   * @param like path of a file: who may read that may read the base
-   * @returns undefined if it can't be begun: the log says why
+   * @param like a file whose permissions the base file inherits
+   * @returns undefined if it cannot be started. The reason is logged.
    */
   start(
     format: BaseFormat,
@@ -61,7 +61,7 @@ export interface AofRewriterParts {
   readonly log: Log;
   readonly base: BaseWriter;
   readonly aof: AppendOnlyFile;
-  /** Whether a transaction or script is under way. */
+  /** Whether a transaction or script is running. */
   isInUnit(): boolean;
 }
 
@@ -70,7 +70,7 @@ const DELAY_MAX_MINUTES = 60;
 const MINUTE_MS = 60_000;
 
 export class AofRewriter {
-  /** aof_rewrite_scheduled of INFO. */
+  /** aof_rewrite_scheduled */
   isScheduled = false;
   /** aof_last_bgrewrite_status */
   hasFailed = false;
@@ -78,17 +78,20 @@ export class AofRewriter {
   count = 0;
   /** aof_rewrites_consecutive_failures */
   failures = 0;
-  /** aof_last_rewrite_time_sec; -1: there was none. */
+  /** aof_last_rewrite_time_sec; -1 before the first rewrite. */
   lastSeconds = -1;
 
-  /** What goes on: the log turns to another file, its base is written, or put in the old one's place. */
+  /**
+   * 'turning': switching to a new incr file. 'writing': the snapshot runs. 'replacing': installing
+   * the new base file.
+   */
   private phase: 'none' | 'turning' | 'writing' | 'replacing' = 'none';
-  /** Whoever waits for the end of 'turning'. */
+  /** Resolves the BGREWRITEAOF that waits for the end of 'turning'. */
   private onTurned: ((answer: RewriteRequest) => void) | undefined = undefined;
   private job: BaseJob | undefined = undefined;
   private startedMs = 0;
   private delayMinutes = 0;
-  /** When the next try is due after failures, by the monotonic clock; 0: not limited. */
+  /** Monotonic time of the next attempt during backoff; otherwise 0. */
   private retryMs = 0;
 
   constructor(private readonly parts: AofRewriterParts) {}
@@ -98,7 +101,7 @@ export class AofRewriter {
     return this.phase !== 'none';
   }
 
-  /** aof_current_rewrite_time_sec; -1: there is none. */
+  /** aof_current_rewrite_time_sec; -1 if no rewrite is running. */
   get currentSeconds(): number {
     return this.isRunning ? this.secondsSinceStart : -1;
   }
@@ -108,7 +111,7 @@ export class AofRewriter {
     this.failures = 0;
   }
 
-  /** BGREWRITEAOF. @returns later, if it takes a moment until the base is being written */
+  /** BGREWRITEAOF. @returns a promise if the switch to a new incr file is still in progress */
   request(): RewriteRequest | Promise<RewriteRequest> {
     if (this.isRunning) return 'in progress';
     if (this.mustWait) {
@@ -123,7 +126,7 @@ export class AofRewriter {
     });
   }
 
-  /** The log is switched on: it needs a base. @returns false if that can't be */
+  /** Starts or schedules the first rewrite when the AOF is enabled. @returns false on failure */
   requestFirst(): boolean {
     const { log } = this.parts;
     if (this.parts.base.isBusy && !this.isRunning) {
@@ -153,7 +156,7 @@ export class AofRewriter {
     return this.start();
   }
 
-  /** The log is switched off, or the server ends. */
+  /** Cancels any rewrite, when the AOF is disabled or the server shuts down. */
   stop(): void {
     this.parts.aof.finishPendingWrites();
     const { job } = this;
@@ -165,7 +168,7 @@ export class AofRewriter {
     this.phase = 'none';
   }
 
-  /** Each run of the cron: begins what is due. */
+  /** Called on each cron run: starts scheduled and automatic rewrites. */
   cron(): void {
     if (this.mustWait) return;
     if (this.isScheduled) {
@@ -178,13 +181,13 @@ export class AofRewriter {
     this.start();
   }
 
-  // ---- beginning
+  // ---- starting
 
   private get mustWait(): boolean {
     return this.isRunning || this.parts.base.isBusy || this.parts.isInUnit();
   }
 
-  /** By how many percent the log has grown, if that is reason to rewrite it. */
+  /** The AOF's growth in percent, if it calls for an automatic rewrite. */
   private growth(): number | undefined {
     const { aof, config } = this.parts;
     const percentage = config.values['auto-aof-rewrite-percentage'];
@@ -216,7 +219,7 @@ export class AofRewriter {
     return true;
   }
 
-  /** @returns whether it is under way; if not, the log says why */
+  /** @returns whether the rewrite has started. Errors are logged. */
   private start(): boolean {
     const { aof, base, clock } = this.parts;
     if (base.isBusy) return false;
@@ -231,7 +234,7 @@ export class AofRewriter {
     return this.isRunning;
   }
 
-  /** What is appended goes to another file now, or nothing has changed. */
+  /** Called when the switch to a new incr file has succeeded or failed. */
   private turned(hasBegun: boolean): void {
     this.phase = 'none';
     const answer = hasBegun ? this.startBase() : 'failed';
@@ -271,7 +274,7 @@ export class AofRewriter {
     }
   }
 
-  // ---- ending
+  // ---- finishing
 
   private ended(format: BaseFormat, outcome: BaseOutcome): void {
     const { aof, files, log } = this.parts;

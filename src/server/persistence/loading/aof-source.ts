@@ -1,13 +1,11 @@
 /**
- * An append-only log as something to be loaded (loading.ts): its files are read by AofLoad, its commands
- * run (replay.ts) for a client that has no connection.
+ * The AOF as a `LoadSource` (loading.ts). AofLoad reads its files, and aof/replay.ts executes the
+ * commands for a client without a connection.
  *
- * Commands between MULTI and EXEC run as they come: nobody can see the data meanwhile, and of a
- * transaction that a file breaks off in AofLoad gives nothing. Commands are not checked again (they were
- * when they were new), and their replies are dropped; a command that answers with an error now is a bug
- * somewhere, and is reported.
- *
- * Source: loadSingleAppendOnlyFile and afterErrorReply in Redis 7.2.
+ * Commands between MULTI and EXEC run as they are read: clients cannot see the data meanwhile, and
+ * AofLoad returns nothing of a truncated transaction. Commands are not checked again, and their
+ * replies are discarded. An error reply indicates a bug, and is reported.
+ * Source: `loadSingleAppendOnlyFile` and `afterErrorReply` in Redis 7.2.
  */
 import type { PreambleReader } from '../../../persistence/aof/file-reader.js';
 import { AofLoad, type LoadResult } from '../../../persistence/aof/load.js';
@@ -31,46 +29,49 @@ export interface AofLoadingParts {
   readonly commands: CommandTable;
   readonly replay: AofReplay;
   scripts(): ReplayedScripts;
-  /** A client without a connection. */
+  /** Creates a client without a connection. */
   makeClient(): Client;
-  /** Has a client forget the transaction that it is in. */
+  /** Discards a client's open transaction. */
   dropTransaction(client: Client): void;
-  /** A command has answered with an error: the server may be told to end then. */
+  /** A command has replied with an error. Depending on the configuration, the server exits. */
   onUnexpectedError(command: string): void;
 }
 
-/** Scripts that a log runs: one that takes its time is left, so that others are served. */
+/**
+ * Resumes scripts from the AOF. A long one is suspended between slices, so that clients still get
+ * replies.
+ */
 export interface ReplayedScripts {
   readonly isReplayLeft: boolean;
   resumeReplay(call: Call): void;
 }
 
-/** The files of a log, as they were found. */
+/** The AOF's files as found on disk. */
 export interface AofOnDisk {
   readonly files: Disk;
   readonly store: ManifestStore;
   readonly manifest: Manifest;
-  /** When it was last changed before the start, Unix ms; 0: there is none. */
+  /** When the AOF was last changed before startup, in Unix ms; 0 if there is none. */
   readonly changedMs: number;
 }
 
-/** So many commands make a piece. */
+/** Maximum commands per step. */
 const COMMANDS = 128;
-/** Of an error, so much is logged. */
+/** Maximum logged length of an error. */
 const ERROR_SHOWN = 4096;
 
 export class AofSource implements LoadSource {
   itemsRead = 0;
-  /** Changes that its commands have made so far. */
+  /** Number of changes that the replayed commands have made. */
   changes = 0;
   private readonly load: AofLoad;
   private intake: RdbIntake | undefined = undefined;
   private readonly client: Client;
-  /** The commands of a file that were parsed together: they are looked up, and warmed, together. */
+  /** The commands that were parsed together, which are also looked up and prefetched together. */
   private batch: Batch<AofReader> | undefined = undefined;
-  /** A command whose script was left. */
+  /** The command whose script is suspended. */
   private left: RegisteredCommand | undefined = undefined;
-  /** Why it can't be loaded: the last warning. */
+  /** The reason for a failure: the last warning logged. */
   private reason = '';
 
   constructor(
@@ -79,7 +80,7 @@ export class AofSource implements LoadSource {
   ) {
     const { config, clock } = parts.rdb;
     this.client = parts.makeClient();
-    // As a master's, its commands were allowed once and must be obeyed.
+    // Like a master's commands, these were already accepted once and must not be refused.
     this.client.flags |= ClientFlag.Master;
     this.load = new AofLoad({
       files,
@@ -96,12 +97,12 @@ export class AofSource implements LoadSource {
     return this.load.sizes.total;
   }
 
-  /** Bytes of the base file, from which the log's growth is reckoned. */
+  /** Size of the base file, from which the AOF's growth is measured. */
   get baseBytes(): number {
     return this.load.sizes.base;
   }
 
-  /** Where the data are in a history that replicas share, if the log says so. */
+  /** The replication ID and offset recorded at the end of the AOF, if any. */
   get place(): StreamPosition | undefined {
     return this.load.place;
   }
@@ -179,7 +180,9 @@ export class AofSource implements LoadSource {
     this.client.db = this.parts.rdb.keyspace.databases[0]!;
   }
 
-  /** RDB data of a log keep keys that are due: the commands behind count on them. */
+  /**
+   * Expired keys in the AOF's RDB data are loaded too, because later commands may depend on them.
+   */
   private newPreamble(totalBytes: number): PreambleReader {
     const intake = new RdbIntake(this.parts.rdb, {
       totalBytes,
@@ -220,7 +223,7 @@ export class AofSource implements LoadSource {
     this.finishCommand(command, parts.replay.run(client, command, args));
   }
 
-  /** Goes on with a script. */
+  /** Resumes a suspended script. */
   private resume(command: RegisteredCommand): void {
     const { batch, client, parts } = this;
     const resume = (call: Call) => parts.scripts().resumeReplay(call);
@@ -230,7 +233,7 @@ export class AofSource implements LoadSource {
   private finishCommand(command: RegisteredCommand, error: string | undefined): void {
     this.left = this.parts.scripts().isReplayLeft ? command : undefined;
     if (error === undefined) return;
-    // The commands that follow would change another database.
+    // A failed SELECT is fatal, since the following commands would change the wrong database.
     if (command.fullName === 'select')
       this.fail(
         `SELECT ${this.batch!.args.text(1)} fails (${error}) reading the append only file ` +
@@ -259,7 +262,7 @@ export class AofSource implements LoadSource {
   }
 }
 
-/** Reads RDB data, and says in the log when they are done. */
+/** Reads RDB data, and logs its completion or error. */
 class LoggedPreamble implements PreambleReader {
   constructor(
     private readonly intake: RdbIntake,

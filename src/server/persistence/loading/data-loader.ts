@@ -1,9 +1,9 @@
 /**
- * What is loaded: at the start the append-only log if `appendonly` is on, else the RDB file; and either of
- * them anew, for tests (DEBUG RELOAD, DEBUG LOADAOF).
+ * Decides what to load. At startup that is the AOF if `appendonly` is on, and otherwise the RDB
+ * file. DEBUG RELOAD and DEBUG LOADAOF load them again. Redis: `loadDataFromDisk`.
  *
- * Where `appendonly` is on and there is an RDB file but no log yet, the log begins with that file
- * (first-base.ts). Redis begins with an empty one, and with the next save the data are gone.
+ * If `appendonly` is on and there is an RDB file but no AOF yet, the AOF is created from that file
+ * (aof/first-base.ts). Redis starts empty in that case, and its next save destroys the data.
  */
 import { join } from 'node:path';
 import { AofError } from '../../../persistence/aof/aof-error.js';
@@ -20,14 +20,14 @@ import { leftOutText } from './left-out.js';
 import type { Loading, LoadOutcome, LoadSource } from './loading.js';
 import { openRdbFile } from './rdb-source.js';
 
-/** The writing of the append-only log, as far as loading is concerned. */
+/** The AOF operations that loading needs. */
 export interface AofToLoad {
   readonly files: Disk;
-  /** Writes all that is due, before the files are read again. */
+  /** Flushes pending commands before the files are read again. */
   flush(): void;
   /**
-   * All keys are there: from now on the log is written.
-   * @returns what is wrong, if anything; it is in the log
+   * Opens the AOF for appending, once the data set is loaded.
+   * @returns an error message, which has already been logged, or undefined
    */
   begin(manifest: Manifest, sizes: PartSizes): string | undefined;
 }
@@ -36,9 +36,9 @@ export interface DataLoaderParts extends AofLoadingParts {
   readonly loading: Loading;
   readonly aof: AofToLoad;
   history(): LoadedHistory;
-  /** The log has made so many changes, which are in no RDB file. */
+  /** Counts the changes replayed from the AOF as unsaved, since no RDB file has them. */
   countChanges(changes: number): void;
-  /** All keys are those of the log: nothing has changed since. */
+  /** Resets the count of unsaved changes. */
   forgetChanges(): void;
 }
 
@@ -48,11 +48,11 @@ interface Failure {
 
 const NAME_TAKEN: ReadonlySet<string> = new Set(['ENOTDIR', 'EISDIR']);
 
-/** The data can't be loaded, and so there is nothing to serve. */
+/** The data cannot be loaded, so the server cannot start. */
 export class LoadError extends Error {
   constructor(
     reason: string,
-    /** What the log is to end with; the rest is in it. */
+    /** The final message for the server log. The details have already been logged. */
     readonly lastWords: string | undefined,
   ) {
     super(reason);
@@ -67,8 +67,8 @@ export class DataLoader implements LoadingApi {
   }
 
   /**
-   * Loads what there is, while clients are answered, and has the log written from then on.
-   * @returns whether it has come to its end: it may have been stopped
+   * Loads the data while the server answers clients, and then opens the AOF if it is enabled.
+   * @returns false if a shutdown interrupted the load
    * @throws LoadError
    */
   async load(): Promise<boolean> {
@@ -84,7 +84,7 @@ export class DataLoader implements LoadingApi {
 
   private async findAndLoad(): Promise<boolean> {
     const { config } = this.parts.rdb;
-    // A manifest that is damaged is told of though the log may not be wanted now.
+    // A corrupt manifest is reported even if the AOF is disabled.
     const onDisk = this.find(config.values.appendonly);
     if (!('manifest' in onDisk)) throw new LoadError(onDisk.reason, undefined);
     const rdbMs = onDisk.files.changedMs(this.rdbPath);
@@ -124,7 +124,7 @@ export class DataLoader implements LoadingApi {
     return this.reload(new AofSource(this.parts, onDisk), mayWait, ['loaded', 'nothing']);
   }
 
-  /** @returns whether it has ended in one of these ways */
+  /** @returns whether the outcome is one of `good` */
   private reload(
     source: LoadSource,
     mayWait: boolean,
@@ -156,7 +156,7 @@ export class DataLoader implements LoadingApi {
     return this.openAof(onDisk.manifest, source.totalBytes, source.baseBytes) ?? outcome;
   }
 
-  /** There is no log yet: it begins with what the RDB file holds. */
+  /** Creates the AOF, from the RDB file if there is one. */
   private async createAof({ files, manifest, store }: AofOnDisk): Promise<LoadOutcome | undefined> {
     const { loading, rdb } = this.parts;
     const base = new FirstBase(files, store, this.rdbPath, manifest);
@@ -171,15 +171,16 @@ export class DataLoader implements LoadingApi {
     return this.openAof(base.manifest, base.size, base.size) ?? outcome;
   }
 
-  /** From now on the log is written. @returns what is wrong, if anything */
+  /** Opens the AOF for appending. @returns the failure, if any */
   private openAof(manifest: Manifest, total: number, base: number): LoadOutcome | undefined {
     const reason = this.parts.aof.begin(manifest, { total, base });
     return reason === undefined ? undefined : { kind: 'failed', reason };
   }
 
   /**
-   * Looks for the log's files.
-   * @param upgrades whether one of a Redis before 7.0 is to be moved to where it belongs
+   * Finds the AOF's files.
+   * @param upgrades whether the AOF will be used: completes an interrupted switch, moves a pre-7.0
+   *   file into the AOF directory, and refuses orphaned files
    */
   private find(upgrades: boolean): AofOnDisk | Failure {
     const { log: server, config } = this.parts.rdb;
@@ -207,7 +208,8 @@ export class DataLoader implements LoadingApi {
       const reason = fileErrorText(error);
       if (reason === undefined) throw error;
       server.warning(reason);
-      // Something else has the AOF's name. That hides no data from a server which keeps no AOF.
+      // The AOF's path is taken by the wrong kind of file. That hides no data from a server without
+      // an AOF.
       const isHarmless = !upgrades && NAME_TAKEN.has((error as NodeJS.ErrnoException).code!);
       return isHarmless ? { files, store, manifest: Manifest.EMPTY, changedMs: 0 } : { reason };
     }

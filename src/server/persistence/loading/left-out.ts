@@ -1,23 +1,23 @@
 /**
- * What the log says where there are a dump and an append-only log, and the one that was not loaded is the
- * newer: a backup was brought back, say, or the log was on and is no longer asked for. The next save, or
- * rewrite, replaces it, so whoever wants it has to know at once.
+ * The startup warning for when the RDB file or AOF that was not loaded is newer than the one that
+ * was: for example, a backup has been restored, or `appendonly` has been turned off. The next save
+ * or rewrite would replace that file, so the operator must be told at once.
  */
 
 export interface FoundData {
   /** `dbfilename` */
   readonly rdbFile: string;
-  /** The log's folder; or its file, if it is one of a Redis before 7.0. */
+  /** The AOF directory, or the single file of Redis before 7.0. */
   readonly aof: string;
-  /** When each was last changed, Unix ms; 0: it isn't there. */
+  /** When each was last changed, in Unix ms; 0 if it does not exist. */
   readonly rdbMs: number;
   readonly aofMs: number;
 }
 
-/** File systems and copying programs may be so far apart. */
+/** Tolerance for the timestamp granularity of file systems and copy tools. */
 const SAME_TIME_MS = 2000;
 
-/** @param appendonly whether it is the log that was loaded @returns undefined: there is nothing to say */
+/** @param appendonly whether the AOF was loaded @returns undefined if no warning is needed */
 export function leftOutText(appendonly: boolean, found: FoundData): string | undefined {
   const { rdbFile, rdbMs, aof, aofMs } = found;
   if (appendonly) {

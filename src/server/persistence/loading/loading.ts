@@ -1,17 +1,18 @@
 /**
- * Loads data while clients are connected: a slice, a turn of the event loop for the others, a slice …
+ * Loads data in slices, and serves connected clients in between.
  *
- *     slice ≤ 2 ms        turn                slice              turn
- *     pieces of a file -> PING, INFO, … -> pieces of a file -> -LOADING … -> …   -> the data are there
+ *     slice ≤ 2 ms          turn               slice                turn
+ *     part of the file ──> PING, INFO, … ──> part of the file ──> -LOADING … ──> … ──> loaded
  *
- * Redis serves its clients after every 2 MB (`loading-process-events-interval-bytes`), which takes it
- * 50 ms; here the clock decides, and the directive only may ask for more. Meanwhile a bit of the gate is
- * set: commands without the flag `loading` are refused. Neither the cron runs nor does a key expire.
+ * Redis serves clients after every 2 MB (`loading-process-events-interval-bytes`), which takes it
+ * 50 ms. Here the clock ends a slice, and the directive can only make slices shorter. During a
+ * load, a gate bit refuses commands without the `loading` flag, the cron does not run, and no key
+ * expires.
  *
- * `runNow` does the same at one go, while everything else waits: for a client that must not wait.
+ * `runNow` loads without yielding, for callers that cannot block their client.
  *
- * What is loaded is the source's business (loading-rdb.ts, loading-aof.ts): it works in pieces of about
- * 0.3 ms and writes into the log what is wrong.
+ * A `LoadSource` (rdb-source.ts, aof-source.ts) does the actual work, in steps of about 0.3 ms, and
+ * logs its own errors.
  */
 import { DOUBLE_FIELD } from '../../../datastructs/double-field.js';
 import { SLICE_US } from '../../../datastructs/slice-lengths.js';
@@ -24,36 +25,36 @@ export type LoadOutcome =
   /** There is nothing to load. */
   | { readonly kind: 'nothing' }
   /**
-   * It can't be loaded; what is wrong is in the log, and here in one sentence. If the server ends for
-   * that, the log is to end with `lastWords`.
+   * The details have been logged, and `reason` summarizes them. If the server exits as a result,
+   * `lastWords` is its final log message.
    */
   | { readonly kind: 'failed'; readonly reason: string; readonly lastWords?: string };
 
-/** Something that is loaded piece by piece. */
+/** Data that can be loaded in small steps. */
 export interface LoadSource {
-  /** Bytes in all; 0: not known. */
+  /** Total size, or 0 if unknown. */
   readonly totalBytes: number;
   readonly bytesRead: number;
-  /** Keys, or commands, so far. */
+  /** Keys or commands read so far. */
   readonly itemsRead: number;
-  /** What its RDB data have brought so far. */
+  /** Keys loaded from RDB data so far, and expired keys skipped. */
   readonly keysLoaded: number;
   readonly keysExpired: number;
-  /** Memory that the data took where they were saved, in bytes; 0: not known. */
+  /** Memory use of the server that saved the data (AUX field `used-mem`), or 0 if unknown. */
   readonly usedMemory: number;
-  /** Whether it is loaded beside data that clients go on being served from. */
+  /** Whether it loads into spare databases while clients are served from the old ones. */
   readonly isBeside?: boolean;
-  /** Of a source whose bytes come by and by: whether there are none now … */
+  /** For a source that is fed from a socket: whether it has no bytes at the moment. */
   readonly isWaiting?: boolean;
-  /** … and who is to be told when there are. */
+  /** Set by the loader; the source calls it when more bytes arrive. */
   onBytes?: () => void;
   /**
-   * Does a piece of the work.
-   * @param maxBytes of the file, about
-   * @returns undefined: there is more to do
+   * Does one step.
+   * @param maxBytes approximately how much input to read
+   * @returns undefined if there is more to do
    */
   step(maxBytes: number): LoadOutcome | undefined;
-  /** Ends it, however far it has come. */
+  /** Releases the source, whether or not it is complete. */
   close(): void;
 }
 
@@ -61,42 +62,44 @@ export interface LoadingParts {
   readonly clock: Clock;
   readonly config: Config;
   /**
-   * A load begins or has ended: commands are to be refused, or no longer.
-   * @param isBeside whether there are other data to serve meanwhile
+   * Called when a load starts or ends, to refuse or allow commands.
+   * @param isBeside whether the old data is served meanwhile
    */
   onActive(isActive: boolean, isBeside: boolean): void;
-  /** Called between two slices: what is due is to be sent. */
+  /** Called between slices, to send pending replies. */
   sendPending(): void;
-  /** Called now and then, for statistics of memory. */
+  /** Called periodically, to update memory statistics. */
   sample(): void;
-  /** Why V8's heap can take no more, which it has logged; undefined: it can. */
+  /** An error message, already logged, if V8's heap is too full to continue. */
   heapFailure(): string | undefined;
 }
 
-/** Of a file at a time, in bytes: a third of a millisecond's work. */
+/** Input bytes per step: about a third of a millisecond of work. */
 const PIECE_BYTES = 32 * 1024;
-/** Pauses (`key-load-delay`) are made when they add up to so much, in microseconds. */
+/**
+ * `key-load-delay` is accumulated until it reaches this many microseconds, and then slept at once.
+ */
 const PAUSE_MICROS = 1000;
 const SAMPLE_MICROS = 100_000;
 
 export class Loading {
-  /** Whether a load is under way. */
+  /** Whether a load is running. */
   isActive = false;
   /** When the last load began, Unix ms. */
   startedMs = DOUBLE_FIELD;
-  /** The same by the monotonic clock. */
+  /** The same in monotonic time. */
   private beganMs = DOUBLE_FIELD;
-  /** Told how far a load has come, from 0 to 1. */
+  /** Reports progress, from 0 to 1. */
   onProgress: ((fraction: number) => void) | undefined = undefined;
 
   private source: LoadSource | undefined = undefined;
   private counts = { loaded: 0, expired: 0 };
-  /** Pauses that are due, in microseconds. */
+  /** Accumulated `key-load-delay`, in microseconds. */
   private owed = DOUBLE_FIELD;
   private sampledUs = DOUBLE_FIELD;
   private isStopped = false;
   private timer: TimerHandle | undefined = undefined;
-  /** Goes on at once, where the next slice waits. */
+  /** Ends the wait before the next slice early. */
   private wake: () => void = () => {};
 
   constructor(private readonly parts: LoadingParts) {
@@ -107,8 +110,8 @@ export class Loading {
   }
 
   /**
-   * Loads in slices, the first of them at once: what is small needs no other.
-   * @returns the outcome, or a promise of it; undefined if it was stopped
+   * Loads in slices. The first runs synchronously, which is enough for small data.
+   * @returns the outcome or a promise of it, which resolves to undefined if the load was stopped
    */
   run(source: LoadSource): LoadOutcome | Promise<LoadOutcome | undefined> {
     this.begin(source);
@@ -139,7 +142,7 @@ export class Loading {
     }
   }
 
-  /** Loads while everything else waits. */
+  /** Loads synchronously, blocking the server. */
   runNow(source: LoadSource): LoadOutcome {
     this.begin(source);
     try {
@@ -153,15 +156,15 @@ export class Loading {
     }
   }
 
-  /** Has the load that is under way go no further: the server stops. */
+  /** Aborts the running load at shutdown. */
   stop(): void {
     this.isStopped = true;
     this.wake();
   }
 
-  // ---- facts for INFO
+  // ---- for INFO
 
-  /** Whether clients are served from other data meanwhile. */
+  /** Whether clients are served from the old data meanwhile. */
   get isBeside(): boolean {
     return this.source?.isBeside ?? false;
   }
@@ -182,7 +185,10 @@ export class Loading {
     return this.source?.usedMemory ?? 0;
   }
 
-  /** Keys that the last load of RDB data has brought, and those that were due and left out. */
+  /**
+   * Keys loaded from RDB data by the current or last load. `keysExpired` counts the skipped expired
+   * keys.
+   */
   get keysLoaded(): number {
     return this.source?.keysLoaded ?? this.counts.loaded;
   }
@@ -242,7 +248,9 @@ export class Loading {
     if (source.totalBytes > 0) this.onProgress?.(source.bytesRead / source.totalBytes);
   }
 
-  /** Lets the event loop serve others, and waits if there is nothing to load yet, or a pause is due. */
+  /**
+   * Yields to the event loop. Also waits for more input, or for an accumulated `key-load-delay`.
+   */
   private nextTurn(source: LoadSource): Promise<void> {
     return new Promise((resolve) => {
       if (source.isWaiting === true) {
@@ -272,7 +280,7 @@ export class Loading {
   }
 }
 
-/** Microseconds per key of `key-load-delay`: of a negative value's one in n keys, one each. */
+/** `key-load-delay` in microseconds per key. A setting of -n means 1 µs per n keys. */
 function pauseMicros(setting: number): number {
   return setting >= 0 ? setting : -1 / setting;
 }

@@ -1,6 +1,6 @@
 /**
- * An RDB file as something to be loaded (loading.ts), and what the log says of RDB data, wherever they
- * come from: a file, the base of an append-only log, a master.
+ * An RDB file as a `LoadSource` (loading.ts). RdbIntake holds the options and log messages that all
+ * RDB loads share, whether from a file, an AOF base file or a master.
  */
 import { isLfuPolicy } from '../../../keyspace/access-clock.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
@@ -28,39 +28,41 @@ export interface RdbLoadParts {
   readonly keyspace: Pick<Keyspace, 'databases'>;
   readonly log: Log;
   readonly moduleLoaders: ModuleLoaders;
-  /** Whether checksums are looked at at all (DEBUG SET-SKIP-CHECKSUM-VALIDATION). */
+  /** Whether DEBUG SET-SKIP-CHECKSUM-VALIDATION is on. */
   skipsChecksums(): boolean;
   /**
-   * Takes in a library of functions.
-   * @param replaces whether it may take the place of one of its name
-   * @returns what is wrong with it, if anything
+   * Loads a function library.
+   * @param replaces whether it may replace a library of the same name
+   * @returns an error message, if any
    */
   loadFunctions(code: Buffer, replaces: boolean): string | undefined;
-  /** Gets what modules have written besides keys. */
+  /** Receives the modules' auxiliary data. */
   readonly moduleKeep: Pick<ModuleKeep, 'add'>;
 }
 
 export interface RdbLoadOptions {
-  /** Bytes of the data, if known. */
+  /** The size of the data, if known. */
   readonly totalBytes?: number;
-  /** Whether keys that are due come in too. */
+  /** Whether to load expired keys too. */
   readonly keepsExpired: boolean;
-  /** Whether keys of the file take the place of those that are there, and libraries too. */
+  /** Whether the file's keys and libraries replace existing ones. */
   readonly replaces: boolean;
-  /** Told of the place in a history that the data are of. */
+  /** Receives the replication ID and offset stored in the data. */
   readonly history?: LoadedHistory;
 }
 
-/** So many of the keys without members are named in the log. */
+/** Maximum number of skipped empty keys that are logged by name. */
 const EMPTY_KEYS_LOGGED = 10;
 const MIB = 1024 * 1024;
 
-/** RDB data on their way into the keyspace, as the configuration wants it. */
+/**
+ * An RdbReader set up from the server's configuration, with handlers for AUX fields and warnings.
+ */
 export class RdbIntake {
   readonly reader: RdbReader;
-  /** Memory that the data took where they were saved, in bytes; 0: not known. */
+  /** Memory use of the server that saved the data (AUX field `used-mem`), or 0 if unknown. */
   usedMemory = 0;
-  /** The place in a history that the data say they are of; without an id: of none. */
+  /** The replication position from the AUX fields. The ID is empty if there is none. */
   position: StreamPosition = { id: '', offset: 0, db: 0 };
   private empty = 0;
   private readonly unreadTypes = new Set<string>();
@@ -95,7 +97,10 @@ export class RdbIntake {
     this.reader = new RdbReader(readerOptions);
   }
 
-  /** All is in: says so in the log. */
+  /**
+   * Finishes a successful load: logs it, and passes on the module data and the replication
+   * position.
+   */
   done(): void {
     const { keys, expired } = this.reader;
     const skipped = this.empty > 0 ? `, empty keys skipped: ${this.empty}` : '';
@@ -116,7 +121,7 @@ export class RdbIntake {
   }
 
   private repaired(key: Uint8Array, group: Uint8Array, orphans: number): void {
-    // The data are no longer exactly those of that offset.
+    // The repaired data no longer matches the saved replication offset.
     this.position = { ...this.position, id: '' };
     this.parts.log.warning(
       `Repaired the pending list of group ${quoteBytes(group)} of stream ${quoteBytes(key)}. Entries that were ` +
@@ -129,7 +134,7 @@ export class RdbIntake {
     if (this.position.id !== '') this.options.history?.isAt(this.position);
   }
 
-  /** Notes stand in front of all keys. */
+  /** AUX fields precede the keys, so the replication position is already known here. */
   private tellExpired(db: number, key: Buffer): void {
     this.tellPlace();
     this.options.history?.lacks(db, key);
@@ -169,7 +174,7 @@ export class RdbIntake {
 
 const QUIET_NOTES = new Set(['lua', 'redis-bits']);
 
-/** Where a fault is, of which key, and why: in one sentence. */
+/** A fault's offset, key and reason, on one line. */
 export function describeFault({ isTornStream, key, offset, reason }: RdbFault): string {
   const whose = key === undefined ? '' : ` (key ${quoteBytes(key)})`;
   return `offset ${offset}${whose} -> ${reason}${isTornStream ? `. ${TORN_STREAM_ADVICE}` : ''}`;
@@ -179,7 +184,10 @@ export interface RdbFileOptions {
   /** As in RdbLoadOptions. */
   readonly replaces?: boolean;
   readonly keepsExpired?: boolean;
-  /** Gets a copy of the file. Keys that are due come in then, as they will with the copy. */
+  /**
+   * Receives a copy of the file. Expired keys are then loaded too, as they will be from that base
+   * file.
+   */
   readonly base?: FirstBase;
   /** As in RdbLoadOptions. */
   readonly history?: LoadedHistory;
@@ -192,11 +200,11 @@ export class RdbFileLoad implements LoadSource {
   private readonly base: FirstBase | undefined;
   private readonly fd: number;
   private readonly began: number;
-  /** Where the next bytes are read. */
+  /** File offset of the next read. */
   private position = 0;
   private chunk = Buffer.alloc(0);
 
-  /** @throws what Node throws: there is no such file, or it can't be opened */
+  /** @throws the file system's error if the file cannot be opened */
   constructor(
     private readonly parts: RdbLoadParts,
     private readonly path: string,
@@ -260,7 +268,7 @@ export class RdbFileLoad implements LoadSource {
     this.base?.close();
   }
 
-  /** What stands behind the data would be taken for commands in a log. */
+  /** Copies only the RDB data: the AOF loader would take any trailing bytes for commands. */
   private copy(base: FirstBase, chunk: Uint8Array, isDone: boolean): LoadOutcome | undefined {
     try {
       base.write(isDone ? chunk.subarray(0, this.bytesRead - base.size) : chunk);
@@ -285,7 +293,7 @@ export class RdbFileLoad implements LoadSource {
     const { log } = this.parts;
     const what = describeFault(fault);
     log.warning(`Internal error in RDB reading ${what}`);
-    // As the check tools have it: people look for that.
+    // The same lines as the check tools print, which users search for.
     log.warning('--- RDB ERROR DETECTED ---');
     log.warning(`[offset ${fault.offset}] ${fault.reason}`);
     if (fault.key !== undefined)
@@ -297,7 +305,10 @@ export class RdbFileLoad implements LoadSource {
   }
 }
 
-/** What loading the RDB file at `path` begins with. */
+/**
+ * Opens the RDB file at `path`. @returns a source, or the outcome if the file is missing or
+ * unreadable
+ */
 export function openRdbFile(
   parts: RdbLoadParts,
   path: string,

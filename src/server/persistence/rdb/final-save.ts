@@ -1,9 +1,9 @@
 /**
- * The last save before the server ends, in slices: clients wait meanwhile, but signals are heard (a second
- * SIGINT ends the process at once), and a person at a terminal sees how far it has come.
+ * The RDB save at shutdown. It runs in slices: clients wait, but signals are still handled (a
+ * second SIGINT exits at once), and a terminal shows the progress.
  *
- * It is a snapshot like any other, but written in this process: its temporary file bears this process's
- * number, and there is nothing that a worker's start would be worth.
+ * It is a normal snapshot, but written by this process, since starting a worker would gain nothing.
+ * The temporary file therefore has this process's PID in its name.
  */
 
 import { SLICE_US } from '../../../datastructs/slice-lengths.js';
@@ -18,21 +18,24 @@ import { type RdbSettingsParts, rdbFormat } from './settings.js';
 
 export interface FinalSaveParts extends RdbSettingsParts {
   readonly disk: Disk;
-  /** The file has been replaced. */
+  /** Called after the RDB file has been replaced. */
   onSaved(): void;
 }
 
-/** Pauses (`rdb-key-save-delay`) are made when they add up to so much, in microseconds. */
+/**
+ * `rdb-key-save-delay` is accumulated until it reaches this many microseconds, and then slept at
+ * once.
+ */
 const PAUSE_MICROS = 1000;
 
 export class FinalSave {
-  /** Told how far it has come, from 0 to 1. */
+  /** Reports progress, from 0 to 1. */
   onProgress: ((fraction: number) => void) | undefined = undefined;
   private worker: SaveWorker | undefined = undefined;
 
   constructor(private readonly parts: FinalSaveParts) {}
 
-  /** @returns whether it was possible; if not, the log says why */
+  /** @returns whether the save succeeded. A failure is logged. */
   async run(): Promise<boolean> {
     const { config, log } = this.parts;
     const { dbfilename, dir } = config.values;
@@ -50,7 +53,7 @@ export class FinalSave {
     return false;
   }
 
-  /** Removes what was written: it will not be gone on with. */
+  /** Cancels the save and deletes its temporary file. */
   abandon(): void {
     this.worker?.abandon();
     this.worker = undefined;
@@ -106,7 +109,10 @@ export class FinalSave {
     }
   }
 
-  /** Lets the event loop turn, and waits if so much is owed. @returns for how long it has waited */
+  /**
+   * Yields to the event loop, and sleeps if `micros` is long enough. @returns the microseconds
+   * slept
+   */
   private pause(micros: number): Promise<number> {
     const { clock } = this.parts;
     const began = clock.monotonicNow();
@@ -119,7 +125,7 @@ export class FinalSave {
 
 class WorkerSink implements SnapshotSink {
   readonly isFull = false;
-  /** Set in the end. */
+  /** Set when the snapshot has ended. */
   answer: SaveAnswer | undefined = undefined;
 
   constructor(private readonly worker: SaveWorker) {}

@@ -1,12 +1,14 @@
-/** Why an RDB file could not be written, in Redis's words. */
+/** Redis's log messages for a failed RDB save. */
 import type { SaveStep } from '../../../persistence/snapshot/frames.js';
 
-/** What Redis calls the steps that fail alike. */
+/** Redis's names for the steps that share one message. */
 const OPERATIONS = { write: 'rdbSaveRio', fsync: 'fsync', close: 'fclose' } as const;
 
 /**
- * @param why in the system's words @param temporary the file's name @param name that it was to get
- * @param directory of both
+ * @param why the system error text
+ * @param temporary the temporary file name
+ * @param name the final file name
+ * @param directory the directory of both
  */
 export function saveErrorText(
   step: SaveStep,

@@ -1,10 +1,10 @@
 /**
- * dump.rdb: saved when asked (SAVE, BGSAVE), when enough has changed (`save`), and how that went.
+ * Saves dump.rdb on request (SAVE, BGSAVE) and at save points (`save`), and tracks the status for
+ * INFO.
  *
- * Changes are counted by commands and only grow; those of before the last save that went well are
- * `savedDirty`. A save in the background covers what had changed at its cut.
- *
- * Source: what Redis 7.2 does in rdbSaveBackground, backgroundSaveDoneHandler and serverCron.
+ * The `dirty` counter only grows. `savedDirty` is its value as of the last successful save, which
+ * for a background save means at its cut.
+ * Source: `rdbSaveBackground`, `backgroundSaveDoneHandler` and `serverCron` in Redis 7.2.
  */
 import { basename, join } from 'node:path';
 import type { Disk } from '../../../persistence/disk.js';
@@ -14,38 +14,38 @@ import { SIGUSR1, type SnapshotEnd, type Snapshots } from '../snapshots.js';
 import { saveErrorText } from './save-errors.js';
 import { type RdbSettingsParts, rdbFormat, rdbSettings, replicaRdb } from './settings.js';
 
-/** After a save that has failed, the next by a save point is not before so many seconds. */
+/** Minimum delay before a save point retries a failed save. */
 const RETRY_DELAY_SECONDS = 5;
 const TEMPORARY = ['temp-', '.rdb'] as const;
 
 export interface RdbSavesParts extends RdbSettingsParts {
   readonly disk: Disk;
   readonly snapshots: Snapshots;
-  /** Changes made so far by all commands. */
+  /** Total number of changes since startup. */
   dirty(): number;
-  /** Told when the state may have changed that decides whether writes are refused. */
+  /** Called when `refusesWrites` may have changed. */
   onStatus(): void;
-  /** The file has been replaced. */
+  /** Called after the RDB file has been replaced. */
   onSaved(): void;
 }
 
 export class RdbSaves {
-  /** When keys were last saved, or the server started; Unix ms. */
+  /** Time of the last successful save, or of startup, in Unix ms. */
   lastSaveMs: number;
-  /** The same by the monotonic clock. */
+  /** The same in monotonic time. */
   private savedAtMs: number;
-  /** Whether the last save in the background went well, and how long it took (-1: there was none). */
+  /** Whether the last background save succeeded, and its duration (-1 before the first). */
   isLastOk = true;
   lastSeconds = -1;
-  /** Saves that were begun (rdb_saves). */
+  /** Number of saves started (`rdb_saves`). */
   saves = 0;
-  /** Bytes that the last had to encode ahead (rdb_last_cow_size). */
+  /** Bytes that the last save encoded early (`rdb_last_cow_size`). */
   lastCopiedBytes = 0;
-  /** Whether one is to begin as soon as nothing else is under way. */
+  /** Whether a background save starts as soon as no other snapshot is running. */
   isScheduled = false;
-  /** Changes up to the last save. */
+  /** The `dirty` counter as of the last save. */
   private savedDirty = 0;
-  /** When it was last tried, in seconds of the monotonic clock. */
+  /** Monotonic time of the last attempt, in seconds. */
   private lastTry = 0;
 
   constructor(private readonly parts: RdbSavesParts) {
@@ -57,29 +57,29 @@ export class RdbSaves {
     return this.parts.dirty() - this.savedDirty;
   }
 
-  /** Whether one is under way; to replicas' sockets too, as Redis counts. */
+  /** Whether a background save is running. As in Redis, a diskless full sync counts too. */
   get isActive(): boolean {
     const { active } = this.parts.snapshots;
     return active === 'rdb' || active === 'sync';
   }
 
-  /** For how long one is under way, in seconds; -1: there is none. */
+  /** Seconds since the running save started; -1 if there is none. */
   get currentSeconds(): number {
     return this.isActive ? this.secondsSince(this.parts.snapshots.startedMs) : -1;
   }
 
-  /** Whether writes are to be refused, for what they change may not be kept. */
+  /** Whether `stop-writes-on-bgsave-error` is in effect. */
   get refusesWrites(): boolean {
     const { values } = this.parts.config;
     return !this.isLastOk && values['stop-writes-on-bgsave-error'] && values.save.length > 0;
   }
 
-  /** What is in memory now is what is on disk: it was loaded from there, say. */
+  /** Resets the count of unsaved changes, for example after the data set was loaded from disk. */
   forgetChanges(): void {
     this.savedDirty = this.parts.dirty();
   }
 
-  /** Saves while everything else waits. @returns whether that was possible */
+  /** SAVE: blocks the server. @returns whether it succeeded */
   save(): boolean {
     const { config, disk, keyspace, log } = this.parts;
     const { values } = config;
@@ -98,7 +98,11 @@ export class RdbSaves {
     return true;
   }
 
-  /** @param waits whether it may begin later, if it can't now @param inExec whether it must */
+  /**
+   * BGSAVE.
+   * @param waits whether to schedule the save if another snapshot is running (SCHEDULE)
+   * @param inExec whether it is called in a transaction, where it is always scheduled
+   */
   saveInBackground(waits: boolean, inExec: boolean): BackgroundSave {
     if (this.isActive) return 'saving already';
     if (this.parts.snapshots.active !== undefined || inExec) {
@@ -110,11 +114,12 @@ export class RdbSaves {
   }
 
   /**
-   * Saves all keys as they are now, to be sent to replicas. Nothing else may be under way.
-   * @param version of RDB: what they read
-   * @param isRdbFile whether the file becomes dump.rdb; if not, it is no save, and the caller removes it
-   * @param onEnd given the file's path; undefined: it could not be written
-   * @returns whether it has begun
+   * Starts a background save for a disk-based full sync. No other snapshot may be running.
+   * @param version the RDB version that the replicas read
+   * @param isRdbFile whether the file becomes dump.rdb. If not, it does not count as a save, and
+   *   the caller removes it.
+   * @param onEnd receives the file's path, or undefined on failure
+   * @returns whether it has started
    */
   saveForReplicas(
     version: number,
@@ -124,18 +129,21 @@ export class RdbSaves {
     return this.begin(replicaRdb(this.parts, version), onEnd, isRdbFile);
   }
 
-  /** Ends the one under way, if there is one. */
+  /** Cancels the running save, if any. */
   kill(): void {
     if (this.isActive) this.parts.snapshots.kill();
   }
 
-  /** All keys are gone (FLUSHALL): what is under way saves what nobody wants. */
+  /**
+   * After FLUSHALL: cancels a running save of the old data, and saves the empty data set if there
+   * are save points.
+   */
   flushed(): void {
     this.kill();
     if (this.parts.config.values.save.length > 0) this.save();
   }
 
-  /** The cron's part: save points, and what was scheduled. */
+  /** Called by the cron: starts scheduled saves, and checks the save points. */
   cron(): void {
     const { config, log, snapshots } = this.parts;
     if (snapshots.active !== undefined || !this.mayRetry()) return;
@@ -143,7 +151,7 @@ export class RdbSaves {
       if (this.begin()) this.isScheduled = false;
       return;
     }
-    // Nobody can write until a save goes well, so no save point will ever be reached.
+    // Retry regardless of the save points: with writes refused, none would ever be reached.
     if (this.refusesWrites) {
       log.notice('The last save has failed, and so writes are refused. Saving...');
       this.begin();
@@ -191,7 +199,7 @@ export class RdbSaves {
     return hasBegun;
   }
 
-  /** @param dirty changes at the cut */
+  /** @param dirty the `dirty` counter at the cut */
   private ended(end: SnapshotEnd, dirty: number): void {
     const { config, log } = this.parts;
     this.lastSeconds = this.secondsSince(end.startedMs);
@@ -221,7 +229,7 @@ export class RdbSaves {
     }
   }
 
-  /** @param dirty changes that are on disk */
+  /** @param dirty the `dirty` counter that the saved file reflects */
   private saved(dirty: number): void {
     const { clock } = this.parts;
     this.savedDirty = dirty;

@@ -1,4 +1,7 @@
-/** How RDB files are to be written, as the configuration and the moment have it. */
+/**
+ * Builds the settings for writing an RDB file from the configuration and the server's current
+ * state.
+ */
 import { isIdlePolicy, isLfuPolicy } from '../../../keyspace/access-clock.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { UsageField } from '../../../persistence/rdb/entry-encoder.js';
@@ -20,15 +23,15 @@ export interface RdbSettingsParts {
   readonly keyspace: Keyspace;
   readonly log: Log;
   usedBytes(): number;
-  /** The code of all libraries of functions. */
+  /** The source code of all function libraries. */
   functions(): readonly Uint8Array[];
-  /** What modules had written into the data that were loaded. */
+  /** Auxiliary data of modules. */
   moduleData(): readonly ModuleData[];
-  /** Where the data are in the history that replicas share; undefined: in none. */
+  /** The replication ID and offset of the data set, if it has valid ones. */
   position(): StreamPosition | undefined;
 }
 
-/** To be called at the cut. @param isAofBase whether the file begins an append-only file */
+/** Must be called at the cut. @param isAofBase whether the file is an AOF base file */
 export function rdbSettings(parts: RdbSettingsParts, isAofBase: boolean): SaveSettings {
   const { config, keyspace, log } = parts;
   const named = config.values['rdb-version'];
@@ -39,7 +42,7 @@ export function rdbSettings(parts: RdbSettingsParts, isAofBase: boolean): SaveSe
   return settingsOf(parts, version, isAofBase);
 }
 
-/** For a file that is sent to replicas. To be called at the cut. */
+/** The format for a disk-based full sync. Must be called at the cut. */
 export function replicaRdb(parts: RdbSettingsParts, version: number): RdbFormat {
   return new RdbFormat(settingsOf(parts, version, false));
 }
@@ -79,8 +82,9 @@ export function rdbFormat(parts: RdbSettingsParts, isAofBase: boolean): RdbForma
 }
 
 /**
- * For replicas, which read it while it is made. To be called at the cut.
- * @param version which they read @param part undefined: all data, with the functions
+ * The format for a diskless full sync. Must be called at the cut.
+ * @param version the RDB version that the replicas read
+ * @param part the replicas' filter; undefined for all keys and functions
  */
 export function streamedRdb(
   parts: RdbSettingsParts,
