@@ -1,19 +1,20 @@
 /**
- * Copies of many requests that are given up together: those of a transaction.
+ * Stores copies of many requests that are freed together: the queued commands of a transaction.
  *
- * Making a typed array costs more than running a command. So the copies share their bytes and tables,
- * a chunk at a time, and the last chunk is used again. Guarded by `npm run bench -- multi`.
+ * Creating a typed array costs more than running a command. The copies therefore share chunks of
+ * bytes and of argument tables, and the last chunk is reused after `clear`. Guarded by `npm run
+ * bench -- multi`.
  */
 import { copyBytes } from '../datastructs/memory/move-bytes.js';
 import { Args } from './args.js';
 
 const CHUNK_BYTES = 2048;
 const CHUNK_ARGS = 128;
-/** A request that takes more than this part of a chunk gets arrays of its own. */
+/** A request that needs more than this fraction of a chunk gets its own arrays. */
 const SHARED_PART = 1 / 4;
 
 export class ArgsStore {
-  /** Bytes of the arguments of all copies. */
+  /** The total size of the arguments of all copies. */
   bytes = 0;
   private buf = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   private offs = new Int32Array(CHUNK_ARGS);

@@ -1,14 +1,14 @@
 /**
- * The arguments of one request, as offsets and lengths over the bytes they came in.
+ * The arguments of one request, as offsets and lengths into the read buffer (zero copy).
  *
- * Nothing is decoded before a handler asks: `args.int(2)`, `args.is(3, 'EX')`, `args.text(1)`. An
- * Args object is a window on tables that the RequestReader fills: the next request moves the
- * window, and the next read overwrites the bytes. A handler that must keep arguments beyond its
- * call (a blocked client) takes `copy()`.
+ * Nothing is decoded until a handler asks: `args.int(2)`, `args.is(3, 'EX')`, `args.text(1)`. An
+ * Args object is a view of tables that the RequestReader fills. The next request moves the view,
+ * and the next read overwrites the bytes, so a handler that needs its arguments after it returns (a
+ * blocked client) must call `copy()`.
  *
- * Argument 0 is the command's name (1 is the subcommand's name of a container command).
+ * Argument 0 is the command name. In a container command, argument 1 is the subcommand name.
  *
- * Reading arguments allocates nothing, except `text`, `bytes`, `int64` and `copy`.
+ * Only the methods that return a string, buffer, bigint or Args allocate.
  */
 import { parseDouble } from '../text/double.js';
 import { parseInt64, parseInteger } from '../text/int64.js';
@@ -19,13 +19,13 @@ import type { ReplyError } from './reply-error.js';
 export class Args {
   /** The bytes that `off` points into. */
   buf: Buffer;
-  /** Offsets, lengths and key hashes (0: not yet computed) of all arguments of the batch. */
+  /** Offsets, lengths and key hashes (0 if not yet computed) of all arguments in the batch. */
   offs: Int32Array;
   lens: Int32Array;
   hashes: Int32Array;
-  /** Where this request's arguments begin in those tables. */
+  /** The index of this request's first argument in those tables. */
   base = 0;
-  /** How many there are, the command's name included. */
+  /** The number of arguments, including the command name. */
   count = 0;
 
   constructor(buf: Buffer, offs: Int32Array, lens: Int32Array, hashes: Int32Array) {
@@ -35,7 +35,7 @@ export class Args {
     this.hashes = hashes;
   }
 
-  /** Builds Args of their own from texts (latin1) or bytes: for scripts, tests and replay. */
+  /** Builds standalone Args from latin1 strings or bytes, for scripts, tests and replay. */
   static from(values: readonly (string | Uint8Array)[]): Args {
     const parts = values.map((v) => (typeof v === 'string' ? Buffer.from(v, 'latin1') : v));
     const args = new Args(
@@ -64,24 +64,24 @@ export class Args {
     return this.lens[this.base + i]!;
   }
 
-  /** Bytes from the begin of the first argument to the end of the last. */
+  /** Bytes from the start of the first argument to the end of the last. */
   get span(): number {
     const last = this.base + this.count - 1;
     return this.offs[last]! + this.lens[last]! - this.offs[this.base]!;
   }
 
-  /** Hash of argument `i`'s bytes as keys and members are hashed; 0 if it is not yet known. */
+  /** The dict hash of argument `i`; 0 if it has not been computed. */
   hash(i: number): number {
     return this.hashes[this.base + i]!;
   }
 
-  /** Argument `i` as a latin1 string: one character per byte, nothing lost. */
+  /** Argument `i` as a latin1 string, which maps each byte to one character without loss. */
   text(i: number): string {
     const off = this.offs[this.base + i]!;
     return this.buf.toString('latin1', off, off + this.lens[this.base + i]!);
   }
 
-  /** Argument `i` decoded as UTF-8, for texts that people read (client names, messages). */
+  /** Argument `i` decoded as UTF-8, for human-readable strings such as client names. */
   utf8(i: number): string {
     const off = this.off(i);
     return this.buf.toString('utf8', off, off + this.len(i));
@@ -92,15 +92,15 @@ export class Args {
     return Buffer.from(this.view(i));
   }
 
-  /** Argument `i`'s bytes in place: valid only until the handler returns. */
+  /** A view of argument `i`'s bytes, valid only until the handler returns. */
   view(i: number): Buffer {
     const off = this.off(i);
     return this.buf.subarray(off, off + this.len(i));
   }
 
   /**
-   * Whether argument `i` is this word, in any case.
-   * @param word ASCII, in capitals (letters, digits, `-`, `_`)
+   * Whether argument `i` equals a keyword, ignoring case.
+   * @param word uppercase ASCII (letters, digits, `-`, `_`)
    */
   is(i: number, word: string): boolean {
     const length = word.length;
@@ -143,7 +143,7 @@ export class Args {
 
   /**
    * Argument `i` as an integer within [min, max].
-   * @throws ReplyError `notInteger` if it is none, `outside` if it is beyond the limits
+   * @throws ReplyError `notInteger` if it is not an integer, `outside` if it is out of range
    */
   intWithin(
     i: number,
@@ -159,7 +159,7 @@ export class Args {
 
   /**
    * Argument `i` as a 32-bit integer.
-   * @throws ReplyError `error` in every case, if it is given
+   * @throws ReplyError `error`, if given, for both a malformed and an out-of-range value
    */
   int32(i: number, error?: ReplyError): number {
     const value = this.int(i, error);
@@ -174,7 +174,7 @@ export class Args {
     return value;
   }
 
-  /** The arguments from `first` on, as a request of their own; valid as long as these are. */
+  /** The arguments from `first` onwards, as a separate request that shares this one's buffer. */
   tail(first: number): Args {
     const tail = new Args(this.buf, this.offs, this.lens, this.hashes);
     tail.base = this.base + first;
@@ -191,7 +191,7 @@ export class Args {
     return copy;
   }
 
-  /** The request as it would be sent again: a RESP array of bulk strings. */
+  /** Serializes the request as a RESP array of bulk strings. */
   encode(): Buffer {
     return encodeWords(Array.from({ length: this.count }, (_, i) => this.view(i)));
   }

@@ -1,19 +1,18 @@
 /**
- * Parsed arguments, written as the request that they were: what goes into the append-only file and to
- * replicas.
+ * Serializes parsed arguments back into a RESP request, for the AOF and the replication stream.
  *
  *     SET k v   ->   *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n
  *
- * Runs for every write: allocates nothing, guarded by `npm run bench`.
+ * This runs for every write command. It allocates nothing; guarded by `npm run bench`.
  */
 import { writeInteger } from '../text/int64.js';
 import type { Args } from './args.js';
 
-/** `$`, digits, CRLF in front, CRLF behind. */
+/** An upper bound on an argument's framing: `$`, the length and two CRLFs. */
 const ARG_OVERHEAD = 24;
-/** An array's head. */
+/** An upper bound on the array header. */
 const HEAD_BYTES = 24;
-/** Copying byte by byte is faster than a call up to so many bytes. */
+/** Up to this many bytes, a loop copies faster than a native call. */
 const LOOP_COPY_MAX = 64;
 
 const CR = 13;
@@ -22,14 +21,14 @@ const STAR = 42;
 const DOLLAR = 36;
 const ZERO = 48;
 
-/** @returns how many bytes `writeArgs` needs at most */
+/** An upper bound on the number of bytes that `writeArgs` writes. */
 export function encodedBytesMax({ lens, base, count }: Args): number {
   let size = HEAD_BYTES + count * ARG_OVERHEAD;
   for (let i = base; i < base + count; i++) size += lens[i]!;
   return size;
 }
 
-/** Writes a request. @returns the offset behind it */
+/** Writes a request. @returns the offset after it */
 export function writeArgs(dst: Buffer, start: number, args: Args): number {
   const { buf, offs, lens, base, count } = args;
   let at = writeHead(dst, start, STAR, count);
@@ -47,7 +46,10 @@ export function writeArgs(dst: Buffer, start: number, args: Args): number {
   return at;
 }
 
-/** `$12\r\n`: a mark and a number, most often of one digit or two. @returns the offset behind it */
+/**
+ * Writes a header such as `$12\r\n`, with fast paths for one and two digits.
+ * @returns the offset after it
+ */
 function writeHead(dst: Uint8Array, at: number, mark: number, n: number): number {
   let pos = at;
   dst[pos++] = mark;

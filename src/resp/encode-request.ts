@@ -1,11 +1,11 @@
-/** Requests as they go over the wire: arrays of bulk strings. */
+/** Encodes requests in their wire format: RESP arrays of bulk strings. */
 
-/** @param words texts have one byte per character */
+/** @param words the arguments; strings are encoded as latin1 */
 export function encodeRequest(...words: readonly (string | Uint8Array)[]): Buffer {
   return encodeWords(words);
 }
 
-/** For any number of words: a call takes only some 100,000 arguments. */
+/** Like `encodeRequest`, for any number of arguments: a spread call is limited to about 100,000. */
 export function encodeWords(words: readonly (string | Uint8Array)[]): Buffer {
   const pieces: Uint8Array[] = [Buffer.from(`*${words.length}\r\n`)];
   for (const word of words) {

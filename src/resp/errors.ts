@@ -1,8 +1,8 @@
 /**
- * Error texts that more than one command answers with, to the byte as Redis says them.
+ * Error replies that several commands share, byte for byte as Redis sends them.
  *
- * A text that only one command uses stands in that command's module. Texts carry their code and no
- * leading `-`.
+ * An error that only one command uses is defined in that command's module. Each text starts with
+ * its error code, without the leading `-`.
  */
 import { ReplyError } from './reply-error.js';
 
@@ -26,7 +26,7 @@ export const STRING_TOO_LONG = new ReplyError(
 export const LOADING = 'LOADING Redis is loading the dataset in memory';
 export const NO_CONFIG_FILE = new ReplyError('ERR The server is running without a config file');
 
-/** `invalid expire time in 'set' command`: a time to live that is zero, negative or overflows. */
+/** `invalid expire time in 'set' command`: for a TTL that is zero, negative or overflows. */
 export function invalidExpire(command: string): ReplyError {
   return new ReplyError(`ERR invalid expire time in '${command}' command`);
 }

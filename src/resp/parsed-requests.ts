@@ -1,11 +1,11 @@
-/** What parses requests: those that it has found last. */
+/** The output of a request parser: its most recent batch of requests. */
 export interface ParsedRequests {
   readonly buf: Buffer;
-  /** By argument: where it stands in `buf`, its length, its hash or 0. */
+  /** Per argument: its offset in `buf`, its length, and its hash or 0. */
   readonly offs: Int32Array;
   readonly lens: Int32Array;
   readonly hashes: Int32Array;
-  /** By request: its first argument, and how many it has. */
+  /** Per request: the index of its first argument, and its number of arguments. */
   readonly first: Int32Array;
   readonly argc: Int32Array;
   readonly count: number;

@@ -1,36 +1,37 @@
 /**
- * The buffers that replies are written into, used again and again.
+ * A pool of the buffers (blocks) that replies are written into.
  *
  *     take ──> the writer fills it ──> lend ──> it waits for a socket ──> sent ──> take …
  *
- * Fresh memory costs several times as much as the copy into it: the kernel has to find and clear each
- * page, and the garbage collector runs more often. A block that does not come back is just garbage.
- * Free blocks are held weakly, so a server that sends no more long replies loses them, too.
+ * A new buffer costs several times as much as copying into it, because the kernel must map and zero
+ * each page and the garbage collector runs more often. A block that is never returned is simply
+ * collected. The pool is held weakly, so its memory is freed when the server stops sending long
+ * replies.
  */
 import { withView } from '../datastructs/memory/views.js';
 
-/** Many turns' replies fit, and it stays in the L2 cache. */
+/** Large enough for the replies of a turn, and small enough to stay in the L2 cache. */
 export const REPLY_BLOCK_BYTES = 256 * 1024;
 const FREE_BLOCKS_MAX = 64;
 
 export class ReplyBlocks {
   private free: WeakRef<Buffer[]> | undefined = undefined;
-  /** The block of each chunk that was lent. */
+  /** Maps each lent chunk to its block. */
   private readonly lent = new WeakMap<Buffer, Buffer>();
 
-  /** A block with any bytes in it. */
+  /** Returns a block with arbitrary content. */
   take(): Buffer {
     return this.free?.deref()?.pop() ?? withView(Buffer.allocUnsafeSlow(REPLY_BLOCK_BYTES));
   }
 
-  /** The first bytes of a block, as a chunk for one reader. */
+  /** Lends out the first `length` bytes of a block as a chunk, for a single consumer. */
   lend(block: Buffer, length: number): Buffer {
     const chunk = block.subarray(0, length);
     this.lent.set(chunk, block);
     return chunk;
   }
 
-  /** Its reader is done with a chunk, which need not be a lent one. */
+  /** Called when a chunk has been written. Returns its block to the pool if the chunk was lent. */
   sent(chunk: Buffer): void {
     const block = this.lent.get(chunk);
     if (block === undefined) return;
@@ -38,7 +39,7 @@ export class ReplyBlocks {
     this.giveBack(block);
   }
 
-  /** @param block to which nobody refers any more */
+  /** @param block must no longer be in use */
   giveBack(block: Buffer): void {
     const free = this.free?.deref();
     if (free === undefined) this.free = new WeakRef([block]);

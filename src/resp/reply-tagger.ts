@@ -1,8 +1,9 @@
 /**
- * Replies of RESP2 and RESP3 with their types, for who shows them to people.
+ * Parses RESP2 and RESP3 replies together with their types, for clients that display them.
  *
- * redis-parser reads RESP2 only, tells no status from a string, and rounds large integers. So each value is put into
- * an array behind its first byte before that parser sees it:
+ * redis-parser supports only RESP2, does not distinguish simple strings from bulk strings, and
+ * rounds large integers. So before that parser sees the input, each value is wrapped in an array
+ * that starts with its type byte:
  *
  *     ,3.5            *2 +, +3.5
  *     %1 key value    *2 +% *2 key value
@@ -14,7 +15,7 @@ export type TypedReply =
   | { readonly type: 'null' };
 
 type ScalarType = (typeof SCALARS)[keyof typeof SCALARS];
-/** Keys and values of a map take turns. */
+/** The items of a map alternate between keys and values. */
 type AggregateType = (typeof AGGREGATES)[keyof typeof AGGREGATES];
 
 const SCALARS = {
@@ -30,16 +31,19 @@ const SCALARS = {
 } as const;
 const AGGREGATES = { '*': 'array', '~': 'set', '%': 'map', '>': 'push' } as const;
 const LINE_FEED = 10;
-/** `txt:` */
+/** The length of a verbatim string's format prefix, such as `txt:`. */
 const FORMAT_BYTES = 4;
 
 export class ReplyTagger {
-  /** The beginning of a line whose end has not come. */
+  /** The incomplete line received so far. */
   private line = '';
-  /** Bytes of a string that are still to come, its line break included. */
+  /** The remaining bytes of the current bulk string, including its CRLF. */
   private stringBytes = 0;
 
-  /** @param bytes the next piece of a connection's replies @throws Error: they are none */
+  /**
+   * @param bytes the next chunk of a connection's replies
+   * @throws Error if the bytes are not RESP
+   */
   tag(bytes: Buffer): Buffer {
     const pieces: Buffer[] = [];
     for (let at = 0; at < bytes.length; ) {
@@ -73,12 +77,12 @@ export class ReplyTagger {
       this.stringBytes = count + 2;
       return `*2\r\n+${mark}\r\n$${count}\r\n`;
     }
-    // Attributes are followed by the value that they are about.
+    // An attribute has a third element: the value that it describes.
     return `*${mark === '|' ? 3 : 2}\r\n+${mark}\r\n*${'%|'.includes(mark) ? 2 * count : count}\r\n`;
   }
 }
 
-/** @param tagged what redis-parser has made of the bytes of `tag`. Attributes are left out. */
+/** Converts redis-parser's result for the output of `tag` to a TypedReply, dropping attributes. */
 export function typedReply(tagged: unknown): TypedReply {
   if (tagged === null) return { type: 'null' };
   const [first, content, value] = tagged as [Buffer, Buffer | unknown[], unknown];

@@ -1,15 +1,15 @@
-/** Replies as text: for people, in the layout of redis-cli; for the shell; and as JSON. */
+/** Formats replies as text: in redis-cli's human-readable layout, raw for shells, or as JSON. */
 import { isUtf8 } from 'node:buffer';
 import { quoteBytes } from '../text/quote.js';
 import type { TypedReply } from './reply-tagger.js';
 
-/** What a terminal would obey or hide, and not show. */
+/** Control and format characters, which a terminal would interpret or hide. */
 const UNSEEN = /(?![\n\t])[\p{Cc}\p{Cf}]/gu;
-/** Commands that answer with lines of text, which RESP2 does not tell from a value. */
+/** Commands that reply with a text report, which RESP2 does not distinguish from a value. */
 const REPORTS =
   /^(info|lolwut|(cluster (info|nodes)|client (info|list)|(latency|memory) doctor|latency graph))( |$)/i;
 
-/** @param request what it is the reply to */
+/** @param request the request that produced the reply */
 export function readableReply(reply: TypedReply, request: readonly Uint8Array[] = []): string {
   const name = request.slice(0, 2).map((word) => Buffer.from(word).toString());
   const isReport = reply.type === 'string' && REPORTS.test(name.join(' '));
@@ -47,7 +47,7 @@ function numbered(type: string, items: readonly string[]): string {
     .join('\n');
 }
 
-/** As it could be typed. Letters of all languages stay as they are. */
+/** Quotes a string as it could be typed. Printable non-ASCII characters are not escaped. */
 function quoted(bytes: Buffer): string {
   if (!isUtf8(bytes)) return quoteBytes(bytes);
   return `"${String(bytes).replace(/["\\\p{Cc}\p{Cf}]/gu, escaped)}"`;
@@ -61,13 +61,16 @@ function escaped(character: string): string {
   return quoteBytes(Buffer.from(character)).slice(1, -1);
 }
 
-/** Each value as it is, without its type: one for each line. */
+/** Flattens a reply to its raw values, without types, for printing one per line. */
 export function rawValues(reply: TypedReply): Buffer[] {
   if ('items' in reply) return reply.items.flatMap(rawValues);
   return [reply.type === 'null' ? Buffer.alloc(0) : reply.bytes];
 }
 
-/** Numbers keep all their digits. @param encoding of strings; the status OK is never encoded */
+/**
+ * Formats a reply as JSON. Numbers keep all their digits.
+ * @param encoding the encoding of strings; the status OK is never encoded
+ */
 export function jsonReply(reply: TypedReply, encoding: 'utf8' | 'base64' = 'utf8'): string {
   if (reply.type === 'null') return 'null';
   if ('items' in reply) {
@@ -82,11 +85,11 @@ export function jsonReply(reply: TypedReply, encoding: 'utf8' | 'base64' = 'utf8
   if (type === 'error') return JSON.stringify({ error: text });
   if (type === 'status') return JSON.stringify(text === 'OK' ? text : bytes.toString(encoding));
   if (type === 'boolean') return String(text === 't');
-  // JSON has no inf and nan.
+  // JSON cannot represent inf and nan, so they become strings.
   return /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(text) ? text : JSON.stringify(text);
 }
 
-/** Keys and values that take turns. */
+/** Groups alternating keys and values into pairs. */
 export function pairs<T>(flat: readonly T[]): [T, T][] {
   return Array.from({ length: flat.length >> 1 }, (_, i) => [flat[2 * i]!, flat[2 * i + 1]!]);
 }

@@ -1,16 +1,17 @@
 /**
- * Writes replies as bytes, in RESP2 or RESP3.
+ * Serializes replies in RESP2 or RESP3. Redis: the addReply functions of networking.c.
  *
- * All connections of a server share one output buffer: a client's replies of a turn of the event
- * loop lie in it one after the other and are written to the socket with one call at the turn's
- * end, after which the same bytes serve the next turn, still warm in the processor's cache. A buffer
- * that is full becomes a chunk of the client's (`overflow`), and the writer goes on in another
- * (reply-blocks.ts). So the bytes of a long reply are copied once.
+ * All connections of a server share one output buffer. A client's replies in one event-loop turn
+ * form a contiguous range of it, which is written to the socket with one call at the end of the
+ * turn. The next turn reuses the buffer while it is still in the CPU cache. When the buffer fills
+ * up, the client's part becomes a chunk (`overflow`) and writing continues in another block
+ * (reply-blocks.ts), so the bytes of a long reply are copied only once.
  *
- * `open` starts a client's stretch, `close` ends it. Between them, a handler calls one method per
- * reply element. The RESP3 types fall back to their RESP2 forms by themselves.
+ * `open` starts a client's range. A handler then calls one method per reply element. RESP3 types
+ * fall back to their RESP2 forms automatically.
  *
  * Writing scalars allocates nothing; guarded by `npm run bench`.
+ *
  * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/
  */
 
@@ -24,13 +25,18 @@ import { WRONG_TYPE } from './errors.js';
 import { REPLY_BLOCK_BYTES, ReplyBlocks } from './reply-blocks.js';
 import { errorCode, type ReplyError } from './reply-error.js';
 
-/** A string above this length may be cut at a buffer's end. */
+/** A longer string may be split across buffers. */
 const LONG_BYTES = 16 * 1024;
-/** … and above this one it is told at once, so that a client over its limit runs no further command. */
+/**
+ * A longer string calls `onGrown` immediately, so that a client over its output buffer limit runs
+ * no further command.
+ */
 const TOLD_BYTES = 64 * 1024;
-/** Fewer bytes than these do not keep a whole block while they wait. */
+/** A smaller chunk is copied out, so that it does not occupy a whole block while it is queued. */
 const LENT_MIN_BYTES = REPLY_BLOCK_BYTES / 2;
-/** Strings of these lengths are copied by words, where that can be done. */
+/**
+ * Strings in this length range are copied four bytes at a time, if both buffers have a DataView.
+ */
 const WORDS_MIN = 8;
 const WORDS_MAX = 128;
 
@@ -38,7 +44,7 @@ const SOURCE = scratch(new LastView());
 const TARGET = scratch(new LastView());
 const LINE_BREAK = /[\r\n]/;
 
-/** Told of every error reply, for INFO's errorstats. */
+/** Called for every error reply, for INFO errorstats. */
 export type ErrorListener = (code: string) => void;
 
 export class ReplyWriter {
@@ -46,46 +52,47 @@ export class ReplyWriter {
   buf: Buffer = this.blocks.take();
   /** Next free byte. */
   pos = 0;
-  /** Where the open client's stretch begins. */
+  /** The start of the current client's range. */
   start = 0;
-  /** Full chunks of the open client, which go before [start, pos). */
+  /** The current client's completed chunks, which precede [start, pos). */
   overflow: Buffer[] = [];
   /** Bytes in `overflow`. */
   overflowBytes = 0;
-  /** Whether the open client speaks RESP3. */
+  /** Whether the current client uses RESP3. */
   resp3 = false;
   /** Error replies written so far. */
   errors = 0;
   /**
-   * Told when the open stretch has grown beyond the shared buffer or by a long string, with its size.
-   * @returns whether to go on: if not, all of it is dropped, and what is yet to be written, too
+   * Called with the size of the current output when it overflows the shared buffer or gains a long
+   * string.
+   * @returns false to drop the client's output, including everything written later
    */
   onGrown: (bytes: number) => boolean = () => true;
   private deferred = 0;
-  /** A block that was left in this turn, with stretches of other clients in it. */
+  /** A block that filled up in this turn and still holds the ranges of other clients. */
   private left: Buffer | undefined = undefined;
-  /** Whether the open stretch is dropped. */
+  /** Whether the current client's output is being dropped. */
   private isDropped = false;
 
   constructor(private readonly onError: ErrorListener = () => {}) {}
 
-  /** Begins a client's stretch at the current position. */
+  /** Starts a client's range at the current position. */
   open(resp3: boolean): void {
     this.resp3 = resp3;
     this.start = this.pos;
   }
 
-  /** Whether what is written now is dropped: a long loop of replies may as well end. */
+  /** Whether output is being dropped, in which case a long reply loop can stop early. */
   get isAbandoned(): boolean {
     return this.isDropped;
   }
 
-  /** Bytes written since `open`; a mark to which `truncate` goes back. */
+  /** Bytes written since `open`. Also serves as a mark for `truncate`. */
   get size(): number {
     return this.overflowBytes + this.pos - this.start;
   }
 
-  /** Takes the stretch out of the shared buffer: chunks that the caller owns. */
+  /** Removes the current client's output from the shared buffer, as chunks that the caller owns. */
   take(): Buffer[] {
     const chunks = this.overflow;
     if (this.pos > this.start) chunks.push(this.cut());
@@ -96,14 +103,14 @@ export class ReplyWriter {
     return chunks;
   }
 
-  /** Appends all that was written to another writer, and empties this one. */
+  /** Appends this writer's output to `target`, and empties this writer. */
   moveTo(target: ReplyWriter): void {
     if (this.overflowBytes === 0) target.raw(this.buf, this.start, this.pos - this.start);
     else for (const chunk of this.take()) target.raw(chunk, 0, chunk.length);
     this.rewind();
   }
 
-  /** Forgets all that was written: the turn's output has left. */
+  /** Resets the buffer after the turn's output has been sent. */
   rewind(): void {
     this.pos = 0;
     this.start = 0;
@@ -113,7 +120,7 @@ export class ReplyWriter {
     this.left = undefined;
   }
 
-  /** Leaves the present buffer to those who still refer to it. */
+  /** Switches to a new block, leaving the old buffer to any code that still refers to it. */
   renew(): void {
     this.buf = this.blocks.take();
     this.pos = 0;
@@ -121,8 +128,8 @@ export class ReplyWriter {
   }
 
   /**
-   * Takes back all that was written since the stretch had this size, unfinished aggregates
-   * included. @param size what `size` was then
+   * Discards everything written after a mark, including unfinished aggregates.
+   * @param size an earlier value of `size`
    */
   truncate(size: number): void {
     this.deferred = 0;
@@ -134,7 +141,7 @@ export class ReplyWriter {
       this.pos = this.start + size - this.overflowBytes;
       return;
     }
-    // The bytes to keep end in a chunk that has been moved out since.
+    // The mark is inside a chunk that has since moved to `overflow`.
     let kept = 0;
     let i = 0;
     while (kept + this.overflow[i]!.length <= size) kept += this.overflow[i++]!.length;
@@ -170,19 +177,21 @@ export class ReplyWriter {
     this.line(45, LINE_BREAK.test(text) ? onOneLine(text) : text);
   }
 
-  /** The text of the first error among the replies from `size` on: one of them, or an element of a flat array. */
+  /**
+   * The text of the first error after the mark `size`, as a reply or an element of a flat array.
+   */
   firstErrorFrom(size: number): string {
     const text = this.buf.toString('latin1', this.start + size, this.pos);
     return /^-(.*)\r$/m.exec(text)?.[1] ?? '';
   }
 
-  /** An error that was counted already: a script passes on what one of its commands has said. */
+  /** An error that errorstats has already counted, as when a script returns a command's error. */
   repeatedError(text: string): void {
     this.errors++;
     this.line(45, LINE_BREAK.test(text) ? onOneLine(text) : text);
   }
 
-  /** The error for a key of another type. */
+  /** The WRONGTYPE error. */
   wrongType(): void {
     this.error(WRONG_TYPE);
   }
@@ -211,7 +220,7 @@ export class ReplyWriter {
     else this.line(36, '-1');
   }
 
-  /** The null of commands that answer with an array: `*-1` in RESP2, `_` in RESP3. */
+  /** The null array: `*-1` in RESP2, `_` in RESP3. */
   nilArray(): void {
     if (this.resp3) this.line(95, '');
     else this.line(42, '-1');
@@ -246,7 +255,7 @@ export class ReplyWriter {
     this.pos = pos + 2;
   }
 
-  /** Begins a bulk string whose bytes follow in pieces, by `raw`. `endBulk` ends it. */
+  /** Begins a bulk string whose bytes are then written with `raw`. End it with `endBulk`. */
   beginBulk(length: number): void {
     this.header(36, length, 0);
   }
@@ -269,7 +278,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** A bulk string of a text that may hold any characters, as UTF-8. */
+  /** A bulk string, encoded as UTF-8. */
   bulkUtf8(text: string): void {
     const bytes = Buffer.from(text, 'utf8');
     this.bulk(bytes, 0, bytes.length);
@@ -294,21 +303,21 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** A truth value: `#t` in RESP3, an integer in RESP2. */
+  /** A boolean: `#t` or `#f` in RESP3, an integer in RESP2. */
   bool(value: boolean): void {
     if (this.resp3) this.line(35, value ? 't' : 'f');
     else this.int(value ? 1 : 0);
   }
 
-  /** A number of any length: `(` in RESP3, a bulk string in RESP2. */
+  /** A big number: `(` in RESP3, a bulk string in RESP2. */
   bigNumber(digits: string): void {
     if (this.resp3) this.line(40, digits);
     else this.bulkText(digits);
   }
 
-  /** A text with its format (three letters, such as `txt`); a bulk string in RESP2. */
+  /** A verbatim string with a three-character format such as `txt`; a bulk string in RESP2. */
   verbatim(text: string, format = 'txt'): void {
-    // In ASCII, the characters are the bytes.
+    // Fast path: an ASCII string is the same in latin1 and UTF-8.
     if (!this.resp3 && Buffer.byteLength(text) === text.length) {
       this.bulkText(text);
       return;
@@ -341,7 +350,7 @@ export class ReplyWriter {
     this.header(this.resp3 ? 126 : 42, n, 0);
   }
 
-  /** Begins an out-of-band message of `n` elements; an array in RESP2. */
+  /** Begins a push message of `n` elements; an array in RESP2. */
   push(n: number): void {
     this.header(this.resp3 ? 62 : 42, n, 0);
   }
@@ -351,7 +360,7 @@ export class ReplyWriter {
     this.header(124, n, 0);
   }
 
-  /** An array of statuses, as COMMAND INFO has them. */
+  /** An array of status replies, as used by COMMAND INFO. */
   statuses(texts: readonly string[]): void {
     this.array(texts.length);
     for (const text of texts) this.status(text);
@@ -364,15 +373,16 @@ export class ReplyWriter {
   }
 
   /**
-   * Begins an aggregate whose length is not known yet. `endDeferred` puts the header before it.
-   * @returns where it stands; to be given to `endDeferred`. May be nested.
+   * Begins an aggregate whose length is not known yet; `endDeferred` inserts its header. Deferred
+   * aggregates may be nested.
+   * @returns a mark to pass to `endDeferred`
    */
   beginDeferred(): number {
     this.deferred++;
     return this.pos - this.start;
   }
 
-  /** @param kind of the aggregate @param n its elements (pairs for a map) */
+  /** @param n the number of elements, or of pairs for a map */
   endDeferred(begun: number, kind: 'array' | 'map' | 'set', n: number): void {
     this.ensure(24);
     const { buf, pos } = this;
@@ -386,7 +396,7 @@ export class ReplyWriter {
     this.deferred--;
   }
 
-  /** Bytes that are a reply already. */
+  /** Appends bytes that are already encoded. */
   raw(src: Uint8Array, off: number, len: number): void {
     if (len > LONG_BYTES && this.deferred === 0) {
       this.rawLong(src, off, off + len);
@@ -423,7 +433,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** `<type><n>\r\n`, with room for `more` bytes behind it. */
+  /** Writes `<type><n>\r\n`, and reserves `more` bytes after it. */
   private header(type: number, n: number, more: number): void {
     if (this.pos + more + 24 > this.buf.length) this.spill(more + 24);
     const { buf } = this;
@@ -452,9 +462,9 @@ export class ReplyWriter {
   }
 
   /**
-   * Makes room for `n` bytes: moves the stretch out into a chunk, or, while a length is outstanding
-   * or the stretch began too late to have made a chunk worth its name, into a new buffer. Stretches
-   * of other clients in this turn keep the old buffer through their own reference.
+   * Ensures capacity for `n` bytes. The current range becomes an overflow chunk, unless it is short
+   * or has an open deferred length; then it moves to a new buffer. Other clients' ranges from this
+   * turn keep their own references to the old buffer.
    */
   private spill(n: number): void {
     if (this.deferred === 0 && this.pos - this.start >= LENT_MIN_BYTES) this.addChunk(this.cut());
@@ -471,7 +481,7 @@ export class ReplyWriter {
     this.start = 0;
   }
 
-  /** Takes [start, pos) out as a chunk: without a copy, if it is long and alone in its block. */
+  /** Removes [start, pos) as a chunk. A long range that is alone in its block is not copied. */
   private cut(): Buffer {
     const { blocks, buf, pos, start } = this;
     this.pos = start;
@@ -491,7 +501,7 @@ export class ReplyWriter {
     if (!this.onGrown(this.overflowBytes)) this.drop();
   }
 
-  /** Nobody will read the stretch. An empty chunk stands for it, so that `take` ends it. */
+  /** Drops the current output. An empty chunk stands in for it, so that `take` ends this state. */
   private drop(): void {
     this.isDropped = true;
     this.overflow = [NO_BYTES];
@@ -499,11 +509,11 @@ export class ReplyWriter {
   }
 }
 
-/** Holds a double's text, during the call only. */
+/** Scratch buffer for formatting a double. */
 const DIGITS = new Uint8Array(DOUBLE_TEXT_BYTES);
 const NO_BYTES = Buffer.alloc(0);
 
-/** As Redis makes an error text fit a line: breaks cut off its ends, blanks within. */
+/** Sanitizes an error text as Redis does: trims line breaks, and replaces inner ones by spaces. */
 function onOneLine(text: string): string {
   return text.replace(/^[\r\n]+|[\r\n]+$/g, '').replace(/[\r\n]/g, ' ');
 }

@@ -1,49 +1,53 @@
 /**
- * Finds the requests in a stretch of bytes that a client sent.
+ * The request parser. Redis: processMultibulkBuffer and processInlineBuffer in networking.c.
  *
- * A request is a RESP array of bulk strings (`*2\r\n$3\r\nGET\r\n$1\r\nk\r\n`) or, for people on a
- * terminal, an inline line of words (`GET k\r\n`). The reader copies nothing: it notes for each
- * argument where it stands, for as many complete requests as the bytes hold (a batch), so that the
- * server can touch the memory of all of them before it runs the first. Call `parse` again behind
- * `consumed` until `count` is 0: then what is left is unfinished, or broken (`error`).
+ * A request is a RESP array of bulk strings (`*2\r\n$3\r\nGET\r\n$1\r\nk\r\n`) or an inline command
+ * as typed in a terminal (`GET k\r\n`). The reader copies nothing. It records the position of each
+ * argument for a batch of complete requests, so that the server can prefetch the keys of a whole
+ * pipeline before it runs the first command. Call `parse` again from `consumed` until `count` is 0;
+ * the remaining bytes are then incomplete or malformed (`error`).
  *
- * What is unfinished stays with the caller, who offers it again with the bytes that follow; a
- * request split at any byte therefore parses the same. To keep that linear, the reader says when it
- * is worth asking again (`needed`) and how much to make room for (`neededBytes`), and a request of very
- * many arguments keeps its progress in a RequestProgress of the client's.
+ * The caller keeps an incomplete request and passes it again with more bytes, so a request parses
+ * the same however it is split. To keep that linear, the reader reports when a retry is worthwhile
+ * (`needed`) and how much buffer to reserve (`neededBytes`). A request with very many arguments
+ * also saves its progress in the client's RequestProgress.
  *
- * An error is told only by a parse that found no request before it: the requests ahead may change
- * what is allowed (AUTH, CONFIG SET proto-max-bulk-len), so they must have run. When it is told
- * is Redis's way too: a line is judged once its CR and one more byte are there, and a NUL byte in a
- * line that lacks them hides what follows (Redis looks for the line's end in a C string).
+ * A protocol error is reported only by a parse that found no request before it. Earlier requests
+ * must run first, because they may change what is allowed (AUTH, CONFIG SET proto-max-bulk-len).
+ * The timing of errors also follows Redis: a line is validated once its CR and one more byte have
+ * arrived, and a NUL byte before the CR hides the end of the line, because Redis searches a C
+ * string.
  *
- * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/; limits and error texts are
- * Redis 7.2's.
+ * Source: https://redis.io/docs/latest/develop/reference/protocol-spec/. The limits and error texts
+ * are those of Redis 7.2.
  *
- * `parse` allocates nothing but for quoted inline words; guarded by `npm run bench`.
+ * `parse` allocates nothing except for quoted inline arguments; guarded by `npm run bench`.
  */
 import { parseInteger } from '../text/int64.js';
 import { splitArgs } from '../text/quote.js';
 
-/** At most so many requests are parsed, warmed and run as one batch. */
+/** The maximum number of requests that are parsed, prefetched and run as one batch. */
 const BATCH_REQUESTS = 256;
-/** A batch is closed when it holds this many arguments: of more keys, the first are cold again when they run. */
+/**
+ * A batch ends at this many arguments. With more keys, the first would leave the CPU cache before
+ * their commands run.
+ */
 const FULL_BATCH_ARGS = 256;
-/** The tables have room for so many; they grow for a request that has more. */
+/** The normal capacity of the argument tables. They grow for a request that has more. */
 const BATCH_ARGS = 4096;
 /** Longest inline request, and longest line of a length prefix, in bytes (Redis: 64 KiB). */
 export const INLINE_MAX_SIZE = 64 * 1024;
-/** Most arguments of one request (Redis: INT_MAX). */
+/** The maximum number of arguments in one request (Redis: INT_MAX). */
 const MULTIBULK_MAX = 0x7fffffff;
-/** Longest argument, whatever proto-max-bulk-len says: offsets are 32-bit integers. */
+/** The longest argument regardless of proto-max-bulk-len, because offsets are 32-bit integers. */
 const BULK_MAX = 0x7fffffff - 2 * INLINE_MAX_SIZE;
-/** What a client that has not authenticated may send: arguments, and bytes in each. */
+/** Limits for an unauthenticated client: arguments per request, and bytes per argument. */
 const UNAUTHENTICATED_MULTIBULK_MAX = 10;
 const UNAUTHENTICATED_BULK_MAX = 16384;
-/** Least bytes of an argument (`$0\r\n\r\n`), and a guess for those that are still to come. */
+/** The minimum size of an argument (`$0\r\n\r\n`), and the estimate for one not yet received. */
 const ARG_MIN_BYTES = 6;
 const ARG_LIKELY_BYTES = 32;
-/** Room is made for so many arguments at most that are only announced. */
+/** Buffer space is reserved for at most this many announced arguments. */
 const PREALLOCATE_ARGS_MAX = 1024;
 
 const CR = 13;
@@ -53,17 +57,17 @@ const DOLLAR = 36;
 const DOUBLE_QUOTE = 34;
 const SINGLE_QUOTE = 39;
 
-/** What `length` answers beside a number of bytes or arguments. */
+/** Special results of `length`. */
 const NEGATIVE = -1;
 const INCOMPLETE = -2;
 const BROKEN = -3;
 const TOO_LONG = -4;
 
-/** How far a client's unfinished request of very many arguments has been looked through. */
+/** How far a client's incomplete request with very many arguments has been scanned. */
 export class RequestProgress {
-  /** Bytes of it that hold whole arguments, with the request's first line. */
+  /** Bytes scanned so far: the request's header and its complete arguments. */
   scanned = 0;
-  /** Arguments behind them; 0: nothing is known. */
+  /** The number of remaining arguments; 0 if no scan is in progress. */
   left = 0;
 }
 
@@ -72,38 +76,38 @@ export class RequestReader {
   offs = new Int32Array(BATCH_ARGS);
   lens = new Int32Array(BATCH_ARGS);
   hashes = new Int32Array(BATCH_ARGS);
-  /** Per request: its first argument in those tables, how many it has, where its bytes begin. */
+  /** Per request: the index of its first argument, its number of arguments, and its byte offset. */
   readonly first = new Int32Array(BATCH_REQUESTS);
   readonly argc = new Int32Array(BATCH_REQUESTS);
   readonly begin = new Int32Array(BATCH_REQUESTS);
   /** Complete requests found by the last parse. */
   count = 0;
-  /** Offset behind the last complete request (and any empty ones). */
+  /** The offset after the last complete request, including any empty requests. */
   consumed = 0;
-  /** With bytes left over: how many are needed, from `consumed` on, before it can go on. */
+  /** For an incomplete request: the bytes needed from `consumed` before parsing can advance. */
   needed = 0;
-  /** … and how many the unfinished request will take at least; 0: unknown. */
+  /** The estimated total size of the incomplete request; 0 if unknown. */
   neededBytes = 0;
-  /** Set when the bytes at `consumed` break the protocol: the text of the error reply. */
+  /** The text of the protocol error, if the bytes at `consumed` are malformed. */
   error: string | undefined = undefined;
-  /** What the last parse read from: the caller's buffer, or a copy for quoted inline words. */
+  /** The buffer that the arguments are in: the caller's, or a copy for a quoted inline command. */
   buf: Buffer = Buffer.alloc(0);
 
   /** `proto-max-bulk-len` in bytes. */
   maxBulkLength = 512 * 1024 * 1024;
 
-  /** Behind the line that `length` has read. */
+  /** The offset after the line that `length` last read. */
   private next = 0;
-  /** Words of the line that `parseInline` has read. */
+  /** The number of arguments in the line that `parseInline` last read. */
   private words = 0;
   private authenticated = true;
 
   /**
-   * Parses the complete requests in `buf[at..end)`, up to a full batch. Results stand in the public
-   * fields until the next call.
+   * Parses the complete requests in `buf[at..end)`, up to a full batch. The results are in the
+   * public fields until the next call.
    * @param authenticated whether the client may send requests of any size
-   * @param progress the client's, so that a request of thousands of arguments isn't looked through
-   *   from its beginning with every read
+   * @param progress the client's, so that a request with thousands of arguments is not rescanned
+   *   from the start after every read
    */
   parse(
     buf: Buffer,
@@ -140,7 +144,7 @@ export class RequestReader {
         continue;
       }
 
-      // *<count>\r\n: one digit is nearly all there is.
+      // *<count>\r\n, with a fast path for a single digit.
       let c = buf[at + 1]! - 48;
       let multi: number;
       if (at + 4 <= end && c > 0 && c <= 9 && buf[at + 2] === CR) {
@@ -157,8 +161,8 @@ export class RequestReader {
       }
 
       if (argTop + multi > BATCH_ARGS) {
-        // Closes the batch before it; the tables grow for one that is big by itself, once all of it
-        // is there.
+        // End the batch before this request. If it exceeds the tables by itself, grow them, but
+        // only once all of it has arrived.
         if (count > 0) break;
         if (multi > BATCH_ARGS) {
           if (!this.isWhole(buf, begin, at, end, multi, progress)) break;
@@ -215,12 +219,14 @@ export class RequestReader {
     if (count > 0) this.error = undefined;
   }
 
-  /** Where request `i` begins; for `count`, where the last one ends. */
+  /** The offset of request `i` or, if `i` is `count`, the end of the last request. */
   startOf(i: number): number {
     return i < this.count ? this.begin[i]! : this.consumed;
   }
 
-  /** The number of arguments that the line at `at` announces; negative as `length`. */
+  /**
+   * Parses the array header at `at`. @returns the argument count, or a negative code as `length`
+   */
   private multibulkLength(buf: Buffer, at: number, end: number): number {
     const multi = this.length(buf, at, end);
     if (multi === INCOMPLETE) return INCOMPLETE;
@@ -232,7 +238,7 @@ export class RequestReader {
     return multi;
   }
 
-  /** The length of the argument that the line at `at` announces; negative as `length`. */
+  /** Parses the bulk header at `at`. @returns the length, or a negative code as `length` */
   private bulkLength(buf: Buffer, at: number, end: number): number {
     const size = this.length(buf, at, end);
     if (size === INCOMPLETE) return INCOMPLETE;
@@ -248,9 +254,9 @@ export class RequestReader {
   }
 
   /**
-   * A decimal length behind its type byte at `at`, up to CR and one more byte (which Redis doesn't
-   * look at either). Sets `next` behind them.
-   * @returns the number, NEGATIVE for any below 0, or INCOMPLETE, BROKEN, TOO_LONG
+   * Parses the decimal length after the type byte at `at`. The line ends with CR and one more byte,
+   * which is not checked, as in Redis. Sets `next` to the offset after the line.
+   * @returns the number, NEGATIVE for any negative number, or INCOMPLETE, BROKEN or TOO_LONG
    */
   private length(buf: Buffer, at: number, end: number): number {
     const limit = Math.min(end, at + INLINE_MAX_SIZE + 1);
@@ -270,18 +276,20 @@ export class RequestReader {
   }
 
   /**
-   * Says what an unfinished request waits for.
-   * @param until end of the argument that is under way @param left arguments behind it
+   * Sets `needed` and `neededBytes` for an incomplete request.
+   * @param until the end offset of the incomplete argument
+   * @param left the number of arguments after it
    */
   private wait(begin: number, until: number, left: number): void {
-    // The line of the argument behind it is worth a look as soon as it begins.
+    // Parse again as soon as the next argument's header starts to arrive.
     this.needed = until - begin + (left > 0 ? 1 : 0);
     this.neededBytes = until - begin + Math.min(left, PREALLOCATE_ARGS_MAX) * ARG_LIKELY_BYTES;
   }
 
   /**
-   * Whether all arguments of a big request are there; if not, tells what it waits for, or an error.
-   * @param at behind the request's first line, or any later argument
+   * Whether all arguments of a large request have arrived. If not, records how many bytes are
+   * needed, or an error.
+   * @param at the offset after the request's header
    */
   private isWhole(
     buf: Buffer,
@@ -313,9 +321,9 @@ export class RequestReader {
   }
 
   /**
-   * One line of words. Sets `words` (0: an empty line).
-   * @returns the offset behind the line, or a negative number: it is unfinished, broken, or has to
-   *   wait for the next batch
+   * Parses one inline command, and sets `words` (0 for an empty line).
+   * @returns the offset after the line; negative if the line is incomplete, malformed, or must wait
+   *   for the next batch
    */
   private parseInline(buf: Buffer, at: number, end: number, argTop: number, count: number): number {
     const { offs, lens, hashes } = this;
@@ -349,7 +357,7 @@ export class RequestReader {
     return i + 1;
   }
 
-  /** A line with quotes: its words are copied out, as a batch of one request. */
+  /** Parses an inline command with quotes. Its arguments are copied, and it forms its own batch. */
   private parseQuoted(buf: Buffer, at: number, newline: number): number {
     const words = splitArgs(buf.subarray(at, newline));
     if (words === undefined) return this.fail('unbalanced quotes in request');
@@ -365,7 +373,7 @@ export class RequestReader {
     return newline + 1;
   }
 
-  /** New tables; those that one huge request made grow are given back at the next parse. */
+  /** Reallocates the tables. After a huge request, the next `parse` shrinks them again. */
   private grow(args: number): void {
     this.offs = new Int32Array(args);
     this.lens = new Int32Array(args);
@@ -373,12 +381,12 @@ export class RequestReader {
   }
 }
 
-/** Bytes that stand between words of an inline request; LF ends it. */
+/** Whitespace between the arguments of an inline command. LF ends the command instead. */
 function isBlank(c: number): boolean {
   return c === 32 || (c >= 9 && c <= 13 && c !== LF);
 }
 
-/** Bytes that end a word: VT and FF don't, as Redis has it. */
+/** Bytes that end an argument. As in Redis, VT and FF do not. */
 function endsWord(c: number): boolean {
   return c === 32 || c === 9 || c === LF || c === CR || c === 0;
 }
