@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 
-/** `unavailable`: there is no such program, it may not be run, or the file system has no locks. */
+/** `unavailable`: flock(1) is missing or may not be run, or the file system has no locks. */
 export type FlockResult = 'locked' | 'busy' | 'unavailable';
 
 const TIMEOUT_MS = 10_000;

@@ -1,9 +1,12 @@
-/** Callbacks that the event loop runs, made safe for a process that the server does not own. */
+/**
+ * Catches the exceptions of event-loop callbacks, so that an embedded server does not crash its
+ * host process.
+ */
 
-/** Takes what background work has thrown. Undefined: the error goes to the process, as an uncaught exception. */
+/** Receives errors thrown by background work. If undefined, they become uncaught exceptions. */
 export type ErrorSink = ((error: unknown) => void) | undefined;
 
-/** `callback` itself where there is no sink, so that the command line pays nothing. */
+/** Wraps a callback. Without a sink it is returned as is, so the standalone server pays nothing. */
 export function guarded<Args extends unknown[]>(
   callback: (...args: Args) => void,
   onError: ErrorSink,

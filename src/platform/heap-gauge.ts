@@ -1,38 +1,46 @@
 /**
- * Tells how much of V8's heap is live, so that its users can stop before V8 aborts the process.
+ * Measures how much of V8's heap is live, so that the server can refuse work before V8 aborts the
+ * process.
  *
- * The heap's size is cheap to read (1 µs) but includes garbage. Only a full collection tells the two
- * apart, and it pauses the thread for about a second per GiB. So the gauge collects only when the size
- * has risen a step above both the `Full` mark and what was live last time:
+ * The heap size is cheap to read (1 µs) but includes garbage. Only a full garbage collection
+ * separates the two, and it pauses the thread for about a second per GiB. The gauge therefore
+ * collects only when the size is one step above both the `Full` mark and the last measured live
+ * size:
  *
  *     0                                    Full      Critical        Exhausted   limit
  *     |─────────────────────────────────────|──────────|────────────────|──────────|
  *                                           66 %  +step 74 %            88 %
  *
- * The marks are low because V8 collects ever more often as the heap fills, a table that doubles needs room
- * for both copies, and commands need room for their temporary objects. Below the first of them the gauge never collects.
+ * The marks are low for three reasons: V8 collects more and more often as the heap fills, a table
+ * that doubles needs space for both copies, and commands need space for temporary objects. Below
+ * the first mark the gauge never collects.
  *
- * The heap is shared by all servers of a process and their host, and so is the gauge.
+ * All servers in a process share the heap with their host program, so they also share the gauge.
  */
 import { type Heap, v8Heap } from './v8-heap.js';
 
-/** Shares of the heap's limit. */
+/** Fractions of the heap limit. */
 export const HeapMark = { Full: 0.66, Critical: 0.74, Exhausted: 0.88 } as const;
 
 const STEP = 0.06;
-/** In a smaller heap a full collection is short, and the young generation alone can fill a step. */
+/**
+ * Smaller heaps get no incremental collection: a full one is short there, and the young generation
+ * alone can fill a step.
+ */
 const INCREMENTAL_FROM_BYTES = 512 * 1024 * 1024;
-/** V8 begins a collection when buffers have grown by 64 MiB since the last one. */
+/** V8 starts a collection when buffer memory has grown by 64 MiB since the last one. */
 const PRESSURE_BYTES = 65 * 1024 * 1024;
 
 export class HeapGauge {
-  /** What the last full collection left, or less if the heap has been smaller since. */
+  /** The heap size after the last full collection, or the smallest size seen since. */
   liveBytes = 0;
-  /** By how much the heap may grow after the last `look` before one collects. */
+  /** How much the heap may grow after the last `look` before a `look` triggers a collection. */
   headroomBytes = 0;
   /** Full collections so far. */
   measurements = 0;
-  /** Whether the last of them ran inside a command, whose temporary objects it has counted. */
+  /**
+   * Whether the last full collection ran inside a command, and so counted its temporary objects.
+   */
   isTransient = false;
   private hasBegunCollection = false;
 
@@ -46,12 +54,12 @@ export class HeapGauge {
     return this.heap.usedBytes();
   }
 
-  /** Whether the live objects, with so many bytes more, are above a HeapMark. */
+  /** Whether `liveBytes` plus `moreBytes` exceeds a HeapMark. */
   isAbove(mark: number, moreBytes = 0): boolean {
     return this.liveBytes + moreBytes > mark * this.heap.limitBytes;
   }
 
-  /** Brings `liveBytes` to within a step of the truth, where that is above HeapMark.Full. */
+  /** Updates `liveBytes`. Above HeapMark.Full it is then accurate to within one step. */
   look(): void {
     const { heap } = this;
     let used = heap.usedBytes();
@@ -69,14 +77,14 @@ export class HeapGauge {
     if (heap.limitBytes >= INCREMENTAL_FROM_BYTES) this.collectAhead(stepBytes);
   }
 
-  /** As `look`, in the middle of a command. */
+  /** Like `look`, for use during a command. */
   lookInCommand(): void {
     const { measurements } = this;
     this.look();
     if (this.measurements !== measurements) this.isTransient = true;
   }
 
-  /** Collects all garbage, to learn `liveBytes` exactly. */
+  /** Runs a full collection to measure `liveBytes` exactly. */
   measure(): void {
     this.heap.collect('major');
     this.liveBytes = this.heap.usedBytes();
@@ -97,7 +105,9 @@ export class HeapGauge {
     return Math.max(HeapMark.Full * this.heap.limitBytes, this.liveBytes) + this.stepBytes;
   }
 
-  /** Where it is garbage that fills the step, an incremental collection spares the long pause. */
+  /**
+   * Starts an incremental collection early. If the growth is garbage, that avoids the long pause.
+   */
   private collectAhead(stepBytes: number): void {
     if (this.headroomBytes > 0.75 * stepBytes) this.hasBegunCollection = false;
     if (this.headroomBytes > 0.5 * stepBytes || this.hasBegunCollection) return;
@@ -108,11 +118,14 @@ export class HeapGauge {
 
 export const processHeap = new HeapGauge(v8Heap);
 
-/** Has V8 begin a collection, which it does in small steps. The buffer is never touched: it takes no memory. */
+/**
+ * Makes V8 start an incremental collection, by allocating a large buffer. The buffer is never
+ * touched, so it uses no physical memory.
+ */
 export function beginIncrementalCollection(): void {
   try {
     Buffer.allocUnsafeSlow(PRESSURE_BYTES);
   } catch {
-    // V8 has collected all it could before it gave up.
+    // The allocation failed, so V8 has already collected all that it could.
   }
 }

@@ -1,2 +1,2 @@
-/** Whether this is Node.js itself. Bun and Deno have its public interfaces, but not its insides. */
+/** Whether the runtime is Node.js. Bun and Deno implement its public API, but not its internals. */
 export const IS_NODE = !('bun' in process.versions || 'deno' in process.versions);

@@ -1,6 +1,6 @@
 /**
- * Whether tests run in this process. Environment variables would not tell: programs that a test starts
- * have them, too.
+ * Whether this process is a test runner. Environment variables cannot answer that, because the
+ * programs that a test starts inherit them.
  */
 export function isTestProcess(): boolean {
   const { describe, __vitest_worker__: vitest } = globalThis as Record<string, unknown>;

@@ -1,8 +1,8 @@
 /**
- * Node.js's own timers and date, taken when respd is loaded.
+ * The real timer functions and Date.now, captured when respd is loaded.
  *
- * Test tools put fakes in the place of the global ones, which run only when a test says so. A server in
- * the same process must answer meanwhile, so nothing in src calls the global ones.
+ * Test frameworks replace the globals with fake timers, which fire only when a test advances them.
+ * A server in the same process must keep responding, so nothing in src calls the globals.
  */
 import * as timers from 'node:timers';
 
@@ -12,5 +12,5 @@ export const clearTimeout = timers.clearTimeout;
 export const setInterval = timers.setInterval;
 export const clearInterval = timers.clearInterval;
 export const nextTick = process.nextTick;
-/** The date: Unix time in ms. */
+/** Unix time in ms. */
 export const dateNow = Date.now;

@@ -1,24 +1,24 @@
-/** V8's heap of this thread: its limit, its size, and garbage collection on request. */
+/** This thread's V8 heap: its limit, its size, and garbage collection on request. */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { resourceLimits } from 'node:worker_threads';
 import { IS_NODE } from './runtime.js';
 
 export interface Heap {
-  /** The most that long-lived objects may take before V8 aborts the process; infinite: unknown. */
+  /** The size of the old generation at which V8 aborts the process; Infinity if unknown. */
   readonly limitBytes: number;
-  /** Live objects and garbage. */
+  /** The size of all objects, live or garbage. */
   usedBytes(): number;
-  /** Collects garbage and returns when that is done. `minor`: only in the young generation. */
+  /** Runs a synchronous garbage collection. `minor` collects only the young generation. */
   collect(type: 'minor' | 'major'): void;
 }
 
 type Collect = (options?: { type: 'minor' }) => void;
 
 const MIB = 1024 * 1024;
-/** The largest young generation that a Node.js has by default: three semi-spaces of 64 MiB. */
+/** The largest default young generation of any Node.js version: three semi-spaces of 64 MiB. */
 const YOUNG_MAX_BYTES = 192 * MIB;
-/** A default heap has no larger share for it. */
+/** The young generation's maximum share of a default heap. */
 const YOUNG_MAX_SHARE = 0.25;
 
 let collect: Collect | undefined;
@@ -30,7 +30,7 @@ export const v8Heap: Heap = {
   usedBytes: () => getHeapStatistics().used_heap_size,
   collect(type) {
     collect ??= prepareCollector();
-    // Node.js 20 takes any argument for `minor`.
+    // Node.js 20 treats any argument as a request for a minor collection.
     if (type === 'minor') collect({ type });
     else collect();
   },
@@ -42,8 +42,9 @@ export function nodeFlags(): string {
 }
 
 /**
- * The limit of the old generation. V8 reports only the sum of both generations' limits, of which the
- * young one may be most: 96 of 160 MiB with `--max-old-space-size=64` on Node.js 26.
+ * The limit of the old generation. V8 reports only the sum of both generations' limits, and the
+ * young generation may be the larger part: 96 of 160 MiB with `--max-old-space-size=64` on Node.js
+ * 26.
  */
 export function oldSpaceLimit(
   totalBytes: number,
@@ -66,7 +67,7 @@ export function oldSpaceLimit(
   return totalBytes - Math.min(YOUNG_MAX_BYTES, totalBytes * YOUNG_MAX_SHARE);
 }
 
-/** The last value of a flag that is given in MiB. V8 takes `_` for `-`. */
+/** The last value of a flag that is given in MiB, as bytes. V8 accepts `_` in place of `-`. */
 function flagBytes(flags: string, name: string): number | undefined {
   const all = flags.replaceAll('_', '-').matchAll(new RegExp(`--${name}=(\\d+)`, 'g'));
   const value = [...all].at(-1)?.[1];
@@ -74,13 +75,13 @@ function flagBytes(flags: string, name: string): number | undefined {
 }
 
 function prepareCollector(): Collect {
-  // V8 aborts after four slow collections in a row that leave 80 % in use, and would count ours.
+  // V8 aborts after four slow collections in a row that leave 80% in use, and would count ours.
   setFlagsFromString('--no-detect-ineffective-gcs-near-heap-limit');
   const { gc } = globalThis as { gc?: Collect };
   if (gc !== undefined) return gc;
   setFlagsFromString('--expose-gc');
   const exposed = runInNewContext('gc') as Collect;
-  // Contexts that the host makes later must not get a `gc`.
+  // Contexts that the host program creates later must not get a global `gc`.
   setFlagsFromString('--no-expose-gc');
   return exposed;
 }

@@ -1,6 +1,6 @@
 /**
- * Small and capital letters as C makes them without a locale: of A to Z alone. Of texts that hold one
- * character per byte, JavaScript's own functions would change letters of UTF-8 into others.
+ * ASCII-only case conversion, like C's tolower and toupper in the C locale. JavaScript's own
+ * methods would corrupt UTF-8 sequences in a latin1 string, which holds one byte per character.
  */
 
 export function lowerAscii(text: string): string {

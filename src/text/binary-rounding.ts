@@ -1,14 +1,15 @@
 /**
- * Rounding exact numbers to binary floating point of any precision: nearest, ties to even.
+ * Rounds exact numbers to a binary floating-point format of any precision: to nearest, ties to
+ * even.
  *
- * A floating-point format is given by how many bits its significand has and by the exponent below
- * which it may not go (there its numbers lose bits one by one: the subnormals):
+ * A format is defined by the bits of its significand and by its minimum exponent, at which the
+ * subnormal numbers gradually lose precision:
  *
  *     value = significand × 2^exponent      0 < significand < 2^bits      exponent >= minExponent
  *
- * For a double that is 53 bits and -1074, for the x87's 80-bit long double 64 bits and -16445. The
- * numbers are bigints, so the only loss is the one rounding at the end; what can't be written as
- * bits exactly (the digits that a division leaves over) is carried as one sticky bit.
+ * A double has 53 bits and a minimum exponent of -1074; the x87's 80-bit long double has 64 and
+ * -16445. The arithmetic uses bigints, so the only error is the final rounding. The remainder of an
+ * inexact division is carried as a sticky bit.
  */
 
 /** significand × 2^exponent. */
@@ -22,11 +23,11 @@ export interface BinaryFormat {
   readonly bits: number;
   /** Exponent of the smallest subnormal. */
   readonly minExponent: number;
-  /** Exponent of the least significant bit of the greatest number. */
+  /** Exponent of the least significant bit of the largest finite number. */
   readonly maxExponent: number;
 }
 
-/** How many bits a positive bigint has. */
+/** The bit length of a positive bigint. */
 export function bitLength(value: bigint): number {
   const hex = value.toString(16);
   return (hex.length - 1) * 4 + (32 - Math.clz32(Number.parseInt(hex[0]!, 16)));
@@ -34,10 +35,9 @@ export function bitLength(value: bigint): number {
 
 /**
  * Rounds significand × 2^exponent to the format.
- *
- * @param significand not negative
- * @param isInexact whether the exact number lies a little above (by less than the last bit): then
- *   the significand must have at least two bits more than the format
+ * @param significand must not be negative
+ * @param isInexact the sticky bit: the exact number is greater by less than one unit of
+ *   `significand`, which must then have at least two bits more than the format
  * @returns significand 0 if it rounds to zero; undefined if it overflows. The result keeps its
  *   exponent if no rounding was needed and the exponent is within the format's limits.
  */
@@ -58,7 +58,7 @@ export function roundToFormat(
   const rest = significand - (kept << shift);
   const half = 1n << (shift - 1n);
   if (rest > half || (rest === half && (isInexact || (kept & 1n) === 1n))) kept += 1n;
-  // Rounding up may carry into one bit more: still exact, as that number is a power of two.
+  // Rounding up may carry into one more bit. The result is a power of two, so it is still exact.
   const top = kept === 0n ? 0 : bitLength(kept) + exponent + drop;
   if (top > format.bits + format.maxExponent) return undefined;
   return { significand: kept, exponent: exponent + drop };
@@ -66,9 +66,8 @@ export function roundToFormat(
 
 /**
  * Rounds digits × 10^exponent to the format.
- *
  * @param digits a positive integer
- * @param exponent the caller keeps it within sane limits: the work grows with it
+ * @param exponent must be bounded by the caller, because the work grows with it
  */
 export function roundDecimal(
   digits: bigint,

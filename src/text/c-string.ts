@@ -1,6 +1,6 @@
 /**
- * Redis prints arguments into errors, lists and logs as C strings: what stands behind a NUL byte is
- * not shown.
+ * Truncates a string at its first NUL byte. Redis formats arguments as C strings in errors, lists
+ * and log lines, so it omits everything after a NUL.
  */
 export function untilNul(text: string): string {
   const nul = text.indexOf('\0');

@@ -1,44 +1,47 @@
 /**
- * The double nearest to a decimal of up to 19 digits, from doubles alone.
+ * Converts a decimal of up to 19 digits to the nearest double, using only double arithmetic.
  *
- * Such a decimal is digits / 10^scale. Neither the digits nor the quotient fit into a double, so both are
- * kept as a sum of two, the second for what the first has lost:
+ * The decimal is digits / 10^scale. Neither the digits nor the quotient fit in a double, so each is
+ * kept as a sum of two doubles (double-double), the second holding the rounding error of the first:
  *
  *     0.30000000000000004  =  30000000000000004 / 10^17
- *     quotient                the first's, rounded
- *     rest                    what is missing, divided: known to 50 bits, which is 100 in all
  *
- * Their sum, rounded, is the answer, unless the decimal lies so close to the middle between two doubles
- * that those 100 bits don't tell the side: one in 10^14 by chance, and those in the very middle.
+ *     quotient                the leading double divided by 10^17, rounded
+ *     rest                    the remainder divided by 10^17; good to 50 bits, or 100 in total
  *
- * Sources: T. J. Dekker, "A floating-point technique for extending the available precision", 1971, for
+ * Their rounded sum is the result, unless the decimal is so close to the midpoint between two
+ * doubles that 100 bits cannot decide. That happens for exact midpoints, and otherwise once in
+ * 10^14 cases.
+ *
+ * Sources: T. J. Dekker, "A floating-point technique for extending the available precision", 1971,
+ * for
  * exact products; W. D. Clinger, "How to read floating point numbers accurately", PLDI 1990.
  */
 
-/** Digits that are given in one number. */
+/** The number of leading digits passed in `high`. */
 export const HIGH_DIGITS = 15;
-/** Further digits. */
+/** The maximum number of further digits, passed in `low`. */
 export const LOW_DIGITS_MAX = 4;
-/** 10^22 is the last power of ten that is a double. */
+/** 10^22 is the largest power of ten that a double holds exactly. */
 export const SCALE_MAX = 22;
 
-/** Halves a double's 53 bits. */
+/** Dekker's constant for splitting a 53-bit significand into two halves. */
 const SPLITTER = 2 ** 27 + 1;
 const HALF_OF_HIGH = 2 ** 25;
-/** What `rest` may be wrong by, as a part of it, and more. */
+/** A generous bound on the relative error of `rest`. */
 const DOUBT = 2 ** -48;
 
-/** All are exact. */
+/** 10^0 to 10^22, all exact. */
 export const POWERS_OF_TEN = Float64Array.from({ length: SCALE_MAX + 1 }, (_, i) =>
   Number(`1e${i}`),
 );
-/** Their upper bits; the others are the difference. */
+/** The upper half of each power. The lower half is computed by subtraction. */
 const UPPER_HALVES = POWERS_OF_TEN.map(upperHalf);
 
 /**
- * The double nearest to (high × 10^lowDigits + low) / 10^scale; NaN where it can't tell.
- *
- * @param high at most HIGH_DIGITS digits @param low lowDigits digits, at most LOW_DIGITS_MAX
+ * The double nearest to (high × 10^lowDigits + low) / 10^scale; NaN if it cannot be decided.
+ * @param high at most HIGH_DIGITS digits
+ * @param low `lowDigits` digits, at most LOW_DIGITS_MAX
  * @param scale from 0 to SCALE_MAX
  */
 export function decimalQuotient(
@@ -47,7 +50,8 @@ export function decimalQuotient(
   lowDigits: number,
   scale: number,
 ): number {
-  // All digits as digits + lost: both products are exact, and so is what the sum has lost.
+  // Represent the integer as digits + lost. Both products are exact, and `lost` is the exact
+  // rounding error of their sum.
   const unit = POWERS_OF_TEN[lowDigits]!;
   const highest = Math.floor(high / HALF_OF_HIGH);
   const upper = highest * HALF_OF_HIGH * unit;
@@ -62,14 +66,14 @@ export function decimalQuotient(
   return nearest === quotient + (rest + doubt) ? nearest : Number.NaN;
 }
 
-/** What (digits + lost) / 10^scale is more than the double `digits / 10^scale`, to 50 bits. */
+/** The exact (digits + lost) / 10^scale minus the double `digits / 10^scale`, to 50 bits. */
 export function quotientLost(digits: number, lost: number, scale: number): number {
   const power = POWERS_OF_TEN[scale]!;
   const quotient = digits / power;
   return (digits - quotient * power - productLost(quotient, scale) + lost) / power;
 }
 
-/** What the double `value × 10^scale` lacks of the exact product. */
+/** The exact rounding error of the double `value × 10^scale` (Dekker's TwoProduct). */
 export function productLost(value: number, scale: number): number {
   const power = POWERS_OF_TEN[scale]!;
   const v1 = upperHalf(value);

@@ -1,10 +1,12 @@
 /**
- * The sum of two plain decimals as longdouble.ts gives it, from doubles alone and many times faster.
+ * The fast path of INCRBYFLOAT: adds two plain decimals with the same result as longdouble.ts, but
+ * many times faster, using only doubles.
  *
- * A long double's 64 bits are kept as a sum of two doubles, `high + low` (see decimal-quotient.ts).
- * Reading and printing are known to some 100 bits before they are rounded; adding is exact. Where that
- * does not tell the result, there is none, and longdouble.ts has to be asked: for other spellings than
- * `-12.345`, for many digits, for sizes far apart, and near the middle between two results.
+ * The 64-bit significand of a long double is kept as a sum of two doubles, `high + low` (see
+ * decimal-quotient.ts). Parsing and printing are accurate to about 100 bits before rounding, and
+ * the addition is exact. If that does not determine the result, the caller must fall back to
+ * longdouble.ts. This happens for any syntax other than `-12.345`, for long inputs, for very
+ * different magnitudes, and near the midpoint between two results.
  *
  * Guarded by `npm run bench -- incrbyfloat`.
  */
@@ -12,32 +14,32 @@ import { POWERS_OF_TEN, productLost, quotientLost } from './decimal-quotient.js'
 import { writeDigits, writeInteger } from './int64.js';
 
 const WHOLE_DIGITS_MAX = 15;
-/** Decimals are handled in two groups, each an int32. */
+/** The decimal places are handled in two groups, each of which fits an int32. */
 const UPPER_DIGITS = 8;
 const UPPER_LIMIT = 1e8;
 const LOWER_DIGITS = 9;
 const LOWER_LIMIT = 1e9;
 const DECIMALS = UPPER_DIGITS + LOWER_DIGITS;
-/** What is further than this from a whole number may be on either side of the middle. */
+/** A value at least this far from an integer is too close to the midpoint to round safely. */
 const SURE = 0.49999;
-/** Added to a number below 2^51 and taken off again, it rounds that to a whole one, ties to even. */
+/** Adding and subtracting this rounds a number below 2^51 to an integer, ties to even. */
 const ROUNDER = 1.5 * 2 ** 52;
-/** A long double's last bit, as a part of its first. */
+/** The weight of a long double's last bit, relative to its first. */
 const LAST_BIT = 2 ** -63;
 const ZERO = 48;
 const MINUS = 45;
 const POINT = 46;
 
-/** Its fields mean nothing between two sums. */
+/** A reusable adder, which keeps no state from one sum to the next. */
 export class DecimalSum {
-  /** The last sum: a sign, one digit more than its parts, a point, decimals. */
+  /** The last sum: a sign, one more integer digit than the operands, a point and the decimals. */
   readonly text = Buffer.alloc(WHOLE_DIGITS_MAX + DECIMALS + 3);
   private high = Number.NaN;
   private low = Number.NaN;
-  /** Behind what `digits` has read. */
+  /** The offset after the digits that `digits` last read. */
   private at = 0;
 
-  /** @returns the length of the sum in `text`; 0: it can't be told here */
+  /** @returns the length of the sum in `text`, or 0 if the slow path is needed */
   add(
     a: Uint8Array,
     aOff: number,
@@ -58,7 +60,7 @@ export class DecimalSum {
     return this.print();
   }
 
-  /** Sets `high` and `low`. @returns whether they are surely the text's long double */
+  /** Parses into `high` and `low`. @returns whether they are certain to be the right long double */
   private read(buf: Uint8Array, off: number, end: number): boolean {
     const first = buf[off] === MINUS ? off + 1 : off;
     this.at = first;
@@ -74,7 +76,7 @@ export class DecimalSum {
     return true;
   }
 
-  /** @returns as `read` */
+  /** Parses the fractional part. @returns the same as `read` */
   private addDecimals(buf: Uint8Array, end: number): boolean {
     const scale = end - this.at;
     if (scale > DECIMALS) return false;
@@ -88,7 +90,7 @@ export class DecimalSum {
     return this.round();
   }
 
-  /** The number from `at` on, up to `end` or to what is no digit. */
+  /** Parses digits from `at`, up to `end` or the first non-digit. */
   private digits(buf: Uint8Array, end: number): number {
     let { at } = this;
     let n = 0;
@@ -101,7 +103,7 @@ export class DecimalSum {
     return n;
   }
 
-  /** Rounds `high + low` to 64 bits. @returns whether it was clear of the middle */
+  /** Rounds `high + low` to 64 bits. @returns false if it was too close to a midpoint */
   private round(): boolean {
     const low = sumLost(this.high, this.low);
     const high = this.high + this.low;
@@ -117,7 +119,7 @@ export class DecimalSum {
     return Math.abs(units - rounded) < SURE;
   }
 
-  /** @returns as `add` */
+  /** Formats the sum into `text`. @returns the same as `add` */
   private print(): number {
     const size = Math.abs(this.high);
     const low = this.high < 0 ? -this.low : this.low;
@@ -158,14 +160,14 @@ export class DecimalSum {
   }
 }
 
-/** What the double `a + b` lacks of the exact sum (Knuth's TwoSum). */
+/** The exact rounding error of the double `a + b` (Knuth's TwoSum). */
 function sumLost(a: number, b: number): number {
   const sum = a + b;
   const ofB = sum - a;
   return a - (sum - ofB) + (b - ofB);
 }
 
-/** The greatest power of two that is not above the number's size (Rump's "unit in the first place"). */
+/** The largest power of two that is at most |value| (Rump's "unit in the first place"). */
 function firstBit(value: number): number {
   const scaled = value * (2 ** 52 + 1);
   return Math.abs(scaled - scaled * (1 - 2 ** -53));

@@ -1,16 +1,16 @@
 /**
- * Doubles as Redis reads and writes them: scores, increments, coordinates.
+ * Parses and formats doubles as Redis does, for scores, increments and coordinates.
  *
- * Reading is C's strtod over the whole text (see number-syntax), minus what Redis refuses: blanks
- * in front, `nan`, numbers too big for a double, and non-zero numbers so small that they round to
- * zero. Infinity may be spelled out. (Redis: string2d, util.c.)
+ * Parsing is C's strtod over the whole string (see number-syntax.ts), minus what Redis rejects:
+ * leading whitespace, `nan`, overflow, and non-zero numbers that underflow to zero. An explicit
+ * infinity is accepted. (Redis: string2d in util.c.)
  *
- * Writing has two styles. Since 7.2 replies and stored scores use few digits that still read back
- * as the same double (formatDouble; the digits are Grisu2's, see grisu2), while older versions and
- * some texts use C's `%.17g` (formatDouble17g): 0.1 is `0.1` in the one style and
- * `0.10000000000000001` in the other.
+ * There are two output formats. Since 7.2, replies and stored scores use a short form that
+ * round-trips (formatDouble, with digits from grisu2.ts). Older versions and some messages use C's
+ * `%.17g` (formatDouble17g). For example, 0.1 is `0.1` in the first format and
+ * `0.10000000000000001` in the second.
  *
- * Hot: parseDouble allocates nothing for ordinary decimals (up to 19 digits, no exponent); guarded by
+ * parseDouble allocates nothing for ordinary decimals (up to 19 digits, no exponent); guarded by
  * `npm run bench -- replay`.
  */
 
@@ -27,7 +27,9 @@ import { grisu2 } from './grisu2.js';
 import { writeInteger } from './int64.js';
 import { spellNumber } from './number-syntax.js';
 
-/** Longest text that is looked at, in bytes. C has no limit; no client comes near this one. */
+/**
+ * The maximum input length in bytes. C has no limit, but no realistic input comes near this one.
+ */
 export const MAX_DOUBLE_TEXT_LENGTH = 1024 * 1024;
 
 const DOUBLE: BinaryFormat = { bits: 53, minExponent: -1074, maxExponent: 971 };
@@ -38,11 +40,10 @@ const POINT = 46;
 const ZERO = 48;
 
 /**
- * Reads a double as Redis does.
- *
- * @param off where the text begins in `buf`
+ * Parses a double as Redis does.
+ * @param off the offset of the string in `buf`
  * @param len its length in bytes
- * @returns the double, possibly infinite; NaN if the text is not a valid float for Redis
+ * @returns the double, possibly infinite; NaN if Redis would not accept the string as a float
  */
 export function parseDouble(buf: Uint8Array, off: number, len: number): number {
   const end = off + len;
@@ -52,7 +53,7 @@ export function parseDouble(buf: Uint8Array, off: number, len: number): number {
   const from = at;
   let high = 0;
   let low = 0;
-  // Zeros in front are not counted.
+  // Significant digits: leading zeros are not counted.
   let digits = 0;
   let pointAt = -1;
   for (; at < end; at++) {
@@ -69,7 +70,7 @@ export function parseDouble(buf: Uint8Array, off: number, len: number): number {
   if (scale > SCALE_MAX) return parseAnyDouble(buf, off, len);
   let value: number;
   if (digits <= HIGH_DIGITS) {
-    // Two exact doubles: the division rounds once, to the double nearest to the decimal.
+    // Clinger's fast path: both operands are exact, so the division is correctly rounded.
     value = scale === 0 ? high : high / POWERS_OF_TEN[scale]!;
   } else {
     const lowDigits = digits - HIGH_DIGITS;
@@ -80,7 +81,7 @@ export function parseDouble(buf: Uint8Array, off: number, len: number): number {
   return negative ? -value : value;
 }
 
-/** The rest of parseDouble: exponents, many digits, hexadecimal, infinity, and what's no number. */
+/** The slow path of parseDouble: exponents, many digits, hexadecimal, infinity, invalid input. */
 function parseAnyDouble(buf: Uint8Array, off: number, len: number): number {
   if (len > MAX_DOUBLE_TEXT_LENGTH) return Number.NaN;
   const text = Buffer.from(buf.buffer, buf.byteOffset + off, len).toString('latin1');
@@ -94,34 +95,34 @@ function parseAnyDouble(buf: Uint8Array, off: number, len: number): number {
   return negative ? -value : value;
 }
 
-/** The double nearest to digits × 2^exponent; 0 or Infinity beyond the limits. */
+/** The double nearest to the hexadecimal digits × 2^exponent; 0 or Infinity if out of range. */
 export function hexToDouble(digits: string, exponent: number): number {
   const rounded = roundToFormat(BigInt(`0x${digits}`), exponent, DOUBLE);
   if (rounded === undefined) return Infinity;
-  // In two steps, as 2^exponent alone may be too small or too big for a double.
+  // Scale in two steps, because 2^exponent alone may underflow or overflow.
   const half = Math.trunc(rounded.exponent / 2);
   return Number(rounded.significand) * 2 ** half * 2 ** (rounded.exponent - half);
 }
 
-/** Integers up to here are printed whole (Redis: double2ll, LLONG_MAX / 2). */
+/** Integers up to this limit are printed in full (Redis: double2ll, LLONG_MAX / 2). */
 const MAX_PLAIN_INTEGER = 2 ** 62;
 
 /**
- * For every n / 10^4 up to this n, Grisu2's digits are the shortest ones. (All were compared with
- * Redis's; the first that differs is 65536.0553, which comes out as 65536.05530000001.)
+ * For every n / 10^4 up to this n, Grisu2 produces the shortest digits. All were compared with
+ * Redis's output; the first that differs is 65536.0553, which prints as 65536.05530000001.
  */
 const VERIFIED_TEN_THOUSANDTHS = 655_360_000;
 
 /**
- * The double as Redis 7.2 puts it into replies and stored scores: `3`, `-0`, `0.1`, `1e+20`,
- * `inf`, `nan`. Reading the text back gives the same double.
+ * Formats a double as Redis 7.2 does in replies and stored scores: `3`, `-0`, `0.1`, `1e+20`,
+ * `inf`, `nan`. Parsing the result gives the same double.
  */
 export function formatDouble(n: number): string {
   if (Number.isInteger(n)) {
     if (Number.isSafeInteger(n)) return Object.is(n, -0) ? '-0' : String(n);
     if (n >= -MAX_PLAIN_INTEGER && n <= MAX_PLAIN_INTEGER) return String(BigInt(n));
   } else {
-    // Four places behind the point or fewer, and not too big: JavaScript's spelling is Redis's.
+    // With at most four decimal places, and within the verified range, JavaScript matches Redis.
     const scaled = Math.round(n * 1e4);
     if (Math.abs(scaled) <= VERIFIED_TEN_THOUSANDTHS && scaled / 1e4 === n) return String(n);
     if (Number.isNaN(n)) return 'nan';
@@ -132,10 +133,13 @@ export function formatDouble(n: number): string {
   return layOut(n < 0, digits, exponent);
 }
 
-/** More than the longest text of `formatDouble`, in bytes. */
+/** An upper bound on the length of `formatDouble`'s result, in bytes. */
 export const DOUBLE_TEXT_BYTES = 32;
 
-/** As formatDouble, in place; integers and short decimals without a string. @returns where it ends */
+/**
+ * Like formatDouble, but writes into `dst`. Integers and short decimals allocate no string.
+ * @returns the offset after the number
+ */
 export function writeDouble(dst: Uint8Array, at: number, n: number): number {
   if (Number.isSafeInteger(n) && !Object.is(n, -0)) return writeInteger(dst, at, n);
   const size = Math.abs(n);
@@ -144,7 +148,7 @@ export function writeDouble(dst: Uint8Array, at: number, n: number): number {
   if (scaled > 0 && scaled <= VERIFIED_TEN_THOUSANDTHS && scaled / 1e4 === size) {
     if (n < 0) dst[pos++] = MINUS;
     pos = writeInteger(dst, pos, size | 0);
-    // A 1 before the four places keeps their zeros, and then gives way to the point.
+    // A leading 1 preserves the zeros of the four decimals, and is then overwritten by the point.
     let end = writeInteger(dst, pos, 10_000 + ((scaled | 0) % 10_000));
     dst[pos] = POINT;
     while (dst[end - 1] === ZERO) end--;
@@ -155,22 +159,23 @@ export function writeDouble(dst: Uint8Array, at: number, n: number): number {
   return pos;
 }
 
-/** As formatDouble, but for integers as well with as few digits as name them: `1e+8`. */
+/** Like formatDouble, but integers use the shortest form too: `1e+8`. */
 export function formatShortestDouble(n: number): string {
   if (n === 0 || !Number.isFinite(n)) return formatDouble(n);
   const { digits, exponent } = grisu2(Math.abs(n));
   return layOut(n < 0, digits, exponent);
 }
 
-/** Redis keeps this many bytes for sign and digits once it writes an exponent. */
+/** In scientific notation, Redis keeps at most this many bytes of sign and digits. */
 const MAX_SCIENTIFIC_LENGTH = 18;
 
 /**
- * Lays out digits × 10^exponent as Redis's fpconv does:
- *  - an integer is whole if at most 7 zeros go behind its digits;
- *  - a fraction has no exponent if it has at most 6 decimals, or lies within 0.001 and 10^4
- *    (so 12345.678901234567 is `1.2345678901234567e+4`);
- *  - all else is `d.ddde±x`, the exponent not padded.
+ * Formats digits × 10^exponent as Redis's fpconv does:
+ *
+ * - An integer is printed in full if its digits are followed by at most 7 zeros.
+ * - A fraction has no exponent if it has at most 6 decimals or is between 0.001 and 10^4. So
+ *   12345.678901234567 is `1.2345678901234567e+4`.
+ * - Everything else is `d.ddde±x`, with an unpadded exponent.
  */
 function layOut(negative: boolean, digits: string, exponent: number): string {
   const sign = negative ? '-' : '';
@@ -188,7 +193,7 @@ function layOut(negative: boolean, digits: string, exponent: number): string {
   return `${sign}${digits[0]}${fraction === '' ? '' : '.'}${fraction}e${power}`;
 }
 
-/** Significant digits that tell every double from its neighbours. */
+/** The number of significant digits that identifies every double. */
 const DIGITS_17 = 17;
 
 /**

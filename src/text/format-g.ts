@@ -1,28 +1,30 @@
 /**
- * C's `%.<precision>g`: a number rounded to so many significant digits, written without trailing
- * zeros; with an exponent of at least two digits if it is below 10^-4 or has more digits in front
- * of the point than the precision: `0.1`, `-0`, `100000`, `1e+20`, `1.5e-05`.
+ * C's `%.<precision>g`: rounds a number to `precision` significant digits and omits trailing zeros.
+ * It uses an exponent of at least two digits if the number is below 10^-4 or has more integer
+ * digits than the precision. Examples: `0.1`, `-0`, `100000`, `1e+20`, `1.5e-05`.
  *
- * JavaScript's toExponential gives the digits, but for one thing: it rounds ties up, and C rounds
- * them to the even digit. A tie is a double that has one digit more than asked for, a 5, and none
- * behind it: 0.5 at no digit, 2.5 at one. Its exact value is short, so a look at 100 digits tells
- * a tie from every other double; only a number whose shortest name already ends in that 5 is
- * looked at.
+ * JavaScript's toExponential gives the same digits, except that it rounds ties up while C rounds
+ * them to even. A tie is a double whose exact value has just one more digit than requested, a 5:
+ * for example 2.5 at precision 1. Printing 100 digits distinguishes a tie from every other double.
+ * Below precision 15, that check is needed only if the shortest representation already ends in that
+ * 5.
  *
- * Lua's tostring is `%.14g` of every number, and most of those are integers or have few digits:
- * there JavaScript's own name of the number is the answer.
+ * Lua's tostring applies `%.14g` to every number. Most are integers or have few digits, and for
+ * those `String(n)` is already the answer.
  */
 
-/** Up to here the shortest name of a double with so many digits is its exact value, if that is as short. */
+/**
+ * If a double's exact value has at most this many digits, it is also its shortest representation.
+ */
 const MAX_EXACT_DIGITS = 15;
-/** The most digits that toExponential gives. */
+/** The maximum number of digits that toExponential produces. */
 const MAX_JS_DIGITS = 101;
-/** By precision: integers below it have no exponent. */
+/** Indexed by precision: smaller integers are printed without an exponent. */
 const WHOLE_BELOW = Float64Array.from({ length: MAX_EXACT_DIGITS + 1 }, (_, i) => 10 ** i);
 
 /**
- * @param precision digits, 1 to 100
- * @returns 'inf', '-inf' and 'nan' for what has no digits
+ * @param precision significant digits, 1 to 100
+ * @returns the formatted number, or 'inf', '-inf' or 'nan'
  */
 export function formatG(n: number, precision: number): string {
   const size = Math.abs(n);
@@ -32,10 +34,10 @@ export function formatG(n: number, precision: number): string {
     }
   } else if (precision <= MAX_EXACT_DIGITS && size >= 1e-4 && size < 1e15) {
     const name = String(n);
-    // One character is the point; a minus sign or a zero in front of it makes this too careful.
+    // Allow one character for the point. A minus sign or leading zero only makes this conservative.
     if (name.length <= precision + 1) return name;
   } else if (size < 1e5 && Number.isInteger(size * 1024)) {
-    // Halves, quarters and so on: five digits and ten places at most, and those are exact.
+    // Multiples of 1/1024 here have at most five integer digits and ten decimals, all exact.
     return String(n);
   } else if (!Number.isFinite(n)) {
     return Number.isNaN(n) ? 'nan' : n < 0 ? '-inf' : 'inf';
@@ -43,7 +45,7 @@ export function formatG(n: number, precision: number): string {
   return (n < 0 ? '-' : '') + layOut(roundTo(size, precision), precision);
 }
 
-/** From `d.ddde±x`. */
+/** Converts the form `d.ddde±x` to the `%g` layout. */
 export function layOut(rounded: string, precision: number): string {
   const at = rounded.indexOf('e');
   const exponent = Number(rounded.slice(at + 1));
@@ -62,7 +64,7 @@ function withoutExponent(digits: string, exponent: number): string {
   return fraction === '' ? whole : `${whole}.${fraction}`;
 }
 
-/** The digits as `d.ddde±x`; ties go to the even digit. */
+/** Rounds to `precision` digits, ties to even, in the form `d.ddde±x`. */
 function roundTo(n: number, precision: number): string {
   if (mayBeTie(n, precision)) {
     const exact = n.toExponential(MAX_JS_DIGITS - 1);

@@ -1,26 +1,27 @@
 /**
- * Glob patterns over bytes: KEYS, SCAN MATCH, PSUBSCRIBE, CONFIG GET, ACL key patterns.
+ * Glob matching on bytes, for KEYS, SCAN MATCH, PSUBSCRIBE, CONFIG GET and ACL key patterns.
  *
- *     *       any bytes, also none           [abc]   one of these
- *     ?       any one byte                   [a-z]   one of a range (either end first)
- *     \x      the byte x itself              [^a-z]  one byte not of these
+ *     *       zero or more bytes             [abc]   one of these bytes
+ *     ?       any one byte                   [a-z]   a range (bounds in either order)
+ *     \x      the literal byte x             [^a-z]  any byte except these
  *
- * Every element except `*` takes exactly one byte. So when an element fails, only the most recent
- * star needs another try, one byte further on; an earlier star could do nothing that this one
- * can't. That is the whole matcher: two cursors and a place to return to. It needs no memory, and
- * no pattern makes it worse than pattern length times text length.
+ * Every element except `*` consumes exactly one byte. When an element fails, it is therefore enough
+ * to backtrack to the most recent star and advance it by one byte; an earlier star could match
+ * nothing that this one cannot. The matcher needs only two cursors and one backtrack point, and its
+ * worst case is pattern length times string length.
  *
- * Redis's corner cases are kept (stringmatchlen, util.c), because ACL rules and clients depend on
- * what matches and what doesn't:
- *  - a `[` without `]` takes the rest of the pattern as its members;
- *  - `]` right after `[` or `[^` closes: `[]` matches nothing, `[^]` any byte;
- *  - `[a-]` is a range from `a` to `]`, and the class goes on behind it;
- *  - bytes are signed in ranges: 0x80 to 0xff come before 0x00 (with nocase, only 0xff does);
- *  - nocase folds ASCII letters, and a range's ends after they were put in order; an escaped
- *    member of a class stays exact;
- *  - a trailing backslash is a plain backslash;
- *  - the empty text matches the empty pattern only, not even `*`;
- *  - a pattern with more than 1000 separate stars that are followed by something matches nothing.
+ * Redis's corner cases (stringmatchlen in util.c) are preserved, because ACL rules and clients
+ * depend on exactly what matches:
+ *
+ * - A `[` without `]` takes the rest of the pattern as its members.
+ * - A `]` right after `[` or `[^` closes the class: `[]` matches nothing, and `[^]` any byte.
+ * - `[a-]` is a range from `a` to `]`, and the class continues after it.
+ * - Bytes are signed in ranges, so 0x80 to 0xff sort before 0x00 (with nocase, only 0xff does).
+ * - nocase folds ASCII letters, and folds a range's bounds after ordering them. An escaped member
+ *   of a class is not folded.
+ * - A trailing backslash is a literal backslash.
+ * - The empty string matches only the empty pattern, not even `*`.
+ * - A pattern with more than 1000 separate non-trailing stars matches nothing.
  */
 
 const STAR = 42;
@@ -31,22 +32,20 @@ const CLOSE = 93;
 const CARET = 94;
 const DASH = 45;
 
-/** Redis's limit on nested stars, there to protect its stack. */
+/** Redis's limit on nested stars, which protects its stack. */
 const MAX_STARS = 1000;
 
-/** Folds an ASCII capital to lower case. */
+/** Converts an ASCII letter to lower case. */
 function lower(byte: number): number {
   return byte >= 65 && byte <= 90 ? byte + 32 : byte;
 }
 
 /**
- * Whether the pattern matches all of the text.
- *
- * Allocates nothing; takes at most pattern length times text length steps.
- *
- * @param tOff where the text begins in `text`
+ * Whether the pattern matches the whole string. Allocates nothing, and takes at most pattern length
+ * times string length steps.
+ * @param tOff the offset of the string in `text`
  * @param tLen its length in bytes
- * @param nocase whether ASCII letters match in either case
+ * @param nocase whether to ignore the case of ASCII letters
  */
 export function globMatch(
   pattern: Uint8Array,
@@ -61,7 +60,7 @@ export function globMatch(
   let p = 0;
   let t = tOff;
   let stars = 0;
-  // Where to go on after a failure: the element behind the last star, and the byte it may skip to.
+  // The backtrack point: the element after the last star, and where in the text it was last tried.
   let retryPattern = -1;
   let retryText = 0;
   while (t < tEnd) {
@@ -86,7 +85,7 @@ export function globMatch(
   return skipStars(pattern, p) === pEnd;
 }
 
-/** The first position from `at` on that holds no star. */
+/** The first position at or after `at` that is not a star. */
 function skipStars(pattern: Uint8Array, at: number): number {
   let p = at;
   while (p < pattern.length && pattern[p] === STAR) p++;
@@ -95,8 +94,7 @@ function skipStars(pattern: Uint8Array, at: number): number {
 
 /**
  * Matches one byte against the element at `p`, which is not a star.
- *
- * @returns the position behind the element, or -1 if the byte doesn't match
+ * @returns the position after the element, or -1 if the byte does not match
  */
 function matchElement(pattern: Uint8Array, p: number, byte: number, nocase: boolean): number {
   const element = pattern[p]!;
@@ -131,7 +129,7 @@ function matchClass(pattern: Uint8Array, start: number, byte: number, nocase: bo
   return p < end ? p + 1 : end;
 }
 
-/** Whether the byte lies between two others, in any order, all taken as signed (C's char). */
+/** Whether a byte is within a range. The bounds may be in either order; all three are signed. */
 function isInRange(one: number, other: number, byte: number, nocase: boolean): boolean {
   const a = (one << 24) >> 24;
   const b = (other << 24) >> 24;
@@ -143,22 +141,20 @@ function isInRange(one: number, other: number, byte: number, nocase: boolean): b
   return folded >= lowerSigned(least) && folded <= lowerSigned(most);
 }
 
-/** glibc's tolower of a signed char: all but -1, which is EOF, come out as unsigned. */
+/** glibc's tolower for a signed char: every value except -1 (EOF) becomes unsigned. */
 function lowerSigned(value: number): number {
   return value < -1 ? value + 256 : lower(value);
 }
 
-/**
- * As globMatch, for latin1 strings (one character per byte): names of options, commands, users.
- */
+/** Like globMatch, for latin1 strings such as the names of directives, commands and users. */
 export function globMatchText(pattern: string, text: string, nocase = false): boolean {
   const bytes = Buffer.from(text, 'latin1');
   return globMatch(Buffer.from(pattern, 'latin1'), bytes, 0, bytes.length, nocase);
 }
 
 /**
- * Whether the pattern can match one text only, itself: it has no `*`, `?`, `[` or backslash. A
- * lookup then does the work of a search.
+ * Whether the pattern matches only itself, because it has no `*`, `?`, `[` or backslash. A lookup
+ * can then replace a scan.
  */
 export function isPlainPattern(pattern: Uint8Array): boolean {
   for (let i = 0; i < pattern.length; i++) {

@@ -1,22 +1,24 @@
 /**
- * Grisu2: decimal digits of a double, few and always sufficient, from 64-bit arithmetic.
+ * Grisu2: converts a double to short decimal digits that always round-trip, using 64-bit
+ * arithmetic.
  *
- * Every decimal between the midpoints to a double's neighbours reads back as that double; the one
- * with the fewest digits is what people want to see. Finding it exactly needs big numbers. Grisu2
- * (Florian Loitsch, "Printing Floating-Point Numbers Quickly and Accurately with Integers", PLDI
- * 2010) does with 64 bits: it scales the double and both midpoints by a cached power of ten,
+ * Every decimal between the midpoints to a double's two neighbours parses back to that double, and
+ * the ideal output is the shortest one. Finding it exactly needs bignums. Grisu2 (Florian Loitsch,
+ * "Printing Floating-Point Numbers Quickly and Accurately with Integers", PLDI 2010) needs only 64
+ * bits. It scales the double and both midpoints by a cached power of ten:
  *
  *     lower ------- value ------- upper        all × 10^-k, so that upper has 32 to 60 bits of
  *       ^ one unit in      one unit in ^       fraction and few digits before the point
  *
- * pulls the midpoints in by one unit, as the scaling may be off by that much, and takes digits of
- * `upper` until what is left fits between the two. The last digit then steps down towards `value`.
+ * It narrows the interval by one unit at each end, to allow for the error of the scaling. It then
+ * generates digits of `upper` until the remainder fits in the interval, and finally decrements the
+ * last digit towards `value`.
  *
- * In about one case of 1000 the shortest decimal lies within that lost unit, and a longer one comes
- * out: 0.000649 gives 6489999999999999 × 10^-19. JavaScript prints the truly shortest; but
- * Redis 7.2 prints with Grisu2 (deps/fpconv), and a score must look the same here. Hence this file.
+ * In about one case in 1000 the shortest decimal is in the excluded margin, and the output is
+ * longer: 0.000649 gives 6489999999999999 × 10^-19. JavaScript always prints the shortest form, but
+ * Redis 7.2 uses Grisu2 (deps/fpconv), and respd must print scores identically.
  *
- * A 64-bit number is kept in halves here, each a double: big integers take four times as long, and a
+ * A 64-bit number is kept as two halves, each in a double. Bigints take four times as long, and a
  * reply may have thousands of scores.
  */
 
@@ -30,7 +32,7 @@ const FIRST_POWER = -348;
 const POWER_STEP = 8;
 const POWER_COUNT = 87;
 
-/** The scaled numbers have from 32 to 60 bits behind the point. */
+/** The scaled numbers have 32 to 60 fraction bits. */
 const MIN_SCALED_EXPONENT = -60;
 const MAX_SCALED_EXPONENT = -32;
 
@@ -41,8 +43,8 @@ const TWO_31 = 2 ** 31;
 const TWO_32 = 2 ** 32;
 
 /**
- * Cached powers: 10^-348, 10^-340, ... 10^340, each significand × 2^exponent. The significand has 64
- * bits, here in quarters, the lowest first.
+ * The cached powers 10^-348, 10^-340, … 10^340, each as significand × 2^exponent. The 64-bit
+ * significand is stored in 16-bit quarters, least significant first.
  */
 const POWER_QUARTERS = new Uint16Array(4 * POWER_COUNT);
 const POWER_EXPONENTS = Int16Array.from({ length: POWER_COUNT }, (_, i) => {
@@ -55,7 +57,7 @@ const POWER_EXPONENTS = Int16Array.from({ length: POWER_COUNT }, (_, i) => {
 
 /** 10^power rounded to a significand of exactly 64 bits. */
 function cachedPower(power: number): { significand: bigint; exponent: number } {
-  // Enough bits for 65 of the quotient at 10^-348 (1156 bits).
+  // Leaves at least 65 quotient bits for 10^-348, whose divisor has 1156 bits.
   const margin = 1300;
   const one = 1n << BigInt(margin);
   const exact = power >= 0 ? 10n ** BigInt(power) * one : one / 10n ** BigInt(-power);
@@ -64,7 +66,7 @@ function cachedPower(power: number): { significand: bigint; exponent: number } {
   return { significand: rounded, exponent: drop - margin };
 }
 
-/** The power of ten that brings a number with this exponent into the window. */
+/** The index of the cached power that scales this binary exponent into the target range. */
 function powerIndex(exponent: number): number {
   const guess = Math.trunc(-(exponent + POWER_COUNT) * LOG10_OF_2);
   let index = Math.trunc((guess - FIRST_POWER) / POWER_STEP);
@@ -76,20 +78,19 @@ function powerIndex(exponent: number): number {
   }
 }
 
-/** For a double's bits. */
+/** Scratch space for reading a double's bits. */
 const BITS = new DataView(new ArrayBuffer(8));
 
-/** Results of `scale`: the value and its midpoints, each the higher half and then the lower. */
+/** The results of `scale`: the value and its midpoints, each as a high half and a low half. */
 const SCALED = new Float64Array(6);
 const VALUE = 0;
 const UPPER = 2;
 const LOWER = 4;
 
 /**
- * The product of a number and a cached power: its upper 64 bits, rounded.
- *
- * @param low its lower half, which may reach into the higher one, or be negative
- * @param to where in SCALED it goes
+ * Multiplies a number by a cached power, keeping the upper 64 bits, rounded.
+ * @param low the number's low half, which may exceed 32 bits or be negative
+ * @param to the index of the result in SCALED
  */
 function scale(high: number, low: number, power: number, to: number): void {
   const carried = Math.floor(low / TWO_32);
@@ -99,7 +100,7 @@ function scale(high: number, low: number, power: number, to: number): void {
   const p1 = POWER_QUARTERS[4 * power + 1]!;
   const p2 = POWER_QUARTERS[4 * power + 2]!;
   const p3 = POWER_QUARTERS[4 * power + 3]!;
-  // From 16 bits to the next, 32 by 16 bits at a time: no sum has more than 50.
+  // Long multiplication in 16-bit columns, with 32 × 16-bit products: no sum exceeds 50 bits.
   let sum = Math.floor((l * p0) / TWO_16) + l * p1;
   sum = Math.floor(sum / TWO_16) + l * p2 + h * p0;
   sum = Math.floor(sum / TWO_16) + l * p3 + h * p1 + TWO_16 / 2;
@@ -123,8 +124,8 @@ export function grisu2(value: number): DecimalDigits {
   const high = biased === 0 ? top : (top & 0xfffff) | 0x100000;
   const low = BITS.getUint32(4);
 
-  // Value and midpoints over one common exponent, such that value's top bit is bit 63. Below a
-  // power of two the neighbour is only half as far.
+  // Normalize the value so that its top bit is bit 63, and give the midpoints the same exponent.
+  // Below a power of two, the neighbour is only half as far away.
   const shift = high !== 0 ? Math.clz32(high) : 32 + Math.clz32(low);
   const exponent = Math.max(biased, 1) - 1075 - shift;
   const shifted = (high * TWO_32 + low) * 2 ** (shift - 32);
@@ -141,17 +142,16 @@ export function grisu2(value: number): DecimalDigits {
   return takeDigits(2 ** (fractionBits - 32), -(FIRST_POWER + index * POWER_STEP));
 }
 
-/** Digits are gathered in two small integers, which are fast to print: so many are in the first. */
+/** Digits accumulate in two small integers, which are fast to print. The first holds this many. */
 const HEAD_DIGITS = 9;
 
 /**
- * Takes digits of the upper midpoint until the rest is no more than what lies between the two.
- *
- * @param one 1 as a scaled number's higher half; the lower one is 0
+ * Generates digits of the upper midpoint until the remainder fits between the two midpoints.
+ * @param one the high half of 1 as a scaled number; its low half is 0
  * @param exponent the power of ten that undoes the scaling
  */
 function takeDigits(one: number, exponent: number): DecimalDigits {
-  // The midpoints are pulled in by one: upper - 1, and upper - lower - 2 between them.
+  // Narrow the interval by one unit at each end: rest = upper - 1, slack = upper - lower - 2.
   let restLow = SCALED[UPPER + 1]! - 1;
   let restHigh = SCALED[UPPER]!;
   if (restLow < 0) {
@@ -188,14 +188,14 @@ function takeDigits(one: number, exponent: number): DecimalDigits {
     else tail = tail * 10 + digit;
     if (head !== 0) count++;
     if (restHigh < slackHigh || (restHigh === slackHigh && restLow < slackLow)) break;
-    // In front of the point the room's end belongs to it.
+    // For digits before the point, the interval includes its end.
     if (!isBehindPoint && restHigh === slackHigh && restLow === slackLow) break;
     place--;
     if (unit > one) {
       unit /= 10;
       continue;
     }
-    // Behind the point everything grows by 10 instead of the unit shrinking.
+    // After the point, multiply everything by 10 instead of dividing the unit.
     isBehindPoint = true;
     restLow *= 10;
     let carried = Math.floor(restLow / TWO_32);
@@ -211,10 +211,10 @@ function takeDigits(one: number, exponent: number): DecimalDigits {
     targetHigh = targetHigh * 10 + carried;
   }
 
-  // The last digit steps down while that stays in range and gets closer to the value.
+  // Decrement the last digit while the result stays in the interval and gets closer to the value.
   let steps = 0;
   while (slackHigh - restHigh - (slackLow < restLow ? 1 : 0) >= unit) {
-    // Twice the distance to the target must be more than a step.
+    // A step helps only if the distance to the target is more than half a unit.
     const borrowed = targetLow < restLow ? 1 : 0;
     const low = targetLow - restLow + borrowed * TWO_32;
     const doubled = 2 * (targetHigh - restHigh - borrowed) + (low >= TWO_31 ? 1 : 0);

@@ -1,27 +1,27 @@
 /**
- * 64-bit integers as decimal bytes: read in place, written in place.
+ * Parses and formats 64-bit integers as decimal bytes, in place.
  *
- * Redis keeps every number a client sends as text and treats it as an integer only when the text
- * is *canonical*: the one spelling that printing the integer would give back. No plus sign, no
- * leading zero, no `-0`, no blank, within -2^63 .. 2^63-1. (Redis: string2ll, util.c.) So a value
- * can be stored as a machine integer without losing a byte of what was sent.
+ * Redis treats a string as an integer only if it is *canonical*, that is, exactly what printing the
+ * integer would produce: no plus sign, leading zero, `-0` or whitespace, and within -2^63 .. 2^63-1
+ * (string2ll in util.c). Such a value can be stored as a machine integer without losing any of its
+ * bytes.
  *
- * A JavaScript number holds integers exactly up to 2^53-1 (16 digits), an int64 has up to 19. The
- * digits are therefore read in two parts,
+ * A JavaScript number is exact up to 2^53-1 (16 digits), while an int64 has up to 19 digits. The
+ * digits are therefore parsed in two parts:
  *
  *     9223372036 | 854775807
  *        head         tail        value = head * 10^9 + tail
  *
- * each exact, and joined with a single rounding. The limits are compared on the parts, where
- * nothing has been rounded yet.
+ * Each part is exact, and combining them rounds once. The range check uses the parts, before any
+ * rounding.
  *
- * Hot, and free of allocation: parseInteger, isInt64, writeInteger and integerLength (1 to 20 ns
- * for ordinary numbers). Only parseInt64 makes a bigint.
+ * parseInteger, isInt64, writeInteger and integerLength are hot and allocate nothing (1 to 20 ns
+ * for ordinary numbers). Only parseInt64 creates a bigint.
  */
 
-/** The least signed 64-bit integer, -2^63. */
+/** The minimum signed 64-bit integer, -2^63. */
 export const INT64_MIN = -(2n ** 63n);
-/** The greatest signed 64-bit integer, 2^63 - 1. */
+/** The maximum signed 64-bit integer, 2^63 - 1. */
 export const INT64_MAX = 2n ** 63n - 1n;
 
 /** Length of the longest canonical int64, `-9223372036854775808`, in bytes. */
@@ -30,24 +30,23 @@ export const INT64_MAX_LENGTH = 20;
 const MINUS = 45;
 const ZERO = 48;
 
-/** Digits that always fit an int32 and a double respectively. */
+/** The number of digits that always fits an int32, and a double. */
 const INT32_SAFE_DIGITS = 9;
 const DOUBLE_SAFE_DIGITS = 15;
 const INT64_DIGITS = 19;
 const TAIL_DIGITS = 9;
 const TAIL_UNIT = 1e9;
 
-/** 2^63 - 1 cut where the digits are cut; the tail of -2^63 is one more. */
+/** 2^63 - 1, split into head and tail. The tail of -2^63 is greater by one. */
 const LIMIT_HEAD = 9223372036;
 const LIMIT_TAIL = 854775807;
 
 /**
- * Reads a canonical signed 64-bit integer.
- *
- * @param off where the text begins in `buf`
+ * Parses a canonical signed 64-bit integer.
+ * @param off the offset of the string in `buf`
  * @param len its length in bytes
- * @returns the exact value up to ±(2^53-1), beyond that the double nearest to it; NaN if the text
- *   is not a canonical int64
+ * @returns the exact value up to ±(2^53-1), or else the nearest double; NaN if the string is not a
+ *   canonical int64
  */
 export function parseInteger(buf: Uint8Array, off: number, len: number): number {
   if (len <= 0 || len > INT64_MAX_LENGTH) return Number.NaN;
@@ -57,7 +56,7 @@ export function parseInteger(buf: Uint8Array, off: number, len: number): number 
   if (negative) at++;
   const digits = end - at;
   const first = buf[at]! - ZERO;
-  // Of a lone minus sign, `first` is a byte that isn't ours, and digits is 0.
+  // For a lone minus sign, `first` is read from beyond the string and `digits` is 0.
   if (!(first >= 1 && first <= 9) || digits === 0) {
     return len === 1 && first === 0 && digits === 1 ? 0 : Number.NaN;
   }
@@ -73,7 +72,7 @@ export function parseInteger(buf: Uint8Array, off: number, len: number): number 
   return parseLong(buf, at, end, negative);
 }
 
-/** The rest of parseInteger: 10 to 20 digits, the first one known to be 1 to 9. */
+/** The slow path of parseInteger: 10 to 20 digits, of which the first is known to be 1 to 9. */
 function parseLong(buf: Uint8Array, start: number, end: number, negative: boolean): number {
   const digits = end - start;
   if (digits > INT64_DIGITS) return Number.NaN;
@@ -88,15 +87,15 @@ function parseLong(buf: Uint8Array, start: number, end: number, negative: boolea
   if (head >= LIMIT_HEAD) {
     if (head > LIMIT_HEAD || tail > LIMIT_TAIL + (negative ? 1 : 0)) return Number.NaN;
   }
-  // head * 10^9 may need 64 bits. Cut head in 16-bit halves, so that every product is exact, the
-  // scaling by 2^16 is too, and only the last addition rounds.
+  // head * 10^9 may need 64 bits. Split head at 16 bits, so that each product and the scaling by
+  // 2^16 are exact and only the last addition rounds.
   const low = head % 65536;
   const high = (head - low) / 65536;
   const value = high * TAIL_UNIT * 65536 + (low * TAIL_UNIT + tail);
   return negative ? -value : value;
 }
 
-/** The number that the digits in [from, to) spell (at most 15 of them); -1 if one isn't a digit. */
+/** Parses at most 15 digits in [from, to). Returns -1 if a byte is not a digit. */
 function readDigits(buf: Uint8Array, from: number, to: number): number {
   let value = 0;
   for (let at = from; at < to; at++) {
@@ -108,9 +107,8 @@ function readDigits(buf: Uint8Array, from: number, to: number): number {
 }
 
 /**
- * Reads a canonical signed 64-bit integer exactly.
- *
- * @returns undefined if the text is not a canonical int64
+ * Parses a canonical signed 64-bit integer exactly.
+ * @returns undefined if the string is not a canonical int64
  */
 export function parseInt64(buf: Uint8Array, off: number, len: number): bigint | undefined {
   const value = parseInteger(buf, off, len);
@@ -124,7 +122,7 @@ export function parseInt64(buf: Uint8Array, off: number, len: number): bigint | 
   return start > off ? -magnitude : magnitude;
 }
 
-/** Whether the text is a canonical int64: what Redis would keep as encoding `int`. */
+/** Whether the string is a canonical int64, which Redis would store with the `int` encoding. */
 export function isInt64(buf: Uint8Array, off: number, len: number): boolean {
   if (len <= 0 || len > INT64_MAX_LENGTH) return false;
   const first = buf[off]!;
@@ -132,15 +130,14 @@ export function isInt64(buf: Uint8Array, off: number, len: number): boolean {
   return !Number.isNaN(parseInteger(buf, off, len));
 }
 
-/** The int64 nearest to `value`: itself, or the limit it lies beyond. */
+/** Clamps `value` to the int64 range. */
 export function clampToInt64(value: bigint): bigint {
   if (value > INT64_MAX) return INT64_MAX;
   return value < INT64_MIN ? INT64_MIN : value;
 }
 
 /**
- * Length of a safe integer's decimal text in bytes, its minus sign included.
- *
+ * The length of a safe integer in decimal, including its minus sign.
  * @param n an integer within ±(2^53-1)
  */
 export function integerLength(n: number): number {
@@ -159,8 +156,7 @@ function digitCount(n: number): number {
 
 /**
  * Writes a safe integer as decimal ASCII.
- *
- * @param dst must have room for integerLength(n) bytes (at most 17) at `at`
+ * @param dst must have space for integerLength(n) bytes (at most 17) at `at`
  * @param n an integer within ±(2^53-1); -0 writes `0`
  * @returns the position after the last byte written
  */
@@ -180,7 +176,7 @@ export function writeInteger(dst: Uint8Array, at: number, n: number): number {
     writeDigits(dst, pos, end, rest | 0);
     return end;
   }
-  // At most 16 digits: the last 8 and what is before them each fit an int32.
+  // There are at most 16 digits, so the last 8 and the rest each fit an int32.
   const head = Math.floor(rest / 1e8);
   writeDigits(dst, end - 8, end, (rest - head * 1e8) | 0);
   writeDigits(dst, pos, end - 8, head | 0);

@@ -1,13 +1,13 @@
-/** Bytes as strings of one character each. */
+/** Fast conversion between bytes and latin1 strings, which have one character per byte. */
 
-/** Up to here, a loop over the characters costs less than a call of native code. */
+/** Up to this length, a loop over the characters is faster than a native call. */
 const SHORT = 32;
-/** Codes of the string that is being made, by its length. They mean nothing between calls. */
+/** Scratch arrays of character codes, one for each string length. */
 const CODES: readonly number[][] = Array.from({ length: SHORT + 1 }, (_, length) =>
   new Array<number>(length).fill(0),
 );
 
-/** The text at buf[at..at + length): as `buf.toString('latin1', …)`, in half the time if it is short. */
+/** Like `buf.toString('latin1', at, at + length)`, but twice as fast for short strings. */
 export function latin1Text(buf: Buffer, at: number, length: number): string {
   if (length > SHORT) return buf.toString('latin1', at, at + length);
   const codes = CODES[length]!;
@@ -15,7 +15,7 @@ export function latin1Text(buf: Buffer, at: number, length: number): string {
   return String.fromCharCode(...codes);
 }
 
-/** Writes a text at buf[at..], where there must be room. */
+/** Writes a latin1 string at `at`. The buffer must be large enough. */
 export function writeLatin1(buf: Buffer, at: number, text: string): void {
   const { length } = text;
   if (length <= SHORT) for (let i = 0; i < length; i++) buf[at + i] = text.charCodeAt(i);

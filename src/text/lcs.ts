@@ -1,31 +1,32 @@
 /**
- * The longest common subsequence of two byte strings: the command LCS.
+ * The longest common subsequence of two byte strings, for the LCS command.
  *
- * The textbook way is a table: L(i, j) is the length for the first i bytes of a and the first j of
- * b. A cell is its upper-left neighbour plus 1 if the two bytes are equal, else the greater of the
- * upper and the left neighbour. Redis fills it with 4 bytes per cell.
+ * The textbook algorithm is dynamic programming: L(i, j) is the length for the first i bytes of a
+ * and the first j bytes of b. A cell is its upper-left neighbour plus 1 if the two bytes are equal,
+ * or else the greater of its upper and left neighbours. Redis fills this table with 4 bytes per
+ * cell.
  *
- * But going down a column, from L(i - 1, j) to L(i, j), a cell grows by 0 or 1. So one bit per cell
- * says it all, and 32 cells fit a machine word:
+ * Down a column, from L(i - 1, j) to L(i, j), the value grows by 0 or 1. One bit per cell is
+ * therefore enough, and 32 cells fit in a word:
  *
  *     column j of L   0 0 1 1 2          bit set: no growth there
  *     its bits          1 0 1 0          L(i, j) = zero bits among the first i
  *
- * and a whole word of the next column follows from three operations (H. Hyyrö, "Bit-parallel
- * LCS-length computation revisited", 2004): with M the positions in a that hold b's next byte,
+ * A whole word of the next column takes three operations (H. Hyyrö, "Bit-parallel LCS-length
+ * computation revisited", 2004). With M as the set of positions in a that hold b's next byte:
  *
  *     U = V & M        V' = (V + U) | (V - U)
  *
- * the addition carrying from word to word. That takes 1/32 of the time and memory of the table.
+ * The addition carries from word to word. This takes 1/32 of the time and memory of the full table.
  *
- * Which of several longest subsequences comes out depends on how ties are broken on the way back
- * from the end: as Redis does, towards the shorter b unless only a shorter a keeps the length.
+ * If there are several longest subsequences, the result depends on how the traceback breaks ties.
+ * As in Redis, it shortens b unless only shortening a preserves the length.
  *
- * Source of behaviour: lcsCommand (t_string.c), whose memory limit is kept too.
+ * The behaviour, including the memory limit, is that of lcsCommand in Redis's t_string.c.
  */
 import { popCount } from './pop-count.js';
 
-/** A run of bytes common to both strings; both ends are positions of bytes within the run. */
+/** A run of bytes common to both strings. The start and end positions are inclusive. */
 export interface LcsMatch {
   readonly aStart: number;
   readonly aEnd: number;
@@ -40,19 +41,19 @@ export interface Lcs {
   readonly length: number;
   /** The subsequence. */
   readonly bytes: Uint8Array;
-  /** The runs it is made of, the last one first. */
+  /** The runs that make up the subsequence, last first. */
   readonly matches: readonly LcsMatch[];
 }
 
-/** Redis refuses strings from this length on: "String too long for LCS". */
+/** Redis rejects strings of this length or more with "String too long for LCS". */
 export const LCS_MAX_STRING_LENGTH = 2 ** 32 - 2;
 
 const CELL_BYTES = 4;
 
 /**
- * Memory that Redis's table would take for strings of these lengths, in bytes. LCS is refused
- * ("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len") where this is above
- * proto-max-bulk-len; the memory used here is never more, and 1/16 of it for long strings.
+ * The size in bytes of Redis's table for strings of these lengths. If it exceeds
+ * proto-max-bulk-len, LCS fails with "Insufficient memory, transient memory for LCS exceeds
+ * proto-max-bulk-len". respd never uses more memory than that, and 1/16 of it for long strings.
  */
 export function lcsTableBytes(aLength: number, bLength: number): number {
   return (aLength + 1) * (bLength + 1) * CELL_BYTES;
@@ -98,7 +99,7 @@ class Positions {
   /** Words of one bit set. */
   readonly words: number;
   readonly sets: Uint32Array;
-  /** Where a byte's set begins in `sets`; bytes that b doesn't have share an offset nobody asks. */
+  /** The offset of each byte's set in `sets`. Unused for bytes that do not occur in b. */
   readonly offsets = new Uint32Array(256);
 
   constructor(a: Uint8Array, b: Uint8Array) {
@@ -153,14 +154,14 @@ function growth(columns: Uint32Array, from: number, i: number): number {
   return (~columns[from + ((i - 1) >>> 5)]! >>> ((i - 1) & 31)) & 1;
 }
 
-/** Goes from the table's end to its start along one longest subsequence. */
+/** The traceback: follows one longest subsequence from the end of the table to its start. */
 function walkBack(a: Uint8Array, b: Uint8Array, columns: Uint32Array, words: number): Lcs {
   const length = zeroBits(columns, b.length * words, a.length);
   const bytes = new Uint8Array(length);
   const matches: LcsMatch[] = [];
   let i = a.length;
   let j = b.length;
-  // Equals L(i, j) all the way.
+  // Invariant: `left` equals L(i, j).
   let left = length;
   while (left > 0) {
     const aEnd = i - 1;
@@ -178,7 +179,7 @@ function walkBack(a: Uint8Array, b: Uint8Array, columns: Uint32Array, words: num
   return { length, bytes, matches };
 }
 
-/** From a cell whose bytes differ to the next one on the way back whose bytes are equal. */
+/** Traces back from a cell whose bytes differ to the next cell whose bytes are equal. */
 function skipMismatches(
   a: Uint8Array,
   b: Uint8Array,
@@ -190,7 +191,7 @@ function skipMismatches(
 ): [number, number] {
   let i = iFrom;
   let j = jFrom;
-  // L(i, j - 1); L(i, j) stays `length`, as every step goes to a neighbour that keeps it.
+  // `before` is L(i, j - 1). L(i, j) stays `length`, because every step preserves it.
   let before = zeroBits(columns, (j - 1) * words, i);
   while (a[i - 1] !== b[j - 1]) {
     const above = length - growth(columns, j * words, i);

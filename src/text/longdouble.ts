@@ -1,18 +1,19 @@
 /**
- * Long doubles: the arithmetic of INCRBYFLOAT and HINCRBYFLOAT, exact to the last printed digit.
+ * Emulates `long double` arithmetic, so that INCRBYFLOAT and HINCRBYFLOAT match Redis to the last
+ * digit.
  *
  * Redis adds in C's `long double`, which on x86-64 is the x87's 80-bit format, and prints with
- * `%.17Lf` less its trailing zeros. With 64 bits of precision 0.1 + 0.2 gives 0.3; doubles would
- * give 0.30000000000000004. JavaScript has no such type, so it is emulated: a number is
+ * `%.17Lf`, removing trailing zeros. With 64 bits of precision, 0.1 + 0.2 prints as 0.3, where
+ * doubles would give 0.30000000000000004. JavaScript has no such type, so a number is represented
+ * as:
  *
  *     ± significand × 2^exponent      significand a bigint below 2^64, exponent from -16445
  *
- * and reading, adding and printing each compute the exact result with bigints, then round it once
- * to nearest, ties to even, as the hardware does.
+ * Parsing, addition and printing each compute the exact result with bigints and then round once, to
+ * nearest with ties to even, as the hardware does.
  *
- * The work is bounded, because the numbers are: a text may have 5119 bytes (Redis's own limit), and
- * a decimal whose magnitude is outside 10^±5000 is not computed. Nothing handles more than about
- * 33,000 bits.
+ * The work is bounded. An input has at most 5119 bytes (Redis's own limit), and a decimal outside
+ * 10^±5000 is rejected without being computed, so no operand exceeds about 33,000 bits.
  *
  * Sources: string2ld, ld2string (util.c), incrbyfloatCommand (t_string.c).
  */
@@ -33,7 +34,7 @@ export interface LongDouble {
   readonly exponent: number;
 }
 
-/** Longest text that Redis takes for a float, in bytes. */
+/** The longest string that Redis accepts as a float, in bytes. */
 const MAX_LONG_DOUBLE_TEXT_LENGTH = 5 * 1024 - 1;
 
 /** The x87 extended format: 64 bits, subnormals down to 2^-16445, below 2^16384. */
@@ -46,10 +47,10 @@ export const LONG_DOUBLE_MAX: LongDouble = {
   exponent: EXTENDED.maxExponent,
 };
 
-/** Decimal magnitudes beyond these round to zero or overflow in any case (limits: ±4951). */
+/** A decimal exponent beyond this always underflows or overflows (the format's limit is ±4951). */
 const MAX_DECIMAL_MAGNITUDE = 5000;
 
-/** Decimals behind the point that `%.17Lf` prints. */
+/** The number of decimal places that `%.17Lf` prints. */
 const DECIMALS = 17;
 const DECIMAL_SCALE = 10n ** BigInt(DECIMALS);
 
@@ -66,11 +67,10 @@ function finite(negative: boolean, scaled: Scaled | undefined): LongDouble {
 }
 
 /**
- * Reads a long double as Redis does: C's strtold over the whole text.
- *
+ * Parses a long double as Redis does: C's strtold over the whole string.
  * @param text latin1, one character per byte
- * @returns undefined if the text is not a valid float for Redis: no number, blanks, `nan`, an
- *   overflow, or a non-zero number that rounds to zero. A spelled-out infinity is valid.
+ * @returns undefined if Redis would reject the string: invalid syntax, whitespace, `nan`, overflow,
+ *   or a non-zero number that underflows to zero. An explicit infinity is valid.
  */
 export function parseLongDouble(text: string): LongDouble | undefined {
   if (text.length > MAX_LONG_DOUBLE_TEXT_LENGTH) return undefined;
@@ -87,19 +87,19 @@ export function parseLongDouble(text: string): LongDouble | undefined {
   return finite(negative, rounded);
 }
 
-/** digits × 10^exponent rounded; undefined if it is far or just beyond the limits. */
+/** Rounds digits × 10^exponent. The result is undefined or zero if it is out of range. */
 function decimalToExtended(digits: string, exponent: number): Scaled | undefined {
   if (Math.abs(digits.length + exponent) > MAX_DECIMAL_MAGNITUDE) return undefined;
   return roundDecimal(BigInt(digits), exponent, EXTENDED);
 }
 
-/** As `parseLongDouble`, of bytes. */
+/** Like `parseLongDouble`, for bytes. */
 export function readLongDouble(buf: Uint8Array, off: number, len: number): LongDouble | undefined {
   if (len > MAX_LONG_DOUBLE_TEXT_LENGTH) return undefined;
   return parseLongDouble(Buffer.from(buf.buffer, buf.byteOffset + off, len).toString('latin1'));
 }
 
-/** The sum, rounded to a long double: possibly infinite, or NaN for infinities that cancel. */
+/** The sum, rounded to a long double. It may be infinite, or NaN for opposite infinities. */
 export function addLongDouble(a: LongDouble, b: LongDouble): LongDouble {
   if (a.kind === 'nan' || b.kind === 'nan') return NAN;
   if (a.kind === 'infinite' || b.kind === 'infinite') {
@@ -125,25 +125,25 @@ export function isBelow(a: LongDouble, b: LongDouble): boolean {
   return negative && (kind === 'infinite' || significand !== 0n);
 }
 
-/** The number as a multiple of 2^exponent, which must not be above its own exponent. */
+/** The number as a signed multiple of 2^exponent, where `exponent` is at most `x.exponent`. */
 function signedAt(x: LongDouble, exponent: number): bigint {
   const magnitude = x.significand << BigInt(x.exponent - exponent);
   return x.negative ? -magnitude : magnitude;
 }
 
-/** Whether this is a number: INCRBYFLOAT refuses "increment would produce NaN or Infinity". */
+/** If not, INCRBYFLOAT fails with "increment would produce NaN or Infinity". */
 export function isFiniteLongDouble(x: LongDouble): boolean {
   return x.kind === 'finite';
 }
 
-/** Whether this is what infinities that cancel leave. */
+/** NaN arises only from adding opposite infinities. */
 export function isNaNLongDouble(x: LongDouble): boolean {
   return x.kind === 'nan';
 }
 
 /**
- * The number as INCRBYFLOAT stores and replies it: at most 17 decimals, no exponent, no trailing
- * zeros, never `-0`; `inf`, `-inf` or `nan`.
+ * Formats a number as INCRBYFLOAT stores and returns it: at most 17 decimals, no exponent, no
+ * trailing zeros, and never `-0`. The special values are `inf`, `-inf` and `nan`.
  */
 export function formatLongDouble(x: LongDouble): string {
   if (x.kind === 'nan') return 'nan';
@@ -156,7 +156,7 @@ export function formatLongDouble(x: LongDouble): string {
   return `${x.negative ? '-' : ''}${whole}${fraction === '' ? '' : '.'}${fraction}`;
 }
 
-/** The magnitude in units of 10^-17, to nearest, ties to even. */
+/** The magnitude in units of 10^-17, rounded to nearest, ties to even. */
 function roundToDecimals(x: LongDouble): bigint {
   const units = x.significand * DECIMAL_SCALE;
   if (x.exponent >= 0) return units << BigInt(x.exponent);

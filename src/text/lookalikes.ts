@@ -1,16 +1,16 @@
 /**
- * Characters that look like plain ones and are others. They come in when text is copied from a web
- * page or a word processor, and nobody can see them.
+ * Detects Unicode characters that look like ASCII ones, or are invisible. They get into a config
+ * file or command when text is copied from a web page or word processor, and are hard to spot.
  */
 
 /**
- * Blanks that do not part words, and characters without any width. The last is the non-breaking
- * space of Latin-1 as config-text.ts keeps it.
+ * Unicode spaces that do not separate arguments, and zero-width characters. The last one is the
+ * Latin-1 non-breaking space as config-text.ts represents it.
  */
 const BLANKS = '\u00a0\u1680\u2000-\u200b\u2028\u2029\u202f\u205f\u2060\u3000\ufeff\udca0';
 const ODD_BLANK = new RegExp(`[${BLANKS}]`, 'u');
 const BLANKS_BEFORE = new RegExp(`^[ \\t${BLANKS}]+`, 'u');
-/** A text in quotes, which is kept, or an odd blank. */
+/** Matches a quoted string, which is left unchanged, or an unusual space. */
 const QUOTED_OR_BLANK = new RegExp(`"(?:\\\\.|[^"\\\\])*"|'(?:\\\\'|[^'])*'|[${BLANKS}]`, 'gu');
 const OPENING_QUOTE = /^[\u2018-\u201f\u00ab]/;
 
@@ -25,15 +25,15 @@ const KINDS: readonly [pattern: RegExp, name: string, plain: string][] = [
   [CONTROL, 'a control character', ''],
 ];
 
-/** One such character, for messages. */
+/** Describes a lookalike character for an error message. */
 export interface Lookalike {
-  /** `a non-breaking space (U+00A0)` */
+  /** For example `a non-breaking space (U+00A0)`. */
   readonly name: string;
-  /** What to do about it: `write a space there` */
+  /** The suggested fix, for example `write a space there`. */
   readonly remedy: string;
 }
 
-/** One in a text, if there is any. */
+/** Finds a lookalike character in a string. */
 export function lookalikeIn(text: string): Lookalike | undefined {
   for (const [pattern, name, plain] of KINDS) {
     const found = pattern.exec(text)?.[0];
@@ -45,23 +45,23 @@ export function lookalikeIn(text: string): Lookalike | undefined {
   return undefined;
 }
 
-/** A sentence about one in a text that was refused. */
+/** A sentence for the error message about a rejected string, if it has a lookalike character. */
 export function lookalikeAdvice(text: string): string | undefined {
   const odd = lookalikeIn(text);
   return odd && `There is ${odd.name} in it, as copied text may have: ${odd.remedy}.`;
 }
 
-/** Whether a value that may be any text has hardly been meant so. */
+/** Whether a free-form value is probably a copy-and-paste mistake. */
 export function isDoubtful(value: string): boolean {
   return ODD_BLANK.test(value) || OPENING_QUOTE.test(value);
 }
 
-/** The line with a space for each odd blank that is not in quotes. */
+/** Replaces each unusual space outside quotes with an ASCII space. */
 export function withPlainBlanks(line: string): string {
   return line.replace(QUOTED_OR_BLANK, (found) => (found.length === 1 ? ' ' : found));
 }
 
-/** The text without blanks of any kind before it. */
+/** Removes leading spaces and tabs, including unusual spaces. */
 export function withoutBlanksBefore(text: string): string {
   return text.replace(BLANKS_BEFORE, '');
 }

@@ -1,13 +1,14 @@
 /**
- * Amounts of memory as people write and read them.
+ * Parses and formats memory sizes with units.
  *
- * In a config file `1k` is 1000 bytes and `1kb` is 1024, likewise m/mb and g/gb, in any case:
+ * In a config file `1k` is 1000 bytes and `1kb` is 1024, and likewise for m/mb and g/gb. Units are
+ * case-insensitive.
  *
  *     parseMemory('64mb') = 67108864      formatMemory(67108864) = '64mb'
  *     parseMemory('1K')   = 1000          formatMemory(1000)     = '1000'
  *
- * formatMemory uses the largest binary unit that divides the amount, so it loses nothing and
- * parseMemory reads it back. humanBytes rounds to two decimals, for INFO's `*_human` fields.
+ * formatMemory uses the largest binary unit that divides the size, so its output round-trips
+ * through parseMemory. humanBytes rounds to two decimals, for INFO's `*_human` fields.
  *
  * Sources: memtoull (util.c), rewriteConfigFormatMemory (config.c), bytesToHuman (server.c).
  */
@@ -32,13 +33,12 @@ const MAX_DIGITS = 127;
 const UINT64_MAX = 2n ** 64n - 1n;
 
 /**
- * Reads an amount of memory.
+ * Parses a memory size.
  *
- * Two oddities are Redis's: a missing number counts as 0 (`kb`, the empty text), and an amount
- * beyond 64 bits loses its upper bits once multiplied (its digits alone stop at 2^64-1).
- *
- * @param text digits and one of `b k kb m mb g gb`, or no unit, in any case; no sign, no blank
- * @returns bytes (above 2^53 the nearest double), or undefined if the text is none
+ * Two quirks are Redis's. A missing number counts as 0 (`kb`, or the empty string). The digits
+ * saturate at 2^64-1, but their product with the unit wraps around at 64 bits.
+ * @param text digits with an optional unit (`b k kb m mb g gb`, any case); no sign or whitespace
+ * @returns bytes (above 2^53 the nearest double), or undefined if the string is invalid
  */
 export function parseMemory(text: string): number | undefined {
   const parts = /^(\d*)([a-z]*)$/i.exec(text);
@@ -51,7 +51,7 @@ export function parseMemory(text: string): number | undefined {
   return Number(BigInt.asUintN(64, amount));
 }
 
-/** The amount as CONFIG REWRITE writes it: `1gb`, `64mb`, `3kb`, or plain bytes. */
+/** Formats a size as CONFIG REWRITE does: `1gb`, `64mb`, `3kb`, or plain bytes. */
 export function formatMemory(bytes: number): string {
   if (bytes !== 0) {
     if (bytes % GB === 0) return `${bytes / GB}gb`;
@@ -62,9 +62,8 @@ export function formatMemory(bytes: number): string {
 }
 
 /**
- * The amount rounded for people, as INFO's used_memory_human: `512B`, `1.02M`.
- *
- * @param bytes an integer, at least 0
+ * Formats a size for humans, like INFO's used_memory_human: `512B`, `1.02M`.
+ * @param bytes a non-negative integer
  */
 export function humanBytes(bytes: number): string {
   if (bytes < 1024) return `${bytes}B`;
@@ -80,9 +79,9 @@ export function humanBytes(bytes: number): string {
 }
 
 /**
- * C's `%.2f` of a positive number below 1024. It differs from toFixed on a tie only: C rounds to
- * the even digit, toFixed up. A tie is a multiple of 1/8 with an odd numerator; .375 and .875 go
- * up either way.
+ * C's `%.2f` for a positive number below 1024. It differs from toFixed only on ties, which C rounds
+ * to even and toFixed rounds up. A tie is an odd multiple of 1/8; .375 and .875 round up either
+ * way.
  */
 export function twoDecimals(value: number): string {
   const eighths = (value * 8) % 8;

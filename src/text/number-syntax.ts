@@ -1,38 +1,38 @@
 /**
- * The numbers that C's strtod and strtold accept, taken apart but not yet rounded.
+ * The syntax that C's strtod and strtold accept. A number is split into its parts, but not rounded.
  *
  *     12   -1.5e3   .5   5.   0x1.8p3   inf   -Infinity
  *
- * Redis hands the text of a float to the C library, so what a float looks like is C's affair: an
- * optional sign, then decimal digits with an optional point and exponent, or hexadecimal ones
- * (whose exponent, after `p`, is a power of two), or a name of infinity, letters in any case. No
- * blanks, and nothing behind. `nan` is a number for C and none for Redis; it is refused here.
+ * Redis passes floats to the C library, so C defines their syntax. An optional sign is followed by
+ * decimal digits with an optional point and exponent, hexadecimal digits (whose exponent after `p`
+ * is a power of two), or `inf` or `infinity`. Letters are case-insensitive. Whitespace and trailing
+ * characters are not allowed. C accepts `nan` but Redis does not, so it is rejected here.
  *
- * The expressions are written so that no text makes them backtrack over the same digits twice.
+ * The regular expressions are written so that no input makes them backtrack over the same digits
+ * twice.
  */
 
 const DECIMAL = /^([+-]?)(\d+(?:\.\d*)?|\.\d+)(?:e([+-]?\d+))?$/i;
 const HEXADECIMAL = /^([+-]?)0x([\da-f]+(?:\.[\da-f]*)?|\.[\da-f]+)(?:p([+-]?\d+))?$/i;
 const INFINITE = /^([+-]?)inf(?:inity)?$/i;
 
-/** Exponents stop here: far beyond any number that is neither 0 nor infinite, and still exact. */
+/** Exponents are clamped to this. It is far outside the range of any float, and still exact. */
 const EXPONENT_LIMIT = 1e9;
 
-/** A number as spelled: ±digits × radix^exponent. */
+/** A parsed number: ±digits × radix^exponent. */
 export interface SpelledNumber {
   readonly negative: boolean;
   /** 'infinite' has no digits. */
   readonly kind: 'decimal' | 'hexadecimal' | 'infinite';
-  /** All digits without the point and without zeros at either end; '' is zero. */
+  /** The digits, without the point and without leading or trailing zeros; '' means zero. */
   readonly digits: string;
   /** Power of 10 (decimal) or 2 (hexadecimal) that scales the digits, read as an integer. */
   readonly exponent: number;
 }
 
 /**
- * Takes a number apart.
- *
- * @returns undefined if the whole text is not a number for C, or is `nan`
+ * Splits a number into its parts.
+ * @returns undefined if the whole string is not a number in C, or is `nan`
  */
 export function spellNumber(text: string): SpelledNumber | undefined {
   const decimal = DECIMAL.exec(text);
@@ -44,7 +44,7 @@ export function spellNumber(text: string): SpelledNumber | undefined {
   return { negative: infinite[1] === '-', kind: 'infinite', digits: '', exponent: 0 };
 }
 
-/** @param perDigit how much one digit more or less behind the point changes the exponent */
+/** @param perDigit the change in the exponent for each digit that the point moves */
 function spelled(
   kind: 'decimal' | 'hexadecimal',
   match: RegExpExecArray,
@@ -68,7 +68,7 @@ function leadingZeros(digits: string): number {
   return count;
 }
 
-/** Zeros at the end, counting back no further than `from`. */
+/** Counts the trailing zeros at or after `from`. */
 function trailingZeros(digits: string, from: number): number {
   let end = digits.length;
   while (end > from && digits.charCodeAt(end - 1) === 48) end--;

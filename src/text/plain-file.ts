@@ -1,19 +1,19 @@
 /**
- * A text file's bytes as its author meant them, whatever the editor or system that saved it: UTF-8
- * without a byte order mark, and a line feed at the end of each line.
+ * Normalizes a text file to UTF-8 with LF line endings and no byte order mark (BOM), whichever
+ * editor or system saved it.
  *
  *     FF FE 70 00 6F 00 …   UTF-16, as PowerShell's `>` writes      ->  po…
- *     EF BB BF 70 6F …      a mark before UTF-8, as Notepad writes   ->  po…
- *     … 37 39 0D 73 61 …    a carriage return alone, as of old Macs  ->  …79 LF sa…
+ *     EF BB BF 70 6F …      UTF-8 with a BOM, as Notepad writes     ->  po…
+ *     … 37 39 0D 73 61 …    a lone CR, as on classic Mac OS         ->  …79 LF sa…
  *
- * What is no UTF-8 stays as it is: passwords may be in any bytes.
+ * Invalid UTF-8 is left unchanged, because a password may contain any bytes.
  */
 
 const CR = 13;
 const LF = 10;
 const UTF8_MARK = Buffer.from([0xef, 0xbb, 0xbf]);
 
-/** @returns the same bytes where there is nothing to change */
+/** @returns a view of the same bytes if they need no change */
 export function plainFile(bytes: Uint8Array): Buffer {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return withLineFeeds(withoutMark(fromUtf16(buffer)));
@@ -24,7 +24,7 @@ function withoutMark(bytes: Buffer): Buffer {
   return isMarked ? bytes.subarray(UTF8_MARK.length) : bytes;
 }
 
-/** The text in UTF-8, if the bytes are UTF-16. */
+/** Converts UTF-16 to UTF-8, and returns any other input unchanged. */
 function fromUtf16(bytes: Buffer): Buffer {
   const order = utf16Order(bytes);
   if (order === undefined) return bytes;
@@ -32,7 +32,7 @@ function fromUtf16(bytes: Buffer): Buffer {
   return Buffer.from((order === 'little' ? even : Buffer.from(even).swap16()).toString('utf16le'));
 }
 
-/** The order of UTF-16's bytes: by its mark, or by the zeros that plain letters have in it. */
+/** Detects UTF-16 and its byte order, from the BOM or from the zero bytes of ASCII characters. */
 function utf16Order(bytes: Buffer): 'little' | 'big' | undefined {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return 'little';

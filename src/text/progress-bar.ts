@@ -1,27 +1,28 @@
 /**
- * A progress bar on the last line of a terminal, where a person waits:
+ * A progress bar on the last line of a terminal:
  *
  *     Loading  [############----------------]  43 %, 12 s left
  *
- * It is drawn anew at most ten times a second, not at all in the first half second, and leaves an empty
- * line behind. Other output to the terminal is to be preceded by `clear`; the next `show` draws it again.
+ * It appears after half a second, is redrawn at most ten times a second, and leaves an empty line
+ * when it is cleared. Call `clear` before any other output to the terminal; the next `show` redraws
+ * the bar.
  */
 
-/** Where the bar is drawn: process.stderr, say. */
+/** The stream that the bar is drawn on, such as process.stderr. */
 export interface TerminalStream {
   readonly isTTY?: boolean;
   readonly columns?: number;
   write(text: string): unknown;
 }
 
-/** Nothing is drawn before so long, and then not more often than that. */
+/** The delay before the first draw, and the minimum interval between draws. */
 const PATIENCE_MS = 500;
 const PERIOD_MS = 100;
 const WIDTH_MAX = 50;
-/** Columns for all but the label and the bar. */
+/** Columns reserved for everything except the label and the bar. */
 const REST_COLUMNS = 32;
 const COLUMNS = 80;
-/** To the line's beginning, and all behind it away. */
+/** Moves the cursor to the start of the line and erases the line. */
 const CLEAR = '\r\x1b[K';
 
 export class ProgressBar {
@@ -29,7 +30,7 @@ export class ProgressBar {
   private drawn: number;
   private isShown = false;
 
-  /** @param now milliseconds of a clock that never goes back */
+  /** @param now a monotonic clock in milliseconds */
   constructor(
     private readonly label: string,
     private readonly terminal: TerminalStream,
@@ -39,7 +40,7 @@ export class ProgressBar {
     this.drawn = this.began + PATIENCE_MS - PERIOD_MS;
   }
 
-  /** Shows how far it has come. @param fraction 0 to 1 */
+  /** Updates the progress. @param fraction 0 to 1 */
   show(fraction: number): void {
     if (this.terminal.isTTY !== true) return;
     const now = this.now();
@@ -49,7 +50,7 @@ export class ProgressBar {
     this.terminal.write(CLEAR + this.line(Math.min(Math.max(fraction, 0), 1), now - this.began));
   }
 
-  /** Takes the bar off, for now or for good. */
+  /** Erases the bar until the next `show`. */
   clear(): void {
     if (!this.isShown) return;
     this.isShown = false;

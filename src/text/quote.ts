@@ -1,16 +1,16 @@
 /**
- * Redis's quoting: bytes shown between double quotes, and a line of quoted words taken apart.
+ * Redis's quoting: escapes bytes as a double-quoted string, and splits a line into arguments.
  *
- * The two are each other's inverse. quoteBytes makes any bytes printable ASCII (MONITOR, the slow
- * log, CONFIG REWRITE, DEBUG); splitArgs reads what people type on one line (inline commands,
- * config files, ACL files):
+ * The two are inverses. quoteBytes turns any bytes into printable ASCII (MONITOR, the slow log,
+ * CONFIG REWRITE, DEBUG). splitArgs parses a line typed by a user (inline commands, config files,
+ * ACL files):
  *
  *     set  "a\x00b\n"  'it\'s'  foo"bar"      ->  [set] [a NUL b LF] [it's] [foobar]
  *
- * Inside double quotes `\n \r \t \b \a` and `\xHH` have their C meaning, and a backslash before
- * anything else stands for that byte. Inside single quotes only `\'` is special. A quoted part may
- * begin in the middle of a word but always ends it, so a closing quote must be followed by a blank
- * or the end of the line. As Redis works on C strings, a NUL byte ends the line.
+ * Inside double quotes, `\n \r \t \b \a` and `\xHH` have their C meanings, and a backslash before
+ * any other byte stands for that byte. Inside single quotes only `\'` is special. A quoted part may
+ * start in the middle of an argument but always ends it, so a closing quote must be followed by
+ * whitespace or the end of the line. Redis uses C strings here, so a NUL byte ends the line.
  *
  * Source: sdscatrepr and sdssplitargs in Redis's sds.c.
  */
@@ -20,10 +20,10 @@ const DOUBLE_QUOTE = 34;
 const SINGLE_QUOTE = 39;
 const LOWER_X = 120;
 
-/** What each byte looks like between quotes, by its value. */
+/** The escaped form of each byte value. */
 const QUOTED: readonly string[] = Array.from({ length: 256 }, (_, byte) => quotedByte(byte));
 const QUOTED_LENGTHS = Uint8Array.from(QUOTED, (text) => text.length);
-/** The up to four characters of each, the first in the lowest byte. */
+/** The same escapes packed into words: up to four characters, the first in the lowest byte. */
 const QUOTED_WORDS = Int32Array.from(QUOTED, (text) =>
   [...text].reduceRight((word, char) => (word << 8) | char.charCodeAt(0), 0),
 );
@@ -51,24 +51,27 @@ export function quotedLength(bytes: Uint8Array): number {
   return length;
 }
 
-/** Writes what `quoteBytes` returns, which may be too long for a string. @returns the offset behind it */
+/**
+ * Like `quoteBytes`, but writes to a buffer, because the result may be too long for a string.
+ * @returns the offset after the closing quote
+ */
 export function writeQuoted(bytes: Uint8Array, target: Uint8Array, offset: number): number {
   let at = offset;
   target[at++] = DOUBLE_QUOTE;
   for (let i = 0; i < bytes.length; i++) {
-    // No spelling contains a NUL.
+    // No escape contains a NUL, so a zero word marks its end.
     for (let word = QUOTED_WORDS[bytes[i]!]!; word !== 0; word >>= 8) target[at++] = word;
   }
   target[at++] = DOUBLE_QUOTE;
   return at;
 }
 
-/** Bytes that C's isspace calls blank: tab, LF, VT, FF, CR, space. */
+/** Whitespace according to C's isspace: tab, LF, VT, FF, CR and space. */
 function isBlank(byte: number): boolean {
   return byte === 32 || (byte >= 9 && byte <= 13);
 }
 
-/** Bytes that end a word outside quotes. VT and FF separate words, yet do not end one. */
+/** Bytes that end an unquoted argument. VT and FF are skipped between arguments, but end none. */
 function endsWord(byte: number): boolean {
   return byte === 32 || byte === 9 || byte === 10 || byte === 13;
 }
@@ -80,7 +83,7 @@ function hexValue(byte: number): number {
   return lower >= 97 && lower <= 102 ? lower - 87 : -1;
 }
 
-/** What a backslash and this byte stand for between double quotes. */
+/** The value of the escape sequence that consists of a backslash and this byte. */
 function unescaped(byte: number): number {
   switch (byte) {
     case 110: // n
@@ -98,7 +101,7 @@ function unescaped(byte: number): number {
   }
 }
 
-/** Reads the words of one line; a word never gets longer than its spelling. */
+/** Reads the arguments of one line. Unescaping never makes one longer than the line. */
 class WordReader {
   private readonly line: Uint8Array;
   private readonly end: number;
@@ -113,13 +116,13 @@ class WordReader {
     this.word = new Uint8Array(this.end);
   }
 
-  /** Moves to the next word; false at the end of the line. */
+  /** Moves to the next argument. Returns false at the end of the line. */
   hasNext(): boolean {
     while (this.at < this.end && isBlank(this.line[this.at]!)) this.at++;
     return this.at < this.end;
   }
 
-  /** The next word, or undefined if its quotes are unbalanced. */
+  /** The next argument, or undefined if its quotes are unbalanced. */
   next(): Uint8Array | undefined {
     this.length = 0;
     while (this.at < this.end) {
@@ -136,7 +139,9 @@ class WordReader {
     return isBalanced ? this.word.slice(0, this.length) : undefined;
   }
 
-  /** Reads to the closing double quote; false if there is none, or something sticks to it. */
+  /**
+   * Reads up to the closing double quote. False if that is missing or does not end the argument.
+   */
   private readDoubleQuoted(): boolean {
     while (this.at < this.end) {
       const byte = this.line[this.at++]!;
@@ -162,7 +167,9 @@ class WordReader {
     return unescaped(byte);
   }
 
-  /** Reads to the closing single quote; false if there is none, or something sticks to it. */
+  /**
+   * Reads up to the closing single quote. False if that is missing or does not end the argument.
+   */
   private readSingleQuoted(): boolean {
     while (this.at < this.end) {
       const byte = this.line[this.at++]!;
@@ -183,11 +190,10 @@ class WordReader {
 }
 
 /**
- * Takes a line apart into words, quotes resolved.
- *
+ * Splits a line into arguments, resolving quotes and escapes.
  * @param line bytes, or a latin1 string (one character per byte)
- * @returns the words, each in a buffer of its own; none for a blank line; undefined if the quotes
- *   are unbalanced or a closing quote is followed by something else than a blank
+ * @returns the arguments, each in its own buffer (none for a blank line); undefined if the quotes
+ *   are unbalanced or a closing quote is not followed by whitespace
  */
 export function splitArgs(line: Uint8Array | string): Uint8Array[] | undefined {
   const reader = new WordReader(typeof line === 'string' ? Buffer.from(line, 'latin1') : line);

@@ -1,9 +1,9 @@
-/** How big a regular expression is, known before it is compiled. */
+/** Estimates the size of a regular expression before it is compiled. */
 
 const TOKEN =
   /\\Q.*?(?:\\E|$)|\\[xpP]\{\w*\}|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\[]|\[(?!:\^?\w+:\]))*\]|\{(\d+),?(\d*)\}|./gs;
 
-/** Its characters and classes, with each `{n}` written out. */
+/** Counts the characters and classes of a pattern, with each `{n}` repetition expanded. */
 export function regexSize(source: string): number {
   const groups: number[] = [];
   let size = 0;

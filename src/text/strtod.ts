@@ -1,24 +1,26 @@
 /**
- * C's strtod on a text of bytes: the longest beginning of it that is a number.
+ * C's strtod for a latin1 string: parses the longest prefix that is a number.
  *
  *     12   -1.5e3   .5   5.   +0x1.8p3   Infinity   nan(0x7)      12abc -> 12   1e+ -> 1   0x -> 0
  *
- * What number-syntax.ts takes apart must be a number from end to end; here the number ends where it
- * ends, and the caller goes on behind it. A number may be longer than the time there is, a hundred
- * million digits sent by a stranger: so it is read in pieces, and of all its digits only as many
- * are kept as can tell two doubles apart.
+ * Unlike in number-syntax.ts, the number need not fill the string, and the caller continues after
+ * it. A client can send a number with a hundred million digits, which would take too long to read
+ * in one step. It is therefore read in pieces, and only the digits that can affect rounding are
+ * kept.
  *
- *     sign | digits . digits e exponent        MIDDLES: where two doubles meet there are at most 767
- *            `-- kept: 800 significant --'     decimal digits; behind 800 only "any more?" counts
+ *     sign | digits . digits e exponent        a midpoint between two doubles has at most 767 digits,
+ *            `-- kept: 800 significant --'     so after 800 it only matters whether any is non-zero
  */
 import { hexToDouble } from './double.js';
 
-/** Longer numbers are shortened to so many significant digits, and one for the rest of them. */
+/**
+ * A longer number is truncated to this many significant digits, plus a sticky digit for the rest.
+ */
 const KEPT_DIGITS = 800;
 const KEPT_HEX_DIGITS = 20;
-/** Exponents stop here: texts have far fewer digits than it would take to make up for it. */
+/** Exponents are clamped to this. No string has enough digits to compensate for it. */
 const EXPONENT_LIMIT = 1e12;
-/** How many characters `strtod` reads before it looks whether there are more. */
+/** The number of characters that `strtod` passes to each `read`. */
 const PIECE = 65_536;
 
 const PLUS = 43;
@@ -36,9 +38,9 @@ const EXPONENT = 2;
 const DONE = 3;
 
 export class NumberReader {
-  /** The number; meaningless if `end` is where it began. */
+  /** The parsed number; meaningless if `end` equals the start position. */
   value = 0;
-  /** Where the number ends, and what is behind it begins. */
+  /** The position after the number. */
   end = 0;
 
   private text = '';
@@ -47,18 +49,18 @@ export class NumberReader {
   private isHex = false;
   private isNegative = false;
   private digitsFrom = 0;
-  /** Position behind the last digit before the exponent. */
+  /** The position after the last digit before the exponent. */
   private digitsEnd = 0;
-  /** -1: there is no point. */
+  /** The position of the decimal point; -1 if there is none. */
   private pointAt = -1;
-  /** Position of the first and the last digit that is not 0; -1: there is none. */
+  /** The positions of the first and last non-zero digits; -1 if there is none. */
   private firstDigit = -1;
   private lastDigit = -1;
   private digitCount = 0;
   private exponent = 0;
   private exponentSign = 1;
 
-  /** Starts at `from`, where blanks are no part of a number. */
+  /** Starts parsing at `from`. Leading whitespace is not skipped. */
   begin(text: string, from: number): void {
     this.text = text;
     this.end = from;
@@ -98,10 +100,9 @@ export class NumberReader {
   }
 
   /**
-   * Reads on.
-   *
-   * @param limit how many characters at most
-   * @returns whether that was all; then `value` and `end` are known
+   * Continues parsing.
+   * @param limit the maximum number of characters to read
+   * @returns whether the number is complete, in which case `value` and `end` are set
    */
   read(limit: number): boolean {
     const until = Math.min(this.at + limit, this.text.length);
@@ -139,7 +140,7 @@ export class NumberReader {
     this.at = at;
   }
 
-  /** At the first character that doesn't belong to the phase. */
+  /** Called at the first character that does not belong to the current phase. */
   private nextPhase(): void {
     const { text, at } = this;
     const code = text.charCodeAt(at);
@@ -153,7 +154,9 @@ export class NumberReader {
     } else this.finish();
   }
 
-  /** @param at behind the letter, which is no part of the number if there is no digit behind it */
+  /**
+   * @param at the position after `e` or `p`, which is part of the number only if a digit follows
+   */
   private beginExponent(at: number): void {
     const sign = this.text.charCodeAt(at);
     const digitAt = sign === PLUS || sign === MINUS ? at + 1 : at;
@@ -187,7 +190,7 @@ export class NumberReader {
     return Number(`${digits}e${places + exponent}`);
   }
 
-  /** The power that the digit at a position counts: 0 is the one in front of the point. */
+  /** The power of the radix that the digit at `at` stands for; 0 for the units digit. */
   private power(at: number): number {
     const pointAt = this.pointAt < 0 ? this.digitsEnd : this.pointAt;
     return at < pointAt ? pointAt - 1 - at : pointAt - at;
@@ -203,7 +206,7 @@ function isHexLetter(code: number): boolean {
   return lower >= 0x61 && lower <= 0x66;
 }
 
-/** Reads the number at `from` at once, however long it is; see NumberReader for what it says. */
+/** Parses the whole number at `from` without pausing. The result is in `reader`. */
 export function strtod(reader: NumberReader, text: string, from: number): void {
   reader.begin(text, from);
   while (!reader.read(PIECE));

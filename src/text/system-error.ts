@@ -1,4 +1,4 @@
-/** The system's words for an error, as C's strerror has them: those that Redis's users know. */
+/** Formats system errors with the messages of C's strerror, which Redis's users know. */
 
 const STRERROR: Readonly<Record<string, string>> = {
   EACCES: 'Permission denied',
@@ -30,18 +30,18 @@ const STRERROR: Readonly<Record<string, string>> = {
   ETXTBSY: 'Text file busy',
 };
 
-/** What a call of Node's has failed for; its own message where the code is none of the above. */
+/** The strerror message for a Node.js error; its own message if the code is not in the table. */
 export function systemErrorText(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   return STRERROR[code ?? ''] ?? message;
 }
 
-/** An error as node:fs would throw it for this path. */
+/** Creates an error like the one that node:fs would throw for this path. */
 export function fileError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: ${path}`), { code, path });
 }
 
-/** One line with the path and the reason; undefined if the error is not one of the file system. */
+/** A one-line message with the path and the reason; undefined if it is not a file system error. */
 export function fileErrorText(error: unknown): string | undefined {
   // Node's permission model calls the path `resource`.
   const { code, resource, path = resource } = (error ?? {}) as Record<string, unknown>;
