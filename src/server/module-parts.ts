@@ -1,4 +1,7 @@
-/** The module parts of one server (api/module.ts). Forwards the cron, role changes, saves and loads to each. */
+/**
+ * The module parts of one server (api/module.ts). Forwards the cron, role changes, saves and loads
+ * to each.
+ */
 import type { ModuleData } from '../persistence/rdb/module-data.js';
 import type {
   ModuleDataOwner,

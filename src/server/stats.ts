@@ -35,7 +35,7 @@ export class Stats implements ServerStats {
   /** The threshold for `onLongTurn`, in microseconds. */
   longTurnMicros = Number.POSITIVE_INFINITY;
   onLongTurn: (micros: number) => void = () => {};
-  /** Most commands in one turn. */
+  /** The highest number of commands in one turn. */
   mostCommandsInTurn = 0;
   /** Microseconds spent in the cron. */
   cronMicros = 0;

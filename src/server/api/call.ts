@@ -7,7 +7,7 @@
  *
  *     run(call) {
  *       const { args, db, reply } = call;
- *       const e = call.readString(1);          // lookup: expires, counts, touches; throws WRONGTYPE
+ *       const e = call.readString(1);   // lookup: expires, counts, touches; throws WRONGTYPE
  *       if (e === 0) return reply.nil();
  *       db.open(e);
  *       reply.bulk(db.buf, db.off, db.len);
@@ -126,7 +126,7 @@ export class Call {
     return this.lookup(i);
   }
 
-  /** Makes an entry from another lookup writable: for commands that count as a read and change the value. */
+  /** Makes an entry writable, for commands that count as a read but change the value. */
   forChange(e: number): number {
     if (this.db.cut !== undefined && e !== 0) this.db.beforeChange(e);
     return e;

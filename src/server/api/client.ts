@@ -197,7 +197,7 @@ export interface BlockReason {
   onClose?(): void;
 }
 
-/** Whether the client relays writes that were accepted elsewhere: a master, the AOF, a slot migration's source. */
+/** Whether the client is the master, the AOF or a slot migration's source (mustObeyClient). */
 export function isObeyed({ flags, gate }: ClientApi): boolean {
   return (flags & ClientFlag.Master) !== 0 || (gate & ClientGate.SlotSource) !== 0;
 }

@@ -1,3 +1,3 @@
-/** The configuration as commands see it. */
+/** Re-exports the configuration types that commands may use. */
 export type { Config } from '../config/config.js';
 export { isSensitive } from '../config/directives/index.js';

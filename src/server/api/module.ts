@@ -14,9 +14,9 @@ export interface ModuleHost {
   readonly clock: Clock;
   readonly keyspace: Keyspace;
   readonly log: Log;
-  /** Whether background work must pause: the server is loading or stopped, or a script is suspended. */
+  /** Whether background work must pause: during a load or suspended script, or after shutdown. */
   mustWait(): boolean;
-  /** Sends a command for database 0 to the AOF and the replicas, outside of any client's command. */
+  /** Propagates a command for database 0, outside any client's command. */
   propagate(command: Args): void;
 }
 

@@ -5,7 +5,7 @@
  * those of HdrHistogram, so percentiles print as in Redis (1 µs is reported as 1.003). A value's
  * bucket is given by its power of two and the 7 bits after the leading one:
  *
- *     group 0: 0 … 255 in steps of 1      group 1: 256 … 511 in steps of 2      group 2: steps of 4 …
+ *     group 0: 0 … 255 in steps of 1    group 1: 256 … 511 in steps of 2    group 2: steps of 4 …
  *
  * A group's counters are allocated on first use. A command that always takes a few microseconds
  * needs three groups, 3 KiB.

@@ -6,8 +6,8 @@
  *     name, arity ──> passGate ──> queued by MULTI
  *                        │    └──> runs; then HOTKEYS, MONITOR and client tracking are notified
  *                        ├──rejected──> error reply; an open transaction is marked as failed
- *                        ├──preparing──> one slice of preparation or snapshot work; retried next turn
- *                        └──postponed──> the client is blocked; the request is retried from the start
+ *                        ├──preparing──> one slice of preparatory work; retried next turn
+ *                        └──postponed──> the client blocks; retried from the start
  *
  * Afterwards CLIENT REPLY may discard the reply, pending push messages are appended, and clients
  * blocked on keys that the command made ready are served before the next command runs.

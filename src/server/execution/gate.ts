@@ -27,7 +27,7 @@ export const ServerGate = {
   Monitored: 1 << 2,
   /** The client tracking table is over its limit; some keys must be invalidated first. */
   TrackingFull: 1 << 3,
-  /** `maxmemory` is set, so keys may have to be evicted first (eviction.ts). */
+  /** Memory is over `maxmemory`, so keys must be evicted first (eviction.ts). */
   MemoryLimited: 1 << 4,
   /** The dataset is loading; most commands are rejected. */
   Loading: 1 << 5,
@@ -125,7 +125,7 @@ export interface DiskGate {
   readonly refusal: string | undefined;
 }
 
-/** Consulted before each command while `maxmemory` is set. */
+/** Consulted before each command while ServerGate.MemoryLimited is set. */
 export interface MemoryGate {
   /** Evicts keys to get below the limit, if possible. */
   evictIfNeeded(): void;

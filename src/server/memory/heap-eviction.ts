@@ -38,7 +38,7 @@ export class HeapEviction {
     return this.maxObjects !== Number.POSITIVE_INFINITY;
   }
 
-  /** Sets the cap so as to free `excessBytes` of `liveBytes`; lifts it if the keys do not hold that much. */
+  /** Sets the cap to free `excessBytes` of `liveBytes`, or lifts it if the keys hold less. */
   aim(excessBytes: number, liveBytes: number): void {
     let objectBytes = 0;
     for (const db of this.keyspace.databases) objectBytes += db.objectBytes;

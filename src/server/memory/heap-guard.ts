@@ -4,7 +4,7 @@
  * same heap. Redis has no counterpart.
  *
  *     live heap above   effect
- *     Full              keys are evicted (heap-eviction.ts), or else `denyoom` commands are rejected
+ *     Full              keys are evicted (heap-eviction.ts), or `denyoom` commands are rejected
  *     Critical          commands that grow a table without that flag are rejected too, and the
  *                       tracking table shrinks
  *     Exhausted         both kinds are also rejected inside a running script or EXEC; a load fails;

@@ -185,7 +185,7 @@ export class UnixListener {
 }
 
 function newServer({ keepsProcess, kind, onSocket }: AcceptOptions): Server {
-  // TLS sockets must not start paused, and a half-close during the handshake closes them.
+  // A TLS handshake starts reading by itself, and a half-close during it closes the socket.
   const isClear = kind === 'tcp' || kind === 'unix';
   const options = { pauseOnConnect: isClear, allowHalfOpen: isClear, noDelay: true };
   const server = createServer(options, (socket) => {

@@ -1,7 +1,7 @@
 /**
  * The latency monitor: records events that take at least `latency-monitor-threshold` milliseconds.
  *
- *     command:       [12:00:07 31 ms][12:00:09 12 ms] …     the maximum of each second with an event,
+ *     command:       [12:00:07 31 ms][12:00:09 12 ms] …     the maximum of each second with events,
  *     expire-cycle:  [11:58:00 14 ms]                       for the last 160 such seconds
  *
  * Nothing is measured or recorded while the threshold is 0. That includes garbage collection

@@ -2,9 +2,9 @@
  * Client tracking, the server side of client-side caching (tracking.c in Redis): a client gets an
  * invalidation message when a key that it may have cached changes.
  *
- *     default:  GET k ──> table: k -> { A }          SET k ──> A: invalidate [k]; k leaves the table
+ *     default:  GET k ──> table: k -> { A }          SET k ──> A: invalidate [k]; k is untracked
  *     BCAST:    A tracks the prefix "user:"          SET user:7, SET user:9
- *                                                      ──> at the turn's end: invalidate [user:7 user:9]
+ *                                                      ──> end of turn: invalidate [user:7 user:9]
  *
  * A message is sent immediately, but never in the middle of a reply: invalidations for the client
  * whose command or transaction is running wait until it has replied. They are RESP3 push messages.
