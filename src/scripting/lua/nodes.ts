@@ -4,9 +4,9 @@
  * a slot number (the key is stored elsewhere) and the next node of its collision chain.
  *
  *     node    0   1   2   3         A key belongs at its main position, hash mod size. If that node
- *     slot    2   -   0   1         holds a key with the same main position, the new key takes the last
- *     next    -   -   3   -         free node and joins the chain. Otherwise the colliding key moves to
- *                         ^free     the free node. With no free node left, the table is full.
+ *     slot    2   -   0   1         holds a key with the same main position, the new key takes the
+ *     next    -   -   3   -         last free node and joins the chain. Otherwise the other key moves
+ *                         ^free     to the free node. With no free node left, the table is full.
  */
 
 /** The smallest n such that 2^n >= x. */

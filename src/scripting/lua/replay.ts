@@ -3,7 +3,7 @@
  * has to restart as a generator.
  *
  *     plain form      redis.call -> 1    redis.call -> "x"    bails out
- *     generator         replayed: 1        replayed: "x"      continues; its next call runs a command
+ *     generator         replayed: 1        replayed: "x"      continues with real commands
  *
  * A plain form (call.ts) must have had no side effects when it bails out. A command changes the
  * dataset but no Lua state, so the generator can skip it if it receives the same results in the

@@ -3,7 +3,7 @@
  * same order as PUC Lua 5.1.
  *
  *     array   the array part, indexes 1 .. arraySize; `array` ends at the last one that is set
- *     slots   the values of the hash part. Keys map to slots either through a Shape, shared by tables
+ *     slots   the values of the hash part. Keys map to slots through a Shape, shared by tables
  *             that received the same keys in the same order, or through the table's own Dict
  *
  *     {10, 20, x = 1}    array: [10, 20]    shape: x -> 0    slots: [1]

@@ -6,8 +6,8 @@
  *     the client ──EVAL──> blocks while all keys are copied, one slice per turn
  *                             │
  *                             v
- *                a second server in this process, with those keys and one client; it has no network,
- *                no disk and no cron
+ *                a second server in this process, with those keys and one client; it has no
+ *                network, no disk and no cron
  *                             │
  *     the client <──bytes──> that one client, whose script is debugged (debug-session.ts)
  *                             │

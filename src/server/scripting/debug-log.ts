@@ -1,7 +1,7 @@
 /**
  * The output of a debugging session: buffered lines, sent together as an array of simple strings.
  *
- *     <redis> GET x                         a command that the script runs, and its formatted reply:
+ *     <redis> GET x                         a script's command, and its formatted reply:
  *     <reply> "text" | 5 | NULL | ["a",1]
  *
  * Long lines are truncated; the debugger's `maxlen` command changes the limit. Strings are latin1.

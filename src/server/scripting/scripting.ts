@@ -2,7 +2,7 @@
  * Runs scripts and functions atomically: one at a time, with no other command in between.
  *
  *     EVAL ──start──> runs up to 5 ms ──done──> reply
- *                        │ not done: suspended; the client blocks, the gate closes (ServerGate.Scripting)
+ *                        │ suspended: the client blocks, the gate closes (ServerGate.Scripting)
  *                        ├─> next event-loop turn ─> 2 ms more ─> … ──done──> reply, the gate opens
  *                        └─> busy-reply-threshold exceeded: other clients get a BUSY error
  *
@@ -139,7 +139,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   readonly cache: ScriptCache;
   private readonly runnables: Runnables;
   private readonly debugging: Debugging;
-  /** Whether a script replayed from the AOF is suspended and needs `resumeReplay`. */
+  /** Whether a script from the AOF or a master is suspended and needs `resumeReplay`. */
   isReplayLeft = false;
   readonly calls: ScriptCalls;
 
@@ -383,7 +383,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   // ---- long-running scripts
 
-  /** Runs another time slice of a suspended script from the AOF. */
+  /** Runs another time slice of a suspended script from the AOF or a master. */
   resumeReplay(call: Call): void {
     const client = call.client as Client;
     call.now = this.startMs;

@@ -5,7 +5,7 @@
  * most calls of string.find take. Such a function therefore has two forms, like most Lua functions
  * (call.ts):
  *
- *     quick   a plain function: returns the result, or BAIL without side effects if it would run long
+ *     quick   a plain function: the result, or BAIL without side effects if it would run long
  *     slow    a generator that does the whole work and can pause
  *
  * Callers that know about `raw` call the quick form directly. For other callers, `body` tries it
