@@ -11,7 +11,7 @@ const PERIOD_MS = 1000;
 const SECTIONS = ['clients', 'cpu', 'memory', 'stats'];
 
 /** One sample: the statistics of one second. */
-export interface Moment {
+export interface HistorySample {
   /** Monotonic time in milliseconds. */
   readonly time: number;
   readonly commandsPerSecond: number;
@@ -53,7 +53,7 @@ export interface HistoryParts {
 }
 
 export class History {
-  private readonly moments: Moment[] = [];
+  private readonly samples: HistorySample[] = [];
   private before: Totals | undefined = undefined;
   private timer: NodeJS.Timeout | undefined = undefined;
 
@@ -71,12 +71,12 @@ export class History {
     clearInterval(this.timer);
     this.timer = undefined;
     this.before = undefined;
-    this.moments.length = 0;
+    this.samples.length = 0;
   }
 
   /** The samples whose time is after `sinceMs`, oldest first. */
-  since(sinceMs: number): Moment[] {
-    return this.moments.filter(({ time }) => time > sinceMs);
+  since(sinceMs: number): HistorySample[] {
+    return this.samples.filter(({ time }) => time > sinceMs);
   }
 
   /** Records a sample for the interval since the last call. */
@@ -90,7 +90,7 @@ export class History {
     const commands = Math.max(0, now.commands - before.commands);
     const hits = Math.max(0, now.hits - before.hits);
     const lookups = hits + Math.max(0, now.misses - before.misses);
-    this.moments.push({
+    this.samples.push({
       time: now.time,
       commandsPerSecond: commands / seconds,
       cpu: (now.cpuSeconds - before.cpuSeconds) / seconds,
@@ -103,7 +103,7 @@ export class History {
       inBytesPerSecond: Math.max(0, now.inBytes - before.inBytes) / seconds,
       outBytesPerSecond: Math.max(0, now.outBytes - before.outBytes) / seconds,
     });
-    if (this.moments.length > LENGTH) this.moments.shift();
+    if (this.samples.length > LENGTH) this.samples.shift();
   }
 
   private totals(info: InfoFields): Totals {

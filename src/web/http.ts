@@ -87,7 +87,7 @@ export async function readJson(
  * domain name.
  * @param others additional trusted host names, separated by spaces (`http-hosts`)
  */
-export function isOwnName(hostHeader: string | undefined, others: string): boolean {
+export function isTrustedHost(hostHeader: string | undefined, others: string): boolean {
   if (hostHeader === undefined) return true;
   const name = hostHeader
     .replace(/:\d+$/, '')
@@ -98,7 +98,7 @@ export function isOwnName(hostHeader: string | undefined, others: string): boole
 }
 
 /** The CSRF check: whether Sec-Fetch-Site marks the request as cross-origin. */
-export function isForeign(request: IncomingMessage): boolean {
+export function isCrossOrigin(request: IncomingMessage): boolean {
   const site = request.headers['sec-fetch-site'];
   return site !== undefined && site !== 'same-origin' && site !== 'none';
 }

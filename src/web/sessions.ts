@@ -35,7 +35,7 @@ export class Session {
   ) {}
 
   /** Serializes the session's requests, because each depends on the database that it selects. */
-  inTurn<T>(task: () => Promise<T>): Promise<T> {
+  enqueue<T>(task: () => Promise<T>): Promise<T> {
     const done = this.last.then(task);
     this.last = done.catch(() => {});
     return done;
@@ -70,7 +70,7 @@ export class Sessions {
     near.on('data', ({ length }) => {
       this.outBytes += length;
     });
-    const session = new Session(greeted(new Link(near)), client);
+    const session = new Session(initLink(new Link(near)), client);
     session.lastUsedMs = this.server.clock.monotonicNow();
     this.byToken.set(session.token, session);
     return session;
@@ -87,7 +87,7 @@ export class Sessions {
 
   /** Opens a connection for one scrape. It counts in the statistics, as an exporter's would. */
   connect({ socket }: IncomingMessage): Link {
-    return greeted(new Link(connectInside(this.server, networkPeer(socket)).near));
+    return initLink(new Link(connectInside(this.server, networkPeer(socket)).near));
   }
 
   /** The number of the server's clients that are sessions. */
@@ -109,7 +109,7 @@ export class Sessions {
   }
 }
 
-function greeted(link: Link): Link {
+function initLink(link: Link): Link {
   // Viewing a key must not update its LRU or LFU data.
   link.command('CLIENT', 'NO-TOUCH', 'ON').catch(() => {});
   link.command('CLIENT', 'SETINFO', 'LIB-NAME', 'respd-web').catch(() => {});

@@ -30,8 +30,8 @@ import { History } from './history.js';
 import {
   basicCredentials,
   HttpError,
-  isForeign,
-  isOwnName,
+  isCrossOrigin,
+  isTrustedHost,
   readJson,
   send,
   sendJson,
@@ -177,7 +177,7 @@ export class WebServer {
     if (pathname === '/health') return this.health(response);
     if (pathname === '/metrics' && isRead(request)) return this.metrics(request, response);
     if (isRest(this.server, request, url)) return answerRest(this.server, response, url);
-    if (!isOwnName(request.headers.host, this.server.config.values['http-hosts'])) {
+    if (!isTrustedHost(request.headers.host, this.server.config.values['http-hosts'])) {
       throw new HttpError(
         421,
         'Call this server by localhost, its address or its own name, or add this name to http-hosts.',
@@ -187,7 +187,7 @@ export class WebServer {
     if (!isPost && !isRead(request)) {
       throw new HttpError(405, 'Only GET and POST are known here.', { Allow: 'GET, HEAD, POST' });
     }
-    if (isPost && isForeign(request)) throw new HttpError(403, 'Not from another site.');
+    if (isPost && isCrossOrigin(request)) throw new HttpError(403, 'Not from another site.');
     if (isPost && pathname === '/api/login') return this.login(request, response);
     if (isPost && pathname === '/api/logout') return this.logout(request, response);
     if (isPost && pathname === '/api/command')
@@ -252,7 +252,7 @@ export class WebServer {
     const { link } = session;
     const ask = endpoint ?? (() => describe(session, this.server));
     const answer = await session
-      .inTurn(() => {
+      .enqueue(() => {
         // Without READONLY, a cluster replica would redirect reads to its master.
         if (this.server.cluster !== undefined) link.command('READONLY').catch(() => {});
         return ask({ link, query, history, ownClients: this.sessions.count });

@@ -2,8 +2,8 @@
  * Parses the commands that a client sends to the Lua debugger, one at a time. They are RESP arrays
  * of bulk strings, like requests, but with small limits. Malformed input aborts the script.
  */
-const MAX_WORDS = 1024;
-const MAX_WORD_LENGTH = 1024;
+const MAX_ARGS = 1024;
+const MAX_ARG_LENGTH = 1024;
 const MAX_INPUT = 1024 * 1024;
 
 /** Errors with which the script is aborted. */
@@ -29,7 +29,7 @@ export class DebugInput {
     if (at < 0) return PROTOCOL_ERROR;
     const count = numberAt(text, at + 1);
     if (count === undefined) return undefined;
-    if (!(count.value > 0 && count.value <= MAX_WORDS)) return PROTOCOL_ERROR;
+    if (!(count.value > 0 && count.value <= MAX_ARGS)) return PROTOCOL_ERROR;
     at = count.end;
     const words: string[] = [];
     while (words.length < count.value) {
@@ -37,7 +37,7 @@ export class DebugInput {
       if (text[at] !== '$') return PROTOCOL_ERROR;
       const length = numberAt(text, at + 1);
       if (length === undefined) return undefined;
-      if (!(length.value > 0 && length.value <= MAX_WORD_LENGTH)) return PROTOCOL_ERROR;
+      if (!(length.value > 0 && length.value <= MAX_ARG_LENGTH)) return PROTOCOL_ERROR;
       const end = length.end + length.value;
       if (end + 2 > text.length) return undefined;
       words.push(text.slice(length.end, end));

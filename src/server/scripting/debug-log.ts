@@ -10,9 +10,9 @@ import { quoteBytes } from '../../text/quote.js';
 
 const MAX_LENGTH = 256;
 /** The lowest limit for `maxlen`: shorter lines would be useless. */
-const LEAST_LENGTH = 60;
+const MIN_LENGTH = 60;
 /** The number of a command's arguments that are shown. */
-const MAX_WORDS = 10;
+const MAX_ARGS = 10;
 const HINT = "<hint> The above reply was trimmed. Use 'maxlen 0' to disable trimming.";
 
 const ERROR = 45; // -
@@ -30,7 +30,7 @@ export class DebugLog {
   }
 
   /** Adds a line, truncated to `maxLength`. */
-  addCut(line: string): void {
+  addTruncated(line: string): void {
     if (this.maxLength === 0 || line.length <= this.maxLength) {
       this.add(line);
       return;
@@ -42,21 +42,21 @@ export class DebugLog {
   }
 
   addCommand(words: readonly string[]): void {
-    const shown = words.slice(0, MAX_WORDS).map((word) => ` ${word}`);
-    const more = words.length > MAX_WORDS ? ` ... (${words.length - MAX_WORDS - 1} more)` : '';
+    const shown = words.slice(0, MAX_ARGS).map((word) => ` ${word}`);
+    const more = words.length > MAX_ARGS ? ` ... (${words.length - MAX_ARGS - 1} more)` : '';
     this.add(`<redis>${shown.join('')}${more}`);
   }
 
   addReply(reply: Buffer): void {
     if (reply[0] === ERROR) this.add(`<error> ${reply.toString('latin1').trimEnd()}`);
-    this.addCut(`<reply> ${new ReplyText(reply).value()}`);
+    this.addTruncated(`<reply> ${new ReplyText(reply).value()}`);
   }
 
   /** The `maxlen` command. @param length the new limit; undefined only reports the current one */
   limit(length: number | undefined): void {
     if (length !== undefined) {
       this.isHinted = true;
-      this.maxLength = length === 0 ? 0 : Math.max(length, LEAST_LENGTH);
+      this.maxLength = length === 0 ? 0 : Math.max(length, MIN_LENGTH);
     }
     this.add(
       this.maxLength === 0

@@ -22,7 +22,7 @@ const MAX_BREAKPOINTS = 64;
 const CONTEXT = 5;
 const ALL = 1_000_000;
 /** Lines executed between two reads of the clock. */
-const LINES_PER_LOOK = 1000;
+const LINES_PER_CLOCK_CHECK = 1000;
 const ABORTED = 'script aborted for user request';
 const NOT_THERE = '<out of range source code line>';
 const UNKNOWN = '<error> Unknown Redis Lua debugger command or wrong number of arguments.';
@@ -40,7 +40,7 @@ export interface DebugSessionParts {
   /** Monotonic microseconds. */
   micros(): number;
   /** How long a script may run without a stop before the debugger stops it, in ms. */
-  patienceMs(): number;
+  timeoutMs(): number;
 }
 
 export class DebugSession implements Probe {
@@ -55,18 +55,18 @@ export class DebugSession implements Probe {
   /** Step mode: the script stops at the next line, and its commands are shown. */
   private steps = true;
   /** Set by redis.breakpoint(). */
-  private isAsked = false;
+  private isBreakRequested = false;
   private line = 0;
-  private untilLook = LINES_PER_LOOK;
+  private linesUntilCheck = LINES_PER_CLOCK_CHECK;
   private startUs: number;
   private script: StoppedScript | undefined = undefined;
   /** Set when the client has disconnected. */
-  private isAlone = false;
+  private isDisconnected = false;
 
   constructor(private readonly parts: DebugSessionParts) {
     this.lines = parts.source.replace(/[\r\n]+$/, '').split('\n');
     this.log = new DebugLog((bytes) => {
-      if (!this.isAlone) parts.send(bytes);
+      if (!this.isDisconnected) parts.send(bytes);
     });
     this.startUs = parts.micros();
     this.host = new WatchedHost(parts.host, this, this.log);
@@ -87,16 +87,16 @@ export class DebugSession implements Probe {
 
   onLine(line: number, script: StoppedScript): boolean {
     this.line = line;
-    const isBreak = this.isAsked || this.breakpoints.includes(line);
-    if (!this.steps && !isBreak && !this.isImpatient()) return false;
+    const isBreak = this.isBreakRequested || this.breakpoints.includes(line);
+    if (!this.steps && !isBreak && !this.hasTimedOut()) return false;
     let reason = this.steps ? 'step over' : 'timeout reached, infinite loop?';
-    if (isBreak) reason = this.isAsked ? 'redis.breakpoint() called' : 'break point';
-    if (this.isAlone) {
+    if (isBreak) reason = this.isBreakRequested ? 'redis.breakpoint() called' : 'break point';
+    if (this.isDisconnected) {
       this.parts.end('timeout during Lua debugging with client closing connection');
       return true;
     }
     this.steps = false;
-    this.isAsked = false;
+    this.isBreakRequested = false;
     this.script = script;
     this.isStopped = true;
     this.log.add(`* Stopped at ${line}, stop reason = ${reason}`);
@@ -106,17 +106,17 @@ export class DebugSession implements Probe {
   }
 
   onBreakpoint(): void {
-    this.isAsked = !this.isAlone;
+    this.isBreakRequested = !this.isDisconnected;
   }
 
   onMessage(values: readonly string[]): void {
     this.log.add(`<debug> line ${this.line}: ${values.join(', ')}`);
   }
 
-  private isImpatient(): boolean {
-    if (--this.untilLook > 0) return false;
-    this.untilLook = LINES_PER_LOOK;
-    return this.parts.micros() - this.startUs >= this.parts.patienceMs() * 1000;
+  private hasTimedOut(): boolean {
+    if (--this.linesUntilCheck > 0) return false;
+    this.linesUntilCheck = LINES_PER_CLOCK_CHECK;
+    return this.parts.micros() - this.startUs >= this.parts.timeoutMs() * 1000;
   }
 
   // ---- client input
@@ -130,9 +130,9 @@ export class DebugSession implements Probe {
 
   /** The client has disconnected: the script continues without it. */
   leave(): void {
-    this.isAlone = true;
+    this.isDisconnected = true;
     this.steps = false;
-    this.isAsked = false;
+    this.isBreakRequested = false;
     this.breakpoints = [];
     if (this.isStopped) this.resume();
   }
@@ -290,18 +290,18 @@ export class DebugSession implements Probe {
     for (const frame of script?.frames() ?? []) {
       const found = frame.variables().find(([variable]) => variable === name);
       if (found !== undefined) {
-        this.log.addCut(`<value> ${found[1]}`);
+        this.log.addTruncated(`<value> ${found[1]}`);
         return;
       }
     }
     const value = script?.argument(name);
     if (value === undefined) this.log.add('No such variable.');
-    else this.log.addCut(`<value> ${value}`);
+    else this.log.addTruncated(`<value> ${value}`);
   }
 
   private printAll(): void {
     const variables = this.script?.frames()[0]?.variables() ?? [];
-    for (const [name, value] of variables) this.log.addCut(`<value> ${name} = ${value}`);
+    for (const [name, value] of variables) this.log.addTruncated(`<value> ${name} = ${value}`);
     if (variables.length === 0) this.log.add('No local variables in the current context.');
   }
 
@@ -309,7 +309,7 @@ export class DebugSession implements Probe {
     const result = this.script?.evaluate(code);
     if (result === undefined) return;
     if (result.isError) this.log.add(`<error> ${result.text}`);
-    else this.log.addCut(`<retval> ${result.text}`);
+    else this.log.addTruncated(`<retval> ${result.text}`);
   }
 
   private command(words: readonly string[]): void {

@@ -26,7 +26,7 @@ const SYNC_ENDED = 'Redis synchronous debugging eval session ended';
 const FORK_STARTED = 'Redis forked for debugging eval';
 const FORK_ENDED = 'Lua debugging session child exiting';
 /** How long a debugged script may run without a stop if `busy-reply-threshold` is 0. */
-const PATIENCE_MS = 5000;
+const DEFAULT_TIMEOUT_MS = 5000;
 
 export interface DebuggingParts {
   readonly calls: ScriptCalls;
@@ -76,7 +76,7 @@ export class Debugging {
       resume,
       end: endWith,
       micros: () => clock.micros(),
-      patienceMs: () => config.values['busy-reply-threshold'] || PATIENCE_MS,
+      timeoutMs: () => config.values['busy-reply-threshold'] || DEFAULT_TIMEOUT_MS,
     });
     return true;
   }

@@ -150,12 +150,12 @@ export class Libraries {
 
   /**
    * Checks for conflicts between function names.
-   * @param goes whether an existing library is about to be replaced
+   * @param isReplaced whether an existing library is about to be replaced
    */
-  private checkFunctions(library: Library, goes: (owner: Library) => boolean): void {
+  private checkFunctions(library: Library, isReplaced: (owner: Library) => boolean): void {
     for (const { name } of library.byName.values()) {
       const other = this.find(name);
-      if (other !== undefined && !goes(other.library)) {
+      if (other !== undefined && !isReplaced(other.library)) {
         throw new ReplyError(`ERR Function ${name} already exists`);
       }
     }

@@ -113,19 +113,19 @@ export class Runnables {
     };
   }
 
-  /** @param keeps pins the script in the cache until SCRIPT FLUSH @throws ReplyError */
-  private compiled(source: string, keeps: boolean): CachedScript {
+  /** @param pins whether to keep the script until SCRIPT FLUSH @throws ReplyError */
+  private compiled(source: string, pins: boolean): CachedScript {
     const { cache } = this;
     const known = cache.find(source);
     if (known !== undefined) {
-      if (keeps) cache.keep(known);
+      if (pins) cache.pin(known);
       cache.use(known);
       return known;
     }
     const { body, engine, flags } = this.header(source);
     try {
       const script = this.engine(engine).compile(body);
-      const added = new CachedScript(sha1(source), source, flags, script, keeps);
+      const added = new CachedScript(sha1(source), source, flags, script, pins);
       cache.add(added);
       return added;
     } catch (error) {

@@ -33,7 +33,7 @@ export class CachedScript {
     readonly flags: number,
     readonly script: Script,
     /** Whether SCRIPT LOAD has pinned it. */
-    public isKept: boolean,
+    public isPinned: boolean,
   ) {
     const bytes = Buffer.from(name, 'latin1');
     this.nameWords = Int32Array.from({ length: NAME_WORDS }, (_, i) => bytes.readInt32LE(4 * i));
@@ -109,14 +109,14 @@ export class ScriptCache {
     this.bySource.set(script.source, script);
     this.bytes += script.bytes;
     this.use(script);
-    if (script.isKept) return;
+    if (script.isPinned) return;
     if (++this.evictable > EVAL_SCRIPTS_MAX) this.evictOldest();
   }
 
   /** Pins a script, so that it is never evicted. */
-  keep(script: CachedScript): void {
-    if (script.isKept) return;
-    script.isKept = true;
+  pin(script: CachedScript): void {
+    if (script.isPinned) return;
+    script.isPinned = true;
     this.evictable--;
   }
 
@@ -131,7 +131,7 @@ export class ScriptCache {
   private evictOldest(): void {
     let oldest: CachedScript | undefined;
     for (const script of this.bySha.values()) {
-      if (script.isKept) continue;
+      if (script.isPinned) continue;
       if (oldest === undefined || script.lastUse < oldest.lastUse) oldest = script;
     }
     if (oldest === undefined) return;

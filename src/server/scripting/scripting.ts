@@ -197,7 +197,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   runSource(isReadonly: boolean): void {
     const { call } = this.parts;
-    this.tellMonitors(call);
+    this.feedMonitors(call);
     if ((call.client.flags & ClientFlag.ScriptDebug) !== 0 && call.canBlock) {
       this.debugSource(call, isReadonly);
       return;
@@ -208,7 +208,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   runCached(isReadonly: boolean): void {
     const { call } = this.parts;
-    this.tellMonitors(call);
+    this.feedMonitors(call);
     const { args, client } = call;
     if ((client.flags & ClientFlag.ScriptDebug) !== 0) throw NOT_CACHED;
     if (args.len(1) !== SHA1_LENGTH) throw NO_SCRIPT;
@@ -220,7 +220,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
 
   runFunction(isReadonly: boolean): void {
     const { call } = this.parts;
-    this.tellMonitors(call);
+    this.feedMonitors(call);
     const { args } = call;
     const entry = this.functions.find(args.text(1));
     if (entry === undefined) throw NO_FUNCTION;
@@ -228,7 +228,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
     this.start(call, 'function', entry, keyCount, isReadonly);
   }
 
-  private tellMonitors({ args, client }: Call): void {
+  private feedMonitors({ args, client }: Call): void {
     if (!this.parts.gate.has(ServerGate.Monitored)) return;
     this.parts.onMonitored(client as Client, args);
   }
@@ -257,7 +257,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
   }
 
   /** Passes client input to the debugger of the suspended script. */
-  private tellSession(bytes: Buffer): void {
+  private onDebuggerInput(bytes: Buffer): void {
     const { debugging, wait } = this;
     const { session } = debugging;
     if (session === undefined || wait === undefined) return;
@@ -336,7 +336,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       const refusal = refusals.ofScript();
       if (refusal !== undefined) throw new ReplyError(refusal);
       if (isReadonly) throw NOT_IN_READ_ONLY;
-      const alone = refusals.ofScriptAlone();
+      const alone = refusals.ofScriptMinReplicas();
       if (alone !== undefined) throw new ReplyError(alone);
     }
     const needsMemory = (flags & (ScriptFlag.AllowOom | ScriptFlag.NoWrites)) === 0;
@@ -411,7 +411,7 @@ export class Scripting implements ScriptingApi, ScriptGate {
       call.client as Client,
       call.args.copy(),
       call.command as RegisteredCommand,
-      this.debugging.session === undefined ? undefined : (bytes) => this.tellSession(bytes),
+      this.debugging.session === undefined ? undefined : (bytes) => this.onDebuggerInput(bytes),
       () => this.debugging.session?.leave(),
     );
     this.beganUs = clock.micros() - FIRST_SLICE_US;

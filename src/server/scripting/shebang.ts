@@ -16,7 +16,7 @@ import { ScriptFlag, scriptFlagBits } from './script-flags.js';
 const MARK = '#!';
 const FLAGS = 'flags=';
 const NAME = 'name=';
-const ENGINE_OF_OLD = 'lua';
+const DEFAULT_ENGINE = 'lua';
 
 export interface ScriptHeader {
   /** The engine's name as written. */
@@ -56,7 +56,7 @@ export function parseScriptHeader(
   hasEngine: (name: string) => boolean,
 ): ScriptHeader {
   if (!source.startsWith(MARK)) {
-    return { engine: ENGINE_OF_OLD, flags: ScriptFlag.Undeclared, body: source };
+    return { engine: DEFAULT_ENGINE, flags: ScriptFlag.Undeclared, body: source };
   }
   const { end, words } = splitHeader(source);
   if (end < 0) throw new ReplyError('ERR Invalid script shebang');

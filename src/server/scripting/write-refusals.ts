@@ -53,7 +53,7 @@ export class WriteRefusals {
   }
 
   /** For the same script: the error if `min-replicas-to-write` is not met. */
-  ofScriptAlone(): string | undefined {
+  ofScriptMinReplicas(): string | undefined {
     return this.state.hasReplicas() ? undefined : NO_REPLICAS;
   }
 }

@@ -6,10 +6,10 @@
  *     while (check.read(next chunk) === 'more');
  *     check.fault, check.doing, check.keyType …
  *
- * Values are parsed by the server's own loaders, with all the checks of `sanitize-dump-payload
- * yes`, into a database that holds one key at a time. Memory use is therefore that of the largest
- * value. Messages, states and offsets match redis-check-rdb, so that anything that parses its
- * output can parse this.
+ * Values are parsed by the server's own loaders into a database that holds one key at a time, with
+ * all the checks of `sanitize-dump-payload yes`. Memory use is therefore that of the largest value.
+ * Messages, states and offsets match redis-check-rdb, so that anything that parses its output can
+ * parse this.
  *
  * In two cases the check follows the server instead of redis-check-rdb: an empty collection is not
  * an error (loading skips it), and newer RDB versions are accepted.
@@ -65,7 +65,7 @@ export interface RdbCheckOptions {
   random(): number;
   /** Receives informational messages. Strings are latin1. */
   onInfo(offset: number, text: string): void;
-  onNote?(name: string, value: string): void;
+  onAuxField?(name: string, value: string): void;
   onDatabase?(index: number): void;
   onFunctions?(code: Uint8Array): void;
   /** Called after each key has been read. */
@@ -246,7 +246,7 @@ export class RdbCheck extends ItemReader {
         readLateOpcode(opcode, input, this.context);
         return;
       case RdbOpcode.Aux:
-        this.readNote();
+        this.readAuxField();
         return;
       case RdbOpcode.ModuleAux:
         this.beginModule();
@@ -276,7 +276,7 @@ export class RdbCheck extends ItemReader {
     this.options.onDatabase?.(Number(index));
   }
 
-  private readNote(): void {
+  private readAuxField(): void {
     const { first, second } = this.context;
     this.doing = 'read-aux';
     this.input.string(first);
@@ -285,7 +285,7 @@ export class RdbCheck extends ItemReader {
     if (name === EXTRA_STATE_AUX) return;
     const value = latin1(second);
     this.info(`AUX FIELD ${untilNul(name)} = '${untilNul(value)}'`);
-    this.options.onNote?.(name, value);
+    this.options.onAuxField?.(name, value);
   }
 
   private beginModule(): void {

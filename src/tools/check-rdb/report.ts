@@ -92,7 +92,7 @@ export function reportRdb(
 
 function summaryHooks(summary: RdbSummary) {
   return {
-    onNote: (name: string, value: string) => summary.addNote(name, value),
+    onAuxField: (name: string, value: string) => summary.addAuxField(name, value),
     onDatabase: (index: number) => summary.selectDatabase(index),
     onFunctions: () => void summary.libraries++,
     onKey: summary.addKey.bind(summary),

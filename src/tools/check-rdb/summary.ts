@@ -7,7 +7,7 @@ import { quoteBytes } from '../../text/quote.js';
 import type { CheckedKey } from './check.js';
 
 /** Limits on the aux fields and databases recorded: a damaged file can have any number. */
-const NOTES_MAX = 1000;
+const AUX_FIELDS_MAX = 1000;
 const DATABASES_MAX = 100_000;
 
 const TYPES = ['string', 'list', 'set', 'zset', 'hash', 'stream', 'array', 'module'] as const;
@@ -65,15 +65,15 @@ export class TypeCount {
 
 export class RdbSummary {
   /** The aux fields, which describe the file's origin. Strings are latin1. */
-  readonly notes = new Map<string, string>();
+  readonly auxFields = new Map<string, string>();
   readonly databases = new Map<number, number>();
   libraries = 0;
   private readonly types = new Map<Type, TypeCount>();
   private readonly encodings = new Map<string, number>();
   private database = 0;
 
-  addNote(name: string, value: string): void {
-    if (this.notes.size < NOTES_MAX) this.notes.set(name, value);
+  addAuxField(name: string, value: string): void {
+    if (this.auxFields.size < AUX_FIELDS_MAX) this.auxFields.set(name, value);
   }
 
   selectDatabase(index: number): void {
@@ -119,7 +119,7 @@ export class RdbSummary {
       return [type, { keys, elements, bytes, expires, alreadyExpired, biggest }];
     });
     return {
-      aux: Object.fromEntries([...this.notes].map(([name, value]) => [name, utf8(value)])),
+      aux: Object.fromEntries([...this.auxFields].map(([name, value]) => [name, utf8(value)])),
       databases: Object.fromEntries(this.databases),
       libraries: this.libraries,
       types: Object.fromEntries(types),
