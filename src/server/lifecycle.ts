@@ -191,7 +191,7 @@ export class ServerLifecycle implements Lifecycle {
       return false;
     }
     replicas().report();
-    if (!this.endWork(options.force) || !(await this.savesIfDue(options))) {
+    if (!this.endWork(options.force) || !(await this.saveIfNeeded(options))) {
       log.warning('Errors trying to shut down the server. Check the logs for more information.');
       return false;
     }
@@ -248,7 +248,7 @@ export class ServerLifecycle implements Lifecycle {
   }
 
   /** @returns false if the shutdown must be cancelled */
-  private async savesIfDue({ save, force }: ShutdownOptions): Promise<boolean> {
+  private async saveIfNeeded({ save, force }: ShutdownOptions): Promise<boolean> {
     const { data, lacksData, log, pauses } = this.parts;
     // A partly loaded dataset must not overwrite the complete file.
     if (save === false || lacksData() || !(save ?? data.hasSavePoints)) return true;

@@ -18,8 +18,8 @@ const RETRY_MS = 100;
 /** The buffer limit in bytes. Further lines are dropped. */
 export const WAITING_MAX_BYTES = 4 * 1024 * 1024;
 /** How long to wait at exit for a reader that makes no progress. */
-const PATIENCE_MS = 2000;
-const NAP_MS = 5;
+const EXIT_TIMEOUT_MS = 2000;
+const EXIT_POLL_MS = 5;
 /** Errors that mean the reader is gone for good. */
 const GONE = ['EPIPE', 'EIO', 'ECONNRESET'];
 
@@ -65,8 +65,8 @@ export class LogOutput {
       if (this.trouble !== undefined) return;
       const now = performance.now();
       if (this.waitingBytes < before) idleSinceMs = now;
-      else if (now - idleSinceMs > PATIENCE_MS) return;
-      else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, NAP_MS);
+      else if (now - idleSinceMs > EXIT_TIMEOUT_MS) return;
+      else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, EXIT_POLL_MS);
     }
   }
 

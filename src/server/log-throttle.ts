@@ -5,7 +5,7 @@ const PERIOD_MS = 60_000;
 
 export class LogThrottle {
   private last = '';
-  private toldMs = Number.NEGATIVE_INFINITY;
+  private loggedMs = Number.NEGATIVE_INFINITY;
 
   /** @param now a clock in ms; defaults to the process's own, which test frameworks do not fake */
   constructor(private readonly now = () => performance.now()) {}
@@ -13,9 +13,9 @@ export class LogThrottle {
   /** Whether to log this message: it differs from the last one, or the period has passed. */
   allows(text: string): boolean {
     const now = this.now();
-    if (text === this.last && now - this.toldMs <= PERIOD_MS) return false;
+    if (text === this.last && now - this.loggedMs <= PERIOD_MS) return false;
     this.last = text;
-    this.toldMs = now;
+    this.loggedMs = now;
     return true;
   }
 }

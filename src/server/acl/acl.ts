@@ -472,7 +472,8 @@ export class Acl implements AclApi {
     );
     if (keepsAll) return;
     for (const client of this.parts.clients()) {
-      if (client.user === user && listensBeyond(client, allowed)) client.close(client === by);
+      if (client.user === user && hasForbiddenSubscription(client, allowed))
+        client.close(client === by);
     }
   }
 
@@ -565,7 +566,10 @@ function denialOfCommand(user: User, { fullName }: Command): string {
 }
 
 /** Whether a client has a subscription that none of these patterns allows. */
-function listensBeyond({ subscriptions }: ClientApi, allowed: readonly Pattern[]): boolean {
+function hasForbiddenSubscription(
+  { subscriptions }: ClientApi,
+  allowed: readonly Pattern[],
+): boolean {
   if (subscriptions === undefined) return false;
   const { channels, patterns, shardChannels } = subscriptions;
   const isAllowed = (name: string) => allowed.some((pattern) => pattern.matchesText(name));

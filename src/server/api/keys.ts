@@ -89,7 +89,7 @@ function hasKeySpecs(spec: CommandDeclaration): boolean {
 function addPositions(key: KeySpec, args: Args, found: KeyPosition[]): boolean {
   if (key.flags.includes('not_key')) return true;
   if (key.begin === 'unknown' || key.find === 'unknown') return false;
-  const begin = 'index' in key.begin ? key.begin.index : behindKeyword(key.begin, args);
+  const begin = 'index' in key.begin ? key.begin.index : afterKeyword(key.begin, args);
   if (begin === 0) return true;
   let first = begin;
   let last: number;
@@ -116,7 +116,7 @@ function addRange(
 }
 
 /** The index after a keyword, searching from the front, or from the end if `from` is negative. */
-function behindKeyword(begin: { keyword: string; from: number }, args: Args): number {
+function afterKeyword(begin: { keyword: string; from: number }, args: Args): number {
   const forwards = begin.from > 0;
   let i = forwards ? begin.from : args.count + begin.from;
   // A keyword in the first or last position has no key next to it.

@@ -74,7 +74,7 @@ class KeyWaiting implements BlockReason, ResumedCommand, Waiting {
   /** The total time of the command's runs, in microseconds. */
   usec = 0;
   /** Whether the last run found no data. */
-  waitsOn = true;
+  isStillBlocked = true;
   /** Whether the gate rejected the rerun, for example because the user's permissions changed. */
   isRefused = false;
   retry: TimerHandle | undefined = undefined;
@@ -159,7 +159,7 @@ export class Blocking implements BlockingApi {
     const command = call.command as RegisteredCommand;
     command.calls--; // counted when it replies
     if (running !== undefined) {
-      running.waitsOn = true;
+      running.isStillBlocked = true;
       this.retryIn(running, wait.retryInMs);
       return;
     }
@@ -273,14 +273,14 @@ export class Blocking implements BlockingApi {
   private reprocess(waiting: KeyWaiting): void {
     const { resumed } = this.parts;
     const { client } = waiting;
-    waiting.waitsOn = false;
+    waiting.isStillBlocked = false;
     client.flags &= ~ClientFlag.Blocked;
     this.running = waiting;
     try {
       const usec = resumed.reprocess(waiting);
       if (usec < 0) waiting.isRefused = true;
       else waiting.usec += usec;
-      if (waiting.waitsOn) client.flags |= ClientFlag.Blocked;
+      if (waiting.isStillBlocked) client.flags |= ClientFlag.Blocked;
       else client.unblock();
     } catch (error) {
       this.parts.failed(client, error);
@@ -296,12 +296,12 @@ export class Blocking implements BlockingApi {
 
   /** Counts a finished command: served, timed out, or ended by CLIENT UNBLOCK. */
   count(waiting: KeyWaiting, failed: boolean): void {
-    const { client, command, request, usec, waitsOn } = waiting;
+    const { client, command, request, usec, isStillBlocked } = waiting;
     const { commandStats, stats } = this.parts;
     stats.commandsProcessed++;
     if (waiting.isRefused) return;
     commandStats.done(client, command, request, usec);
-    if (!waitsOn) return;
+    if (!isStillBlocked) return;
     command.calls++;
     if (failed) command.failed++;
   }

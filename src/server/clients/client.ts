@@ -280,7 +280,7 @@ export class Client implements ClientApi {
     const length = end - start;
     const total = this.inEnd - this.inStart + length;
     if (this.inStart + Math.max(total, this.inNeededBytes) > this.inBuf.length)
-      this.makeInputRoom(total);
+      this.ensureInputCapacity(total);
     this.inBuf.set(buf.subarray(start, end), this.inEnd);
     this.inEnd += length;
     if (total > this.inPeak) this.inPeak = total;
@@ -291,7 +291,7 @@ export class Client implements ClientApi {
    * The total cost stays linear: a new buffer is at least twice the size of the data copied into
    * it, and data moves within the buffer only if that frees at least half as many bytes.
    */
-  private makeInputRoom(total: number): void {
+  private ensureInputCapacity(total: number): void {
     const { inBuf, inEnd, inNeededBytes, inStart } = this;
     const have = inEnd - inStart;
     const isWorthMoving = have <= INPUT_SLACK || 2 * inStart >= have;
@@ -506,7 +506,7 @@ export class Client implements ClientApi {
   }
 
   /** Holds the output for a later turn, copying the segment out of the shared buffer. */
-  keepBack(): void {
+  holdOutput(): void {
     if (this.closed) this.dropOutput();
     else this.queueSegment();
   }
@@ -560,7 +560,7 @@ export class Client implements ClientApi {
   }
 
   /** Resumes reading, unless the client is waiting for its next time slice. */
-  readOn(): void {
+  resumeReading(): void {
     if (this.closed || this.transport.isReading) return;
     if ((this.flags & ClientFlag.SliceOver) === 0) this.transport.resumeReading();
   }

@@ -30,7 +30,7 @@ import { GATHERED_READ_MAX, GatheredReads, type GatheredReadsHost } from './gath
 import type { OutputBudget } from './output-budget.js';
 import { OutputControl, READ_BYTES } from './output-control.js';
 import type { OutputLimitValues } from './output-limits.js';
-import { NOBODY, type Peer } from './peers.js';
+import { NO_PEER, type Peer } from './peers.js';
 import { describeQueryBufferLimit } from './protocol-error.js';
 import type { TimeSlices } from './time-slices.js';
 import { StreamTransport, type Transport, type TransportEvents } from './transport.js';
@@ -80,7 +80,7 @@ const WAITING = ClientFlag.Blocked | HELD;
  */
 const SMALL_READ = 1024;
 /** The minimum number of clients that one cron run visits. */
-const TEND_MIN = 5;
+const CRON_MIN_CLIENTS = 5;
 
 export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Client> {
   /** The number of blocked clients, for any reason. */
@@ -171,7 +171,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     });
     this.parts.acl.resetClient(client);
     log.verbose(`Accepted ${client.addr}`);
-    this.welcome(client, (buf, length) => this.receiveOrGather(client, buf, length));
+    this.register(client, (buf, length) => this.receiveOrGather(client, buf, length));
     return client;
   }
 
@@ -187,7 +187,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
       runner,
     });
     client.flags |= ClientFlag.Master;
-    this.welcome(client, (buf, length) => this.receiveFromMaster(client, buf, length));
+    this.register(client, (buf, length) => this.receiveFromMaster(client, buf, length));
     return client;
   }
 
@@ -197,7 +197,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     this.received(client, buf, length);
   }
 
-  private welcome(client: Client, onData: TransportEvents['onData']): void {
+  private register(client: Client, onData: TransportEvents['onData']): void {
     this.clients.set(client.id, client);
     client.transport.listen({
       onData,
@@ -215,7 +215,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     const { clock, executor, firstDatabase } = this.parts;
     const nowhere = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
     return new Client(StreamTransport.over(nowhere), this, {
-      peer: NOBODY,
+      peer: NO_PEER,
       id: 0,
       createdMs: clock.monotonicNow(),
       db: firstDatabase(),
@@ -268,7 +268,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   cron(runsPerSecond: number): void {
     const { clock } = this.parts;
     const now = clock.monotonicNow();
-    const share = Math.max(TEND_MIN, Math.ceil(this.clients.size / runsPerSecond));
+    const share = Math.max(CRON_MIN_CLIENTS, Math.ceil(this.clients.size / runsPerSecond));
     for (let i = 0; i < share; i++) {
       const { value: client } = this.cronCursor.next();
       if (client === undefined) {
@@ -312,7 +312,7 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
   /** Gives a client that yielded its next time slice. */
   runSlice(client: Client): void {
     client.flags &= ~ClientFlag.SliceOver;
-    this.runOn(client);
+    this.runBuffered(client);
   }
 
   /** Runs the buffered requests of unblocked clients. Called at the end of a turn. */
@@ -321,11 +321,11 @@ export class Clients implements ClientRegistry, ClientHost, GatheredReadsHost<Cl
     if (this.ready.length === 0) return;
     const { ready } = this;
     this.ready = [];
-    for (const client of ready) this.runOn(client);
+    for (const client of ready) this.runBuffered(client);
   }
 
   /** Runs a client's buffered requests, unless it is blocked, held or closing. */
-  private runOn(client: Client): void {
+  private runBuffered(client: Client): void {
     if (client.closed) return;
     try {
       if (client.blockedBy === undefined && (client.flags & NOT_RUN) === 0) {

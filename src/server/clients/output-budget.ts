@@ -39,7 +39,7 @@ const BUDGET_MIN_BYTES = 256 * 1024 * 1024;
 /** Pending output may use `maxmemory` divided by this. */
 const MAXMEMORY_SHARE = 4;
 /** Below this fraction of `holdBytes`, all held clients resume. */
-const RELIEVED = 0.75;
+const RESUME_BELOW = 0.75;
 
 /** `C` is the client type. */
 export class OutputBudget<C> {
@@ -105,12 +105,12 @@ export class OutputBudget<C> {
 
   /** The held clients that may resume because the total has dropped. */
   resumable(): readonly C[] {
-    if (this.behind.size === 0 || this.used > this.holdBytes * RELIEVED) return NOBODY;
+    if (this.behind.size === 0 || this.used > this.holdBytes * RESUME_BELOW) return NO_CLIENTS;
     return [...this.behind.keys()];
   }
 }
 
-const NOBODY: readonly never[] = [];
+const NO_CLIENTS: readonly never[] = [];
 
 /** In bytes. */
 function defaultBudget(): number {

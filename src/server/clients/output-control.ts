@@ -84,22 +84,22 @@ export class OutputControl {
 
   /** Called when the client has accepted some of its pending output. */
   shrank(client: Client): void {
-    if (client.hasCaughtUp) this.letGo(client);
+    if (client.hasCaughtUp) this.release(client);
     this.enforceBudget();
   }
 
   /** Called when the client has disconnected. */
   forget(client: Client): void {
-    this.letGo(client);
+    this.release(client);
     this.progress.delete(client);
     this.enforceBudget();
   }
 
   private enforceBudget(): void {
-    for (const client of this.budget.resumable()) this.letGo(client);
+    for (const client of this.budget.resumable()) this.release(client);
   }
 
-  private letGo(client: Client): void {
+  private release(client: Client): void {
     const { budget } = this;
     const wasFull = budget.isFull;
     budget.release(client);
@@ -111,13 +111,13 @@ export class OutputControl {
   followInput(client: Client): void {
     if (client.closed) return;
     if ((client.flags & ClientFlag.Behind) === 0) {
-      client.readOn();
+      client.resumeReading();
       return;
     }
     const { inputBytes } = client;
     this.budget.hold(client, inputBytes);
-    const hasRoom = inputBytes + READ_BYTES <= this.parts.queryBufferLimit();
-    if (hasRoom && !this.budget.isFull) client.readOn();
+    const fitsQueryBuffer = inputBytes + READ_BYTES <= this.parts.queryBufferLimit();
+    if (fitsQueryBuffer && !this.budget.isFull) client.resumeReading();
     else client.transport.pauseReading();
   }
 

@@ -23,7 +23,7 @@ export const IN_PROCESS: Peer = {
 };
 
 /** The peer of an internal client, which has no connection. */
-export const NOBODY: Peer = {
+export const NO_PEER: Peer = {
   addr: '',
   laddr: '',
   isLocal: false,

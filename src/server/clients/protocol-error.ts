@@ -25,10 +25,10 @@ export function describeProtocolError(
   input: Buffer,
   nowMs: number,
 ): string {
-  const told = error.replace(/^Protocol error: /, '');
-  const cause = told.startsWith('expected')
+  const reason = error.replace(/^Protocol error: /, '');
+  const cause = reason.startsWith('expected')
     ? 'expected $ but got something else'
-    : (CAUSES[told] ?? told);
+    : (CAUSES[reason] ?? reason);
   return (
     `Protocol error (${cause}) from client: ${clientInfo(client, nowMs)}. ` +
     `Query buffer during protocol error: ${sample(input)}`

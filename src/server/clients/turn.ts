@@ -159,7 +159,7 @@ export class Turn {
       const client = due[i]!;
       due[i] = undefined;
       if (heldFrom !== NOBODY && client.lastWrite > heldFrom) {
-        this.keepBack(client);
+        this.holdOutput(client);
         kept++;
         continue;
       }
@@ -173,8 +173,8 @@ export class Turn {
   }
 
   /** Holds the client's replies for a later turn. */
-  private keepBack(client: Client): void {
-    client.keepBack();
+  private holdOutput(client: Client): void {
+    client.holdOutput();
     this.due[this.dueCount++] = client;
   }
 
@@ -187,8 +187,8 @@ export class Turn {
   /** Sends pending messages, for up to one time slice. */
   private sendMessages(): void {
     const { listeners, onSent, stats, clock, messages } = this;
-    const isPatient = messages.bytes <= UNLIMITED_BYTES && listeners.length > MESSAGES_AT_ONCE;
-    const until = isPatient ? clock.micros() + SLICE_US.messages : 0;
+    const mayDefer = messages.bytes <= UNLIMITED_BYTES && listeners.length > MESSAGES_AT_ONCE;
+    const until = mayDefer ? clock.micros() + SLICE_US.messages : 0;
     let sent = 0;
     let i = 0;
     while (i < listeners.length) {
@@ -197,7 +197,7 @@ export class Turn {
       sent += client.flush();
       stats.writesProcessed++;
       if (onSent !== undefined) onSent(client);
-      if (isPatient && i % MESSAGES_AT_ONCE === 0 && clock.micros() > until) break;
+      if (mayDefer && i % MESSAGES_AT_ONCE === 0 && clock.micros() > until) break;
     }
     stats.netOutputBytes += sent;
     if (i < listeners.length) {

@@ -63,19 +63,19 @@ export class LatencyHistogram implements LatencyHistogramApi {
     const steps: { usec: number; count: number }[] = [];
     let power = FIRST_STEP;
     let count = 0;
-    let told = 0;
-    const tell = () => {
-      if (count === told) return;
+    let lastCount = 0;
+    const addStep = () => {
+      if (count === lastCount) return;
       const nanos = 2 ** power;
       const highest = Math.min(nanos + nanos / HALF, 2 ** LAST_STEP) - 1;
       steps.push({ usec: Math.floor(highest / 1000), count });
-      told = count;
+      lastCount = count;
     };
     for (const bucket of this.buckets()) {
-      for (; bucket.lowest > 2 ** power; power++) tell();
+      for (; bucket.lowest > 2 ** power; power++) addStep();
       count += bucket.count;
     }
-    tell();
+    addStep();
     return steps;
   }
 

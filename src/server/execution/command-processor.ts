@@ -173,7 +173,7 @@ export class CommandProcessor {
       if (verdict === 'rejected') this.refused(client, command);
     }
     this.end(client, command, mark);
-    if (this.parts.listeners.waiting().hasReady) this.serveOthers(client);
+    if (this.parts.listeners.waiting().hasReady) this.serveBlockedClients(client);
     return true;
   }
 
@@ -259,7 +259,7 @@ export class CommandProcessor {
       if (gate.has(ServerGate.TrackingFull)) listeners.onTrackingFull();
       pushes.beginReply();
       if (client.transaction !== undefined && command.isQueued) this.enqueue(client, command);
-      else if ((client.gate & ClientGate.SlotSource) !== 0) this.obey(client, command);
+      else if ((client.gate & ClientGate.SlotSource) !== 0) this.invokeReplayed(client, command);
       else this.invoke(client, command, call.args, origin);
     } else if (verdict === 'rejected') commandStats.rejected(command);
     return verdict;
@@ -301,7 +301,7 @@ export class CommandProcessor {
    * Runs a command from the source of a slot migration. Keys expire only when the source deletes
    * them.
    */
-  private obey(client: Client, command: RegisteredCommand): void {
+  private invokeReplayed(client: Client, command: RegisteredCommand): void {
     const { call } = this.parts;
     call.nested(() => {
       call.isReplayed = true;
@@ -436,7 +436,7 @@ export class CommandProcessor {
    * Serves the clients blocked on keys that this client's command made ready, before its next
    * command.
    */
-  private serveOthers(client: Client): void {
+  private serveBlockedClients(client: Client): void {
     const { commandStats, clock, reply } = this.parts;
     const begin = clock.micros();
     client.collect(reply);

@@ -121,7 +121,7 @@ export class CommandStats {
     const own = this.ownTime(now - since);
     if (this.onRun !== undefined) this.onRun(batch.args, own);
     const each = own / (to - from);
-    if (each >= this.slowerThanUsec) this.tellOfRun(client, from, to, each);
+    if (each >= this.slowerThanUsec) this.reportSlowRun(client, from, to, each);
     const { commands } = batch;
     for (let i = from; i < to; ) {
       const command = commands[i++];
@@ -153,7 +153,7 @@ export class CommandStats {
    * Reports requests [from, to) to `onSlow`, with `usec` each. It is no longer known which calls of
    * a command were rejected, so if any was, all its calls in the run are omitted.
    */
-  private tellOfRun(client: Client, from: number, to: number, usec: number): void {
+  private reportSlowRun(client: Client, from: number, to: number, usec: number): void {
     const { batch, onSlow } = this.parts;
     const { args, commands, reader } = batch;
     const { base, count } = args;

@@ -129,7 +129,7 @@ export class Executor {
         this.ahead = undefined;
         reader.parse(buf, at, end, (client.gate & ClientGate.NeedsAuth) === 0, client.progress);
         if (reader.count === 0 && !this.parseUnlimited(client, buf, at, end))
-          return this.stopAtRest(client, buf, end);
+          return this.handleRemainder(client, buf, end);
         this.prepare(client.db);
         from = 0;
         to = reader.count;
@@ -170,7 +170,7 @@ export class Executor {
   }
 
   /** Handles remaining input that is incomplete or malformed. @returns the same as `run` */
-  private stopAtRest(client: Client, buf: Buffer, end: number): number {
+  private handleRemainder(client: Client, buf: Buffer, end: number): number {
     const { reader } = this.parts.batch;
     if (reader.error !== undefined) {
       this.protocolError(client, reader.error, buf, reader.consumed, end);

@@ -241,13 +241,13 @@ export function passGate(
   if (!checkWritable(parts, command, bits, reply)) return 'rejected';
   if (!checkSubscribed(client, command, reply)) return 'rejected';
   if ((gate & ServerGate.Stale) !== 0) {
-    if (!checkFresh(parts, client, command, bits, reply)) return 'rejected';
+    if (!checkStale(parts, client, command, bits, reply)) return 'rejected';
   }
   if ((gate & ServerGate.Loading) !== 0) {
     if (!checkLoaded(client, command, reply)) return 'rejected';
   }
   if ((gate & ServerGate.LoadingBeside) !== 0) {
-    if (!checkUndisturbed(client, command, reply)) return 'rejected';
+    if (!checkAsyncLoading(client, command, reply)) return 'rejected';
   }
   if (isScripting && !checkNotBusy(parts, command, reply)) return 'rejected';
   if (!checkNotReplica(client, command, bits, reply)) return 'rejected';
@@ -397,7 +397,7 @@ function checkWritable(
 }
 
 /** A replica may have no data yet, or data too stale to serve. */
-function checkFresh(
+function checkStale(
   { replica }: GateParts,
   client: Client,
   command: Command,
@@ -441,7 +441,7 @@ function hasThroughout(
 }
 
 /** During async loading, only commands flagged `no_async_loading` are rejected. */
-function checkUndisturbed(client: Client, command: Command, reply: ReplyWriter): boolean {
+function checkAsyncLoading(client: Client, command: Command, reply: ReplyWriter): boolean {
   let { bits } = command;
   if (command.fullName === 'exec') bits |= client.transaction?.bits ?? 0;
   if ((bits & CommandBit.NoAsyncLoading) === 0) return true;

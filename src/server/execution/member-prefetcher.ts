@@ -17,7 +17,7 @@ import { parseDouble } from '../../text/double.js';
 import type { Command } from '../api/command-table.js';
 
 /** The index of the argument right after the key. */
-const FIRST_BEHIND_KEY = 2;
+const FIRST_AFTER_KEY = 2;
 
 /** A collection encoded as a hash table. */
 interface HashedCollection {
@@ -53,7 +53,7 @@ export class MemberPrefetcher {
         found = collectionAt(db, buf, offs[base + 1]!, lens[base + 1]!, hash);
       }
       if (found === undefined) continue;
-      const hasScores = command.memberFirst > FIRST_BEHIND_KEY && found.prefetch !== undefined;
+      const hasScores = command.memberFirst > FIRST_AFTER_KEY && found.prefetch !== undefined;
       for (let k = base + command.memberFirst; k < base + n; k += command.memberStep) {
         if (this.count === PREFETCH_MAX) this.flush(found, reader);
         const memberHash = db.hasher.hash(buf, offs[k]!, lens[k]!);

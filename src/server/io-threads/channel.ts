@@ -20,7 +20,7 @@ export interface ChannelParts {
   readonly output: SharedArrayBuffer;
   readonly onRecord: OnRecord;
   /** Called when the ring has free space again after `offer` failed. */
-  onRoom?(): void;
+  onDrain?(): void;
   /** Triggers the other end's `receive` while there is no wake-up socket. */
   wake(): void;
 }
@@ -31,7 +31,7 @@ export class Channel {
   private wakeSocket: Transport | undefined = undefined;
   /** Records from `send` that are waiting for free space. */
   private readonly unsent: { id: number; kind: number; bytes: Buffer }[] = [];
-  private lacksRoom = false;
+  private isOutputFull = false;
   private isScheduled = false;
 
   constructor(private readonly parts: ChannelParts) {
@@ -54,10 +54,10 @@ export class Channel {
 
   /** Sends a record if it fits. @returns false if the ring is full */
   offer(id: number, kind: number, buf: Buffer, start: number, end: number): boolean {
-    if (this.lacksRoom) return false;
+    if (this.isOutputFull) return false;
     this.schedule();
-    this.lacksRoom = !this.output.put(id, kind, buf, start, end);
-    return !this.lacksRoom;
+    this.isOutputFull = !this.output.put(id, kind, buf, start, end);
+    return !this.isOutputFull;
   }
 
   /** Sends a record, or queues it until it fits. */
@@ -70,7 +70,7 @@ export class Channel {
     this.schedule();
     while (!this.output.put(id, kind, buf, start, end)) {
       this.publish();
-      this.output.waitForRoom();
+      this.output.waitForSpace();
     }
   }
 
@@ -92,16 +92,16 @@ export class Channel {
   }
 
   private readonly afterTurn = (): void => {
-    if (this.lacksRoom && !this.output.isFull) this.useRoom();
+    if (this.isOutputFull && !this.output.isFull) this.sendQueued();
     this.publish();
     this.isScheduled = false;
     if (!this.input.isEmpty || !this.input.sleep()) this.receive();
   };
 
-  private useRoom(): void {
-    this.lacksRoom = false;
+  private sendQueued(): void {
+    this.isOutputFull = false;
     for (const { id, kind, bytes } of this.unsent.splice(0)) this.send(id, kind, bytes);
-    if (!this.lacksRoom) this.parts.onRoom?.();
+    if (!this.isOutputFull) this.parts.onDrain?.();
   }
 
   private publish(): void {

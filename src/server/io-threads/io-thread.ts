@@ -47,7 +47,7 @@ export class IoThread implements RingTransportHost {
       input: this.rings.toMain,
       output: this.rings.toThread,
       onRecord: (id, kind, bytes, start, end) => this.take(id, kind, bytes, start, end),
-      onRoom: () => {
+      onDrain: () => {
         const refused = [...this.refused];
         this.refused.clear();
         for (const transport of refused) transport.drained();

@@ -87,25 +87,25 @@ export class RingTransport implements Transport {
   writeOwned(chunk: Buffer): void {
     this.unconfirmed += chunk.length;
     for (let at = 0; at < chunk.length; at += RECORD_BYTES) {
-      this.tell(ToThread.Data, chunk.subarray(at, at + RECORD_BYTES));
+      this.sendRecord(ToThread.Data, chunk.subarray(at, at + RECORD_BYTES));
     }
   }
 
   delayPackets(): void {
-    this.tell(ToThread.DelayPackets);
+    this.sendRecord(ToThread.DelayPackets);
   }
 
   end(): void {
-    this.tell(ToThread.End);
+    this.sendRecord(ToThread.End);
   }
 
   destroy(): void {
-    this.tell(ToThread.Destroy);
+    this.sendRecord(ToThread.Destroy);
     this.isDestroyed = true;
     this.unread = undefined;
   }
 
-  private tell(kind: ToThread, bytes?: Buffer): void {
+  private sendRecord(kind: ToThread, bytes?: Buffer): void {
     if (!this.isDestroyed) this.host.channel.send(this.id, kind, bytes);
   }
 
@@ -141,7 +141,7 @@ export class RingTransport implements Transport {
   }
 
   private keep(read: Buffer | 'end'): void {
-    if (this.unread === undefined) this.tell(ToThread.Pause);
+    if (this.unread === undefined) this.sendRecord(ToThread.Pause);
     this.unread ??= [];
     this.unread.push(read);
   }
@@ -151,7 +151,7 @@ export class RingTransport implements Transport {
       const read = this.unread.shift()!;
       if (this.unread.length === 0) {
         this.unread = undefined;
-        this.tell(ToThread.Resume);
+        this.sendRecord(ToThread.Resume);
       }
       if (read === 'end') this.events?.onEnd();
       else this.events?.onData(read, read.length);

@@ -71,7 +71,7 @@ export class Ring {
     let at = this.tail & (size - 1);
     const skipped = at + needed > size ? size - at : 0;
     const tail = (this.tail + skipped + needed) | 0;
-    if (((tail - this.head) | 0) > size && !this.findsRoom(tail)) return false;
+    if (((tail - this.head) | 0) > size && !this.fits(tail)) return false;
     if (skipped > 0) {
       words[at >> 2] = WRAP;
       at = 0;
@@ -83,7 +83,7 @@ export class Ring {
     return true;
   }
 
-  private findsRoom(tail: number): boolean {
+  private fits(tail: number): boolean {
     if (this.reaches(tail)) return true;
     Atomics.store(this.header, FULL, 1);
     return this.reaches(tail);
@@ -100,7 +100,7 @@ export class Ring {
   }
 
   /** Blocks this thread while `isFull`. */
-  waitForRoom(): void {
+  waitForSpace(): void {
     Atomics.wait(this.header, FULL, 1);
   }
 

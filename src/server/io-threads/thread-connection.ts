@@ -37,7 +37,7 @@ export class ThreadConnection implements TransportEvents {
     private readonly transport: Transport,
   ) {
     this.output = new OutputQueue(host.budget);
-    this.tellNumber(ToMain.Open, transport.descriptor);
+    this.sendNumber(ToMain.Open, transport.descriptor);
     transport.listen(this);
   }
 
@@ -115,10 +115,10 @@ export class ThreadConnection implements TransportEvents {
     const { sentBytes } = this;
     this.unconfirmed -= sentBytes;
     this.isStalled = this.output.bytes > 0;
-    this.tellNumber(this.isStalled ? ToMain.Stalled : ToMain.Sent, sentBytes);
+    this.sendNumber(this.isStalled ? ToMain.Stalled : ToMain.Sent, sentBytes);
   }
 
-  private tellNumber(kind: ToMain, value: number): void {
+  private sendNumber(kind: ToMain, value: number): void {
     NUMBER.writeInt32LE(value);
     this.host.channel.sendBlocking(this.id, kind, NUMBER, 0, NUMBER.length);
   }

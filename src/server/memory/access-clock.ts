@@ -33,7 +33,7 @@ export function followAccessClock(parts: AccessClockParts): () => void {
   const lrm: AccessRule = {
     used: (old, current) => ((call.command.bits & CommandBit.Write) === 0 ? old : current),
   };
-  const tellTime = (): void => {
+  const updateClock = (): void => {
     const now = clock.monotonicNow();
     keyspace.setClock(call.accessRule === lfu ? newLfuClock(now) : lruClock(now));
   };
@@ -41,7 +41,7 @@ export function followAccessClock(parts: AccessClockParts): () => void {
     const policy = values['maxmemory-policy'];
     if (isLfuPolicy(policy)) call.accessRule = lfu;
     else call.accessRule = policy.endsWith('-lrm') ? lrm : undefined;
-    tellTime();
+    updateClock();
   };
   choose();
   config.onChange(['maxmemory-policy'], choose);
@@ -49,5 +49,5 @@ export function followAccessClock(parts: AccessClockParts): () => void {
     lfu.configure(values['lfu-log-factor'], values['lfu-decay-time']);
     return undefined;
   });
-  return tellTime;
+  return updateClock;
 }

@@ -105,7 +105,7 @@ const INPUT_FACTOR = 256;
 const CLOSE_BYTES = 64 * 1024 * INPUT_FACTOR;
 /** Eviction targets this fraction of the limit. Its cap is lifted below the next fraction. */
 const EVICTED_TO = 0.6;
-const RELIEVED_AT = 0.5;
+const CAP_LIFTED_BELOW = 0.5;
 /**
  * A server that uses less than this fraction of a shared heap is not the cause and takes no action.
  */
@@ -128,7 +128,7 @@ export class HeapGuard implements HeapGate {
   private isNegligible = false;
   /** Whether the heap is full and eviction does not help. */
   private isFull = false;
-  private isLookDue = false;
+  private needsCheck = false;
   /** The input bytes remaining until the next check. */
   private inputLeft = DOUBLE_FIELD;
   /**
@@ -142,7 +142,7 @@ export class HeapGuard implements HeapGate {
   constructor(private readonly parts: HeapGuardParts) {
     this.inputLeft = 0;
     this.eviction = new HeapEviction(parts.keyspace, parts.config);
-    parts.keyspace.meter.onMilestone = () => this.lookBeforeNextCommand();
+    parts.keyspace.meter.onMilestone = () => this.checkBeforeNextCommand();
     parts.config.follow(['maxmemory-policy'], () => {
       this.nextMeasurementUs = 0;
     });
@@ -152,22 +152,22 @@ export class HeapGuard implements HeapGate {
   noteInput(bytes: number): void {
     this.inputLeft -= bytes;
     if (this.inputLeft >= 0) return;
-    this.look();
+    this.check();
     // The gate checks whether a single large request fits.
-    if (bytes > this.inputLeft) this.lookBeforeNextCommand();
+    if (bytes > this.inputLeft) this.checkBeforeNextCommand();
     this.stopExhaustedReplica();
   }
 
   /** The periodic check. */
   cron(): void {
-    this.look();
+    this.check();
     this.stopExhaustedReplica();
     this.evictIfNeeded();
   }
 
   /** Logs and returns the reason why a load must be aborted; undefined if it may continue. */
   loadFailure(): string | undefined {
-    this.look();
+    this.check();
     if (!this.isAbove(HeapMark.Exhausted)) return undefined;
     const reason = `The data do not fit into the JavaScript heap ${this.figures}. ${this.remedy}`;
     this.parts.log.warning(reason);
@@ -182,19 +182,19 @@ export class HeapGuard implements HeapGate {
   }
 
   refusal(command: Command, args: Args, needsMemory: boolean): string | undefined {
-    if (this.isLookDue) this.look();
+    if (this.needsCheck) this.check();
     this.evictIfNeeded();
     const mayWrite = needsMemory || GROWS_A_TABLE.has(command.fullName);
     if (!mayWrite) return undefined;
     if (this.isRefused(command, args, needsMemory) && this.isMeasurementDue()) {
-      this.look(true);
+      this.check(true);
       this.evictIfNeeded();
     }
     return this.isRefused(command, args, needsMemory) ? this.refuse() : undefined;
   }
 
   nestedRefusal(command: Command): string | undefined {
-    if (this.isLookDue) this.lookInCommand();
+    if (this.needsCheck) this.checkInCommand();
     if (!this.isAbove(HeapMark.Exhausted)) return undefined;
     const grows = (command.bits & CommandBit.DenyOom) !== 0 || GROWS_A_TABLE.has(command.fullName);
     return grows ? this.refuse() : undefined;
@@ -202,10 +202,10 @@ export class HeapGuard implements HeapGate {
 
   private isRefused({ fullName }: Command, args: Args, needsMemory: boolean): boolean {
     if (needsMemory ? this.isFull : this.isAbove(HeapMark.Critical)) return true;
-    return KEEPS_ARGUMENTS.has(fullName) && !this.hasRoomForArguments(args);
+    return KEEPS_ARGUMENTS.has(fullName) && !this.argumentsFit(args);
   }
 
-  private hasRoomForArguments(args: Args): boolean {
+  private argumentsFit(args: Args): boolean {
     const { gauge } = this.parts;
     let bytes = 0;
     for (let i = 1; i < args.count; i++) bytes += ARGUMENT_BYTES + args.len(i);
@@ -223,16 +223,16 @@ export class HeapGuard implements HeapGate {
 
   // ---- checking the heap
 
-  private lookBeforeNextCommand(): void {
-    this.isLookDue = true;
+  private checkBeforeNextCommand(): void {
+    this.needsCheck = true;
     this.parts.gate.set(ServerGate.HeapLimited, true);
   }
 
   /** @param measures forces a measurement even if the gauge would skip it */
-  private look(measures = false): void {
+  private check(measures = false): void {
     const { clock, gauge, isScriptRunning } = this.parts;
     if (isScriptRunning()) {
-      this.lookInCommand();
+      this.checkInCommand();
       return;
     }
     if (this.weighShare()) {
@@ -243,17 +243,17 @@ export class HeapGuard implements HeapGate {
       if (gauge.measurements !== this.measurement) this.measured(beganUs);
     }
     if (!this.isAbove(HeapMark.Full)) this.isFull = false;
-    if (!this.isAbove(RELIEVED_AT)) {
+    if (!this.isAbove(CAP_LIFTED_BELOW)) {
       this.eviction.lift();
       this.parts.onCritical(false);
     }
-    this.planNextLook();
+    this.planNextCheck();
   }
 
   /** A script's temporary objects are no reason to evict or to stop. */
-  private lookInCommand(): void {
+  private checkInCommand(): void {
     if (this.weighShare()) this.parts.gauge.lookInCommand();
-    this.planNextLook();
+    this.planNextCheck();
   }
 
   /** @returns whether this server's share of the heap matters */
@@ -263,7 +263,7 @@ export class HeapGuard implements HeapGate {
     return !this.isNegligible;
   }
 
-  private planNextLook(): void {
+  private planNextCheck(): void {
     const { gate, gauge, keyspace } = this.parts;
     const headroomBytes = this.isNegligible
       ? NEGLIGIBLE_SHARE * gauge.limitBytes
@@ -271,8 +271,8 @@ export class HeapGuard implements HeapGate {
     this.inputLeft = headroomBytes / INPUT_FACTOR;
     keyspace.meter.setMilestone(headroomBytes / 4);
     const isNews = gauge.measurements !== this.measurement;
-    this.isLookDue = !this.isNegligible && (isNews || headroomBytes < CLOSE_BYTES);
-    const isLimited = this.isLookDue || this.eviction.isOn || this.isAbove(HeapMark.Full);
+    this.needsCheck = !this.isNegligible && (isNews || headroomBytes < CLOSE_BYTES);
+    const isLimited = this.needsCheck || this.eviction.isOn || this.isAbove(HeapMark.Full);
     gate.set(ServerGate.HeapLimited, isLimited);
   }
 

@@ -37,7 +37,7 @@ export function maxClientsRefusal(maxClients: number): string | undefined {
 
 /** Keeps connections from using the last file descriptors, whatever is using the others. */
 export class SpareFiles {
-  private isTold = false;
+  private hasWarned = false;
 
   constructor(
     private readonly log: Log,
@@ -50,14 +50,14 @@ export class SpareFiles {
    */
   isTouchedBy(descriptor: number): boolean {
     const isLast = descriptor >= this.limit - SPARE_FILES;
-    if (isLast && !this.isTold) {
+    if (isLast && !this.hasWarned) {
       this.log.warning(
         `Connections are refused: the limit of ${this.limit} open files is nearly reached. Raise it ` +
           "with 'ulimit -n', or lower maxclients.",
       );
     }
     // Warn again only after usage has dropped well below the limit.
-    if (isLast || descriptor < this.limit - 2 * SPARE_FILES) this.isTold = isLast;
+    if (isLast || descriptor < this.limit - 2 * SPARE_FILES) this.hasWarned = isLast;
     return isLast;
   }
 }

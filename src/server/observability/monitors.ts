@@ -28,7 +28,7 @@ import { REDACTED, redactedArgs } from './redacted-args.js';
 const MONITOR_FLAGS = ClientFlag.Monitor | ClientFlag.Replica;
 /** Monitors with one of these flags receive nothing. */
 const SILENT = ClientFlag.ReplyOff | ClientFlag.CloseAfterReply;
-const NOT_TOLD = CommandBit.Admin | CommandBit.SkipMonitor;
+const NOT_REPORTED = CommandBit.Admin | CommandBit.SkipMonitor;
 /** The origin shown for commands called by a script, whatever its language. */
 const SCRIPT = 'lua';
 /** The suffix after a Unix socket's path in a client's address. */
@@ -59,7 +59,7 @@ export class Monitors implements MonitorsApi {
 
   /** Reports a command that has run. @param isInScript whether the client's script called it */
   tell(client: ClientApi, command: Command, args: Args, isInScript: boolean): void {
-    if ((command.bits & NOT_TOLD) !== 0) return;
+    if ((command.bits & NOT_REPORTED) !== 0) return;
     this.send(client, isInScript ? SCRIPT : origin(client), command, args);
   }
 

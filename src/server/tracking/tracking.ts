@@ -235,12 +235,12 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
     const owners = this.table.take(key, 0, key.length);
     if (owners === undefined) return;
     const message = Invalidation.ofKey(key);
-    if (typeof owners === 'number') this.tell(owners, message);
-    else for (const id of owners) this.tell(id, message);
+    if (typeof owners === 'number') this.notifyClient(owners, message);
+    else for (const id of owners) this.notifyClient(id, message);
     if (this.table.size === 0) this.listen();
   }
 
-  private tell(id: number, message: Invalidation): void {
+  private notifyClient(id: number, message: Invalidation): void {
     const state = this.parts.clientById(id)?.tracking;
     // A client now in BCAST mode gets no invalidations for keys that it read earlier.
     if (state === undefined || state.isBcast) return;

@@ -18,7 +18,7 @@ import { setImmediate } from '../../../platform/timers.js';
 import type { Clock, TimerHandle } from '../../api/clock.js';
 import type { Peer } from '../../clients/peers.js';
 import { descriptorOf, StreamTransport, type Transport } from '../../clients/transport.js';
-import { errorWords, TlsConfigError } from './pem-files.js';
+import { openSslError, TlsConfigError } from './pem-files.js';
 import { SessionCache } from './session-cache.js';
 
 /**
@@ -74,7 +74,7 @@ export class TlsAcceptor {
     try {
       this.server = settings && this.newServer(settings);
     } catch (error) {
-      throw new TlsConfigError(`Failed to configure TLS: ${errorWords(error)}`);
+      throw new TlsConfigError(`Failed to configure TLS: ${openSslError(error)}`);
     }
   }
 
@@ -140,7 +140,7 @@ export class TlsAcceptor {
   }
 
   private failed(socket: TLSSocket, error: Error | undefined): void {
-    this.report(rawSocket(socket), failureWords(socket, error));
+    this.report(rawSocket(socket), failureMessage(socket, error));
   }
 
   /** Reports a failed handshake, at most once. */
@@ -172,10 +172,10 @@ function rawSocket(socket: TLSSocket): Socket {
 /**
  * OpenSSL's error message, also where Node.js substitutes its own: a bad certificate or a reset.
  */
-function failureWords(socket: TLSSocket, error: Error | undefined): string {
+function failureMessage(socket: TLSSocket, error: Error | undefined): string {
   if (socket.authorizationError) return 'error:0A000086:SSL routines::certificate verify failed';
   if ((error as NodeJS.ErrnoException | undefined)?.code === 'ECONNRESET') {
     return UNEXPECTED_EOF;
   }
-  return errorWords(error);
+  return openSslError(error);
 }

@@ -44,7 +44,7 @@ function readText(path: string, failure: string, place = ''): string {
   try {
     return readFileSync(path, 'latin1');
   } catch (error) {
-    throw new TlsConfigError(`${failure}: ${errorWords(error)}${place}`);
+    throw new TlsConfigError(`${failure}: ${openSslError(error)}${place}`);
   }
 }
 
@@ -67,7 +67,7 @@ function hashedFiles(directory: string, failure: string): string[] {
     const names = readdirSync(directory).filter((name) => HASHED_NAME.test(name));
     return names.sort().map((name) => join(directory, name));
   } catch (error) {
-    throw new TlsConfigError(`${failure}: ${errorWords(error)} (${directory})`);
+    throw new TlsConfigError(`${failure}: ${openSslError(error)} (${directory})`);
   }
 }
 
@@ -78,7 +78,7 @@ function certificatesOf(text: string, failure: string): string[] {
     try {
       new X509Certificate(block);
     } catch (error) {
-      throw new TlsConfigError(`${failure}: ${errorWords(error)}`);
+      throw new TlsConfigError(`${failure}: ${openSslError(error)}`);
     }
   }
   return blocks;
@@ -100,7 +100,7 @@ export function readDhParameters(path: string): string {
 }
 
 /** Formats an error as OpenSSL would print it. */
-export function errorWords(error: unknown): string {
+export function openSslError(error: unknown): string {
   const { code, errno, message } = error as NodeJS.ErrnoException;
   if (typeof errno === 'number' && code !== undefined && !code.startsWith('ERR_')) {
     const number = Math.abs(errno).toString(16).toUpperCase().padStart(6, '0');

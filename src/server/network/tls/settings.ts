@@ -29,7 +29,7 @@ import { IS_NODE } from '../../../platform/runtime.js';
 import type { DirectiveValues } from '../../config/directives/index.js';
 import type { TlsSettings } from './acceptor.js';
 import {
-  errorWords,
+  openSslError,
   readAuthorities,
   readDhParameters,
   readPem,
@@ -159,7 +159,7 @@ function contextOptions(values: DirectiveValues, identity: Identity): SecureCont
   const options: SecureContextOptions = { ca: [] };
   const take = (more: SecureContextOptions, failure: string) => {
     Object.assign(options, more);
-    tryOut(options, failure);
+    validate(options, failure);
   };
 
   options.minVersion = 'TLSv1';
@@ -181,12 +181,12 @@ function contextOptions(values: DirectiveValues, identity: Identity): SecureCont
 }
 
 /** Validates the options with OpenSSL. @param failure the prefix of the error message */
-function tryOut(options: SecureContextOptions, failure: string): void {
+function validate(options: SecureContextOptions, failure: string): void {
   try {
     createSecureContext(options);
   } catch (error) {
     const isOfCiphers = failure.startsWith('Failed to configure');
-    throw new TlsConfigError(isOfCiphers ? failure : `${failure}: ${errorWords(error)}`);
+    throw new TlsConfigError(isOfCiphers ? failure : `${failure}: ${openSslError(error)}`);
   }
 }
 
@@ -226,7 +226,7 @@ function dhParameters(values: DirectiveValues, options: TlsOptions): string | un
   try {
     createSecureContext({ ...options, dhparam });
   } catch (error) {
-    throw new TlsConfigError(`Failed to load DH params file: ${file}: ${errorWords(error)}`);
+    throw new TlsConfigError(`Failed to load DH params file: ${file}: ${openSslError(error)}`);
   }
   return dhparam;
 }
