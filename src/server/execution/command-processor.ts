@@ -12,7 +12,8 @@
  * Afterwards CLIENT REPLY may discard the reply, pending push messages are appended, and clients
  * blocked on keys that the command made ready are served before the next command runs.
  *
- * A valid request bypasses this file while no gate bit is set (executor.ts).
+ * While no gate bit is set, a valid request bypasses this file (executor.ts), unless its command is
+ * guarded (CommandTable.guard) or its cluster slot needs routing.
  */
 
 import type { Args } from '../../resp/args.js';
