@@ -94,7 +94,11 @@ export class LfuClock implements AccessRule {
   private readonly growing = new Float64Array(LFU_MAX + 1);
   private random: number;
 
-  /** @param seed in [0, 1) @param logFactor `lfu-log-factor` @param decayMinutes `lfu-decay-time` */
+  /**
+   * @param seed in [0, 1)
+   * @param logFactor `lfu-log-factor`
+   * @param decayMinutes `lfu-decay-time`
+   */
   constructor(seed: number, logFactor: number, decayMinutes: number) {
     this.random = Math.floor(seed * 0x100000000) | 1;
     this.configure(logFactor, decayMinutes);

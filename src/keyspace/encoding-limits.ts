@@ -1,6 +1,6 @@
 /**
  * The size limits of the compact encodings: `*-max-listpack-*` and related directives, cached as
- * plain fields because every write reads them. CONFIG SET updates them (server/follow-config.ts). A
+ * plain fields because every write reads them. CONFIG SET updates them (app/keyspace-config.ts). A
  * stored value keeps its encoding until it is next modified.
  */
 import { PACKED_THRESHOLD } from '../datastructs/quicklist/limits.js';

@@ -17,11 +17,9 @@
  * fields that have none (0) last; its first triplet is the next to expire. The database's
  * `fieldExpires` tracks all hashes with field TTLs.
  *
- *     Kind.HashListpack     field value field value …        a listpack in the key's block
- *     Kind.HashListpackEx   field value time field value …   the same, with the fields' deadlines
- *     Kind.HashWide         field value field value …        as HashListpack, beyond its limits
- *     Kind.HashDict         a HashTable
- *     Kind.HashDictEx       a HashTable, some of whose fields have had deadlines
+ *     const fields = new HashFields().open(db, e);
+ *     if (fields.find(name, 0, name.length)) use(fields.value, fields.valueOff, fields.valueLen);
+ *     for (fields.rewind(); fields.next(); ) …
  *
  * A HashFields is a reusable view, and must be reopened after any other change to the database. Its
  * results are valid until the next call. Expired fields are returned too; the caller filters them
