@@ -53,7 +53,7 @@ const MAX_SHRINK = 1024;
 /** The number of buckets whose entries are prefetched together during rehashing. */
 const REHASH_AHEAD = 64;
 /** The load factor that forces growth while resizing is paused (Redis: dict_force_resize_ratio). */
-const PAUSED_LOAD = 5;
+const PAUSED_MAX_LOAD_FACTOR = 5;
 /** Attempts to sample a random entry before falling back to another method. */
 const RANDOM_TRIES = 100;
 /** The maximum batch size of `prefetch`. */
@@ -73,7 +73,7 @@ export const EntryWords = { WithMeta: 4, WithoutMeta: 3 } as const;
 
 const BUCKET_BYTES = 4;
 /** The load factor above which a table grows even beyond the memory limit, as in Redis. */
-const CROWDED_LOAD = 1.618;
+const MAX_LOAD_FACTOR = 1.618;
 /** Greater than any entry number. */
 const MAX_ENTRY = 0x7fffffff;
 
@@ -103,7 +103,7 @@ export class Dict {
   size = 0;
   /** Next bucket of `table` to be moved to `table1`; -1 when not rehashing. */
   rehashAt = -1;
-  /** Pauses shrinking, and growth up to PAUSED_LOAD. Set during a snapshot, as in Redis. */
+  /** Pauses shrinking, and growth up to PAUSED_MAX_LOAD_FACTOR. Set during a snapshot, as in Redis. */
   resizePaused = false;
   /** The entries that the current `beginWalk` iteration must skip; undefined if there is none. */
   private marks: EntryMarks | undefined = undefined;
@@ -117,7 +117,7 @@ export class Dict {
 
   /**
    * Accounts for the tables. If a larger table would exceed the meter's limit, growth waits until
-   * CROWDED_LOAD. Only the dicts of databases have a meter; collections report their own size.
+   * MAX_LOAD_FACTOR. Only the dicts of databases have a meter; collections report their own size.
    */
   private meter: MemoryMeter | undefined = undefined;
   /** The `tableBytes` last reported to the meter. */
@@ -131,13 +131,13 @@ export class Dict {
   private mask: number;
   private mask1 = 0;
   /** During rehashing, the buckets of `table` below this index have been prefetched. */
-  private fetchedTo = 0;
+  private prefetchedTo = 0;
   private readonly entries: Int32Array[];
   private entryBytes: number;
   /** The lowest entry number never used. Entry 0 means "none". */
   private top = 1;
   /** Head of the free list of entries. */
-  private freed = 0;
+  private freeList = 0;
   /** During compaction, freed entries with at least this number stay off the free list. */
   private reusedBelow = MAX_ENTRY;
 
@@ -309,7 +309,7 @@ export class Dict {
     words[at + NEXT] = this.putFirst(e, hash);
     this.size++;
     if (this.index !== undefined) {
-      if (this.index.fit(this.top)) this.tally();
+      if (this.index.fit(this.top)) this.updateMeter();
       this.index.add(e, key, off, len);
     }
     return e;
@@ -353,12 +353,12 @@ export class Dict {
     words[at + BLOCK] = 0;
     if (this.stride > META) words[at + META] = 0;
     if (e < this.reusedBelow) {
-      words[at + NEXT] = this.freed;
-      this.freed = e;
+      words[at + NEXT] = this.freeList;
+      this.freeList = e;
     }
     this.size--;
     if (this.rehashAt >= 0) this.rehashStep();
-    if (this.size === 0) this.forgetEntries();
+    if (this.size === 0) this.resetEntries();
   }
 
   /**
@@ -417,7 +417,7 @@ export class Dict {
     this.meter?.add(-this.meteredBytes);
     this.meter = meter;
     this.meteredBytes = 0;
-    this.tally();
+    this.updateMeter();
   }
 
   /** The number of buckets, not counting the target table of a rehash. */
@@ -451,7 +451,7 @@ export class Dict {
 
   endWalk(): void {
     this.marks = undefined;
-    if (this.size === 0) this.forgetEntries();
+    if (this.size === 0) this.resetEntries();
   }
 
   /**
@@ -516,7 +516,7 @@ export class Dict {
     const { table } = this;
     let empty = EMPTY_VISITS;
     let b = this.rehashAt;
-    if (b >= this.fetchedTo) this.fetchAhead(b);
+    if (b >= this.prefetchedTo) this.prefetchBuckets(b);
     while (table[b] === 0) {
       b++;
       if (b === table.length) {
@@ -585,7 +585,7 @@ export class Dict {
     copy.entryBytes = this.entryBytes;
     copy.size = this.size;
     copy.top = this.top;
-    copy.freed = this.freed;
+    copy.freeList = this.freeList;
     for (let e = 1; e < this.top; e++) if (copy.blockOf(e) !== 0) copy.adoptBlock(e, this.arena);
     return copy;
   }
@@ -619,7 +619,7 @@ export class Dict {
     this.entryBytes -= segment.byteLength;
     if (beginsSlab(segment)) give(segment);
     this.index?.fit(this.top);
-    this.tally();
+    this.updateMeter();
     return true;
   }
 
@@ -634,13 +634,13 @@ export class Dict {
   }
 
   /** Starts compacting the entry table: the highest entries are renumbered into the gaps. */
-  beginClosing(): void {
-    this.freed = 0;
+  beginCompaction(): void {
+    this.freeList = 0;
     this.reusedBelow = 1;
   }
 
-  /** Stops compacting. The remaining gaps stay until the next `beginClosing`. */
-  endClosing(): void {
+  /** Stops compacting. The remaining gaps stay until the next `beginCompaction`. */
+  endCompaction(): void {
     this.reusedBelow = MAX_ENTRY;
   }
 
@@ -655,7 +655,7 @@ export class Dict {
    * @param count how many entry numbers to examine
    * @returns whether there is more to do
    */
-  closeGaps(count: number, moved: (from: number, to: number) => void): boolean {
+  compactEntries(count: number, moved: (from: number, to: number) => void): boolean {
     if (this.reusedBelow === MAX_ENTRY) return false; // the dict was emptied meanwhile
     let gap = this.reusedBelow;
     for (let i = 0; i < count; i++) {
@@ -747,13 +747,13 @@ export class Dict {
   }
 
   /** Prefetches the first three entries of each chain that will be rehashed next. */
-  private fetchAhead(from: number): void {
+  private prefetchBuckets(from: number): void {
     const { table } = this;
     const count = Math.min(REHASH_AHEAD, table.length - from);
     // Entry 0 links to itself, so short chains need no check.
     for (let i = 0; i < count; i++) AHEAD[i] = this.nextOf(table[from + i]!);
     for (let i = 0; i < count; i++) AHEAD[i] = this.nextOf(this.nextOf(AHEAD[i]!));
-    this.fetchedTo = from + count;
+    this.prefetchedTo = from + count;
   }
 
   private moveBucket(b: number): void {
@@ -778,12 +778,12 @@ export class Dict {
     this.table1 = NO_TABLE;
     this.mask1 = 0;
     this.rehashAt = -1;
-    this.tally();
+    this.updateMeter();
     if (this.owner !== undefined) this.owner.tablesChanged();
   }
 
   /** Reports the change in `tableBytes` to the meter. Must be called wherever that changes. */
-  private tally(): void {
+  private updateMeter(): void {
     if (this.meter === undefined) return;
     const bytes = this.tableBytes;
     const grown = bytes - this.meteredBytes;
@@ -794,8 +794,8 @@ export class Dict {
   /** Grows a full table, unless resizing is paused or the memory limit defers it. */
   private grow(): void {
     const { length } = this.table;
-    if (this.resizePaused && this.size < length * PAUSED_LOAD) return;
-    if (this.meter !== undefined && this.size <= length * CROWDED_LOAD) {
+    if (this.resizePaused && this.size < length * PAUSED_MAX_LOAD_FACTOR) return;
+    if (this.meter !== undefined && this.size <= length * MAX_LOAD_FACTOR) {
       if (!this.meter.hasRoomFor(length * 2 * BUCKET_BYTES)) return;
     }
     this.resize(this.size + 1);
@@ -807,24 +807,24 @@ export class Dict {
     if (buckets === this.table.length) return;
     this.table1 = zeroWords(buckets);
     this.mask1 = buckets - 1;
-    this.fetchedTo = 0;
+    this.prefetchedTo = 0;
     this.rehashAt = 0;
-    this.tally();
+    this.updateMeter();
     if (this.size === 0) this.finishRehash();
   }
 
   /** Resets the entry numbers of an empty dict. Their memory stays allocated until `trim`. */
-  private forgetEntries(): void {
+  private resetEntries(): void {
     if (this.marks !== undefined) return;
     this.reusedBelow = MAX_ENTRY;
     this.top = 1;
-    this.freed = 0;
+    this.freeList = 0;
   }
 
   private takeEntry(): number {
-    const e = this.freed;
+    const e = this.freeList;
     if (e !== 0) {
-      this.freed = this.nextOf(e);
+      this.freeList = this.nextOf(e);
       if (this.marks !== undefined) this.marks.add(e);
       return e;
     }
@@ -841,7 +841,7 @@ export class Dict {
     if (last.length < fullWords) entries[0] = lengthened(last, last.length * 2, fullWords);
     else entries.push(segmentAfter(last, fullWords));
     this.entryBytes += last.byteLength;
-    this.tally();
+    this.updateMeter();
   }
 
   private unlink(e: number, hash: number): void {
@@ -923,7 +923,7 @@ export class Dict {
   }
 }
 
-/** Receives the loads of `fetchAhead`, so that they are not optimized away. */
+/** Receives the loads of `prefetchBuckets`, so that they are not optimized away. */
 const AHEAD = new Int32Array(REHASH_AHEAD);
 /** Scratch arrays for `prefetch`; their content is meaningless between calls. */
 const PREFETCH_SCRATCH = new Int32Array(3 * PREFETCH_MAX + 1);

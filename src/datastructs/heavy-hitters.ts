@@ -95,7 +95,7 @@ export class HeavyHitters {
     const one = (counters[hash & (width - 1)]! += amount);
     const other = (counters[width + ((hash >>> SECOND_ROW_SHIFT) & (width - 1))]! += amount);
     if (one > threshold && other > threshold) {
-      this.takeIn(buf, off, len, hash, Math.min(one, other));
+      this.replaceSmallest(buf, off, len, hash, Math.min(one, other));
     }
   }
 
@@ -111,13 +111,13 @@ export class HeavyHitters {
   }
 
   /** Replaces the tracked name with the smallest sum, if `sum` is clearly greater. */
-  private takeIn(buf: Buffer, off: number, len: number, hash: number, sum: number): void {
+  private replaceSmallest(buf: Buffer, off: number, len: number, hash: number, sum: number): void {
     const { sums } = this;
     let loser = 1;
     for (let at = 2; at <= this.kept; at++) if (sums[at]! < sums[loser]!) loser = at;
     this.threshold = sums[loser]! + (this.total / this.width) * NOISE;
     if (sum <= this.threshold) return;
-    this.giveUp(loser);
+    this.untrack(loser);
     this.keep(loser, buf, off, len, hash, sum);
   }
 
@@ -136,7 +136,7 @@ export class HeavyHitters {
   }
 
   /** Stops tracking a name and records its sum in the sketch. */
-  private giveUp(place: number): void {
+  private untrack(place: number): void {
     const { counters, width, sums } = this;
     const hash = this.hashes[place]!;
     const one = hash & (width - 1);

@@ -427,7 +427,7 @@ export class Listpack {
   /** The encoded size of an element with these bytes. Also measures it for `fillGap`. */
   bytesFor(bytes: Uint8Array, off: number, len: number): number {
     this.measure(bytes, off, len);
-    return this.body + backLength(this.body);
+    return this.body + backlenBytes(this.body);
   }
 
   /**
@@ -447,7 +447,7 @@ export class Listpack {
     count: number,
   ): void {
     this.writeBody(buf, off + p, bytes, from);
-    writeBackLength(buf, off + p + this.body, this.body);
+    writeBacklen(buf, off + p + this.body, this.body);
     writeHeader(buf, off, len, count);
   }
 
@@ -509,15 +509,15 @@ export class Listpack {
   private putMeasured(bytes: Uint8Array, from: number): void {
     const { appendAt, body, buf } = this;
     this.writeBody(buf, appendAt, bytes, from);
-    writeBackLength(buf, appendAt + body, body);
-    this.appendAt = appendAt + body + backLength(body);
+    writeBacklen(buf, appendAt + body, body);
+    this.appendAt = appendAt + body + backlenBytes(body);
     this.appended++;
   }
 
   /** Writes the measured element in place of the `replaced` bytes at `p`. */
   private writeMeasured(p: number, replaced: number, bytes: Uint8Array, from: number): void {
     const { body, range, store } = this;
-    const size = body + backLength(body);
+    const size = body + backlenBytes(body);
     const before = range.len;
     const tail = p + replaced;
     // Grow before moving the tail and shrink after it, so that nothing is truncated.
@@ -535,7 +535,7 @@ export class Listpack {
   private writeElement(p: number, bytes: Uint8Array, from: number): void {
     const { buf, off } = this.range;
     this.writeBody(buf, off + p, bytes, from);
-    writeBackLength(buf, off + p + this.body, this.body);
+    writeBacklen(buf, off + p + this.body, this.body);
   }
 
   private writeBody(buf: Uint8Array, at: number, bytes: Uint8Array, from: number): void {
@@ -651,15 +651,15 @@ export function elementBytes(buf: Uint8Array, at: number): number {
   if (b === INT32) return 6;
   if (b === INT64) return 10;
   const body = b === STRING32 ? readUint32(buf, at + 1) + 5 : (((b & 15) << 8) | buf[at + 1]!) + 2;
-  return body + backLength(body);
+  return body + backlenBytes(body);
 }
 
 /** Writes the header of a listpack at buf[off .. off + len). */
 export function writeHeader(buf: Uint8Array, off: number, len: number, count: number): void {
-  const told = Math.min(count, UNCOUNTED);
+  const stored = Math.min(count, UNCOUNTED);
   writeUint32(buf, off, len);
-  buf[off + 4] = told & 0xff;
-  buf[off + 5] = told >>> 8;
+  buf[off + 4] = stored & 0xff;
+  buf[off + 5] = stored >>> 8;
 }
 
 /** The size of the element that ends at `end`, read from its backlen. */
@@ -674,7 +674,7 @@ export function elementBytesBefore(buf: Uint8Array, end: number): number {
       scale *= 128;
     } while (buf[at]! >= 128);
   }
-  return body + backLength(body);
+  return body + backlenBytes(body);
 }
 
 function isIntegerCode(b: number): boolean {
@@ -698,12 +698,12 @@ function integerAt(buf: Uint8Array, at: number): number {
  * The size of the backlen for `body` bytes. As in Redis, the limits above one byte are one less
  * than 7 bits per byte would allow.
  */
-function backLength(body: number): number {
+function backlenBytes(body: number): number {
   return body < 128 ? 1 : body < 16383 ? 2 : body < 2097151 ? 3 : body < 268435455 ? 4 : 5;
 }
 
-function writeBackLength(buf: Uint8Array, at: number, body: number): void {
-  const n = backLength(body);
+function writeBacklen(buf: Uint8Array, at: number, body: number): void {
+  const n = backlenBytes(body);
   let rest = body;
   for (let i = n - 1; i > 0; i--) {
     buf[at + i] = (rest & 127) | 128;

@@ -252,7 +252,7 @@ export class Database {
     dict.resizeValue(e, skip + len);
     copyBytes(value, off, len, dict.buf, dict.valOff + skip);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
-    if (this.waiters !== undefined) this.tellReplaced(e);
+    if (this.waiters !== undefined) this.notifyReplaced(e);
   }
 
   /**
@@ -356,7 +356,7 @@ export class Database {
     dict.resizeValue(e, skip + len);
     copyBytes(value, off, len, dict.buf, dict.valOff + skip);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
-    if (this.waiters !== undefined) this.tellReplaced(e);
+    if (this.waiters !== undefined) this.notifyReplaced(e);
   }
 
   /** Resizes an inline value to `len` bytes, keeping its prefix, and opens it. */
@@ -381,8 +381,8 @@ export class Database {
     dict.resizeValue(e, skip + REFERENCE_BYTES);
     writeUint32(dict.buf, dict.valOff + skip, id);
     dict.setMeta(e, (meta & ~KIND_MASK) | kind);
-    if (kind === Kind.Module) this.tellStored(e);
-    if (this.waiters !== undefined) this.tellReplaced(e);
+    if (kind === Kind.Module) this.notifyStored(e);
+    if (this.waiters !== undefined) this.notifyReplaced(e);
   }
 
   /** Updates the memory accounting of an object. Must be called after every change to it. */
@@ -408,7 +408,7 @@ export class Database {
     const id = this.addObject(object);
     const e = dict.insert(key, keyOff, keyLen, h, REFERENCE_BYTES, this.freshMeta(kind));
     writeUint32(dict.buf, dict.valOff, id);
-    if (kind === Kind.Module) this.tellStored(e);
+    if (kind === Kind.Module) this.notifyStored(e);
     if (this.waiters !== undefined) this.waiters.keyAdded(key, keyOff, keyLen);
     return e;
   }
@@ -477,7 +477,7 @@ export class Database {
   remove(e: number): void {
     if (this.cut !== undefined) this.beforeLoss(this.cut, e);
     const meta = this.dict.meta(e);
-    if (this.waiters !== undefined) this.tellRemoved(e);
+    if (this.waiters !== undefined) this.notifyRemoved(e);
     if ((meta & KIND_MASK) >= Kind.HashListpackEx) this.setFieldExpiry(e, Number.POSITIVE_INFINITY);
     if (isObject(meta & KIND_MASK)) this.freeObject(e);
     if ((meta & VOLATILE) !== 0) this.freeSlot(e);
@@ -689,9 +689,9 @@ export class Database {
     return true;
   }
 
-  /** See Dict.closeGaps. */
-  closeGaps(count: number): boolean {
-    return this.dict.closeGaps(count, this.renumbered);
+  /** See Dict.compactEntries. */
+  compactEntries(count: number): boolean {
+    return this.dict.compactEntries(count, this.renumbered);
   }
 
   private readonly renumbered = (_from: number, e: number): void => {
@@ -857,18 +857,18 @@ export class Database {
     return meta;
   }
 
-  private tellStored(e: number): void {
+  private notifyStored(e: number): void {
     this.hasHadModuleValues = true;
     (this.objectOf(e) as PlacedValue<Database>).stored(this, e);
   }
 
-  private tellReplaced(e: number): void {
+  private notifyReplaced(e: number): void {
     const { dict } = this;
     dict.locate(e);
     this.waiters!.keyAdded(dict.buf, dict.keyOff, dict.keyLen);
   }
 
-  private tellRemoved(e: number): void {
+  private notifyRemoved(e: number): void {
     const { dict } = this;
     dict.locate(e);
     this.waiters!.keyRemoved(dict.buf, dict.keyOff, dict.keyLen);

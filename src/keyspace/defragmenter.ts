@@ -65,9 +65,9 @@ const Phase = {
   Measuring: 0,
   Emptying: 1,
   Moving: 2,
-  Staying: 3,
+  Reopening: 3,
   Collections: 4,
-  Closing: 5,
+  Compacting: 5,
 } as const;
 
 export class Defragmenter {
@@ -192,9 +192,9 @@ export class Defragmenter {
     if (this.phase === Phase.Measuring) this.measureOne(this.db);
     else if (this.phase === Phase.Emptying) this.emptyOne(this.db);
     else if (this.phase === Phase.Moving) this.moveSome(this.db);
-    else if (this.phase === Phase.Staying) this.stayOne(this.db);
+    else if (this.phase === Phase.Reopening) this.reopenOne(this.db);
     else if (this.phase === Phase.Collections) this.defragCollections(this.db);
-    else if (!this.db.closeGaps(NUMBERS_AT_ONCE)) this.leave();
+    else if (!this.db.compactEntries(NUMBERS_AT_ONCE)) this.leave();
     return true;
   }
 
@@ -229,7 +229,7 @@ export class Defragmenter {
     else this.beginCollections(db);
   }
 
-  private stayOne(db: Database): void {
+  private reopenOne(db: Database): void {
     if (this.next < this.chosen.length) db.arena.endEmptying(this.chosen[this.next++]!);
     else this.beginCollections(db);
   }
@@ -243,7 +243,7 @@ export class Defragmenter {
       else this.misses++;
     }
     this.next = end;
-    if (end === dict.entryTop) this.begin(Phase.Staying, 0);
+    if (end === dict.entryTop) this.begin(Phase.Reopening, 0);
   }
 
   private beginCollections(db: Database): void {
@@ -259,18 +259,18 @@ export class Defragmenter {
     this.hits += collections.walked - before;
     if (hasMore) return;
     collections.end();
-    this.beginClosing(db);
+    this.beginCompaction(db);
   }
 
-  private beginClosing(db: Database): void {
+  private beginCompaction(db: Database): void {
     const { dict } = db;
     const gaps = dict.entryTop - 1 - dict.size;
     if (gaps < GAPS_MIN || gaps * GAPS_SHARE < dict.entryTop) {
       this.db = undefined;
       return;
     }
-    this.begin(Phase.Closing, 0);
-    dict.beginClosing();
+    this.begin(Phase.Compacting, 0);
+    dict.beginCompaction();
   }
 
   /** Ends the work on the current database, even if it is incomplete. */
@@ -279,7 +279,7 @@ export class Defragmenter {
     this.db = undefined;
     this.collections.end();
     if (db === undefined || db.dict !== this.dict) return;
-    if (this.phase === Phase.Closing) db.dict.endClosing();
+    if (this.phase === Phase.Compacting) db.dict.endCompaction();
     else for (const segment of this.chosen) db.arena.endEmptying(segment);
   }
 }

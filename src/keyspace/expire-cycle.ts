@@ -28,7 +28,7 @@ const FAST_MICROS = 1000;
 const SLOW_PERCENT = 25;
 const SLOW_PERCENT_PER_EFFORT = 2;
 /** Removals between two reads of the clock (each takes about a microsecond). */
-const REMOVALS_PER_LOOK = 64;
+const REMOVALS_PER_BATCH = 64;
 /** Volatile keys sampled for the statistics, per database and cycle. */
 const SAMPLES = 20;
 /** Weights of a new sample in the moving averages of the TTL and of the stale share. */
@@ -47,7 +47,7 @@ export interface ExpireCycleOptions {
   /** Whether keys may be removed now (not on a replica, not while paused …). */
   isActive: () => boolean;
   /** Schedules a callback to run after the event loop has served pending I/O. */
-  defer: (go: () => void) => void;
+  defer: (callback: () => void) => void;
   /** Called with the duration of each time slice, in microseconds. */
   onGo?: (micros: number) => void;
 }
@@ -60,7 +60,7 @@ export class ExpireCycle {
   /** Total time spent in the cycle. */
   microsUsed = 0;
   /** Duration of the longest time slice so far. */
-  longestGoMicros = 0;
+  longestSliceMicros = 0;
 
   /** The database at which the next slice starts. */
   private at = 0;
@@ -70,12 +70,12 @@ export class ExpireCycle {
   private unfinished = false;
   private deferred = false;
   /** When the last slice ended, in microseconds. */
-  private lastGo = Number.NEGATIVE_INFINITY;
+  private lastSliceEnd = Number.NEGATIVE_INFINITY;
   /** Entries to be removed next. */
-  private readonly expired = new Int32Array(REMOVALS_PER_LOOK);
+  private readonly expired = new Int32Array(REMOVALS_PER_BATCH);
   private readonly resume = (): void => {
     this.deferred = false;
-    this.slowGo();
+    this.slowSlice();
   };
 
   constructor(
@@ -88,7 +88,7 @@ export class ExpireCycle {
     const { hz, effort } = this.options;
     const percent = SLOW_PERCENT + SLOW_PERCENT_PER_EFFORT * (effort() - 1);
     this.budget = (percent / 100) * (1_000_000 / hz());
-    this.slowGo();
+    this.slowSlice();
     this.sample();
   }
 
@@ -98,8 +98,8 @@ export class ExpireCycle {
     const { micros, effort } = this.options;
     const limit = Math.min(FAST_MICROS + (FAST_MICROS / 4) * (effort() - 1), SLICE_US.activeExpire);
     const start = micros();
-    if (start < this.lastGo + limit) return;
-    this.go(limit);
+    if (start < this.lastSliceEnd + limit) return;
+    this.runSlice(limit);
   }
 
   /** For CONFIG RESETSTAT. */
@@ -108,9 +108,9 @@ export class ExpireCycle {
     this.microsUsed = 0;
   }
 
-  private slowGo(): void {
+  private slowSlice(): void {
     if (this.budget <= 0) return;
-    this.budget -= this.go(Math.min(this.budget, SLICE_US.activeExpire));
+    this.budget -= this.runSlice(Math.min(this.budget, SLICE_US.activeExpire));
     if (!this.unfinished) this.budget = 0;
     else if (this.budget <= 0) this.timeLimitReached++;
     else if (!this.deferred) {
@@ -120,7 +120,7 @@ export class ExpireCycle {
   }
 
   /** Removes expired keys for at most `limit` microseconds. @returns the time taken */
-  private go(limit: number): number {
+  private runSlice(limit: number): number {
     const { now, micros, isActive } = this.options;
     this.unfinished = false;
     if (!isActive()) return 0;
@@ -137,11 +137,11 @@ export class ExpireCycle {
       // Start with the next database next time, so that none starves.
       this.at = (index + 1) % databases.length;
     }
-    this.lastGo = micros();
-    const took = this.lastGo - start;
+    this.lastSliceEnd = micros();
+    const took = this.lastSliceEnd - start;
     this.microsUsed += took;
     this.options.onGo?.(took);
-    if (took > this.longestGoMicros) this.longestGoMicros = took;
+    if (took > this.longestSliceMicros) this.longestSliceMicros = took;
     return took;
   }
 
@@ -157,7 +157,7 @@ export class ExpireCycle {
     while (block >= 0) {
       // A block with a stale bound and nothing to remove also costs about a microsecond.
       removals += 1 + this.expireBlock(db, block, now);
-      if (removals > REMOVALS_PER_LOOK) {
+      if (removals > REMOVALS_PER_BATCH) {
         removals = 0;
         if (micros() >= end) return expires.expiredBlockBelow(block + 1, now) < 0;
       }
@@ -167,7 +167,7 @@ export class ExpireCycle {
   }
 
   /**
-   * Removes up to REMOVALS_PER_LOOK expired keys of a block. Slots, like blocks, are scanned
+   * Removes up to REMOVALS_PER_BATCH expired keys of a block. Slots, like blocks, are scanned
    * backwards: a freed slot is filled with the table's last slot, which has already been examined.
    * @returns the number of keys removed
    */
@@ -180,7 +180,7 @@ export class ExpireCycle {
     for (let slot = Math.min(first + BLOCK_SLOTS, expires.size) - 1; slot >= first; slot--) {
       const at = expires.get(slot);
       if (at < now) {
-        if (count === REMOVALS_PER_LOOK) {
+        if (count === REMOVALS_PER_BATCH) {
           earliest = at;
           break;
         }

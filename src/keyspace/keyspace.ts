@@ -153,7 +153,7 @@ export class Keyspace {
   expire(db: Database, e: number): void {
     this.expired++;
     this.noteExpired(db, e);
-    this.removeUnasked(db, e, 'expired');
+    this.removeAndPropagate(db, e, 'expired');
   }
 
   /**
@@ -196,16 +196,16 @@ export class Keyspace {
   evict(db: Database, e: number): void {
     this.evicted++;
     if (this.evictsLazily) this.noteLazy(db, e);
-    this.removeUnasked(db, e, 'evicted');
+    this.removeAndPropagate(db, e, 'evicted');
   }
 
   /** Removes a key whose hash slot belongs to another node, and propagates the removal. */
   disown(db: Database, e: number): void {
-    this.removeUnasked(db, e, 'disowned');
+    this.removeAndPropagate(db, e, 'disowned');
   }
 
   /** Removes a key on the server's own initiative. */
-  private removeUnasked(db: Database, e: number, why: RemovalReason): void {
+  private removeAndPropagate(db: Database, e: number, why: RemovalReason): void {
     if (!this.observed && this.removals === undefined) {
       db.remove(e);
       return;

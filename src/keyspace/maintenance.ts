@@ -62,7 +62,7 @@ export class Maintenance {
       const db = databases[this.at++ % databases.length]!;
       db.dict.shrinkIfSparse();
       db.spareStrings.age();
-      while (!isLate && !this.thread.isAwaited && db.trim(this.give)) {
+      while (!isLate && !this.thread.hasQueued && db.trim(this.give)) {
         this.idleCalls = 0;
         isLate = this.options.micros() >= end;
       }

@@ -30,7 +30,7 @@ export class ArgsStore {
     for (let i = 0; i < count; i++) size += args.len(i);
     this.bytes += size;
     if (size > CHUNK_BYTES * SHARED_PART || count > CHUNK_ARGS * SHARED_PART) return args.copy();
-    this.makeRoom(size, count);
+    this.reserve(size, count);
     const { buf, hashes, lens, offs, usedArgs } = this;
     let at = this.usedBytes;
     for (let i = 0; i < count; i++) {
@@ -55,7 +55,7 @@ export class ArgsStore {
     this.usedArgs = 0;
   }
 
-  private makeRoom(size: number, count: number): void {
+  private reserve(size: number, count: number): void {
     if (this.usedBytes + size > CHUNK_BYTES) {
       this.buf = Buffer.allocUnsafeSlow(CHUNK_BYTES);
       this.usedBytes = 0;

@@ -31,7 +31,7 @@ const LONG_BYTES = 16 * 1024;
  * A longer string calls `onGrown` immediately, so that a client over its output buffer limit runs
  * no further command.
  */
-const TOLD_BYTES = 64 * 1024;
+const LIMIT_CHECK_BYTES = 64 * 1024;
 /** A smaller chunk is copied out, so that it does not occupy a whole block while it is queued. */
 const LENT_MIN_BYTES = REPLY_BLOCK_BYTES / 2;
 /**
@@ -416,7 +416,7 @@ export class ReplyWriter {
       this.pos += n;
       at += n;
     }
-    if (end - from > TOLD_BYTES && !this.isDropped && !this.onGrown(this.size)) this.drop();
+    if (end - from > LIMIT_CHECK_BYTES && !this.isDropped && !this.onGrown(this.size)) this.drop();
   }
 
   private bulkLarge(src: Uint8Array, off: number, len: number): void {

@@ -60,21 +60,21 @@ export function decimalQuotient(
   const lost = lower - (digits - upper);
 
   const quotient = digits / POWERS_OF_TEN[scale]!;
-  const rest = quotientLost(digits, lost, scale);
+  const rest = quotientError(digits, lost, scale);
   const doubt = rest * DOUBT;
   const nearest = quotient + (rest - doubt);
   return nearest === quotient + (rest + doubt) ? nearest : Number.NaN;
 }
 
 /** The exact (digits + lost) / 10^scale minus the double `digits / 10^scale`, to 50 bits. */
-export function quotientLost(digits: number, lost: number, scale: number): number {
+export function quotientError(digits: number, lost: number, scale: number): number {
   const power = POWERS_OF_TEN[scale]!;
   const quotient = digits / power;
-  return (digits - quotient * power - productLost(quotient, scale) + lost) / power;
+  return (digits - quotient * power - productError(quotient, scale) + lost) / power;
 }
 
 /** The exact rounding error of the double `value × 10^scale` (Dekker's TwoProduct). */
-export function productLost(value: number, scale: number): number {
+export function productError(value: number, scale: number): number {
   const power = POWERS_OF_TEN[scale]!;
   const v1 = upperHalf(value);
   const v2 = value - v1;

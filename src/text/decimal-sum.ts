@@ -10,7 +10,7 @@
  *
  * Guarded by `npm run bench -- incrbyfloat`.
  */
-import { POWERS_OF_TEN, productLost, quotientLost } from './decimal-quotient.js';
+import { POWERS_OF_TEN, productError, quotientError } from './decimal-quotient.js';
 import { writeDigits, writeInteger } from './int64.js';
 
 const WHOLE_DIGITS_MAX = 15;
@@ -51,9 +51,9 @@ export class DecimalSum {
     if (!this.read(a, aOff, aOff + aLen)) return 0;
     const { high, low } = this;
     if (!this.read(b, bOff, bOff + bLen)) return 0;
-    const lost = sumLost(high, this.high);
+    const lost = sumError(high, this.high);
     const lows = low + this.low;
-    if (sumLost(low, this.low) !== 0 || sumLost(lows, lost) !== 0) return 0;
+    if (sumError(low, this.low) !== 0 || sumError(lows, lost) !== 0) return 0;
     this.high += high;
     this.low = lows + lost;
     this.round();
@@ -85,7 +85,7 @@ export class DecimalSum {
     if (this.at < end) return false;
     const fraction = (upper + lower) / POWERS_OF_TEN[scale]!;
     this.low =
-      sumLost(this.high, fraction) + quotientLost(upper + lower, sumLost(upper, lower), scale);
+      sumError(this.high, fraction) + quotientError(upper + lower, sumError(upper, lower), scale);
     this.high += fraction;
     return this.round();
   }
@@ -105,7 +105,7 @@ export class DecimalSum {
 
   /** Rounds `high + low` to 64 bits. @returns false if it was too close to a midpoint */
   private round(): boolean {
-    const low = sumLost(this.high, this.low);
+    const low = sumError(this.high, this.low);
     const high = this.high + this.low;
     this.high = high;
     this.low = 0;
@@ -127,7 +127,7 @@ export class DecimalSum {
     if (whole === size && low < 0) whole--;
     const fraction = size - whole + low;
     const scaled = fraction * UPPER_LIMIT;
-    const lost = productLost(fraction, UPPER_DIGITS) + sumLost(size - whole, low) * UPPER_LIMIT;
+    const lost = productError(fraction, UPPER_DIGITS) + sumError(size - whole, low) * UPPER_LIMIT;
     let upper = Math.floor(scaled);
     const rest = (scaled - upper + lost) * LOWER_LIMIT;
     let lower = rest + ROUNDER - ROUNDER;
@@ -161,7 +161,7 @@ export class DecimalSum {
 }
 
 /** The exact rounding error of the double `a + b` (Knuth's TwoSum). */
-function sumLost(a: number, b: number): number {
+function sumError(a: number, b: number): number {
   const sum = a + b;
   const ofB = sum - a;
   return a - (sum - ofB) + (b - ofB);

@@ -11,17 +11,17 @@
 
 const CR = 13;
 const LF = 10;
-const UTF8_MARK = Buffer.from([0xef, 0xbb, 0xbf]);
+const UTF8_BOM = Buffer.from([0xef, 0xbb, 0xbf]);
 
 /** @returns a view of the same bytes if they need no change */
 export function plainFile(bytes: Uint8Array): Buffer {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  return withLineFeeds(withoutMark(fromUtf16(buffer)));
+  return withLineFeeds(withoutBom(fromUtf16(buffer)));
 }
 
-function withoutMark(bytes: Buffer): Buffer {
-  const isMarked = bytes.subarray(0, UTF8_MARK.length).equals(UTF8_MARK);
-  return isMarked ? bytes.subarray(UTF8_MARK.length) : bytes;
+function withoutBom(bytes: Buffer): Buffer {
+  const isMarked = bytes.subarray(0, UTF8_BOM.length).equals(UTF8_BOM);
+  return isMarked ? bytes.subarray(UTF8_BOM.length) : bytes;
 }
 
 /** Converts UTF-16 to UTF-8, and returns any other input unchanged. */

@@ -129,8 +129,8 @@ export class Arena {
   // Per page: size class (0 if free), live blocks, head of the free list, and bump offset in units.
   private pageClass = new Uint8Array(0);
   private pageUsed = new Int32Array(0);
-  private pageFree = new Int32Array(0);
-  private pageCut = new Int32Array(0);
+  private pageFreeList = new Int32Array(0);
+  private pageBump = new Int32Array(0);
   private pageTouched = new Uint8Array(0);
   // Doubly linked lists of each class's partly full pages, and of free pages (class 0); -1 ends.
   private pageNext = new Int32Array(0);
@@ -139,7 +139,7 @@ export class Arena {
   /** For each size class, the page that serves allocations, or -1. */
   private readonly current = new Int32Array(CLASS_BYTES.length).fill(-1);
   /** The numbers of released segments, for reuse. */
-  private readonly emptySegments: number[] = [];
+  private readonly releasedSegments: number[] = [];
   /** 1 for each segment that is being emptied. Its pages are in no list. */
   private readonly leaving = new Uint8Array(MAX_SEGMENTS);
   /** The segment that `trim` examined last. */
@@ -174,9 +174,9 @@ export class Arena {
     const page = this.current[cls]!;
     let address: number;
     if (page >= 0) {
-      address = this.pageFree[page]!;
+      address = this.pageFreeList[page]!;
       if (address !== 0) {
-        this.pageFree[page] =
+        this.pageFreeList[page] =
           this.words[address >>> SEGMENT_SHIFT]![(address & SEGMENT_MASK) << 1]!;
         this.pageUsed[page]!++;
         this.account(cls, 1);
@@ -184,12 +184,12 @@ export class Arena {
         return address;
       }
       const units = CLASS_SIZE[cls]! >>> 3;
-      const cut = this.pageCut[page]!;
-      if (cut + units <= PAGE_UNITS) {
-        this.pageCut[page] = cut + units;
+      const bump = this.pageBump[page]!;
+      if (bump + units <= PAGE_UNITS) {
+        this.pageBump[page] = bump + units;
         this.pageUsed[page]!++;
         this.account(cls, 1);
-        address = (page << PAGE_SHIFT) + cut;
+        address = (page << PAGE_SHIFT) + bump;
         if (this.live !== undefined) this.noteAlloc(address, cls);
         return address;
       }
@@ -207,14 +207,14 @@ export class Arena {
     const cls = CLASS_OF[(size + 7) >>> 3]!;
     const page = address >>> PAGE_SHIFT;
     if (this.live !== undefined) this.checkFree(address, cls, page);
-    const head = this.pageFree[page]!;
+    const head = this.pageFreeList[page]!;
     this.words[address >>> SEGMENT_SHIFT]![(address & SEGMENT_MASK) << 1] = head;
-    this.pageFree[page] = address;
+    this.pageFreeList[page] = address;
     const used = this.pageUsed[page]! - 1;
     this.pageUsed[page] = used;
     this.account(cls, -1);
     if (this.current[cls] === page) return;
-    const wasFull = head === 0 && this.pageCut[page]! + (CLASS_SIZE[cls]! >>> 3) > PAGE_UNITS;
+    const wasFull = head === 0 && this.pageBump[page]! + (CLASS_SIZE[cls]! >>> 3) > PAGE_UNITS;
     if (used === 0) {
       if (!wasFull) this.unlink(page, cls); // a full page is in no list
       this.releasePage(page);
@@ -327,8 +327,8 @@ export class Arena {
 
   /** Whether a page that is not a class's current one belongs in a list: it is free or not full. */
   private isListed(page: number, cls: number): boolean {
-    if (cls === 0 || this.pageFree[page] !== 0) return true;
-    return this.pageCut[page]! + (CLASS_SIZE[cls]! >>> 3) <= PAGE_UNITS;
+    if (cls === 0 || this.pageFreeList[page] !== 0) return true;
+    return this.pageBump[page]! + (CLASS_SIZE[cls]! >>> 3) <= PAGE_UNITS;
   }
 
   /** Bytes of a segment's blocks in use. */
@@ -450,9 +450,9 @@ export class Arena {
       this.touch(page);
       this.pageClass[page] = cls;
       this.pageUsed[page] = 0;
-      this.pageFree[page] = 0;
+      this.pageFreeList[page] = 0;
       // Address 0 must stay unused.
-      this.pageCut[page] = page === 0 ? CLASS_SIZE[cls]! >>> 3 : 0;
+      this.pageBump[page] = page === 0 ? CLASS_SIZE[cls]! >>> 3 : 0;
     }
     this.current[cls] = page;
   }
@@ -489,7 +489,7 @@ export class Arena {
     give(this.bytes[segment]!);
     this.bytes[segment] = NO_BYTES;
     this.words[segment] = NO_WORDS;
-    this.emptySegments.push(segment);
+    this.releasedSegments.push(segment);
   }
 
   private link(page: number, list: number): void {
@@ -521,10 +521,10 @@ export class Arena {
    * @returns the segment's number
    */
   private addSegment(size: number): number {
-    const segment = this.emptySegments.at(-1) ?? this.bytes.length;
+    const segment = this.releasedSegments.at(-1) ?? this.bytes.length;
     if (segment >= MAX_SEGMENTS) throw new ArenaFullError();
     const bytes = withView(new Uint8Array(size));
-    this.emptySegments.pop();
+    this.releasedSegments.pop();
     this.setSegment(segment, bytes);
     this.capacityBytes += size;
     return segment;
@@ -539,8 +539,8 @@ export class Arena {
       const pages = Math.max(firstPage + PAGES_PER_SEGMENT, this.pageClass.length * 2);
       this.pageClass = enlarge(this.pageClass, new Uint8Array(pages));
       this.pageUsed = enlarge(this.pageUsed, new Int32Array(pages));
-      this.pageFree = enlarge(this.pageFree, new Int32Array(pages));
-      this.pageCut = enlarge(this.pageCut, new Int32Array(pages));
+      this.pageFreeList = enlarge(this.pageFreeList, new Int32Array(pages));
+      this.pageBump = enlarge(this.pageBump, new Int32Array(pages));
       this.pageTouched = enlarge(this.pageTouched, new Uint8Array(pages));
       this.pageNext = enlarge(this.pageNext, new Int32Array(pages).fill(-1));
       this.pagePrev = enlarge(this.pagePrev, new Int32Array(pages).fill(-1));

@@ -48,7 +48,7 @@ export class MemoryMeter {
   add(bytes: number): void {
     const used = this.usedBytes + bytes;
     this.usedBytes = used;
-    if (used > this.alarmAt) this.tell();
+    if (used > this.alarmAt) this.checkThresholds();
   }
 
   /** Whether `bytes` more would stay within the limit. */
@@ -60,7 +60,7 @@ export class MemoryMeter {
   setLimit(bytes: number): void {
     this.limit = bytes;
     this.fullAt = bytes;
-    this.tell();
+    this.checkThresholds();
   }
 
   /** Arms `onMilestone`. @param bytes relative to the current total */
@@ -69,7 +69,7 @@ export class MemoryMeter {
     this.alarmAt = Math.min(this.fullAt, this.milestoneAt);
   }
 
-  private tell(): void {
+  private checkThresholds(): void {
     const isFull = this.usedBytes > this.fullAt;
     const isPastMilestone = this.usedBytes > this.milestoneAt;
     if (isFull) this.fullAt = Number.POSITIVE_INFINITY;

@@ -61,7 +61,7 @@ export class ReleaseThread {
   /**
    * Whether arrays are queued. Callers should not add more, since the queue is sent all at once.
    */
-  get isAwaited(): boolean {
+  get hasQueued(): boolean {
     return this.waiting.length > 0;
   }
 
@@ -101,7 +101,7 @@ export class ReleaseThread {
       this.waiting.push(array);
       // Start the worker in a separate turn, because that takes a millisecond.
       setImmediate(() => {
-        if (this.isAwaited) this.start();
+        if (this.hasQueued) this.start();
       });
     }
   }

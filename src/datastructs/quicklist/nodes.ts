@@ -261,7 +261,7 @@ export class QuicklistNodes {
   /** Adds `by` uninitialized bytes at the front. The caller must rewrite the listpack header. */
   growFront(n: number, by: number): void {
     const at = n << NODE_SHIFT;
-    if (this.table[at + START]! < by) this.makeRoom(n, by, ListEnd.Head);
+    if (this.table[at + START]! < by) this.reserve(n, by, ListEnd.Head);
     const { table } = this;
     table[at + START] = table[at + START]! - by;
     table[at + BYTES] = table[at + BYTES]! + by;
@@ -280,7 +280,7 @@ export class QuicklistNodes {
     const at = n << NODE_SHIFT;
     const { table } = this;
     const by = len - table[at + BYTES]!;
-    if (table[at + START]! + len > table[at + CAPACITY]!) this.makeRoom(n, by, ListEnd.Tail);
+    if (table[at + START]! + len > table[at + CAPACITY]!) this.reserve(n, by, ListEnd.Tail);
     table[at + BYTES] = len;
     if (by < 0 && n !== this.head && n !== this.tail) this.fit(n);
   }
@@ -388,7 +388,7 @@ export class QuicklistNodes {
    * Frees at least `by` bytes at one end. The content slides within its block if there is enough
    * spare capacity to make that rare; otherwise it moves to a larger block.
    */
-  private makeRoom(n: number, by: number, end: ListEnd): void {
+  private reserve(n: number, by: number, end: ListEnd): void {
     const { table } = this;
     const at = n << NODE_SHIFT;
     const bytes = table[at + BYTES]!;

@@ -189,7 +189,7 @@ export class Rax {
    * Relocates the nodes on a key's path out of segments that are being emptied. Calling this for
    * all keys covers all nodes.
    */
-  moveWay(key: Uint8Array, off: number, len: number): void {
+  relocatePath(key: Uint8Array, off: number, len: number): void {
     const { arena } = this;
     const end = this.locate(key, off, len);
     const { depth } = path;
@@ -517,23 +517,23 @@ export class Rax {
   ): void {
     const { arena } = this;
     const parent = own === NOT_FOUND && depth > 0 ? path.nodes[depth - 1]! : 0;
-    const hasBefore = parent !== 0 && old.open(arena, parent).isRun;
-    const hasBehind = slot > 0 && view.open(arena, slot).isRun && !view.isKey;
-    const before = hasBefore ? old.n : 0;
-    const length = before + len + (hasBehind ? view.n : 0);
+    const mergesParent = parent !== 0 && old.open(arena, parent).isRun;
+    const mergesChild = slot > 0 && view.open(arena, slot).isRun && !view.isKey;
+    const before = mergesParent ? old.n : 0;
+    const length = before + len + (mergesChild ? view.n : 0);
     const joined = length <= JOINED.length ? JOINED : new Uint8Array(length);
     copyBytes(bytes, off, len, joined, before);
-    const ownValue = hasBefore && old.isKey ? old.value : own;
-    const below = hasBehind ? view.words[view.slots]! : slot;
-    if (hasBehind) {
+    const ownValue = mergesParent && old.isKey ? old.value : own;
+    const below = mergesChild ? view.words[view.slots]! : slot;
+    if (mergesChild) {
       copyBytes(view.bytes, view.chars, view.n, joined, before + len);
       this.release(slot, view.header);
     }
-    if (hasBefore) {
+    if (mergesParent) {
       copyBytes(old.bytes, old.chars, before, joined, 0);
       this.release(parent, old.header);
     }
-    this.setSlot(hasBefore ? depth - 1 : depth, this.run(ownValue, joined, 0, length, below));
+    this.setSlot(mergesParent ? depth - 1 : depth, this.run(ownValue, joined, 0, length, below));
   }
 
   // ---- blocks

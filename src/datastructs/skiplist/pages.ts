@@ -57,7 +57,7 @@ export class Pages {
   /** Allocates an uninitialized page. */
   take(): number {
     const page = this.freed;
-    if (page === 0) return this.cut(1);
+    if (page === 0) return this.allocFresh(1);
     this.freed = this.word(page, 0);
     return page;
   }
@@ -68,7 +68,7 @@ export class Pages {
   }
 
   /** Allocates `count` contiguous pages that were never used before. */
-  cut(count: number): number {
+  allocFresh(count: number): number {
     const units = count * PAGE_UNITS;
     // The pages must be in one segment, so a few at the end of a segment may be skipped.
     const isSplit = (this.top & SEGMENT_MASK) + units > SEGMENT_UNITS;

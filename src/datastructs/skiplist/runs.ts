@@ -2,7 +2,7 @@
  * The bottom level of the unrolled skip list: the members in order, in a doubly linked list of
  * runs. Each run is one page.
  *
- *     [ from, to, before, behind, tower | entries: · · C D E · | scores: · · 3 3 7 · ]
+ *     [ from, to, prev,   next,   tower | entries: · · C D E · | scores: · · 3 3 7 · ]
  *                                                                          from  to
  *
  * A member's position is the address of its score, so the page of a position identifies its run.
@@ -27,8 +27,8 @@ export const FIRST_RUN = PAGE_UNITS;
 /** Word offsets in a run's header. FROM and TO are slots, that is, unit offsets within the page. */
 const FROM = 0;
 const TO = 1;
-const BEFORE = 2;
-const BEHIND = 3;
+const PREV = 2;
+const NEXT = 3;
 const TOWER = 4;
 const FIRST_SLOT = PAGE_UNITS - RUN_MEMBERS;
 /** A slot plus ENTRY is the word offset of its entry. The entries end where the scores begin. */
@@ -71,13 +71,13 @@ export class Runs {
   }
 
   /** The run before this one, or 0. */
-  before(run: number): number {
-    return this.pages.word(run, BEFORE);
+  prevRun(run: number): number {
+    return this.pages.word(run, PREV);
   }
 
   /** The run after this one, or 0. */
-  behind(run: number): number {
-    return this.pages.word(run, BEHIND);
+  nextRun(run: number): number {
+    return this.pages.word(run, NEXT);
   }
 
   /** Whether `score` is strictly between a run's first and last scores. */
@@ -135,24 +135,24 @@ export class Runs {
   /** The position after this one, or 0. */
   next(position: number): number {
     const run = pageOf(position);
-    return position + 1 < this.end(run) ? position + 1 : this.firstBehind(run);
+    return position + 1 < this.end(run) ? position + 1 : this.firstAfter(run);
   }
 
   /** The position before this one, or 0. */
   prev(position: number): number {
     const run = pageOf(position);
-    return position > this.begin(run) ? position - 1 : this.lastOf(this.before(run));
+    return position > this.begin(run) ? position - 1 : this.lastOf(this.prevRun(run));
   }
 
   /** The position of the list's first member, or 0. */
   get first(): number {
-    return this.count(FIRST_RUN) > 0 ? this.begin(FIRST_RUN) : this.firstBehind(FIRST_RUN);
+    return this.count(FIRST_RUN) > 0 ? this.begin(FIRST_RUN) : this.firstAfter(FIRST_RUN);
   }
 
   /** The first position of the next run, or 0. */
-  private firstBehind(run: number): number {
-    const behind = this.behind(run);
-    return behind === 0 ? 0 : this.begin(behind);
+  private firstAfter(run: number): number {
+    const nextRun = this.nextRun(run);
+    return nextRun === 0 ? 0 : this.begin(nextRun);
   }
 
   /** The last position of a run; 0 if the run is empty or `run` is 0. */
@@ -245,7 +245,7 @@ export class Runs {
 
   /** Moves all but the first `kept` members of a run to a new run after it. */
   split(run: number, kept: number): void {
-    const other = this.make(run, this.behind(run));
+    const other = this.make(run, this.nextRun(run));
     const end = this.begin(run) + kept;
     this.append(other, end, this.end(run));
     this.pages.setWord(run, TO, end - run);
@@ -254,7 +254,7 @@ export class Runs {
   /** Merges the next run into this one and frees it. */
   join(run: number): void {
     const { pages } = this;
-    const other = this.behind(run);
+    const other = this.nextRun(run);
     const from = pages.word(run, FROM);
     const count = this.count(run);
     if (from + count + this.count(other) > PAGE_UNITS) {
@@ -263,25 +263,25 @@ export class Runs {
       pages.setWord(run, TO, FIRST_SLOT + count);
     }
     this.append(run, this.begin(other), this.end(other));
-    this.chain(run, this.behind(other));
+    this.chain(run, this.nextRun(other));
     pages.free(other);
   }
 
   /** Creates an empty run between two others, either of which may be 0. */
-  private make(before: number, behind: number): number {
+  private make(prevRun: number, nextRun: number): number {
     const { pages } = this;
     const run = pages.take();
     pages.setWord(run, FROM, FIRST_SLOT);
     pages.setWord(run, TO, FIRST_SLOT);
-    this.chain(before, run);
-    this.chain(run, behind);
+    this.chain(prevRun, run);
+    this.chain(run, nextRun);
     return run;
   }
 
-  private chain(before: number, behind: number): void {
-    if (before !== 0) this.pages.setWord(before, BEHIND, behind);
-    if (behind !== 0) this.pages.setWord(behind, BEFORE, before);
-    else this.last = before;
+  private chain(prevRun: number, nextRun: number): void {
+    if (prevRun !== 0) this.pages.setWord(prevRun, NEXT, nextRun);
+    if (nextRun !== 0) this.pages.setWord(nextRun, PREV, prevRun);
+    else this.last = prevRun;
   }
 
   /** Copies the members between two positions of another run to the end of this one. */

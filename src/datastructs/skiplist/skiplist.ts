@@ -289,7 +289,7 @@ export class SkipList {
     const isLast = position === this.last + 1;
     const kept = position === this.first ? 1 : isLast ? RUN_MEMBERS - 1 : RUN_MEMBERS >>> 1;
     this.runs.split(run, kept);
-    this.towers.addBehind(run, this.size);
+    this.towers.addAfter(run, this.size);
   }
 
   /** Removes members of one run from the list, but not from the dict. */
@@ -305,17 +305,17 @@ export class SkipList {
   private joinSmall(run: number): void {
     const { runs } = this;
     const count = runs.count(run);
-    const before = runs.before(run);
-    const behind = runs.behind(run);
+    const prevRun = runs.prevRun(run);
+    const nextRun = runs.nextRun(run);
     // Leave a run at an end of the list alone: pops will soon empty it.
-    if (count > 0 && (before === FIRST_RUN || behind === 0)) return;
-    if (count === 0 || count + runs.count(before) <= JOINED_MAX) this.join(before);
-    else if (count + runs.count(behind) <= JOINED_MAX) this.join(run);
+    if (count > 0 && (prevRun === FIRST_RUN || nextRun === 0)) return;
+    if (count === 0 || count + runs.count(prevRun) <= JOINED_MAX) this.join(prevRun);
+    else if (count + runs.count(nextRun) <= JOINED_MAX) this.join(run);
   }
 
   /** Merges a run with the next one. */
   private join(run: number): void {
-    this.towers.removeBehind(run);
+    this.towers.removeAfter(run);
     this.runs.join(run);
     this.first = this.runs.first;
     // The freed run may be among the results of `prefetch`.

@@ -243,14 +243,14 @@ export class Towers {
   }
 
   /** After `run` was split, creates the tower of the new run. @param size the size of the list */
-  addBehind(run: number, size: number): void {
+  addAfter(run: number, size: number): void {
     const { pages, runs } = this;
     const height = this.drawHeight();
     for (; this.levels < height; this.levels++) {
       this.setLink(linkOf(HEAD, this.levels), Infinity, 0, size);
     }
     this.climb(run);
-    const added = runs.behind(run);
+    const added = runs.nextRun(run);
     const tower = this.take(height, size);
     runs.setTower(added, tower);
     pages.setWord(tower, RUN_AND_HEIGHT, added + height);
@@ -262,12 +262,12 @@ export class Towers {
       const rest = pages.word(link, SPAN) - span;
       this.setLink(linkOf(tower, level), pages.double(link), pages.word(link, FORWARD), rest);
       this.setLink(link, fence, tower, span);
-      if (level + 1 < height) this.setUpBehind(tower, level, tower);
+      if (level + 1 < height) this.setUpPointers(tower, level, tower);
     }
   }
 
   /** Removes the tower of the next run, which is about to be merged into `run`. */
-  removeBehind(run: number): void {
+  removeAfter(run: number): void {
     const { pages } = this;
     this.climb(run);
     const tower = this.forward(ABOVE[0]!, 0);
@@ -277,7 +277,7 @@ export class Towers {
       const gone = linkOf(tower, level);
       const span = pages.word(link, SPAN) + pages.word(gone, SPAN);
       this.setLink(link, pages.double(gone), pages.word(gone, FORWARD), span);
-      if (level + 1 < height) this.setUpBehind(tower, level, ABOVE[level + 1]!);
+      if (level + 1 < height) this.setUpPointers(tower, level, ABOVE[level + 1]!);
     }
     while (this.levels > 1 && this.forward(HEAD, this.levels - 1) === 0) this.levels--;
     pages.setWord(tower, UP, this.freed[height]!);
@@ -331,7 +331,7 @@ export class Towers {
   }
 
   /** Sets `up` in the towers after `tower` on this level, until one is taller than the level. */
-  private setUpBehind(tower: number, level: number, up: number): void {
+  private setUpPointers(tower: number, level: number, up: number): void {
     let next = this.forward(tower, level);
     for (; this.heightOf(next) === level + 1; next = this.forward(next, level)) {
       this.pages.setWord(next, UP, up);
@@ -365,7 +365,7 @@ export class Towers {
     const units = linkOf(0, height);
     if (this.spare + units > this.spareEnd) {
       const count = size < PREFETCH_SIZE ? 1 : PAGES_IN_A_ROW;
-      this.spare = this.pages.cut(count);
+      this.spare = this.pages.allocFresh(count);
       this.spareEnd = this.spare + count * PAGE_UNITS;
     }
     this.spare += units;

@@ -15,18 +15,18 @@
  */
 import type { Database } from '../database.js';
 
-const PLACES = 16;
+const POOL_SIZE = 16;
 
-export class EvictionCandidates {
+export class EvictionPool {
   private count = 0;
   /** Indexes into the arrays below: the occupied ones, worst first, followed by the free ones. */
-  private readonly order = Uint8Array.from({ length: PLACES }, (_, i) => i);
+  private readonly order = Uint8Array.from({ length: POOL_SIZE }, (_, i) => i);
   // Parallel arrays, one element per candidate.
-  private readonly scores = new Float64Array(PLACES);
-  private readonly entries = new Int32Array(PLACES);
-  private readonly hashes = new Int32Array(PLACES);
-  private readonly clocks = new Int32Array(PLACES);
-  private readonly databases: (Database | undefined)[] = new Array(PLACES).fill(undefined);
+  private readonly scores = new Float64Array(POOL_SIZE);
+  private readonly entries = new Int32Array(POOL_SIZE);
+  private readonly hashes = new Int32Array(POOL_SIZE);
+  private readonly clocks = new Int32Array(POOL_SIZE);
+  private readonly databases: (Database | undefined)[] = new Array(POOL_SIZE).fill(undefined);
 
   /** The database of the key that `take` returned. */
   database: Database | undefined = undefined;
@@ -37,12 +37,12 @@ export class EvictionCandidates {
    */
   offer(db: Database, e: number, score: number): void {
     const { count, order, scores } = this;
-    if (count === PLACES && score <= scores[order[0]!]!) return;
+    if (count === POOL_SIZE && score <= scores[order[0]!]!) return;
     let at = count;
     while (at > 0 && scores[order[at - 1]!]! > score) at--;
     if (this.isKnown(db, e, score, at)) return;
     let place: number;
-    if (count < PLACES) {
+    if (count < POOL_SIZE) {
       place = order[count]!;
       for (let i = count; i > at; i--) order[i] = order[i - 1]!;
       this.count++;

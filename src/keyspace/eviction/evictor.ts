@@ -13,7 +13,7 @@ import { idleSeconds, lfuCounter } from '../access-clock.js';
 import type { Database } from '../database.js';
 import type { Keyspace } from '../keyspace.js';
 import { isObject, Kind } from '../kinds.js';
-import { EvictionCandidates } from './candidates.js';
+import { EvictionPool } from './candidates.js';
 
 export type EvictionOrder = 'none' | 'lru' | 'lrm' | 'lfu' | 'ttl' | 'random';
 
@@ -37,7 +37,7 @@ const LATEST = Number.MAX_SAFE_INTEGER;
 export class Evictor {
   private order: EvictionOrder = 'none';
   private isVolatileOnly = false;
-  private readonly candidates = new EvictionCandidates();
+  private readonly candidates = new EvictionPool();
   private readonly drawn = new Int32Array(DRAWS_AT_ONCE);
   /** `lfu-decay-time`, cached for the current `choose` call. */
   private decayMinutes = 0;

@@ -13,9 +13,9 @@ import type { Keyspace } from '../keyspace.js';
 import { HashFields } from './hash-fields.js';
 
 /** Fields removed between two reads of the clock. */
-const FIELDS_PER_LOOK = 64;
+const FIELDS_PER_BATCH = 64;
 /** Hashes taken from the expiry table per batch. */
-const HASHES_PER_LOOK = 64;
+const HASHES_PER_BATCH = 64;
 
 /** Removes the current field, which has expired. The caller must then call `tellExpired`. */
 export function dropExpiredField(keyspace: Keyspace, fields: HashFields): void {
@@ -25,12 +25,12 @@ export function dropExpiredField(keyspace: Keyspace, fields: HashFields): void {
     fields.go(fields.place);
   }
   if (keyspace.removals !== undefined || keyspace.fieldListener !== undefined) {
-    tellOfField(keyspace, fields);
+    notifyFieldExpired(keyspace, fields);
   }
   fields.remove();
 }
 
-function tellOfField({ fieldListener, removals }: Keyspace, fields: HashFields): void {
+function notifyFieldExpired({ fieldListener, removals }: Keyspace, fields: HashFields): void {
   const { db } = fields;
   fields.go(fields.place);
   const { fieldOff } = fields;
@@ -92,7 +92,7 @@ export function expireFieldsIn(
     for (let i = 0; i < count; i++) {
       if (db.cut?.encodeAhead(HASHES[i]!) === false) return false;
       removals += 1 + expireSome(keyspace, db, HASHES[i]!, now);
-      if (removals < FIELDS_PER_LOOK) continue;
+      if (removals < FIELDS_PER_BATCH) continue;
       removals = 0;
       if (micros() >= end) return fieldExpires.expiredBlockBelow(block + 1, now) < 0;
     }
@@ -144,5 +144,5 @@ function dropSome(keyspace: Keyspace, fields: HashFields, now: number): number {
 
 // Scratch state; its content is meaningless between calls.
 const FIELDS = scratch(new HashFields());
-const EXPIRED = new Int32Array(FIELDS_PER_LOOK);
-const HASHES = new Int32Array(HASHES_PER_LOOK);
+const EXPIRED = new Int32Array(FIELDS_PER_BATCH);
+const HASHES = new Int32Array(HASHES_PER_BATCH);

@@ -18,7 +18,7 @@ export function* evacuateTree(
   let left = count;
   for (let ok = it.first(); ok; ok = it.next()) {
     move(it.key, it.value);
-    rax.moveWay(it.key, 0, it.len);
+    rax.relocatePath(it.key, 0, it.len);
     if (--left > 0) continue;
     yield;
     left = count;

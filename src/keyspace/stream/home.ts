@@ -30,7 +30,7 @@ export class StreamHome {
   }
 
   /** Whether the stream has become too big to share an arena. */
-  get isCramped(): boolean {
+  get needsOwnArena(): boolean {
     if (this.owned) return false;
     return this.nodeBytes > OWN_ARENA_BYTES || this.pending > OWN_ARENA_MEMBERS;
   }

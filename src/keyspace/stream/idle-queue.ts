@@ -1,8 +1,8 @@
 /**
  * An index of a group's PEL by idle time, longest idle first. It is a radix tree that keeps all its
- * data in the keys; `turn` is a sequence number that orders entries with the same delivery time.
+ * data in the keys; `sequence` is a counter that orders entries with the same delivery time.
  *
- *     | delivery time: 8 | turn: 4 | ID: 16 |
+ *     | delivery time: 8 | sequence: 4 | ID: 16 |
  *
  * An entry must be removed before its delivery time changes. Only groups that use XREADGROUP CLAIM
  * or XNACK have this index.
@@ -16,12 +16,12 @@ import {
   deliveryTime,
   NO_CONSUMER,
   pendingConsumer,
-  pendingTurn,
-  setPendingTurn,
+  pendingSequence,
+  setPendingSequence,
 } from './pending.js';
 import { ID_KEY_BYTES } from './stream-id.js';
 
-const TURN_AT = 8;
+const SEQUENCE_AT = 8;
 const ID_AT = 12;
 const KEY_BYTES = ID_AT + ID_KEY_BYTES;
 
@@ -29,15 +29,15 @@ export class IdleQueue {
   constructor(
     private readonly home: StreamHome,
     readonly rax = new Rax(home.arena),
-    private turn = 0,
+    private sequence = 0,
     /** Until the first CLAIM, the index holds only the released entries. */
     private hasAll = false,
   ) {}
 
   add(id: Uint8Array, address: number): void {
     if (!this.hasAll && this.isOwned(address)) return;
-    this.turn = (this.turn + 1) | 0;
-    setPendingTurn(this.home.arena, address, this.turn);
+    this.sequence = (this.sequence + 1) | 0;
+    setPendingSequence(this.home.arena, address, this.sequence);
     this.rax.set(this.keyOf(id, address), 0, KEY_BYTES, 0);
   }
 
@@ -69,7 +69,7 @@ export class IdleQueue {
     return new IdleQueue(
       home,
       this.rax.copy(home.arena, (value) => value),
-      this.turn,
+      this.sequence,
       this.hasAll,
     );
   }
@@ -82,7 +82,7 @@ export class IdleQueue {
     const { arena } = this.home;
     // Non-negative doubles sort in the same order as their big-endian bytes.
     keyView.setFloat64(0, Math.max(0, deliveryTime(arena, address)));
-    keyView.setInt32(TURN_AT, pendingTurn(arena, address));
+    keyView.setInt32(SEQUENCE_AT, pendingSequence(arena, address));
     copyBytes(id, 0, ID_KEY_BYTES, key, ID_AT);
     return key;
   }

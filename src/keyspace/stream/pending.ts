@@ -2,7 +2,7 @@
  * A PEL entry: a stream entry that was delivered but not yet acknowledged (Redis: streamNACK). It
  * is a block of six 32-bit words.
  *
- *     | delivery time, ms: low, high | deliveries: low, high | consumer | turn |
+ *     | delivery time, ms: low, high | deliveries: low, high | consumer | sequence |
  *
  * The group's PEL and the consumer's PEL are radix trees that map the entry's ID to the address of
  * this shared block. `consumer` is the owner's index in the group.
@@ -22,7 +22,7 @@ const WORD = 0x100000000;
 const TIME = 0;
 const COUNT = 2;
 const CONSUMER = 4;
-const TURN = 5;
+const SEQUENCE = 5;
 /** The consumer index of an entry without an owner. */
 export const NO_CONSUMER = -1;
 
@@ -91,12 +91,12 @@ export function setPendingConsumer(arena: Arena, address: number, consumer: numb
 }
 
 /** The sequence number that orders entries with the same delivery time (idle-queue.ts). */
-export function pendingTurn(arena: Arena, address: number): number {
-  return arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + TURN]!;
+export function pendingSequence(arena: Arena, address: number): number {
+  return arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + SEQUENCE]!;
 }
 
-export function setPendingTurn(arena: Arena, address: number, turn: number): void {
-  arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + TURN] = turn;
+export function setPendingSequence(arena: Arena, address: number, sequence: number): void {
+  arena.words[address >>> SEGMENT_SHIFT]![((address & SEGMENT_MASK) << 1) + SEQUENCE] = sequence;
 }
 
 /** Copies a PEL entry to the arena `to`. @returns the copy's address */

@@ -127,7 +127,7 @@ export class Stream implements OwnedObject, NodeOwner {
     this.lastId.copyFrom(id);
     this.lastIdIsThere = true;
     if (this.length === 1) this.firstId.copyFrom(id);
-    if (this.home.isCramped) this.moveOut();
+    if (this.home.needsOwnArena) this.moveOut();
   }
 
   /**
@@ -233,7 +233,7 @@ export class Stream implements OwnedObject, NodeOwner {
 
   /** Moves the stream to its own arena if it has become too large. Call after adding to a PEL. */
   moveIfOutgrown(): void {
-    if (this.home.isCramped) this.moveOut();
+    if (this.home.needsOwnArena) this.moveOut();
   }
 
   // ---- OwnedObject

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { EvictionCandidates } from '../../../src/keyspace/eviction/candidates.js';
+import { EvictionPool } from '../../../src/keyspace/eviction/candidates.js';
 import { Evictor } from '../../../src/keyspace/eviction/evictor.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 import { Random } from '../../differential/random.js';
@@ -84,7 +84,7 @@ describe('choosing keys to evict', () => {
   it('passes over a key that was used after it was drawn, or whose place another key has', () => {
     const { keyspace, add } = make();
     const db = keyspace.databases[0]!;
-    const candidates = new EvictionCandidates();
+    const candidates = new EvictionPool();
     const [used, gone, best] = [add('used', 1), add('gone', 2), add('kept', 3)];
     candidates.offer(db, used, 30);
     candidates.offer(db, gone, 20);

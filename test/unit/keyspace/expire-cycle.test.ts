@@ -108,7 +108,7 @@ describe('the expire cycle', () => {
     expect(cycle.timeLimitReached).toBe(1);
     expect(cycle.microsUsed).toBeGreaterThan(24_000);
     expect(cycle.microsUsed).toBeLessThan(28_000);
-    expect(cycle.longestGoMicros).toBeLessThanOrEqual(2000);
+    expect(cycle.longestSliceMicros).toBeLessThanOrEqual(2000);
     const slow = 30_000 - db.size;
 
     effort = 10;

@@ -39,7 +39,7 @@ class NotingThread extends ReleaseThread {
     this.stops++;
   }
 
-  override get isAwaited(): boolean {
+  override get hasQueued(): boolean {
     return this.starting;
   }
 

@@ -24,8 +24,8 @@ test('each slot knows its keys, however they come, go and are renumbered', () =>
         db.clear();
         model.clear();
       } else if (action === 'close gaps') {
-        db.dict.beginClosing();
-        while (db.closeGaps(100));
+        db.dict.beginCompaction();
+        while (db.compactEntries(100));
       }
       for (let i = from; i < from + count; i++) {
         const key = Buffer.from(`{${tag}}${i}`);

@@ -56,10 +56,10 @@ describe('the thread that releases arrays', () => {
   it('is started by the first long array, which waits for it', async () => {
     const long = new Uint8Array(33 * MIB);
     thread.release(long);
-    expect(thread.isAwaited).toBe(true);
+    expect(thread.hasQueued).toBe(true);
     expect(long.length).toBe(33 * MIB);
     await until(() => thread.isUp);
-    expect(thread.isAwaited).toBe(false);
+    expect(thread.hasQueued).toBe(false);
     expect(long.length).toBe(0);
   });
 
@@ -67,7 +67,7 @@ describe('the thread that releases arrays', () => {
     const long = new Uint8Array(33 * MIB);
     thread.release(long);
     thread.stop();
-    expect(thread.isAwaited).toBe(false);
+    expect(thread.hasQueued).toBe(false);
     expect(long.length).toBe(0);
     await sleep(50);
     expect(thread.isStarted).toBe(false);
