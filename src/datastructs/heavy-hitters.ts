@@ -22,8 +22,7 @@
  *
  * Source: Cormode, Muthukrishnan: "An Improved Data Stream Summary: The Count-Min Sketch", 2005;
  * Estan, Varghese: "New Directions in Traffic Measurement and Accounting", 2002 (conservative
- * update);
- * Roy, Khan, Alonso: "Augmented Sketch: Faster and More Accurate Stream Processing", 2016.
+ * update); Roy, Khan, Alonso: "Augmented Sketch: Faster and More Accurate Stream Processing", 2016.
  */
 import { DOUBLE_FIELD } from './double-field.js';
 

@@ -14,8 +14,8 @@
  * 10^14 cases.
  *
  * Sources: T. J. Dekker, "A floating-point technique for extending the available precision", 1971,
- * for
- * exact products; W. D. Clinger, "How to read floating point numbers accurately", PLDI 1990.
+ * for exact products; W. D. Clinger, "How to read floating point numbers accurately",
+ * PLDI 1990.
  */
 
 /** The number of leading digits passed in `high`. */
