@@ -24,7 +24,7 @@ import { Bus } from './bus/bus.js';
 import type { BusConnection } from './bus/bus-connection.js';
 import { BusListener } from './bus/bus-listener.js';
 import { PACKET_TYPES, type Packet, type PublishPacket } from './bus/packet.js';
-import { sendClientsOn } from './displaced-clients.js';
+import { redirectDisplacedClients } from './displaced-clients.js';
 import { Explainer } from './explain.js';
 import { NodeRole } from './node-role.js';
 import { NodesLock } from './nodes-lock.js';
@@ -57,7 +57,7 @@ export class Cluster implements ClusterApi, ServerPart {
   /**
    * Whether a CLUSTER command ran in this turn. Its changes must be saved before the reply is sent.
    */
-  private hasNewOrders = false;
+  private hasAdminChanges = false;
 
   constructor(private readonly parts: ClusterParts) {
     const { config, network, routes } = parts;
@@ -121,11 +121,11 @@ export class Cluster implements ClusterApi, ServerPart {
   /** Runs at the end of a turn, before replies are sent. */
   beforeSleep(): void {
     if (this.firstSync?.resume() === false) this.firstSync = undefined;
-    if (this.hasNewOrders) this.store.saveIfStale();
-    this.hasNewOrders = false;
+    if (this.hasAdminChanges) this.store.saveIfStale();
+    this.hasAdminChanges = false;
     if (!this.hasNewRoutes) return;
     this.hasNewRoutes = false;
-    sendClientsOn(this.parts);
+    redirectDisplacedClients(this.parts);
   }
 
   stop(): void {
@@ -207,7 +207,7 @@ export class Cluster implements ClusterApi, ServerPart {
   // ---- ClusterApi
 
   change(run: (admin: ClusterAdmin) => void): void {
-    this.hasNewOrders = true;
+    this.hasAdminChanges = true;
     this.state.command(this.nowMs, run);
   }
 

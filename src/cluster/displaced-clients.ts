@@ -8,7 +8,12 @@ import { keySlot } from '../keyspace/key-slot.js';
 import type { ClusterParts } from './parts.js';
 
 /** Must be called between commands. */
-export function sendClientsOn({ blocking, clients, pubsub, routes }: ClusterParts): void {
+export function redirectDisplacedClients({
+  blocking,
+  clients,
+  pubsub,
+  routes,
+}: ClusterParts): void {
   blocking.refuse(clients.all(), ({ client, command, request }) =>
     routes.router.routeWaiting(client, command, request),
   );

@@ -18,7 +18,7 @@ const FIX = 'redis-cli --cluster fix';
 
 export class Explainer {
   private readonly view: ClusterView;
-  private readonly lastWords = new WeakMap<ClusterNode, Header>();
+  private readonly lastHeaders = new WeakMap<ClusterNode, Header>();
 
   constructor(
     private readonly state: ClusterState,
@@ -29,7 +29,7 @@ export class Explainer {
   }
 
   heard(sender: ClusterNode, header: Header): void {
-    this.lastWords.set(sender, header);
+    this.lastHeaders.set(sender, header);
   }
 
   sentences(): string[] {
@@ -112,7 +112,7 @@ export class Explainer {
     if (node.isVoter && node.replicas.size > 0 && node.workingReplicas === 0) {
       yield `${name} has no working replica: nobody could take its slots over.`;
     }
-    const said = this.lastWords.get(node);
+    const said = this.lastHeaders.get(node);
     const saysDiverged = said?.isRespd && (said.messageFlags & MessageFlag.Diverged) !== 0;
     if (node === this.view.myself ? this.view.facts.isDiverged : saysDiverged) {
       yield `${name} has diverged from its master: it could not apply a command. It ranks last in an election until it has resynchronized. Its log and INFO replication name the command.`;

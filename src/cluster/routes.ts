@@ -13,7 +13,7 @@ import type { Config } from '../server/config/config.js';
 import { SlotRouter } from '../server/execution/slot-router.js';
 import { endpointOf, factsFor, isAddressLost, portFor } from './endpoints.js';
 import type { ClusterNode } from './state/cluster-node.js';
-import { MIN_PATIENCE_MS } from './state/cluster-state.js';
+import { MIN_STALL_MS } from './state/cluster-state.js';
 import type { ClusterView } from './state/view.js';
 
 interface Hold {
@@ -64,7 +64,7 @@ export class Routes implements SlotRoutes {
    */
   confirm(nowMs: number): void {
     const { myself, settings, size } = this.view;
-    const patienceMs = Math.max(settings.nodeTimeoutMs, MIN_PATIENCE_MS);
+    const patienceMs = Math.max(settings.nodeTimeoutMs, MIN_STALL_MS);
     this.validUntilMs = myself.isMaster && size > 1 ? nowMs + patienceMs : Number.POSITIVE_INFINITY;
   }
 

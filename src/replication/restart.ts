@@ -23,7 +23,7 @@ export interface RestartParts {
 }
 
 export class Restart implements LoadedHistory {
-  private isPlaced = false;
+  private hasPosition = false;
 
   constructor(private readonly parts: RestartParts) {}
 
@@ -32,13 +32,13 @@ export class Restart implements LoadedHistory {
   }
 
   isAt({ db, id, offset }: StreamPosition): void {
-    if (this.isPlaced) return;
-    this.isPlaced = true;
+    if (this.hasPosition) return;
+    this.hasPosition = true;
     const { applier, role, stream } = this.parts;
     stream.history.adopt(id, offset);
     if (role.isReplica) {
       stream.reset();
-      applier.keepPlace(db);
+      applier.keepPosition(db);
       role.restored();
       return;
     }
@@ -48,6 +48,6 @@ export class Restart implements LoadedHistory {
 
   lacks(db: number, key: Uint8Array): void {
     const { role, stream } = this.parts;
-    if (this.isPlaced && !role.isReplica) stream.command(db, Args.from(['DEL', key]));
+    if (this.hasPosition && !role.isReplica) stream.command(db, Args.from(['DEL', key]));
   }
 }

@@ -14,7 +14,7 @@ export function instanceFields(
   view: SentinelView,
   instance: Instance,
 ): Record<string, string | undefined> {
-  const { address, contact, group } = instance;
+  const { address, instanceLink, group } = instance;
   const isMaster = instance === group.master;
   const age: Age = (ms) => (ms === 0 ? 0 : Math.floor(view.nowMs - ms));
   const fields: Fields = {
@@ -23,13 +23,13 @@ export function instanceFields(
     port: address.port,
     runid: instance.runId,
     flags: flagsOf(instance),
-    'link-pending-commands': contact.commands?.pending ?? 0,
-    'link-refcount': contact.users,
+    'link-pending-commands': instanceLink.commands?.pending ?? 0,
+    'link-refcount': instanceLink.users,
     'failover-state': isMaster ? group.failover?.state : undefined,
-    'last-ping-sent': age(contact.waitingSinceMs),
-    'last-ok-ping-reply': age(contact.wellMs),
-    'last-ping-reply': age(contact.answeredMs),
-    's-down-time': instance.isSdown ? age(instance.downMs) : undefined,
+    'last-ping-sent': age(instanceLink.waitingSinceMs),
+    'last-ok-ping-reply': age(instanceLink.validReplyMs),
+    'last-ping-reply': age(instanceLink.answeredMs),
+    's-down-time': instance.isSdown ? age(instance.sdownSinceMs) : undefined,
     'o-down-time': isMaster && group.odownSinceMs !== 0 ? age(group.odownSinceMs) : undefined,
     'down-after-milliseconds': group.options['down-after-milliseconds'],
     ...(instance instanceof DataServer
@@ -82,7 +82,7 @@ function peerFields({ helloMs, vote }: Peer, age: Age): Fields {
 }
 
 function flagsOf(instance: Instance): string {
-  const { contact, group, kind } = instance;
+  const { instanceLink, group, kind } = instance;
   const { failover } = group;
   const server = instance instanceof DataServer ? instance : undefined;
   const isMaster = kind === 'master';
@@ -90,7 +90,7 @@ function flagsOf(instance: Instance): string {
     instance.isSdown && 's_down',
     isMaster && group.odownSinceMs !== 0 && 'o_down',
     kind,
-    (!instance.isReachable || (server && !contact.hellos?.isOpen)) && 'disconnected',
+    (!instance.isReachable || (server && !instanceLink.hellos?.isOpen)) && 'disconnected',
     !server && (instance as Peer).saysDown && 'master_down',
     isMaster && failover && 'failover_in_progress',
     failover?.promoted === instance && 'promoted',

@@ -20,8 +20,8 @@ export function writeRdb(keyspace: Keyspace, options: WriteOptions = {}): Buffer
   const out = new ChunkWriter(options.compresses ?? true);
   const file = new FileWriter(out);
   const encoder = new EntryEncoder(out, options);
-  file.note('redis-ver', '7.0.15');
-  file.note('redis-bits', '64');
+  file.aux('redis-ver', '7.0.15');
+  file.aux('redis-bits', '64');
   const step = options.stepBytes ?? 64 * 1024;
   for (const db of keyspace.databases) {
     if (db.size === 0) continue;

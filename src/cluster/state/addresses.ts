@@ -48,7 +48,7 @@ export class Addresses {
   }
 
   /** A node with a different ID has answered on the outbound link: marks `node` as NOADDR. */
-  mistaken(node: ClusterNode): void {
+  markNoAddress(node: ClusterNode): void {
     const { view } = this;
     view.dropLink(node);
     if (node.isDialedByName) return;

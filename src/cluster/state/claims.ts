@@ -3,20 +3,19 @@
  * belongs to the master that claims it under the greatest config epoch. This one rule propagates
  * failovers and slot migrations, and resolves conflicts after a partition.
  *
- *     A: "0-99, epoch 7" ──> this node ── had B (epoch 4) as the owner: rebinds 0-99 to A    `apply`
- *     B: "0-99, epoch 4" ──> this node ── UPDATE "A has 0-99, epoch 7" ──> B                 `correct`
- *                                         B rebinds 0-99 to A as well                        `hearOf`
+ *     A: "0-99, epoch 7" ──> this node rebinds 0-99 from B (epoch 4) to A      `apply`
+ *     B: "0-99, epoch 4" ──> this node sends B an UPDATE with A's claim        `sendUpdateIfStale`
+ *                            B rebinds 0-99 to A as well                       `applyRelayed`
  *
  * A master that loses its last slot becomes a replica of the winner, as do its replicas
  * (`isNewShardMaster` has the exceptions). If it loses only some slots, it deletes their keys.
  * ties.ts handles equal epochs.
  *
- * `apply` is Redis's `clusterUpdateSlotsConfigWith`; `correct` and `hearOf` are the UPDATE handling
- * in `clusterProcessPacket`. Differences from Redis 7.2:
+ * `apply` is Redis's `clusterUpdateSlotsConfigWith`; the other two are the UPDATE handling in
+ * `clusterProcessPacket`. Differences from Redis 7.2:
  * - A claim also rebinds a slot that this node is importing (see `reviewOpenSlots`).
- * - `correct` sends an UPDATE for every newer owner, not only the first, and also for an equal
- *   epoch.
- * - An UPDATE with an already known epoch can still add slots (`hearOfArrival`).
+ * - An UPDATE is sent for every newer owner, not only the first, and to a master also for a tie.
+ * - An UPDATE with an already known epoch can still add slots (`applyRelayedImport`).
  * - Voters send the slots of a failed master to its replicas (`updateReplica`).
  * - nodes.conf is saved at once only if an epoch changed or this node lost slots.
  *
@@ -41,9 +40,9 @@ export class Claims {
   /**
    * Applies a claim that a third node has relayed, unless its epoch is older than the known one.
    */
-  hearOf(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
+  applyRelayed(claimant: ClusterNode, epoch: number, claimed: Uint8Array): void {
     if (claimant === this.view.myself || epoch < claimant.configEpoch) return;
-    if (epoch === claimant.configEpoch) this.hearOfArrival(claimant, claimed);
+    if (epoch === claimant.configEpoch) this.applyRelayedImport(claimant, claimed);
     else if (slotRanges(claimed).length > 0) this.apply(claimant, epoch, claimed);
   }
 
@@ -52,7 +51,7 @@ export class Claims {
    * imports slots without taking a new one, so the claim may still be news to the slots' old owner
    * and to the claimant's replicas.
    */
-  private hearOfArrival(claimant: ClusterNode, claimed: Uint8Array): void {
+  private applyRelayedImport(claimant: ClusterNode, claimed: Uint8Array): void {
     const { myself, slots } = this.view;
     if (!claimant.isMaster) return;
     const arrived = slots
@@ -120,7 +119,7 @@ export class Claims {
    * Sends UPDATE to a node whose header claims slots that another master owns under a greater
    * epoch. A master is also told about an equal epoch, because it has to resolve the collision.
    */
-  correct(sender: ClusterNode, header: Header, link: BusLink): void {
+  sendUpdateIfStale(sender: ClusterNode, header: Header, link: BusLink): void {
     if (isSameMap((sender.master ?? sender).slots, header.slots)) return;
     const epoch = header.configEpoch - (sender.isMaster ? 1 : 0);
     const owners = new Set(this.newerThan(epoch, header.slots).map(({ owner }) => owner!));

@@ -40,7 +40,7 @@ import { Votes } from './votes.js';
  * After a stall longer than both this and the node timeout, a master assumes that it may have been
  * failed over.
  */
-export const MIN_PATIENCE_MS = 1000;
+export const MIN_STALL_MS = 1000;
 const TICKS_PER_SECOND = 10;
 
 export class ClusterState {
@@ -182,10 +182,10 @@ export class ClusterState {
   private input(nowMs: number, run: () => void): void {
     const { view } = this;
     view.nowMs = nowMs;
-    const patienceMs = Math.max(view.settings.nodeTimeoutMs, MIN_PATIENCE_MS);
+    const patienceMs = Math.max(view.settings.nodeTimeoutMs, MIN_STALL_MS);
     if (this.lastMs !== 0 && nowMs - this.lastMs > patienceMs) {
-      this.pings.forgive();
-      this.health.distrust();
+      this.pings.restartTimers();
+      this.health.awaitMajority();
       this.health.update();
     }
     this.lastMs = nowMs;

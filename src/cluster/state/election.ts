@@ -82,7 +82,7 @@ export class Election {
   check(): void {
     const { view } = this;
     const isManual = this.manual.canStart;
-    if (!this.isCalledFor(isManual)) {
+    if (!this.isNeeded(isManual)) {
       this.reason = '';
       this.reset();
       return;
@@ -116,7 +116,7 @@ export class Election {
    * Whether this is a replica of a master with slots, and that master is FAIL or a manual failover
    * is ready.
    */
-  private isCalledFor(isManual: boolean): boolean {
+  private isNeeded(isManual: boolean): boolean {
     const { myself, settings } = this.view;
     const { master } = myself;
     if (myself.isMaster || master === undefined || master.slotCount === 0) return false;

@@ -1,23 +1,22 @@
 /**
  * Failure detection. A node that leaves a PING unanswered for the node timeout is marked PFAIL,
  * which is only a local opinion. Gossip carries that flag to other nodes as a failure report. A
- * node that sees PFAIL itself and holds reports from a majority of the masters (counting itself)
- * marks the node FAIL, and broadcasts that. Only FAIL starts an election.
+ * node that sees PFAIL itself, and has reports from a majority of the masters (itself included, if
+ * it is one), marks the node FAIL and broadcasts that. Only FAIL starts an automatic failover.
  *
- *           no answer: `suspect`            quorum of reports: `judge`
- *     ok ─────────────────────────> PFAIL ─────────────────────────────> FAIL <── FAIL message: `fail`
- *      ^──── PONG: `answered` ────────┘                                    │
- *      └──── PONG; for a master with slots, not before 2 node timeouts ────┘
+ *           no answer in time           quorum of reports
+ *     ok ─────────────────────> PFAIL ─────────────────────> FAIL <── a FAIL message
+ *      ^──────── PONG ────────────┘                            │
+ *      └── PONG; with slots, not before 2 node timeouts ───────┘
  *
- * In Redis, `suspect` is part of `clusterCron`, `report` is `clusterNodeAddFailureReport`, `judge`
- * is `markNodeAsFailingIfNeeded`, and `answered` is `clearNodeFailureIfNeeded`. Differences from
- * Redis 7.2:
+ * In Redis, `markPfail` is part of `clusterCron`, `report` is `clusterNodeAddFailureReport`,
+ * `markFailIfNeeded` is `markNodeAsFailingIfNeeded`, and `clearFailureIfNeeded` is
+ * `clearNodeFailureIfNeeded`. Differences from Redis 7.2:
  * - Only masters with slots count toward the quorum, as in Valkey. Redis also counts empty masters.
- * - A new PFAIL is sent to the other masters in the same tick (`spread`), not with the next ping.
- *   Replicas of the suspected master exchange their offsets at once.
+ * - A new PFAIL is sent to the other masters in the same tick (`spreadPfail`), not with the next
+ *   ping. Replicas of the suspected master exchange their offsets at once.
  * - A master that gained its slots after it was marked FAIL is cleared by its first PONG.
- * - Time is monotonic, and a stall of this process is not held against other nodes
- *   (`Pings.forgive`).
+ * - Time is monotonic, and a local stall is not held against other nodes (`Pings.restartTimers`).
  *
  * Source: "Failure detection" in the Redis Cluster specification.
  */
@@ -30,11 +29,11 @@ import type { ClusterView } from './view.js';
  * In node timeouts: how long a failure report is valid, and how long a master with slots stays FAIL
  * at least.
  */
-const REPORT_LIFE = 2;
-const FAILURE_LIFE = 2;
+const REPORT_VALIDITY = 2;
+const FAIL_UNDO_TIME = 2;
 
 export class Failures {
-  private hasNews = false;
+  private hasNewPfail = false;
 
   constructor(
     private readonly view: ClusterView,
@@ -45,26 +44,26 @@ export class Failures {
    * Marks a node PFAIL. Called on each tick while it has been silent for longer than the node
    * timeout.
    */
-  suspect(node: ClusterNode): void {
+  markPfail(node: ClusterNode): void {
     if (!node.isWorking) {
       // The set of voters may have changed, so the quorum may be reached without a new report.
-      this.judge(node);
+      this.markFailIfNeeded(node);
       return;
     }
     const { view } = this;
     node.flags |= NodeFlag.Pfail;
     view.log('verbose', `Node ${node} does not answer.`);
-    this.judge(node);
+    this.markFailIfNeeded(node);
     // Do not wait for the next ping: masters need each other's reports, and replicas each other's
     // offsets.
     if (view.myself.master === node) this.messages.pongAll((other) => other.master === node);
-    else if (view.myself.isVoter && !node.is(NodeFlag.Fail)) this.hasNews = true;
+    else if (view.myself.isVoter && !node.is(NodeFlag.Fail)) this.hasNewPfail = true;
   }
 
   /** Sends new PFAIL flags to the other voters, in one PONG each. */
-  spread(): void {
-    if (this.hasNews) this.messages.pongAll((other) => other.isVoter && other.isWorking);
-    this.hasNews = false;
+  spreadPfail(): void {
+    if (this.hasNewPfail) this.messages.pongAll((other) => other.isVoter && other.isWorking);
+    this.hasNewPfail = false;
   }
 
   /** Adds or removes the failure report of a master, from its gossip about `node`. */
@@ -80,13 +79,13 @@ export class Failures {
       view.log('notice', `Node ${reporter} reported node ${node} as not reachable.`);
     }
     node.reports.set(reporter, view.nowMs);
-    this.judge(node);
+    this.markFailIfNeeded(node);
   }
 
   /** Drops the reports that have expired or are no longer from a voter, and counts the rest. */
   countReports(node: ClusterNode): number {
     if (node.reports.size === 0) return 0;
-    const since = this.view.nowMs - REPORT_LIFE * this.view.settings.nodeTimeoutMs;
+    const since = this.view.nowMs - REPORT_VALIDITY * this.view.settings.nodeTimeoutMs;
     for (const [reporter, ms] of node.reports) {
       if (ms < since || !reporter.isVoter) node.reports.delete(reporter);
     }
@@ -94,18 +93,18 @@ export class Failures {
   }
 
   /** Promotes PFAIL to FAIL if a quorum of masters agrees. */
-  private judge(node: ClusterNode): void {
+  private markFailIfNeeded(node: ClusterNode): void {
     const { view } = this;
     if (!node.is(NodeFlag.Pfail) || node.is(NodeFlag.Fail)) return;
     const votes = this.countReports(node) + (view.myself.isVoter ? 1 : 0);
     if (votes < view.quorum) return;
     view.log('notice', `Marking node ${node} as failing (quorum reached).`);
-    this.fail(node);
+    this.markFail(node);
     this.messages.fail(node);
   }
 
   /** Marks a node FAIL, after a local quorum or a FAIL message. */
-  fail(node: ClusterNode): void {
+  markFail(node: ClusterNode): void {
     node.flags = (node.flags & ~NodeFlag.Pfail) | NodeFlag.Fail;
     node.failedMs = this.view.nowMs;
     node.failedWithSlots = node.isVoter;
@@ -113,14 +112,14 @@ export class Failures {
   }
 
   /** Clears PFAIL, and FAIL if allowed, after a PONG from the node. */
-  answered(node: ClusterNode): void {
+  clearFailureIfNeeded(node: ClusterNode): void {
     const { view } = this;
     node.flags &= ~NodeFlag.Pfail;
     if (!node.is(NodeFlag.Fail)) return;
     // A replica may be about to take over. Clear FAIL only if none has done so for a while.
     const ageMs = view.nowMs - node.failedMs;
     const mayBeReplaced = node.isVoter && node.failedWithSlots;
-    if (mayBeReplaced && ageMs <= FAILURE_LIFE * view.settings.nodeTimeoutMs) return;
+    if (mayBeReplaced && ageMs <= FAIL_UNDO_TIME * view.settings.nodeTimeoutMs) return;
     let what = 'replica is reachable again.';
     if (mayBeReplaced) {
       what = 'is reachable again and nobody is serving its slots after some time.';

@@ -12,7 +12,7 @@ import type { ClusterView } from './view.js';
 const CLOCK_TOLERANCE_MS = 500;
 const FAILING = NodeFlag.Pfail | NodeFlag.Fail;
 /** The flags, besides the role, that are taken from gossip about an unknown node. */
-const BELIEVED = NodeFlag.NoFailover | FAILING;
+const ADOPTED_FLAGS = NodeFlag.NoFailover | FAILING;
 
 export class Gossip {
   constructor(
@@ -69,9 +69,9 @@ export class Gossip {
   private aboutUnknownNode(entry: GossipEntry): void {
     const { view } = this;
     if ((entry.flags & NodeFlag.NoAddress) !== 0 || view.isBanned(entry.id)) return;
-    if (!canBeDialed(entry) || !view.hasRoom()) return;
+    if (!canBeDialed(entry) || !view.canAddNode()) return;
     const role = entry.flags & NodeFlag.Replica || NodeFlag.Master;
-    const node = new ClusterNode(entry.id, role | (entry.flags & BELIEVED), view.nowMs);
+    const node = new ClusterNode(entry.id, role | (entry.flags & ADOPTED_FLAGS), view.nowMs);
     node.failedMs = node.is(NodeFlag.Fail) ? view.nowMs : 0;
     this.addresses.set(node, entry);
     view.add(node);

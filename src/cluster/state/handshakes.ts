@@ -23,7 +23,7 @@ export class Handshakes {
       (node) =>
         node.is(NodeFlag.Handshake) && node.ip === address.ip && node.busPort === address.busPort,
     );
-    if (isUnderWay || !view.hasRoom()) return;
+    if (isUnderWay || !view.canAddNode()) return;
     const node = new ClusterNode(view.facts.newId(), NodeFlag.Handshake | flags, view.nowMs);
     this.addresses.set(node, address);
     view.add(node);

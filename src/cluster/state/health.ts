@@ -40,7 +40,7 @@ export class Health {
    * Stops serving until a majority of masters has answered, because this master may have been
    * failed over.
    */
-  distrust(): void {
+  awaitMajority(): void {
     const { myself, nowMs, size } = this.view;
     if (myself.isVoter && size > 1) this.doubtedMs = nowMs;
   }
@@ -50,12 +50,12 @@ export class Health {
     const { myself, nowMs, settings } = this.view;
     if (!myself.isVoter || this.doubtedMs !== undefined) return;
     const timeoutMs = Math.max(settings.nodeTimeoutMs, MIN_REJOIN_MS);
-    const isInTouch = this.holdsForMost(
+    const isInTouch = this.holdsForMajority(
       (node) =>
         nowMs - node.dataReceivedMs <= OUT_OF_TOUCH * timeoutMs ||
         node.silentMs(nowMs) <= UNANSWERED * timeoutMs,
     );
-    if (!isInTouch) this.distrust();
+    if (!isInTouch) this.awaitMajority();
   }
 
   /** Recomputes `view.isUp`. */
@@ -64,15 +64,15 @@ export class Health {
     const { myself, nowMs } = view;
     if (this.firstLookMs === undefined) {
       this.firstLookMs = nowMs;
-      this.distrust();
+      this.awaitMajority();
     }
     const mayBeReplaced = myself.isMaster && !view.isUp && !view.isNewborn;
     if (mayBeReplaced && nowMs - this.firstLookMs < START_DELAY_MS) return;
-    const isAmongMost = this.holdsForMost((node) => node.isWorking);
-    if (!isAmongMost && view.slots.assigned > 0) this.minorityMs = nowMs;
-    if (this.doubtedMs !== undefined && this.isReassured(this.doubtedMs))
+    const reachesMajority = this.holdsForMajority((node) => node.isWorking);
+    if (!reachesMajority && view.slots.assigned > 0) this.minorityMs = nowMs;
+    if (this.doubtedMs !== undefined && this.hasMajorityAnswered(this.doubtedMs))
       this.doubtedMs = undefined;
-    const isUp = isAmongMost && this.doubtedMs === undefined && this.isCovered();
+    const isUp = reachesMajority && this.doubtedMs === undefined && this.isCovered();
     if (isUp === view.isUp) return;
     if (mayBeReplaced && nowMs - this.minorityMs < this.rejoinMs) return;
     view.isUp = isUp;
@@ -95,16 +95,16 @@ export class Health {
     );
   }
 
-  private isReassured(doubtedMs: number): boolean {
+  private hasMajorityAnswered(doubtedMs: number): boolean {
     const { isNewborn, myself, nowMs } = this.view;
     if (!myself.isVoter) return true;
     // Wait for a possible UPDATE: Redis sends it after the PONG, and over its own outbound link.
     if (!isNewborn && nowMs - doubtedMs < MIN_REJOIN_MS) return false;
-    return this.holdsForMost((node) => node === myself || node.pongReceivedMs >= doubtedMs);
+    return this.holdsForMajority((node) => node === myself || node.pongReceivedMs >= doubtedMs);
   }
 
   /** Whether `holds` is true for a majority of the masters with slots. */
-  private holdsForMost(holds: (node: ClusterNode) => boolean): boolean {
+  private holdsForMajority(holds: (node: ClusterNode) => boolean): boolean {
     let lead = 0;
     for (const node of this.view.all) if (node.isVoter) lead += holds(node) ? 1 : -1;
     return lead > 0;

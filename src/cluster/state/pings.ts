@@ -42,14 +42,14 @@ export class Pings {
       else if (node.link?.isOpen && nowMs - node.pongReceivedMs > intervalMs) this.ping(node);
       if (node.link === undefined) this.addresses.dial(node);
     }
-    this.failures.spread();
+    this.failures.spreadPfail();
   }
 
   /**
    * Restarts the timers of pending PINGs after this process has stalled, since their PONGs may be
    * waiting unread.
    */
-  forgive(): void {
+  restartTimers(): void {
     for (const node of this.view.all) node.pingSentMs &&= this.view.nowMs;
   }
 
@@ -69,7 +69,7 @@ export class Pings {
     const { view } = this;
     const { nodeTimeoutMs } = view.settings;
     const { link } = node;
-    if (node.silentMs(view.nowMs) > nodeTimeoutMs) this.failures.suspect(node);
+    if (node.silentMs(view.nowMs) > nodeTimeoutMs) this.failures.markPfail(node);
     if (link === undefined) return;
     // The link may be broken while the node is fine, so reconnect.
     const ageMs = view.nowMs - link.createdMs;

@@ -62,10 +62,12 @@ export class Receiver {
       view.complain(`Ignoring a packet from ${header.sender}: its epoch ${epoch} can't be true.`);
       return;
     }
-    const sender = link.isInbound ? this.callerOf(header, link) : this.answererOf(packet, link);
+    const sender = link.isInbound
+      ? this.inboundSender(header, link)
+      : this.outboundSender(packet, link);
     if (sender !== undefined) {
       view.currentEpoch = Math.max(view.currentEpoch, epoch);
-      this.heard(sender, packet, link);
+      this.applyHeader(sender, packet, link);
       this.dispatch(packet, sender, link);
     }
     if (!link.isInbound || (type !== 'ping' && type !== 'meet')) return;
@@ -87,7 +89,7 @@ export class Receiver {
    * The sender of a packet on an inbound link. The link is bound to the first known node that uses
    * it.
    */
-  private callerOf(header: Header, link: BusLink): ClusterNode | undefined {
+  private inboundSender(header: Header, link: BusLink): ClusterNode | undefined {
     if (link.node !== undefined) return link.node.id === header.sender ? link.node : undefined;
     const sender = this.member(header.sender);
     if (sender === undefined) return undefined;
@@ -100,14 +102,14 @@ export class Receiver {
   }
 
   /** The sender of a packet on an outbound link. Undefined if it is not the expected node. */
-  private answererOf({ header, type }: Packet, link: BusLink): ClusterNode | undefined {
+  private outboundSender({ header, type }: Packet, link: BusLink): ClusterNode | undefined {
     const { addresses, handshakes } = this.parts;
     const node = link.node!;
     if (node.is(NodeFlag.Handshake)) {
       return type === 'pong' && handshakes.finish(link, header) ? node : undefined;
     }
     if (node.id !== header.sender) {
-      addresses.mistaken(node);
+      addresses.markNoAddress(node);
       return undefined;
     }
     addresses.reached(node, link, header);
@@ -115,7 +117,7 @@ export class Receiver {
   }
 
   /** Applies the header, which all packet types share. */
-  private heard(sender: ClusterNode, { header, type }: Packet, link: BusLink): void {
+  private applyHeader(sender: ClusterNode, { header, type }: Packet, link: BusLink): void {
     const { claims, manual, senderRole, view } = this.parts;
     sender.dataReceivedMs = view.nowMs;
     sender.offset = header.offset;
@@ -125,7 +127,7 @@ export class Receiver {
     if ((header.messageFlags & MessageFlag.Extensions) !== 0) sender.flags |= NodeFlag.Extensions;
     senderRole.take(sender, header);
     // Two nodes that disagree would otherwise exchange UPDATEs without pause.
-    if (type !== 'update') claims.correct(sender, header, link);
+    if (type !== 'update') claims.sendUpdateIfStale(sender, header, link);
     manual.heard(sender, header);
   }
 
@@ -135,13 +137,13 @@ export class Receiver {
       case 'ping':
       case 'pong':
       case 'meet':
-        this.greeted(packet, sender, link);
+        this.processPing(packet, sender, link);
         return;
       case 'fail': {
         const failed = this.member(packet.node);
         if (failed === undefined || failed.is(NodeFlag.Fail)) return;
         view.log('notice', `FAIL message received from ${sender} about ${failed}`);
-        failures.fail(failed);
+        failures.markFail(failed);
         return;
       }
       case 'auth-req':
@@ -157,7 +159,7 @@ export class Receiver {
       case 'update': {
         const owner = this.member(packet.node);
         if (owner === undefined) return;
-        claims.hearOf(owner, packet.configEpoch, packet.slots);
+        claims.applyRelayed(owner, packet.configEpoch, packet.slots);
         ties.heardOf(owner, packet.configEpoch, packet.slots);
         return;
       }
@@ -170,13 +172,13 @@ export class Receiver {
 
   // ---- PING, PONG, MEET
 
-  private greeted(packet: PingPacket, sender: ClusterNode, link: BusLink): void {
+  private processPing(packet: PingPacket, sender: ClusterNode, link: BusLink): void {
     const { claims, failures, gossip, probe, view } = this.parts;
     const { extensions, header, type } = packet;
     if (type === 'pong' && !link.isInbound) {
       sender.pongReceivedMs = view.nowMs;
       sender.pingSentMs = 0;
-      failures.answered(sender);
+      failures.clearFailureIfNeeded(sender);
       probe.answered(sender, header, link);
     }
     this.takeNames(sender, extensions);

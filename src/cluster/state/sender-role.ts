@@ -49,7 +49,7 @@ export class SenderRole {
     }
     if (sender.slotCount > 0) {
       // The demoted master's packet may arrive before the new master's.
-      if (master !== undefined) claims.hearOf(master, header.configEpoch, header.slots);
+      if (master !== undefined) claims.applyRelayed(master, header.configEpoch, header.slots);
       view.slots.freeAllOf(sender);
     }
     roles.setReplica(sender, master);

@@ -70,7 +70,7 @@ export class ClusterView {
   }
 
   /** Whether another node may be added. Logs a warning if not. */
-  hasRoom(): boolean {
+  canAddNode(): boolean {
     if (this.nodes.size < MAX_NODES) return true;
     this.complain(`Ignoring a new node: ${MAX_NODES} are known already.`);
     return false;

@@ -20,7 +20,7 @@ import { AofFileReader, type FileStep, type PreambleReader } from './file-reader
 import { cutBack, judgeLoad, type LogMessage, type PartSizes, partSizes } from './load-outcome.js';
 import type { AofFile, Manifest } from './manifest.js';
 import type { ManifestStore } from './manifest-store.js';
-import { type AofPosition, PlaceReader } from './position-annotations.js';
+import { type AofPosition, PositionReader } from './position-annotations.js';
 import type { AofReader } from './reader.js';
 
 export interface AofLoadParts {
@@ -59,7 +59,7 @@ export class AofLoad {
   /** Total size of the files already loaded. */
   private passed = 0;
   private wasTruncated = false;
-  private readonly places = new PlaceReader();
+  private readonly positions = new PositionReader();
   /** Offset of the last command in the current file. */
   private lastCommandAt = NONE;
 
@@ -81,8 +81,8 @@ export class AofLoad {
   }
 
   /** The replication ID and offset of the loaded data, if the AOF ends with them. */
-  get place(): AofPosition | undefined {
-    return this.places.place;
+  get position(): AofPosition | undefined {
+    return this.positions.position;
   }
 
   /** The file that is being read. */
@@ -130,7 +130,7 @@ export class AofLoad {
     this.file = file;
     this.began = this.parts.micros();
     try {
-      const onAnnotation = (line: string, at: number) => this.places.take(line, at);
+      const onAnnotation = (line: string, at: number) => this.positions.take(line, at);
       this.reader = new AofFileReader(files, store.path(file.name), newPreamble, onAnnotation);
     } catch (error) {
       this.fail(new AofError(openFailure(file.name, error)));
@@ -157,7 +157,7 @@ export class AofLoad {
     const isLast = this.todo.length === 0;
     reader.close();
     this.reader = undefined;
-    this.places.endFile(this.lastCommandAt);
+    this.positions.endFile(this.lastCommandAt);
     this.lastCommandAt = NONE;
     this.passed += reader.size;
     const { isOldStyle } = this;

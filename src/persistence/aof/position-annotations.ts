@@ -21,7 +21,7 @@ export interface AofPosition {
 
 const NOWHERE = -1;
 
-export class PlaceWriter {
+export class PositionWriter {
   private id = '';
   private offset = NOWHERE;
   private sequence = NOWHERE;
@@ -50,7 +50,7 @@ export class PlaceWriter {
 const HISTORY = /^#HISTORY:([0-9a-f]{40})\r\n$/;
 const AT = /^#AT:(\d{1,16}):(\d{1,9})\r\n$/;
 
-export class PlaceReader {
+export class PositionReader {
   private id = '';
   private db = 0;
   private offset = NOWHERE;
@@ -58,7 +58,7 @@ export class PlaceReader {
   private readAt = NOWHERE;
 
   /** The position at the end of what has been read, if it is recorded. */
-  get place(): AofPosition | undefined {
+  get position(): AofPosition | undefined {
     const { db, id, offset } = this;
     return offset === NOWHERE || id === '' ? undefined : { db, id, offset };
   }
@@ -70,10 +70,10 @@ export class PlaceReader {
       this.id = history[1]!;
       return;
     }
-    const place = AT.exec(line);
-    if (place === null) return;
-    this.offset = Number(place[1]);
-    this.db = Number(place[2]);
+    const position = AT.exec(line);
+    if (position === null) return;
+    this.offset = Number(position[1]);
+    this.db = Number(position[2]);
     this.readAt = at;
   }
 

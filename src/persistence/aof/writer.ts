@@ -5,8 +5,8 @@
  *
  *     appendfsync   fsync                                    a reply means that the write
  *     always        with each flush, before the replies      is on disk
- *     everysec      once a second, in the thread pool        is in the page cache, and survives a process crash
- *     no            left to the operating system             is in the page cache
+ *     everysec      once a second, in the thread pool        is in the OS cache, and survives a process crash
+ *     no            left to the operating system             is in the OS cache
  *
  * With `everysec`, a write may block while an fsync of the file is running. The flush is therefore
  * postponed for up to 2 s (`flush` returns false). After that it proceeds anyway, and counts in
@@ -27,7 +27,7 @@ import { encodeRequest } from '../../resp/encode-request.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Disk } from '../disk.js';
 import { CommandBuffer } from './command-buffer.js';
-import { type AofPosition, PlaceWriter } from './position-annotations.js';
+import { type AofPosition, PositionWriter } from './position-annotations.js';
 
 export type FsyncPolicy = 'always' | 'everysec' | 'no';
 
@@ -82,7 +82,7 @@ const CANNOT_RECOVER =
 
 export class AofWriter {
   /** `no-appendfsync-on-rewrite` */
-  spares = false;
+  skipsFsyncOnRewrite = false;
   /** Bytes of base and incr files together. */
   totalSize = 0;
   /** Size of the current incr file. */
@@ -93,7 +93,7 @@ export class AofWriter {
   syncedSequence = 0;
 
   private readonly buffer = new CommandBuffer();
-  private readonly places = new PlaceWriter();
+  private readonly positions = new PositionWriter();
   private fsyncPolicy: FsyncPolicy = 'everysec';
   private fd = NONE;
   /** The file size when the last fsync was started. */
@@ -194,9 +194,9 @@ export class AofWriter {
   /**
    * Appends the replication position, if it has changed. Must not be called inside a transaction.
    */
-  notePlace(place: AofPosition): void {
+  recordPosition(position: AofPosition): void {
     if (this.fd === NONE) return;
-    const lines = this.places.note(place, this.parts.sequence());
+    const lines = this.positions.note(position, this.parts.sequence());
     if (lines !== '') this.buffer.annotate(lines);
   }
 
@@ -227,7 +227,7 @@ export class AofWriter {
     this.lastSyncAt = this.parts.clock.seconds();
     this.postponedSince = 0;
     this.buffer.beginFile();
-    this.places.reset();
+    this.positions.reset();
     return true;
   }
 
@@ -408,7 +408,7 @@ export class AofWriter {
   /** @returns false if the fsync required by `always` failed */
   private syncIfDue(): boolean {
     if (this.syncedSize === this.incrSize || this.fsyncPolicy === 'no') return true;
-    if (this.spares && this.parts.isSaving()) return true;
+    if (this.skipsFsyncOnRewrite && this.parts.isSaving()) return true;
     if (this.fsyncPolicy === 'always') return this.syncNow();
     const now = this.parts.clock.seconds();
     if (now > this.lastSyncAt) {

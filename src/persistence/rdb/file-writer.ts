@@ -27,7 +27,7 @@ export class FileWriter {
   }
 
   /** Writes an AUX field. Readers ignore unknown ones. */
-  note(name: string, value: string): void {
+  aux(name: string, value: string): void {
     this.out.byte(RdbOpcode.Aux);
     this.out.text(name);
     this.out.text(value);

@@ -62,7 +62,7 @@ export interface RdbReaderOptions {
   /** Whether access clocks hold LFU counters rather than LRU times. */
   readonly countsUses?: boolean;
   /** Called for each AUX field. */
-  onNote?(name: string, value: string): void;
+  onAux?(name: string, value: string): void;
   /** Called for each skipped empty collection. */
   onEmpty?(key: Buffer): void;
   /** Called for each skipped expired key. */
@@ -218,7 +218,7 @@ export class RdbReader extends ItemReader {
         this.leaveOut(readLateOpcode(opcode, input, this.context));
         return;
       case RdbOpcode.Aux:
-        this.readNote();
+        this.readAux();
         return;
       case RdbOpcode.Function2:
         this.readFunctions();
@@ -287,14 +287,14 @@ export class RdbReader extends ItemReader {
     if (keys > 0) this.db.dict.expand(Math.min(keys, most) + this.db.size);
   }
 
-  private readNote(): void {
+  private readAux(): void {
     const { first, second } = this.context;
     this.input.string(first);
     this.input.string(second);
     const name = Buffer.from(first.view()).toString('latin1');
     const value = Buffer.from(second.view());
     if (name === EXTRA_STATE_AUX) this.extraState = value;
-    else this.options.onNote?.(name, value.toString('latin1'));
+    else this.options.onAux?.(name, value.toString('latin1'));
   }
 
   private readFunctions(): void {

@@ -1,7 +1,7 @@
 /**
  * A small shell process that starts snapshot workers on behalf of a large server.
  *
- * Node.js forks to start a process, and a fork copies the page tables: 45 µs per MiB of the server,
+ * Node.js forks to start a process, and a fork copies its page tables: 45 µs per MiB of the server,
  * or 30 ms at 600 MiB, during which no client is served. The server therefore starts a shell while
  * it is still small, and the shell does the forking. It keeps one child ready, which waits for a
  * line and then execs the worker, so that the worker's PID is known in advance:

@@ -8,7 +8,7 @@ import type { SnapshotFormat } from './format.js';
 
 export interface RdbFormatSettings extends EncoderSettings {
   /** AUX fields, as names and values. */
-  readonly notes: readonly (readonly [string, string])[];
+  readonly auxFields: readonly (readonly [string, string])[];
   /** The source code of all function libraries. */
   readonly functions: readonly Uint8Array[];
   /** Auxiliary data of modules. */
@@ -30,7 +30,7 @@ export class RdbFormat implements SnapshotFormat {
 
   begin(out: ChunkWriter): void {
     const file = new FileWriter(out);
-    for (const [name, value] of this.settings.notes) file.note(name, value);
+    for (const [name, value] of this.settings.auxFields) file.aux(name, value);
     this.writeModuleData(file, false);
     for (const code of this.settings.functions) file.functions(code);
   }

@@ -77,7 +77,7 @@ export class ReplicationCron {
     const { values } = this.parts.config;
     const lag = values['min-replicas-max-lag'];
     if (lag === 0 || values['min-replicas-to-write'] === 0) return undefined;
-    return this.parts.replicas.countInTime(lag);
+    return this.parts.replicas.countGood(lag);
   }
 
   /** Refuses writes while there are too few good replicas. */

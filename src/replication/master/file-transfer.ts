@@ -7,7 +7,7 @@ import type { Disk } from '../../persistence/disk.js';
 import { systemErrorText } from '../../text/system-error.js';
 import type { Replica } from './replica.js';
 
-/** Bytes per read. Reads are synchronous: the file was just written and is in the page cache. */
+/** Bytes per read. Reads are synchronous: the file was just written and is in the OS cache. */
 const PIECE_BYTES = 128 * 1024;
 /** Maximum bytes per turn, so that other clients are served too. */
 const TURN_BYTES = 512 * 1024;

@@ -100,7 +100,7 @@ export class FullSyncSockets {
     const { clock, counters, onSent, randomHex } = this.parts;
     const transfer = new SocketTransfer(replicas, randomHex(MARK_BYTES), {
       now: () => clock.monotonicNow(),
-      onRoom: () => sending.copy?.resume(),
+      onDrain: () => sending.copy?.resume(),
       onWhole: () => this.made(sending),
       onSent: (replica) => {
         if (transfer.replicas.size === 0) this.sendings.delete(sending);

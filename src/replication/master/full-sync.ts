@@ -55,7 +55,7 @@ export class FullSyncs {
     const { clock, log, snapshots } = this.parts;
     const position = this.file.join(replica, (format) => this.versions.suits(replica, format));
     if (position !== undefined) {
-      this.welcome(replica, position);
+      this.sendFullResync(replica, position);
       log.notice('Waiting for end of BGSAVE for SYNC');
       return;
     }
@@ -140,15 +140,15 @@ export class FullSyncs {
     propagatePending();
     const { position } = stream;
     if (usesSockets) {
-      for (const replica of group) this.welcome(replica, position);
+      for (const replica of group) this.sendFullResync(replica, position);
       this.sockets.begin(group, format.version, group[0]!.filter);
     } else if (this.file.begin(group, format, position)) {
-      for (const replica of group) this.welcome(replica, position);
+      for (const replica of group) this.sendFullResync(replica, position);
     } else this.refuse(group);
   }
 
   /** Sends +FULLRESYNC, and retains the stream from the snapshot's position. */
-  private welcome(replica: Replica, { id, offset }: StreamPosition): void {
+  private sendFullResync(replica: Replica, { id, offset }: StreamPosition): void {
     this.waiting.delete(replica);
     if (!replica.rdbOnly) replica.waitFor(offset);
     if (replica.acknowledges) replica.write(`+FULLRESYNC ${id} ${offset}\r\n`);

@@ -12,7 +12,7 @@ import type { Client } from '../../server/clients/client.js';
 import type { Backlog, BacklogReader } from '../stream/backlog.js';
 
 /** No ACK yet. This is below 0, which is a valid offset. */
-const NOT_SAID = -1;
+const NO_ACK = -1;
 
 /** Maximum bytes sent to a replica per turn. */
 const TURN_BYTES = 1024 * 1024;
@@ -33,8 +33,8 @@ export interface ReplicaParts {
 export class Replica {
   state: ReplicaState = 'wait_bgsave';
   /** The offsets of its last REPLCONF ACK and FACK. */
-  ackedOffset = NOT_SAID;
-  syncedOffset = NOT_SAID;
+  ackedOffset = NO_ACK;
+  syncedOffset = NO_ACK;
   /** Time of its last ACK. */
   ackedMs: number;
   /** False for a replica that used SYNC, which never sends ACKs. */
@@ -54,7 +54,7 @@ export class Replica {
   private measuredMs = 0;
   private bytesPerSecond = 0;
   /** Whether it has sent an ACK since its snapshot began. */
-  private hasSpoken = false;
+  private hasAckedSinceCut = false;
 
   constructor(
     readonly client: Client,
@@ -132,7 +132,7 @@ export class Replica {
   /** Retains the stream after `offset`, the cut of the replica's snapshot. */
   waitFor(offset: number): void {
     this.readFrom(offset + 1);
-    this.hasSpoken = false;
+    this.hasAckedSinceCut = false;
   }
 
   private readFrom(offset: number): void {
@@ -160,7 +160,7 @@ export class Replica {
    */
   goOnlineOnAck(): void {
     this.beOnline();
-    if (this.hasSpoken) this.flow();
+    if (this.hasAckedSinceCut) this.flow();
   }
 
   private beOnline(): void {
@@ -177,7 +177,7 @@ export class Replica {
 
   acknowledge(offset: number, syncedOffset: number | undefined): void {
     this.ackedMs = this.parts.now();
-    this.hasSpoken = true;
+    this.hasAckedSinceCut = true;
     if (offset > this.ackedOffset) this.ackedOffset = offset;
     if (syncedOffset !== undefined && syncedOffset > this.syncedOffset) {
       this.syncedOffset = syncedOffset;

@@ -154,12 +154,12 @@ export class Replicas implements ReplicasApi {
     const { counters, requestFullSync, stream } = this.parts;
     counters.fullSyncs++;
     this.add(replica);
-    if (!stream.isOpen) this.beginHistory();
+    if (!stream.isOpen) this.createBacklog();
     requestFullSync(replica);
   }
 
   /** Creates the backlog. Earlier writes were not recorded, so the replication ID changes. */
-  private beginHistory(): void {
+  private createBacklog(): void {
     const { log, stream } = this.parts;
     const { history } = stream;
     history.renew();
@@ -202,7 +202,7 @@ export class Replicas implements ReplicasApi {
     for (const replica of this.replicas.values()) {
       const { client } = replica;
       if (client.ownOutputBytes > 0) {
-        this.expel(client);
+        this.disconnectForReply(client);
         continue;
       }
       if (replica.pendingBytes === 0) continue;
@@ -213,7 +213,7 @@ export class Replicas implements ReplicasApi {
     }
   }
 
-  private expel(client: Client): void {
+  private disconnectForReply(client: Client): void {
     const { clock, log } = this.parts;
     const error = client.freshError;
     if (error !== undefined) {
@@ -230,7 +230,7 @@ export class Replicas implements ReplicasApi {
   }
 
   /** Number of online replicas whose lag is at most `maxLagSeconds`. */
-  countInTime(maxLagSeconds: number): number {
+  countGood(maxLagSeconds: number): number {
     let count = 0;
     for (const { state, lagMs } of this.replicas.values()) {
       if (state === 'online' && Math.floor(lagMs / 1000) <= maxLagSeconds) count++;

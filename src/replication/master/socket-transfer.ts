@@ -27,7 +27,7 @@ export interface SocketTransferEvents {
   /** Monotonic time in ms. */
   now(): number;
   /** Backpressure has ended: the snapshot can resume. */
-  onRoom(): void;
+  onDrain(): void;
   /** The snapshot has been fully produced. Some of it may still be unsent. */
   onWhole(): void;
   /** The whole snapshot has been sent to the replica. */
@@ -75,7 +75,7 @@ export class SocketTransfer implements SnapshotSink {
   /** Removes a disconnected replica. @returns whether it was part of this transfer */
   remove(replica: Replica): boolean {
     const wasThere = this.release(replica);
-    if (wasThere) this.look();
+    if (wasThere) this.updateBackpressure();
     return wasThere;
   }
 
@@ -108,14 +108,14 @@ export class SocketTransfer implements SnapshotSink {
 
   private send(): void {
     for (const [replica, receiver] of [...this.receivers]) this.sendTo(replica, receiver);
-    this.look();
+    this.updateBackpressure();
   }
 
   private drained(replica: Replica): void {
     const receiver = this.receivers.get(replica);
     if (receiver === undefined) return;
     this.sendTo(replica, receiver);
-    this.look();
+    this.updateBackpressure();
   }
 
   private sendTo(replica: Replica, receiver: Receiver): void {
@@ -140,14 +140,14 @@ export class SocketTransfer implements SnapshotSink {
   }
 
   /** Updates `behindBytes`, and resumes the snapshot if the slowest replica has caught up. */
-  private look(): void {
+  private updateBackpressure(): void {
     let behind = 0;
     for (const { reader } of this.receivers.values())
       behind = Math.max(behind, reader.pendingBytes);
     this.behindBytes = behind;
     if (!this.isWaitedFor || behind > LOW_BYTES) return;
     this.isWaitedFor = false;
-    this.events.onRoom();
+    this.events.onDrain();
   }
 }
 

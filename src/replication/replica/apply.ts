@@ -72,7 +72,7 @@ export class StreamApplier implements RequestRunner {
    * Whether the replication ID and offset describe the data set, so that PSYNC can use them
    * (Redis's "cached master").
    */
-  private isPlaced = false;
+  private hasPosition = false;
   /** The stream's selected database, kept while there is no connection. */
   private selected = 0;
   private lookahead: StreamExecLookahead | undefined = undefined;
@@ -91,7 +91,7 @@ export class StreamApplier implements RequestRunner {
   /** The position to send with PSYNC. Undefined if a full sync is needed. */
   get position(): StreamPosition | undefined {
     const { id, offset } = this.parts.stream.history;
-    return this.isPlaced ? { id, offset, db: this.streamDb } : undefined;
+    return this.hasPosition ? { id, offset, db: this.streamDb } : undefined;
   }
 
   private get streamDb(): number {
@@ -107,7 +107,7 @@ export class StreamApplier implements RequestRunner {
   diverge(command: string): void {
     if (this.divergence.isActive) return;
     this.divergence.begin(command);
-    this.forgetPlace();
+    this.forgetPosition();
   }
 
   /** Whether it is time to reconnect for a full sync after a divergence. */
@@ -121,14 +121,14 @@ export class StreamApplier implements RequestRunner {
    * has loaded them from disk.
    * @param db the stream's selected database
    */
-  keepPlace(db: number): void {
-    this.isPlaced = true;
+  keepPosition(db: number): void {
+    this.hasPosition = true;
     this.selected = db;
   }
 
   /** Invalidates the position, so that the next sync is a full one. */
-  forgetPlace(): void {
-    this.isPlaced = false;
+  forgetPosition(): void {
+    this.hasPosition = false;
     this.onSwitched();
   }
 
@@ -160,7 +160,7 @@ export class StreamApplier implements RequestRunner {
     stream.reset();
     this.parts.synced.reset();
     this.safe = at.offset;
-    this.isPlaced = true;
+    this.hasPosition = true;
     this.selected = at.db;
     this.connect(transport, rest, peer);
   }
@@ -353,7 +353,7 @@ export class StreamApplier implements RequestRunner {
       `Protocol error (${error}) from master ${client.addr}: closing the connection, and asking for ` +
         'all data anew',
     );
-    this.forgetPlace();
+    this.forgetPosition();
     client.close(false);
   }
 }

@@ -21,7 +21,7 @@ import type { Log } from '../../server/api/log.js';
 import type { StreamPosition } from '../../server/api/replication.js';
 
 /** A replication ID and offset, as used by PSYNC. */
-export type HistoryPlace = Pick<StreamPosition, 'id' | 'offset'>;
+export type PsyncPosition = Pick<StreamPosition, 'id' | 'offset'>;
 
 /**
  * The cluster node to replicate. It is verified, because another node may have taken over its
@@ -45,7 +45,7 @@ export interface ReplicaFacts {
   readonly port: number;
   readonly address: string;
   /** The position for PSYNC. Undefined to request a full sync. */
-  readonly position: HistoryPlace | undefined;
+  readonly position: PsyncPosition | undefined;
   /** Whether to send PSYNC … FAILOVER, which promotes the other server. */
   readonly isFailover: boolean;
 }
@@ -54,7 +54,7 @@ export type HandshakeEnd =
   /**
    * A snapshot follows, then the stream from `from`. That is undefined after a fallback to SYNC.
    */
-  | { readonly kind: 'full'; readonly from: HistoryPlace | undefined }
+  | { readonly kind: 'full'; readonly from: PsyncPosition | undefined }
   /** The stream continues, possibly under a new replication ID. */
   | { readonly kind: 'partial'; readonly id: string | undefined }
   | { readonly kind: 'failed' }

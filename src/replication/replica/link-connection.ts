@@ -16,8 +16,8 @@ import { systemErrorText } from '../../text/system-error.js';
 import {
   Handshake,
   type HandshakeEnd,
-  type HistoryPlace,
   type MasterIdentity,
+  type PsyncPosition,
   type ReplicaFacts,
 } from './handshake.js';
 import { LineReader } from './line-reader.js';
@@ -45,7 +45,7 @@ export type ConnectionEnd =
       readonly stream: Duplex;
       readonly rest: Buffer;
       /** The stream's start position, undefined after SYNC, and its selected database. */
-      readonly from: HistoryPlace | undefined;
+      readonly from: PsyncPosition | undefined;
       readonly db: number;
     }
   /** A partial resync. `id` is the replication ID in +CONTINUE, if any. */
@@ -71,7 +71,7 @@ export class MasterConnection {
   private readonly stream: Duplex;
   private readonly lines = new LineReader();
   private handshake: Handshake | undefined = undefined;
-  private position: HistoryPlace | undefined = undefined;
+  private position: PsyncPosition | undefined = undefined;
   private hasEnded = false;
 
   /** @throws what `dial` throws */
@@ -186,7 +186,7 @@ export class MasterConnection {
     }
   }
 
-  private beginSync(from: HistoryPlace | undefined, rest: Buffer): void {
+  private beginSync(from: PsyncPosition | undefined, rest: Buffer): void {
     const hasSameHistory = from !== undefined && from.id === this.position?.id;
     this.state = 'sync';
     this.fullSync = new FullSync(this.parts.fullSync, hasSameHistory, {
@@ -203,7 +203,7 @@ export class MasterConnection {
     else this.stream.pause();
   }
 
-  private synced(from: HistoryPlace | undefined, end: FullSyncEnd): void {
+  private synced(from: PsyncPosition | undefined, end: FullSyncEnd): void {
     if (this.hasEnded) return;
     if (end.kind !== 'loaded') {
       this.end({ kind: end.kind === 'refused' ? 'refused' : 'lost' });

@@ -47,7 +47,7 @@ export function makeLink(
     ...host,
     onReplacing() {
       applier.divergence.hasData = false;
-      applier.forgetPlace();
+      applier.forgetPosition();
       dropReplicas();
     },
   });

@@ -80,7 +80,7 @@ export class Role implements ReplicaGate {
       'Before turning into a replica, using my own master parameters to synthesize a cached master: ' +
         'I may be able to synchronize with the new master with just a partial transfer.',
     );
-    applier.keepPlace(0);
+    applier.keepPosition(0);
     this.start();
     this.markRedirected();
     this.endWaiting();
@@ -93,7 +93,7 @@ export class Role implements ReplicaGate {
     this.isReplica = false;
     this.hasData = false;
     applier.leave();
-    applier.forgetPlace();
+    applier.forgetPosition();
     if (applier.divergence.isActive) {
       log.warning('Promoted with diverged data: every replica needs a full resynchronization.');
       stream.history.renew();

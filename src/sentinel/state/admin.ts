@@ -86,7 +86,7 @@ export class Admin {
     const { view } = this;
     if (!group.master.isWorking || group.failover !== undefined) throw NOT_NOW;
     const gone = [...group.replicas, ...group.peers].filter(
-      ({ downMs, isSdown }) => isSdown && view.nowMs - downMs >= downForMs,
+      ({ isSdown, sdownSinceMs }) => isSdown && view.nowMs - sdownSinceMs >= downForMs,
     );
     for (const instance of gone) {
       view.event('notice', `-${instance.kind}`, instance);
@@ -149,14 +149,14 @@ export class Admin {
 
   private reauthenticate(group: Group): void {
     // The master only looked down. With working credentials, the failover would find a replica and go through.
-    if (group.master.contact.isLockedOut) this.failovers.withdraw(group);
-    for (const { contact } of group.servers) this.links.reauthenticate(contact);
+    if (group.master.instanceLink.isLockedOut) this.failovers.withdraw(group);
+    for (const { instanceLink } of group.servers) this.links.reauthenticate(instanceLink);
   }
 
   configure(changes: Partial<Settings>): void {
     Object.assign(this.view.settings, changes);
     if (!('sentinel-user' in changes || 'sentinel-pass' in changes)) return;
-    for (const { contact } of this.members.allPeers()) this.links.reauthenticate(contact);
+    for (const { instanceLink } of this.members.allPeers()) this.links.reauthenticate(instanceLink);
   }
 }
 

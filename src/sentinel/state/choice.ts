@@ -27,13 +27,13 @@ export function chooseReplica(view: SentinelView, group: Group): DataServer | un
 }
 
 function isFit({ nowMs, periods }: SentinelView, replica: DataServer): boolean {
-  const { contact, group, report, reportMs } = replica;
+  const { instanceLink, group, report, reportMs } = replica;
   const { master, options } = group;
   const recentMs = PING_PERIODS * periods['ping-period'];
-  if (!replica.isWorking || report.priority === 0 || nowMs - contact.wellMs > recentMs)
+  if (!replica.isWorking || report.priority === 0 || nowMs - instanceLink.validReplyMs > recentMs)
     return false;
   if (nowMs - reportMs > (master.isSdown ? recentMs : INFO_PERIODS * periods['info-period']))
     return false;
-  const masterDownMs = master.isSdown ? nowMs - master.downMs : 0;
+  const masterDownMs = master.isSdown ? nowMs - master.sdownSinceMs : 0;
   return report.linkDownMs <= masterDownMs + LINK_DOWN_FACTOR * options['down-after-milliseconds'];
 }

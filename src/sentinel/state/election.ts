@@ -54,7 +54,7 @@ export class Election {
     const { nowMs, periods } = view;
     const { failover, master, options } = group;
     const isElecting = failover?.state === 'wait_start';
-    const isEarly = nowMs - master.downMs < 2 * periods['ping-period'];
+    const isEarly = nowMs - master.sdownSinceMs < 2 * periods['ping-period'];
     let agreeing = 1;
     for (const peer of group.peers) {
       if (nowMs - peer.answeredMs > ANSWER_PERIODS * periods['ask-period']) peer.saysDown = false;
@@ -131,7 +131,7 @@ export class Election {
 
   private ask(peer: Peer): void {
     const { links, view } = this;
-    if (!links.hasRoom(peer)) return;
+    if (!links.canSend(peer)) return;
     const { failover, master } = peer.group;
     const wantsVote = failover?.state === 'wait_start' && failover.cause !== 'forced';
     const epoch = wantsVote ? failover.epoch : view.currentEpoch;

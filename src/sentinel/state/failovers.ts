@@ -143,10 +143,10 @@ export class Failovers {
       this.abort(group, 'slave-timeout');
     } else if (
       promoted.isReachable &&
-      (!isSent || (!isCoordinated && this.isOrderLost(promoted)))
+      (!isSent || (!isCoordinated && this.isSlaveOfLost(promoted)))
     ) {
       if (isCoordinated) this.handOver(group, failover);
-      else links.order(promoted, undefined);
+      else links.sendSlaveOf(promoted, undefined);
       promoted.reconfMs = view.nowMs;
       if (!isSent) this.enter(failover, 'wait_promotion', promoted);
       infos.ask(promoted);
@@ -157,8 +157,8 @@ export class Failovers {
    * Whether the link that carried the last SLAVEOF has been replaced since, so that the command may
    * be lost.
    */
-  private isOrderLost({ contact, reconfMs }: DataServer): boolean {
-    return contact.commands !== undefined && contact.commands.createdMs > reconfMs;
+  private isSlaveOfLost({ instanceLink, reconfMs }: DataServer): boolean {
+    return instanceLink.commands !== undefined && instanceLink.commands.createdMs > reconfMs;
   }
 
   private handOver(group: Group, failover: Failover): void {
@@ -185,14 +185,14 @@ export class Failovers {
     if (failover.cause === 'coordinated') {
       // FAILOVER has swapped the roles, but has neither rewritten the config files nor disconnected
       // the clients.
-      links.order(promoted, undefined);
-      links.order(group.master, promoted.address);
+      links.sendSlaveOf(promoted, undefined);
+      links.sendSlaveOf(group.master, promoted.address);
     }
     group.configEpoch = failover.epoch;
     this.enter(failover, 'reconf_slaves', group.master);
     view.save(() => this.crashes('crash-after-promotion'));
     members.reconfigureClients(group, 'leader', promoted.address);
-    hellos.greetAll(group);
+    hellos.sendHellos(group);
   }
 
   private reconfigure(group: Group, failover: Failover): void {
@@ -207,7 +207,7 @@ export class Failovers {
       !promoted.isSdown &&
       others.some(({ isSdown, reconf }) => !isSdown && reconf !== 'done')
     ) {
-      this.sendOn(others, promoted);
+      this.reconfigureNext(others, promoted);
       return;
     }
     if (isLate) view.event('warning', '+failover-end-for-timeout', group.master);
@@ -228,11 +228,11 @@ export class Failovers {
       replica.reconf = 'done';
       view.event('notice', '+slave-reconf-done', replica);
     }
-    if (replica.reconf === 'sent' && this.isOrderLost(replica)) replica.reconf = undefined;
+    if (replica.reconf === 'sent' && this.isSlaveOfLost(replica)) replica.reconf = undefined;
   }
 
   /** Reconfigures replicas to follow the new master, at most `parallel-syncs` at a time. */
-  private sendOn(replicas: readonly DataServer[], promoted: DataServer): void {
+  private reconfigureNext(replicas: readonly DataServer[], promoted: DataServer): void {
     const { view } = this.parts;
     const underWay = () =>
       replicas.filter(({ reconf }) => reconf === 'sent' || reconf === 'inprog').length;
@@ -253,7 +253,7 @@ export class Failovers {
   private repoint(replica: DataServer, promoted: DataServer, event: string): void {
     const { links, view } = this.parts;
     if (!replica.isReachable) return;
-    links.order(replica, promoted.address);
+    links.sendSlaveOf(replica, promoted.address);
     replica.reconf = 'sent';
     replica.reconfMs = view.nowMs;
     view.event('notice', event, replica);

@@ -35,14 +35,14 @@ export class InstanceLink {
   waitingSinceMs: number;
   /** Times of the last PING reply, and of the last valid one. */
   answeredMs: number;
-  wellMs: number;
+  validReplyMs: number;
   /** Error codes that have already been logged, by command. */
   readonly refusals = new Map<string, string>();
 
   constructor(nowMs: number) {
     this.waitingSinceMs = nowMs;
     this.answeredMs = nowMs;
-    this.wellMs = nowMs;
+    this.validReplyMs = nowMs;
   }
 
   /** Whether the process answers, but rejects this Sentinel's credentials. */
@@ -56,24 +56,24 @@ export abstract class Instance {
   runId = '';
   /** Whether the instance is SDOWN, and when it last became so. */
   isSdown = false;
-  downMs = 0;
+  sdownSinceMs = 0;
   /** SDOWN for so long (GONE_MS) that it is unlikely to come back. */
   isGone = false;
   /** Removed from its group. Late replies are ignored. */
   isDropped = false;
-  greetedMs = 0;
+  helloSentMs = 0;
 
   constructor(
     readonly group: Group,
     readonly address: Address,
-    readonly contact: InstanceLink,
+    readonly instanceLink: InstanceLink,
   ) {
-    contact.users++;
+    instanceLink.users++;
   }
 
   /** Whether the command link is connected. */
   get isReachable(): boolean {
-    return this.contact.commands?.isOpen === true;
+    return this.instanceLink.commands?.isOpen === true;
   }
 
   get isWorking(): boolean {
@@ -106,9 +106,9 @@ export class DataServer extends Instance {
     group: Group,
     address: Address,
     nowMs: number,
-    contact = new InstanceLink(nowMs),
+    instanceLink = new InstanceLink(nowMs),
   ) {
-    super(group, address, contact);
+    super(group, address, instanceLink);
     this.report = { ...NO_REPORT, role: kind };
     this.roleMs = nowMs;
     this.followsMs = nowMs;
@@ -126,7 +126,7 @@ export const NOBODY = '*';
 
 export class Peer extends Instance {
   readonly kind = 'sentinel';
-  helloMs = this.contact.answeredMs;
+  helloMs = this.instanceLink.answeredMs;
   /** IS-MASTER-DOWN-BY-ADDR: when it was last sent, when it was answered, and the answer. */
   askedMs = 0;
   answeredMs = 0;

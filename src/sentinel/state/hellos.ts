@@ -36,21 +36,21 @@ export class Hellos {
   /** Called on each tick. */
   check(instance: Instance): void {
     const { nowMs, periods } = this.view;
-    if (nowMs - instance.greetedMs > periods['publish-period']) this.greet(instance);
+    if (nowMs - instance.helloSentMs > periods['publish-period']) this.sendHello(instance);
   }
 
-  greetAll(group: Group): void {
-    for (const instance of [...group.peers, ...group.servers]) this.greet(instance);
+  sendHellos(group: Group): void {
+    for (const instance of [...group.peers, ...group.servers]) this.sendHello(instance);
   }
 
-  private greet(instance: Instance): void {
-    if (!this.links.hasRoom(instance)) return;
+  private sendHello(instance: Instance): void {
+    if (!this.links.canSend(instance)) return;
     const { addresses, currentEpoch, myId, nowMs, outside, settings } = this.view;
     const { configEpoch, currentMaster, name } = instance.group;
-    const ip = settings['announce-ip'] || instance.contact.commands!.connection.localIp;
+    const ip = settings['announce-ip'] || instance.instanceLink.commands!.connection.localIp;
     const own = `${ip},${settings['announce-port'] || outside.port},${myId},${currentEpoch}`;
     const { address } = currentMaster;
-    instance.greetedMs = nowMs;
+    instance.helloSentMs = nowMs;
     this.links.send(instance, [
       'PUBLISH',
       HELLO_CHANNEL,

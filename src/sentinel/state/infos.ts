@@ -29,18 +29,18 @@ export class Infos {
   /** Called on each tick. */
   check(server: DataServer): void {
     const { nowMs, periods } = this.view;
-    const { askedMs, contact, group, kind, report } = server;
+    const { askedMs, instanceLink, group, kind, report } = server;
     const isHurried =
       group.master.isSdown || group.failover !== undefined || report.linkDownMs !== 0;
     const periodMs =
       report.role !== kind || (kind === 'slave' && isHurried) ? HURRIED_MS : Infinity;
     // After a reconnect, the server may be a new process.
-    const isNew = askedMs < (contact.commands?.createdMs ?? 0);
+    const isNew = askedMs < (instanceLink.commands?.createdMs ?? 0);
     if (isNew || nowMs - askedMs > Math.min(periodMs, periods['info-period'])) this.ask(server);
   }
 
   ask(server: DataServer): void {
-    if (!this.links.hasRoom(server)) return;
+    if (!this.links.canSend(server)) return;
     server.askedMs = this.view.nowMs;
     this.links.send(server, ['INFO'], (info) => {
       if (typeof info !== 'string' || server.isDropped) return;
@@ -118,9 +118,9 @@ export class Infos {
     const patienceMs = isMaster
       ? HELLO_PERIODS * periods['publish-period']
       : options['failover-timeout'];
-    if (nowMs - Math.max(replica.followsMs, replica.downMs) <= patienceMs) return;
+    if (nowMs - Math.max(replica.followsMs, replica.sdownSinceMs) <= patienceMs) return;
     replica.followsMs = nowMs;
-    this.links.order(replica, master.address);
+    this.links.sendSlaveOf(replica, master.address);
     view.event('notice', isMaster ? '+convert-to-slave' : '+fix-slave-config', replica);
   }
 

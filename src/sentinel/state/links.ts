@@ -19,7 +19,7 @@ const PENDING_MAX = 100;
  */
 const SILENT_PERIODS = 3;
 /** Errors that are not logged: they are transient, or a consequence of another error. */
-const PASSING = /^(LOADING|MASTERDOWN|BUSY|NOTBUSY|EXECABORT)/;
+const TRANSIENT = /^(LOADING|MASTERDOWN|BUSY|NOTBUSY|EXECABORT)/;
 const SHOWN_ERROR_MAX = 200;
 
 type Purpose = 'commands' | 'hellos';
@@ -32,33 +32,34 @@ export class Links {
   /** Called on each tick: closes silent links and opens missing ones. */
   keep(instance: Instance): void {
     const { addresses, nowMs, periods } = this.view;
-    const { address, contact, kind } = instance;
+    const { address, instanceLink, kind } = instance;
     this.closeSilent(instance);
-    const lacksHellos = kind !== 'sentinel' && contact.hellos === undefined;
-    if (contact.commands !== undefined && !lacksHellos) return;
-    if (nowMs - contact.dialledMs < periods['ping-period']) return;
-    contact.dialledMs = nowMs;
+    const lacksHellos = kind !== 'sentinel' && instanceLink.hellos === undefined;
+    if (instanceLink.commands !== undefined && !lacksHellos) return;
+    if (nowMs - instanceLink.dialledMs < periods['ping-period']) return;
+    instanceLink.dialledMs = nowMs;
     const ip = addresses.ipOf(address.host);
     addresses.lookUp(address.host, () => {
       if (addresses.ipOf(address.host) === ip) return;
-      this.disconnect(contact);
-      contact.dialledMs = 0;
+      this.disconnect(instanceLink);
+      instanceLink.dialledMs = 0;
     });
     if (ip === '') return;
-    if (contact.commands === undefined) this.openCommands(instance, ip);
+    if (instanceLink.commands === undefined) this.openCommands(instance, ip);
     if (lacksHellos) this.openHellos(instance, ip);
   }
 
   /** Whether the command link is connected and can take another periodic command. */
-  hasRoom({ contact }: Instance): boolean {
+  canSend({ instanceLink }: Instance): boolean {
     return (
-      contact.commands?.isOpen === true && contact.commands.pending < PENDING_MAX * contact.users
+      instanceLink.commands?.isOpen === true &&
+      instanceLink.commands.pending < PENDING_MAX * instanceLink.users
     );
   }
 
   /** Does nothing if there is no command link. */
   send(instance: Instance, words: readonly string[], onAnswer?: (answer: Answer) => void): void {
-    const { commands } = instance.contact;
+    const { commands } = instance.instanceLink;
     if (commands !== undefined) this.sendOn(commands, instance, words, onAnswer);
   }
 
@@ -67,7 +68,7 @@ export class Links {
    * master again (Redis: `sentinelSendSlaveOf`).
    * @param master undefined to promote the server
    */
-  order(server: DataServer, master: Address | undefined): void {
+  sendSlaveOf(server: DataServer, master: Address | undefined): void {
     this.send(server, ['MULTI']);
     this.send(server, [
       'SLAVEOF',
@@ -79,38 +80,38 @@ export class Links {
     server.askedMs = 0;
   }
 
-  disconnect(contact: InstanceLink): void {
-    close(contact, 'commands');
-    close(contact, 'hellos');
+  disconnect(instanceLink: InstanceLink): void {
+    close(instanceLink, 'commands');
+    close(instanceLink, 'hellos');
   }
 
   /** Reconnects at the next tick with new credentials. Time spent locked out under the old ones is no downtime. */
-  reauthenticate(contact: InstanceLink): void {
-    if (contact.isLockedOut) contact.waitingSinceMs = this.view.nowMs;
-    contact.refusals.clear();
-    contact.dialledMs = 0;
-    this.disconnect(contact);
+  reauthenticate(instanceLink: InstanceLink): void {
+    if (instanceLink.isLockedOut) instanceLink.waitingSinceMs = this.view.nowMs;
+    instanceLink.refusals.clear();
+    instanceLink.dialledMs = 0;
+    this.disconnect(instanceLink);
   }
 
-  private closeSilent({ contact, group }: Instance): void {
+  private closeSilent({ instanceLink, group }: Instance): void {
     const { nowMs, periods } = this.view;
-    const { answeredMs, commands, hellos, waitingSinceMs } = contact;
+    const { answeredMs, commands, hellos, waitingSinceMs } = instanceLink;
     const oldMs = nowMs - periods['min-link-reconnect-period'];
     const waitedMs = waitingSinceMs === 0 ? 0 : nowMs - Math.max(waitingSinceMs, answeredMs);
     if (commands !== undefined && commands.createdMs < oldMs) {
-      if (waitedMs > group.options['down-after-milliseconds'] / 2) close(contact, 'commands');
+      if (waitedMs > group.options['down-after-milliseconds'] / 2) close(instanceLink, 'commands');
     }
     if (hellos !== undefined && hellos.createdMs < oldMs) {
       if (nowMs - hellos.heardMs > SILENT_PERIODS * periods['publish-period'])
-        close(contact, 'hellos');
+        close(instanceLink, 'hellos');
     }
   }
 
   private openCommands(instance: Instance, ip: string): void {
-    const { contact } = instance;
+    const { instanceLink } = instance;
     // Start the down timer now, although the first PING is sent only after connecting.
-    contact.waitingSinceMs ||= this.view.nowMs;
-    contact.pingedMs = 0;
+    instanceLink.waitingSinceMs ||= this.view.nowMs;
+    instanceLink.pingedMs = 0;
     this.open(instance, ip, 'commands');
   }
 
@@ -118,14 +119,14 @@ export class Links {
     const link = this.open(instance, ip, 'hellos');
     if (link === undefined) return;
     this.sendOn(link, instance, ['SUBSCRIBE', HELLO_CHANNEL], (answer) => {
-      if (answer instanceof Error) close(instance.contact, 'hellos');
+      if (answer instanceof Error) close(instance.instanceLink, 'hellos');
       else link.isOpen = true;
     });
   }
 
   private open(instance: Instance, ip: string, purpose: Purpose): Link | undefined {
     const { view } = this;
-    const { address, contact } = instance;
+    const { address, instanceLink } = instance;
     const connection = view.outside.connect(ip, address.port, {
       onOpen: () => {
         link.isOpen ||= purpose === 'commands';
@@ -136,7 +137,7 @@ export class Links {
         if (typeof text === 'string') this.onHello(text);
       }),
       onClose: () => {
-        contact[purpose] = undefined;
+        instanceLink[purpose] = undefined;
       },
     });
     if (connection === undefined) return undefined;
@@ -147,7 +148,7 @@ export class Links {
       isOpen: false,
       pending: 0,
     };
-    contact[purpose] = link;
+    instanceLink[purpose] = link;
     const [user, password] = this.credentials(instance);
     if (password !== '')
       this.sendOn(link, instance, ['AUTH', ...(user === '' ? [] : [user]), password]);
@@ -169,7 +170,7 @@ export class Links {
     words: readonly string[],
     onAnswer?: (answer: Answer) => void,
   ): void {
-    const { contact, group } = instance;
+    const { instanceLink, group } = instance;
     const name = words[0]!;
     const renamed = group.renames.get(name);
     link.pending++;
@@ -177,19 +178,19 @@ export class Links {
       this.view.wake();
       link.pending--;
       if (answer instanceof Error) this.refused(instance, name, answer.message);
-      else if (contact.refusals.size > 0) contact.refusals.delete(name);
+      else if (instanceLink.refusals.size > 0) instanceLink.refusals.delete(name);
       onAnswer?.(answer);
     });
   }
 
   /** Logs an error reply once. Otherwise a wrong password would look like a dead server. */
   private refused(instance: Instance, command: string, error: string): void {
-    const { contact, kind } = instance;
+    const { instanceLink, kind } = instance;
     const [code = ''] = error.split(' ', 1);
     // Reconnect and authenticate again: the server may accept the password by then.
-    if (code === 'NOAUTH') this.disconnect(contact);
-    if (PASSING.test(code) || contact.refusals.get(command) === code) return;
-    contact.refusals.set(command, code);
+    if (code === 'NOAUTH') this.disconnect(instanceLink);
+    if (TRANSIENT.test(code) || instanceLink.refusals.get(command) === code) return;
+    instanceLink.refusals.set(command, code);
     const names =
       kind === 'sentinel' ? 'sentinel-user and sentinel-pass' : 'auth-user and auth-pass';
     const hint = /^(NOAUTH|WRONGPASS|NOPERM)/.test(code)
@@ -204,7 +205,7 @@ export class Links {
   }
 }
 
-function close(contact: InstanceLink, purpose: Purpose): void {
-  contact[purpose]?.connection.close();
-  contact[purpose] = undefined;
+function close(instanceLink: InstanceLink, purpose: Purpose): void {
+  instanceLink[purpose]?.connection.close();
+  instanceLink[purpose] = undefined;
 }

@@ -48,8 +48,8 @@ export class Members {
     return group.servers.find((server) => this.view.addresses.areSame(server.address, address));
   }
 
-  addReplica(group: Group, address: Address, contact?: InstanceLink): DataServer {
-    const replica = new DataServer('slave', group, address, this.view.nowMs, contact);
+  addReplica(group: Group, address: Address, instanceLink?: InstanceLink): DataServer {
+    const replica = new DataServer('slave', group, address, this.view.nowMs, instanceLink);
     group.replicas.push(replica);
     return replica;
   }
@@ -59,7 +59,7 @@ export class Members {
     const twin = this.allPeers().find(
       (other) => other.runId === id && addresses.areSame(other.address, address),
     );
-    const peer = new Peer(group, address, twin?.contact ?? new InstanceLink(nowMs));
+    const peer = new Peer(group, address, twin?.instanceLink ?? new InstanceLink(nowMs));
     peer.runId = id;
     group.peers.push(peer);
     return peer;
@@ -70,11 +70,11 @@ export class Members {
   }
 
   drop(instance: Instance): void {
-    const { contact, group } = instance;
+    const { instanceLink, group } = instance;
     instance.isDropped = true;
     group.replicas = group.replicas.filter((other) => other !== instance);
     group.peers = group.peers.filter((other) => other !== instance);
-    if (--contact.users === 0) this.links.disconnect(contact);
+    if (--instanceLink.users === 0) this.links.disconnect(instanceLink);
   }
 
   /**
@@ -93,12 +93,12 @@ export class Members {
         group,
         successor?.address ?? address,
         view.nowMs,
-        successor?.contact,
+        successor?.instanceLink,
       ),
     );
     for (const server of servers) {
       if (server !== successor)
-        view.event('notice', '+slave', this.addReplica(group, server.address, server.contact));
+        view.event('notice', '+slave', this.addReplica(group, server.address, server.instanceLink));
       this.drop(server);
     }
     view.save();

@@ -10,7 +10,7 @@
  * within `master-reboot-down-after-period` of a restart (`isUnfit`). SDOWN does not change during
  * TILT.
  *
- * `judge` is Redis's `sentinelCheckSubjectivelyDown`, and `answered` is
+ * `checkSdown` is Redis's `sentinelCheckSubjectivelyDown`, and `answered` is
  * `sentinelPingReplyCallback`. Differences from Redis 7.2:
  * - Timeouts use the monotonic clock (see tilt.ts).
  * - New credentials restart the timer of an instance that rejected the old ones
@@ -38,27 +38,27 @@ export class Pings {
   /** Called on each tick. */
   check(instance: Instance): void {
     const { links, view } = this;
-    const { contact, group } = instance;
+    const { instanceLink, group } = instance;
     const periodMs = Math.min(
       view.periods['ping-period'],
       group.options['down-after-milliseconds'],
     );
-    const pauseMs = contact.pingedMs > contact.answeredMs ? periodMs / 2 : periodMs;
-    if (view.nowMs - contact.pingedMs > pauseMs && links.hasRoom(instance)) {
-      contact.pingedMs = view.nowMs;
-      contact.waitingSinceMs ||= view.nowMs;
+    const pauseMs = instanceLink.pingedMs > instanceLink.answeredMs ? periodMs / 2 : periodMs;
+    if (view.nowMs - instanceLink.pingedMs > pauseMs && links.canSend(instance)) {
+      instanceLink.pingedMs = view.nowMs;
+      instanceLink.waitingSinceMs ||= view.nowMs;
       links.send(instance, ['PING'], (answer) => this.answered(instance, answer));
     }
-    if (!view.tilt.isOn) this.judge(instance);
+    if (!view.tilt.isOn) this.checkSdown(instance);
   }
 
   private answered(instance: Instance, answer: Answer): void {
-    const { contact } = instance;
+    const { instanceLink } = instance;
     const error = answer instanceof Error ? answer.message : '';
-    contact.answeredMs = this.view.nowMs;
+    instanceLink.answeredMs = this.view.nowMs;
     if (answer === 'PONG' || WAITING.test(error)) {
-      contact.wellMs = this.view.nowMs;
-      contact.waitingSinceMs = 0;
+      instanceLink.validReplyMs = this.view.nowMs;
+      instanceLink.waitingSinceMs = 0;
     }
     if (!(instance instanceof DataServer)) return;
     if (answer === 'PONG') {
@@ -70,7 +70,7 @@ export class Pings {
     }
   }
 
-  private judge(instance: Instance): void {
+  private checkSdown(instance: Instance): void {
     const { view } = this;
     const { group } = instance;
     const isMaster = instance === group.master;
@@ -78,10 +78,11 @@ export class Pings {
     if (isSdown !== instance.isSdown) {
       instance.isSdown = isSdown;
       instance.isGone = false;
-      if (isSdown) instance.downMs = view.nowMs;
+      if (isSdown) instance.sdownSinceMs = view.nowMs;
       view.event('warning', isSdown ? '+sdown' : '-sdown', instance);
     }
-    if (!isSdown || isMaster || instance.isGone || view.nowMs - instance.downMs < GONE_MS) return;
+    if (!isSdown || isMaster || instance.isGone || view.nowMs - instance.sdownSinceMs < GONE_MS)
+      return;
     instance.isGone = true;
     view.event(
       'warning',
@@ -91,8 +92,10 @@ export class Pings {
     );
   }
 
-  private isSilent({ contact, group }: Instance): boolean {
-    const sinceMs = contact.waitingSinceMs || (contact.commands === undefined ? contact.wellMs : 0);
+  private isSilent({ instanceLink, group }: Instance): boolean {
+    const sinceMs =
+      instanceLink.waitingSinceMs ||
+      (instanceLink.commands === undefined ? instanceLink.validReplyMs : 0);
     return sinceMs !== 0 && this.view.nowMs - sinceMs > group.options['down-after-milliseconds'];
   }
 

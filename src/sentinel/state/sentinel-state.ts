@@ -77,7 +77,7 @@ export class SentinelState {
   /** Closes all links. */
   stop(): void {
     for (const { peers, servers } of this.view.groups.values()) {
-      for (const { contact } of [...servers, ...peers]) this.links.disconnect(contact);
+      for (const { instanceLink } of [...servers, ...peers]) this.links.disconnect(instanceLink);
     }
   }
 

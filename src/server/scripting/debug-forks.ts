@@ -126,7 +126,7 @@ class DebugFork implements BlockReason {
       lfuDecayMinutes: values['lfu-decay-time'],
       // An EVAL script cannot call functions, so no libraries are copied.
       functions: [],
-      notes: [],
+      auxFields: [],
     });
     const sink = new KeyspaceSink({
       keyspace: this.server.keyspace,

@@ -80,9 +80,9 @@ describe('nodes', () => {
     cut(group, a, group.machines);
     group.runUntil(() => ra.view.myself.isMaster, 5 * TIMEOUT_MS);
     // Old reports of others can make the one that is cut off think so.
-    a.state['failures'].fail(a.view.nodes.get(ra.id)!);
+    a.state['failures'].markFail(a.view.nodes.get(ra.id)!);
     a.receive(pongOf(ra), inbound);
-    a.state['failures'].answered(a.view.myself.master!);
+    a.state['failures'].clearFailureIfNeeded(a.view.myself.master!);
     expect(a.view.myself.master!.isWorking).toBe(true);
     cut(group, a, group.machines, false);
     agree();

@@ -139,7 +139,7 @@ describe('an RDB file', () => {
     const notes: string[] = [];
     const functions: string[] = [];
     const options = {
-      onNote: (name: string, value: string) => void notes.push(`${name}=${value}`),
+      onAux: (name: string, value: string) => void notes.push(`${name}=${value}`),
       onFunctions(code: Buffer) {
         functions.push(code.toString());
         return undefined;

@@ -117,7 +117,7 @@ it.each(WRITTEN)('%s is written in version %i', (lines, version, part) => {
   readRdb(loaded, bytes);
   const keyspaces = [made(lines), loaded, made(`${lines}; DEL k`)];
   expect(
-    keyspaces.map((one) => new StreamedRdb(one, { notes: [], functions: [] }).version),
+    keyspaces.map((one) => new StreamedRdb(one, { auxFields: [], functions: [] }).version),
   ).toEqual([version, version, 9]);
 });
 

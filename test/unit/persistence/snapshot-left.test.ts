@@ -49,7 +49,7 @@ function setup() {
   const sink = new Sink();
   const snapshot = new Snapshot({
     keyspace,
-    format: new RdbFormat({ notes: [], functions: [] }),
+    format: new RdbFormat({ auxFields: [], functions: [] }),
     sink,
     compression: false,
     entriesPerLook: 1,

@@ -19,7 +19,7 @@ function streamed(rig: HandlerRig, settings: Partial<RdbFormatSettings> = {}) {
     write: (out: ChunkWriter) => void chunks.push(out.take()),
     end: (header: Uint8Array) => expect(header).toHaveLength(0),
   };
-  const format = new StreamedRdb(keyspace, { notes: [], functions: [], ...settings });
+  const format = new StreamedRdb(keyspace, { auxFields: [], functions: [], ...settings });
   const options = { keyspace, format, sink, compression: false, micros: () => 0 };
   const snapshot = new Snapshot(options);
   while (snapshot.step(0) !== 'done');

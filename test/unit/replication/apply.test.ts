@@ -177,7 +177,7 @@ test('a command that fails is told of, and those behind it run', async () => {
 test('a stream that begins in a database which is missing here changes no other', async () => {
   const { applier } = rig.server.replication;
   applier.leave();
-  applier.keepPlace(99);
+  applier.keepPosition(99);
   master = FakeMaster.resume(rig);
   await send('PING');
   expect(applier.position?.db).toBe(99);

@@ -1,7 +1,7 @@
 /** A replica's link to its master: its states, and what comes of each failure. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/persistence/disk.js';
-import type { HistoryPlace } from '../../../src/replication/replica/handshake.js';
+import type { PsyncPosition } from '../../../src/replication/replica/handshake.js';
 import { type CommandStream, MasterLink } from '../../../src/replication/replica/link.js';
 import type { TakeoverEnd } from '../../../src/replication/replica/receive-load.js';
 import type { StreamedSnapshot } from '../../../src/replication/replica/receive-stream.js';
@@ -50,7 +50,7 @@ let commands: FakeCommands;
 let master: FakeMaster;
 let loaded: string;
 let outcome: TakeoverEnd;
-let position: HistoryPlace | undefined;
+let position: PsyncPosition | undefined;
 let lines: string[];
 let link: MasterLink;
 

@@ -95,7 +95,7 @@ test('so does one whose data had to go, and whose master sent none that could be
   master.hangUp();
   await rig.settle();
   expect(await ask('GET a')).toBe('$1 1');
-  rig.server.replication.applier.forgetPlace();
+  rig.server.replication.applier.forgetPosition();
   expect(await ask('GET a')).toBe('$1 1');
   for (const db of rig.server.keyspace.databases) db.clear();
   expect(await ask('GET a')).toMatch(/^-LOADING This replica has no data yet/);

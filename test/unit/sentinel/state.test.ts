@@ -109,7 +109,7 @@ test('a new password is used at once, and the lockout before it does not count a
   const rig = watching();
   rig.requiredPassword = 'rotated';
   rig.pass(100);
-  while (!rig.group.master.contact.isLockedOut) rig.pass(100);
+  while (!rig.group.master.instanceLink.isLockedOut) rig.pass(100);
   rig.pass(4900);
   rig.state.admin.set(rig.group, ['auth-pass', 'rotated']);
   rig.pass(100);

@@ -103,7 +103,7 @@ export class AppendOnlyFile implements PropagationSink {
   isFed = false;
   private wasFailing = false;
   /** Whether `resume` has failed and must be retried, and the monotonic time of that attempt. */
-  private isOwed = false;
+  private needsResume = false;
   private triedMs = DOUBLE_FIELD;
   /** The manifest replacement in progress, if any. */
   private storing: Storing | undefined = undefined;
@@ -131,7 +131,7 @@ export class AppendOnlyFile implements PropagationSink {
   private followConfig(config: Config): void {
     const apply = () => {
       const { values } = config;
-      this.writer.spares = values['no-appendfsync-on-rewrite'];
+      this.writer.skipsFsyncOnRewrite = values['no-appendfsync-on-rewrite'];
       this.writer.stampsTime = values['aof-timestamp-enabled'];
       if (this.writer.policy !== values.appendfsync) this.writer.policy = values.appendfsync;
       return undefined;
@@ -196,7 +196,7 @@ export class AppendOnlyFile implements PropagationSink {
    */
   flush(): number {
     if (this.isDoomed) return this.writtenSequence;
-    this.notePlace();
+    this.recordPosition();
     const isWritten = this.writer.flush();
     if (this.writer.isFailing !== this.wasFailing) this.tellHealth();
     if (this.isDoomed || !(isWritten || this.writer.isFailing)) return this.writtenSequence;
@@ -205,15 +205,16 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   /** Records the replication position, so that a restart can do a partial resync. */
-  private notePlace(): void {
-    const place = this.parts.position();
-    if (place !== undefined) this.writer.notePlace(place);
+  private recordPosition(): void {
+    const position = this.parts.position();
+    if (position !== undefined) this.writer.recordPosition(position);
   }
 
   /** Called on each cron run, and once a second with `isSecond`. */
   cron(isSecond: boolean): void {
     const { writer } = this;
-    if (this.isOwed && this.parts.clock.monotonicNow() - this.triedMs > RETRY_MS) this.resume();
+    if (this.needsResume && this.parts.clock.monotonicNow() - this.triedMs > RETRY_MS)
+      this.resume();
     if (this.state === 'off' || this.isDoomed) return;
     if (writer.isPostponed || isSecond) {
       this.flush();
@@ -227,7 +228,7 @@ export class AppendOnlyFile implements PropagationSink {
     if (!this.writer.isOpen || this.isDoomed) return;
     this.parts.log.notice('Calling fsync() on the AOF file.');
     this.parts.propagation.propagatePending();
-    this.notePlace();
+    this.recordPosition();
     this.writer.close();
     this.writtenSequence = this.parts.propagation.sequence;
   }
@@ -324,7 +325,7 @@ export class AppendOnlyFile implements PropagationSink {
 
   /** Stops appending until `resume` or `begin`, although `appendonly` is still set. */
   suspend(): void {
-    this.isOwed = false;
+    this.needsResume = false;
     if (this.state !== 'off') this.switchOff();
   }
 
@@ -333,10 +334,10 @@ export class AppendOnlyFile implements PropagationSink {
    * retries on failure.
    */
   resume(): void {
-    this.isOwed = false;
+    this.needsResume = false;
     if (!this.parts.config.values.appendonly || this.state !== 'off') return;
     this.triedMs = this.parts.clock.monotonicNow();
-    this.isOwed = !this.switchOn();
+    this.needsResume = !this.switchOn();
   }
 
   /**
@@ -433,7 +434,7 @@ export class AppendOnlyFile implements PropagationSink {
   private beginTempIncr(): boolean {
     const name = tempIncrName(this.store.filename);
     try {
-      this.moveOn(name, this.openFile(name, 'fresh'));
+      this.switchIncr(name, this.openFile(name, 'fresh'));
     } catch (error) {
       this.logError(error);
       return false;
@@ -462,7 +463,7 @@ export class AppendOnlyFile implements PropagationSink {
         return;
       }
       try {
-        this.moveOn(name, fd);
+        this.switchIncr(name, fd);
         this.manifest = manifest;
       } catch (error) {
         this.logError(error);
@@ -484,7 +485,7 @@ export class AppendOnlyFile implements PropagationSink {
   }
 
   /** Switches appending to this file. @throws AofError on failure, after closing `fd` */
-  private moveOn(name: string, fd: number): void {
+  private switchIncr(name: string, fd: number): void {
     const { files, log } = this.parts;
     try {
       this.writeAll();

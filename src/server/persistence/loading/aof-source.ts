@@ -103,8 +103,8 @@ export class AofSource implements LoadSource {
   }
 
   /** The replication ID and offset recorded at the end of the AOF, if any. */
-  get place(): StreamPosition | undefined {
-    return this.load.place;
+  get position(): StreamPosition | undefined {
+    return this.load.position;
   }
 
   get result(): LoadResult | undefined {

@@ -100,12 +100,12 @@ export class DataLoader implements LoadingApi {
   }
 
   private tellLeftOut(rdbMs: number, { changedMs: aofMs, manifest }: AofOnDisk): void {
-    const { config, log: aof } = this.parts.rdb;
+    const { config, log } = this.parts.rdb;
     const { appenddirname, appendfilename, appendonly, dbfilename: rdbFile } = config.values;
     if (appendonly && manifest.isEmpty) return;
     const found = manifest.isEmpty ? appendfilename : appenddirname;
     const text = leftOutText(appendonly, { rdbFile, aof: found, rdbMs, aofMs });
-    if (text !== undefined) aof.warning(text);
+    if (text !== undefined) log.warning(text);
   }
 
   reloadRdb(replaces: boolean, mayWait: boolean): boolean | Promise<boolean> {
@@ -150,7 +150,7 @@ export class DataLoader implements LoadingApi {
     const outcome = await loading.run(source);
     if (outcome === undefined || outcome.kind === 'failed') return outcome;
     this.parts.countChanges(source.changes);
-    if (source.place !== undefined) this.parts.history().isAt(source.place);
+    if (source.position !== undefined) this.parts.history().isAt(source.position);
     const seconds = (rdb.clock.micros() - began) / 1e6;
     rdb.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
     return this.openAof(onDisk.manifest, source.totalBytes, source.baseBytes) ?? outcome;

@@ -84,7 +84,7 @@ export class RdbIntake {
       checksSum: values.rdbchecksum && !parts.skipsChecksums(),
       isDeep: values['sanitize-dump-payload'] === 'yes',
       countsUses: isLfuPolicy(values['maxmemory-policy']),
-      onNote: (name, value) => this.note(name, value),
+      onAux: (name, value) => this.handleAux(name, value),
       onEmpty: (key) => this.skipped(key),
       onExpired: options.history && ((db, key) => this.tellExpired(db, key)),
       onLeftOut: (what) =>
@@ -108,7 +108,7 @@ export class RdbIntake {
       `Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}${skipped}.`,
     );
     this.parts.moduleKeep.add(this.moduleData);
-    this.tellPlace();
+    this.reportPosition();
   }
 
   private unread(key: Uint8Array, type: string): void {
@@ -130,17 +130,17 @@ export class RdbIntake {
     );
   }
 
-  private tellPlace(): void {
+  private reportPosition(): void {
     if (this.position.id !== '') this.options.history?.isAt(this.position);
   }
 
   /** AUX fields precede the keys, so the replication position is already known here. */
   private tellExpired(db: number, key: Buffer): void {
-    this.tellPlace();
+    this.reportPosition();
     this.options.history?.lacks(db, key);
   }
 
-  private note(name: string, value: string): void {
+  private handleAux(name: string, value: string): void {
     const { clock, log } = this.parts;
     const number = Number.parseInt(value, 10) || 0;
     if (name.startsWith('%')) log.notice(`RDB '${name}': ${value}`);
@@ -161,7 +161,7 @@ export class RdbIntake {
       this.position = { ...this.position, offset: number };
     } else if (name === 'repl-stream-db') {
       this.position = { ...this.position, db: number };
-    } else if (!QUIET_NOTES.has(name)) {
+    } else if (!QUIET_AUX_FIELDS.has(name)) {
       log.debug(`Unrecognized RDB AUX field: '${name}'`);
     }
   }
@@ -172,7 +172,7 @@ export class RdbIntake {
   }
 }
 
-const QUIET_NOTES = new Set(['lua', 'redis-bits']);
+const QUIET_AUX_FIELDS = new Set(['lua', 'redis-bits']);
 
 /** A fault's offset, key and reason, on one line. */
 export function describeFault({ isTornStream, key, offset, reason }: RdbFault): string {

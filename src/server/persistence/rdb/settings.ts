@@ -66,12 +66,12 @@ function settingsOf(
       ? values['aof-rewrite-incremental-fsync']
       : values['rdb-save-incremental-fsync'],
     delayUs: values['rdb-key-save-delay'],
-    notes: [
+    auxFields: [
       ['redis-ver', REDIS_VERSION],
       ['redis-bits', '64'],
       ['ctime', String(Math.floor(clock.now() / 1000))],
       ['used-mem', String(usedBytes())],
-      ...(isAofBase ? [] : positionNotes(parts.position())),
+      ...(isAofBase ? [] : positionAuxFields(parts.position())),
       ['aof-base', isAofBase ? '1' : '0'],
     ],
   };
@@ -97,7 +97,7 @@ export function streamedRdb(
   return new StreamedRdb({ databases: [] }, { ...settings, functions, moduleData: [] });
 }
 
-function positionNotes(position: StreamPosition | undefined): [string, string][] {
+function positionAuxFields(position: StreamPosition | undefined): [string, string][] {
   if (position === undefined) return [];
   return [
     ['repl-stream-db', String(position.db)],

@@ -47,12 +47,12 @@ export const stateBugs: Readonly<Record<string, Bug<Machine>>> = {
 
   /** A master that is cut off serves on. */
   servesAlone({ state }) {
-    state['health']['holdsForMost'] = () => true;
+    state['health']['holdsForMajority'] = () => true;
   },
 
   /** A master that has stood still trusts what it knew. */
   trustsAfterSleep({ state }) {
-    state['health'].distrust = () => {};
+    state['health'].awaitMajority = () => {};
   },
 
   /** Equal epochs stay equal. */
@@ -68,9 +68,9 @@ export const stateBugs: Readonly<Record<string, Bug<Machine>>> = {
   /** An UPDATE is answered by an UPDATE. */
   echoesUpdates({ state }) {
     const receiver = state['receiver'];
-    const heard = receiver['heard'];
-    receiver['heard'] = (sender, { header }, link) =>
-      heard.call(receiver, sender, { type: 'mfstart', header }, link);
+    const applyHeader = receiver['applyHeader'];
+    receiver['applyHeader'] = (sender, { header }, link) =>
+      applyHeader.call(receiver, sender, { type: 'mfstart', header }, link);
   },
 
   /** An election that fails is the last. */

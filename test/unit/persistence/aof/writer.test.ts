@@ -173,7 +173,7 @@ describe('appendfsync everysec', () => {
   });
 
   test('does not sync while a worker writes, if no-appendfsync-on-rewrite says so', () => {
-    writer.spares = true;
+    writer.skipsFsyncOnRewrite = true;
     saving = true;
     set();
     seconds++;

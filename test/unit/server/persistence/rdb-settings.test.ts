@@ -16,8 +16,8 @@ const parts = {
 };
 
 function replicationNotes(isAofBase: boolean, at?: typeof position) {
-  const { notes } = rdbSettings({ ...parts, position: () => at }, isAofBase);
-  return Object.fromEntries(notes.filter(([name]) => name.startsWith('repl-')));
+  const { auxFields } = rdbSettings({ ...parts, position: () => at }, isAofBase);
+  return Object.fromEntries(auxFields.filter(([name]) => name.startsWith('repl-')));
 }
 
 test('A file says where its data are in the history that replicas share', () => {
