@@ -1,11 +1,9 @@
 /**
- * Whole folders between respd and a real redis-server, in both directions: dump.rdb, and the
- * append-only folder with and without RDB data in it. What one has left the other starts with, and
- * the check tools of both have nothing to say against it. The other writes all of it anew, and the
- * first one reads that.
- *
- * DEBUG DIGEST of a Redis before 7.2 has scores with other digits; then only the first one's are
- * compared, before and after.
+ * Exchanges data directories between respd and redis-server in both directions: dump.rdb, and the
+ * AOF with and without an RDB preamble. Each server loads the other's files, and the check tools of
+ * both accept them. The second server then rewrites the files, and the first loads the result.
+ * Before 7.2, Redis formats scores differently in DEBUG DIGEST. With such a version only the first
+ * server's digests, before and after, are compared.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
@@ -28,7 +26,7 @@ const DEBUG = ['--enable-debug-command', 'yes', '--save', ''];
 const SAME_DIGEST = !/^7\.0\./.test(redisVersion() ?? '');
 const AOF = ['--appendonly', 'yes', ...DEBUG];
 
-describeWithRedis('folders between respd and redis-server', () => {
+describeWithRedis('data directories shared by respd and redis-server', () => {
   const opened = new Opened();
 
   async function fill(client: RespClient): Promise<void> {
@@ -37,28 +35,31 @@ describeWithRedis('folders between respd and redis-server', () => {
     }
   }
 
-  it.each(SIDES)('dump.rdb of SAVE and BGSAVE, %s', async (_, from, to) => {
-    const dir = opened.folder();
-    const [client, server] = await opened.process(from(dir, ...DEBUG));
-    await fill(client);
-    const digest = await ask(client, 'DEBUG DIGEST');
-    const path = join(dir, 'dump.rdb');
-    for (const save of ['SAVE', 'BGSAVE']) {
-      rmSync(path, { force: true });
-      await ask(client, save);
-      if (save === 'BGSAVE') await server.logs(/Background saving terminated with success/);
-      checkRdb(path);
-      const [there, other] = await opened.process(to(opened.folder(), '--dir', dir, ...DEBUG));
-      if (SAME_DIGEST) expect(await ask(there, 'DEBUG DIGEST')).toBe(digest);
-      expect(await ask(there, 'SAVE')).toBe('+OK');
-      await other.kill();
-      const [back, again] = await opened.process(from(opened.folder(), '--dir', dir, ...DEBUG));
-      expect(await ask(back, 'DEBUG DIGEST')).toBe(digest);
-      await again.kill();
-    }
-  });
+  it.each(SIDES)(
+    'the RDB file from SAVE and BGSAVE survives a round trip, %s',
+    async (_, from, to) => {
+      const dir = opened.folder();
+      const [client, server] = await opened.process(from(dir, ...DEBUG));
+      await fill(client);
+      const digest = await ask(client, 'DEBUG DIGEST');
+      const path = join(dir, 'dump.rdb');
+      for (const save of ['SAVE', 'BGSAVE']) {
+        rmSync(path, { force: true });
+        await ask(client, save);
+        if (save === 'BGSAVE') await server.logs(/Background saving terminated with success/);
+        checkRdb(path);
+        const [there, other] = await opened.process(to(opened.folder(), '--dir', dir, ...DEBUG));
+        if (SAME_DIGEST) expect(await ask(there, 'DEBUG DIGEST')).toBe(digest);
+        expect(await ask(there, 'SAVE')).toBe('+OK');
+        await other.kill();
+        const [back, again] = await opened.process(from(opened.folder(), '--dir', dir, ...DEBUG));
+        expect(await ask(back, 'DEBUG DIGEST')).toBe(digest);
+        await again.kill();
+      }
+    },
+  );
 
-  it('a log that respd begins with a dump of Redis', async () => {
+  it('Redis loads an AOF that respd created from a Redis RDB file', async () => {
     const dir = opened.folder();
     const [client, redis] = await opened.process(ServerProcess.redis(dir, ...DEBUG));
     await fill(client);
@@ -80,38 +81,41 @@ describeWithRedis('folders between respd and redis-server', () => {
     SIDES.flatMap(([name, ...sides]) =>
       ['yes', 'no'].map((preamble) => [name, preamble, ...sides] as const),
     ),
-  )('the append-only folder, %s, with aof-use-rdb-preamble %s', async (_, preamble, from, to) => {
-    const dir = opened.folder();
-    const args = ['--aof-use-rdb-preamble', preamble, ...AOF];
-    const [client, server] = await opened.process(from(dir, ...args));
-    await fill(client);
-    const before = await ask(client, 'DEBUG DIGEST');
-    await ask(client, 'BGREWRITEAOF');
-    await server.logs(/Background AOF rewrite finished successfully/);
-    expect(await ask(client, 'INFO persistence')).toContain('aof_last_bgrewrite_status:ok');
-    expect(await ask(client, 'DEBUG DIGEST')).toBe(before);
-    const manifest = join(dir, 'appendonlydir', 'appendonly.aof.manifest');
-    const base = `appendonly.aof.2.base.${preamble === 'yes' ? 'rdb' : 'aof'}`;
-    expect(readFileSync(manifest, 'utf8')).toMatch(`file ${base} seq 2 type b\n`);
-    await more(client);
-    const digest = await ask(client, 'DEBUG DIGEST');
-    // Redis itself may lose what it has not written when it is killed while the disk lags.
-    await server.kill('SIGTERM');
-    checkAof(manifest);
-    const [there, other] = await opened.process(to(dir, ...args));
-    if (SAME_DIGEST) expect(await ask(there, 'DEBUG DIGEST')).toBe(digest);
-    await ask(there, 'BGREWRITEAOF');
-    await other.logs(/Background AOF rewrite finished successfully/);
-    await ask(there, 'SET goes on');
-    await ask(there, 'DEL goes');
-    await other.kill('SIGTERM');
-    checkAof(manifest);
-    const [back] = await opened.process(from(dir, ...args));
-    expect(await ask(back, 'DEBUG DIGEST')).toBe(digest);
-  });
+  )(
+    'the AOF survives a round trip, %s, with aof-use-rdb-preamble %s',
+    async (_, preamble, from, to) => {
+      const dir = opened.folder();
+      const args = ['--aof-use-rdb-preamble', preamble, ...AOF];
+      const [client, server] = await opened.process(from(dir, ...args));
+      await fill(client);
+      const before = await ask(client, 'DEBUG DIGEST');
+      await ask(client, 'BGREWRITEAOF');
+      await server.logs(/Background AOF rewrite finished successfully/);
+      expect(await ask(client, 'INFO persistence')).toContain('aof_last_bgrewrite_status:ok');
+      expect(await ask(client, 'DEBUG DIGEST')).toBe(before);
+      const manifest = join(dir, 'appendonlydir', 'appendonly.aof.manifest');
+      const base = `appendonly.aof.2.base.${preamble === 'yes' ? 'rdb' : 'aof'}`;
+      expect(readFileSync(manifest, 'utf8')).toMatch(`file ${base} seq 2 type b\n`);
+      await more(client);
+      const digest = await ask(client, 'DEBUG DIGEST');
+      // On SIGKILL with a slow disk, Redis can lose writes that it has not flushed.
+      await server.kill('SIGTERM');
+      checkAof(manifest);
+      const [there, other] = await opened.process(to(dir, ...args));
+      if (SAME_DIGEST) expect(await ask(there, 'DEBUG DIGEST')).toBe(digest);
+      await ask(there, 'BGREWRITEAOF');
+      await other.logs(/Background AOF rewrite finished successfully/);
+      await ask(there, 'SET goes on');
+      await ask(there, 'DEL goes');
+      await other.kill('SIGTERM');
+      checkAof(manifest);
+      const [back] = await opened.process(from(dir, ...args));
+      expect(await ask(back, 'DEBUG DIGEST')).toBe(digest);
+    },
+  );
 });
 
-/** Writes that leave something behind in an incr file: transactions, several databases, removals. */
+/** Fills the incr file with transactions, writes to several databases and deletions. */
 async function more(client: RespClient): Promise<void> {
   for (const request of [
     'MULTI',
@@ -136,7 +140,7 @@ async function more(client: RespClient): Promise<void> {
   }
 }
 
-/** Has both programs check a file. @throws one of them ends with another code than 0 */
+/** Runs both check tools on a file. @throws if either exits with a nonzero code */
 function checkRdb(path: string): void {
   expect(execFileSync(findProgram('redis-check-rdb')!, [path], UTF8)).toContain('RDB looks OK!');
   expect(execFileSync(process.execPath, [distFile('check-rdb.js'), path], UTF8)).toContain(

@@ -1,15 +1,14 @@
 /**
- * Queues of the package bullmq on respd: what it does, it does by some fifty Lua scripts that call each
- * other's parts, pack their arguments with cmsgpack and keep jobs in hashes, lists, sorted sets and
- * streams. The same on a real redis-server tells a change of bullmq from a fault of respd.
- *
- * Each test waits for what a queue says of its jobs, and for no time to pass.
+ * BullMQ on respd. BullMQ runs some fifty Lua scripts that share code, pack their arguments with
+ * cmsgpack and store jobs in hashes, lists, sorted sets and streams. The same tests run on
+ * redis-server, to distinguish a change in BullMQ from a bug in respd.
+ * The tests wait for queue events, never for a fixed time.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createServer } from '../../src/index.js';
 import { describeWithRedis, startRealRedis } from '../support/real-redis.js';
 
-// The native part of what bullmq packs its messages with is not installed.
+// The native addon of msgpackr, which BullMQ uses, is not installed.
 process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED = 'true';
 
 type Bullmq = typeof import('bullmq');
@@ -53,13 +52,13 @@ function queueTests(start: () => Promise<Target>): void {
 
   function work(processor: Processor, options: WorkerOptions = {}) {
     const worker = new bullmq.Worker(queue.name, processor, { connection, ...options });
-    // Errors of connections that are closed while they wait.
+    // Ignore errors from connections that are closed while blocked.
     worker.on('error', () => {});
     opened.push(worker);
     return worker;
   }
 
-  /** Resolves when so many jobs were done. */
+  /** Resolves when `count` jobs have completed. */
   function done(worker: ReturnType<typeof work>, count: number): Promise<Job[]> {
     const jobs: Job[] = [];
     return new Promise((resolve) => {
@@ -70,7 +69,7 @@ function queueTests(start: () => Promise<Target>): void {
     });
   }
 
-  it('does a job, and gives its result back', async () => {
+  it('runs a job and returns its result', async () => {
     const job = await queue.add('sum', { a: 1, b: 2, text: 'é\0"' });
     expect(await job.getState()).toBe('waiting');
     work(async ({ data }) => ({ sum: data.a + data.b, text: data.text }));
@@ -84,7 +83,7 @@ function queueTests(start: () => Promise<Target>): void {
     });
   });
 
-  it('does jobs in order, those with priority first', async () => {
+  it('runs jobs without a priority first, then the others in priority order', async () => {
     await queue.addBulk([
       { name: 'c', data: {}, opts: { priority: 2 } },
       { name: 'd', data: {}, opts: { priority: 3 } },
@@ -96,7 +95,7 @@ function queueTests(start: () => Promise<Target>): void {
     expect(names).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  it('does a delayed job not before its time', async () => {
+  it('does not run a delayed job early', async () => {
     const job = await queue.add('later', {}, { delay: 150 });
     expect(await job.getState()).toBe('delayed');
     const worker = work(async () => 'done');
@@ -105,7 +104,7 @@ function queueTests(start: () => Promise<Target>): void {
     expect(await job.getState()).toBe('completed');
   });
 
-  it('repeats a job as often as it is told to', async () => {
+  it('repeats a scheduled job up to its limit', async () => {
     const numbers: unknown[] = [];
     const worker = work(async (job) => {
       numbers.push(job.repeatJobKey);
@@ -118,7 +117,7 @@ function queueTests(start: () => Promise<Target>): void {
     expect(await queue.getJobSchedulersCount()).toBe(0);
   });
 
-  it('tries a job that fails again, and keeps it with its reason', async () => {
+  it('retries a failing job, then keeps it with the failure reason', async () => {
     let attempts = 0;
     work(async () => {
       throw new Error(`attempt ${++attempts}`);
@@ -133,7 +132,7 @@ function queueTests(start: () => Promise<Target>): void {
     ]);
   });
 
-  it('does a failed job when it is retried', async () => {
+  it('completes a failed job after a manual retry', async () => {
     let isBroken = true;
     work(async () => {
       if (isBroken) throw new Error('broken');
@@ -160,7 +159,7 @@ function queueTests(start: () => Promise<Target>): void {
     expect(await job.waitUntilFinished(events)).toBe('done');
   });
 
-  it('does a parent when all its children are done', async () => {
+  it('runs a parent job after all its children have completed', async () => {
     const flow = new bullmq.FlowProducer({ connection });
     opened.push(flow);
     const child = (n: number) => ({ name: 'child', queueName: queue.name, data: { n } });
@@ -177,7 +176,7 @@ function queueTests(start: () => Promise<Target>): void {
     expect(await job.waitUntilFinished(events)).toBe(60);
   });
 
-  it('does many jobs at once, within a limit of jobs per time', async () => {
+  it('completes every job with concurrency and a rate limiter', async () => {
     const worker = work(async (job) => job.data.n, {
       concurrency: 10,
       limiter: { max: 50, duration: 100 },
@@ -188,7 +187,7 @@ function queueTests(start: () => Promise<Target>): void {
     expect(new Set(jobs.map(({ returnvalue }) => returnvalue)).size).toBe(120);
   });
 
-  it('keeps only as many finished jobs as it is told to', async () => {
+  it('keeps only the last removeOnComplete completed jobs', async () => {
     const worker = work(async () => undefined);
     const all = done(worker, 10);
     const opts = { removeOnComplete: 3 };
@@ -199,7 +198,7 @@ function queueTests(start: () => Promise<Target>): void {
     expect(await queue.getCompletedCount()).toBe(0);
   });
 
-  it('reports progress, and keeps what a job logs', async () => {
+  it('reports progress and stores job logs', async () => {
     work(async (job) => {
       await job.updateProgress(50);
       await job.log('half');
@@ -214,11 +213,11 @@ function queueTests(start: () => Promise<Target>): void {
   });
 }
 
-describe('queues of bullmq on respd', () => {
+describe('BullMQ on respd', () => {
   queueTests(() => createServer({ port: 0 }));
 });
 
-describeWithRedis('queues of bullmq on redis-server', () => {
+describeWithRedis('BullMQ on redis-server', () => {
   queueTests(async () => {
     const redis = await startRealRedis();
     return { port: redis.port, close: () => redis.stop() };

@@ -1,10 +1,10 @@
 /**
- * A data set with every type in every encoding, odd bytes and times to live, as commands that any
- * server from Redis 7.0 on understands.
+ * A dataset with every type in every encoding, binary strings and TTLs, as commands that Redis 7.0
+ * and later accept.
  */
 import type { Arg } from '../support/resp-client.js';
 
-/** Bytes that break what takes them for text. */
+/** Values that break code that is not binary-safe. */
 export const ODD = [
   '',
   '\0',
@@ -146,7 +146,7 @@ function deadlines(): Arg[][] {
   ];
 }
 
-/** Bytes that no compression makes shorter, the same ones every time. */
+/** Deterministic, incompressible bytes. */
 export function noise(length: number): Buffer {
   const bytes = Buffer.alloc(length);
   let state = length | 1;

@@ -1,4 +1,4 @@
-/** MIGRATE between respd and a real redis-server: there and back again, nothing is another. */
+/** MIGRATE from respd to redis-server and back leaves the data unchanged. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
@@ -34,7 +34,7 @@ describeWithRedis('MIGRATE between respd and redis-server', () => {
     return reply.items.map((item) => (item.kind === 'bulk' ? item.bytes : Buffer.alloc(0)));
   }
 
-  it('moves all keys there and back', async () => {
+  it('migrates all keys to Redis and back with the same digest', async () => {
     const digest = await ask(ours, 'DEBUG DIGEST');
     const names = await keys(ours);
     expect(names.length).toBeGreaterThan(30);

@@ -1,11 +1,11 @@
 /**
- * The way back: what respd has logged as commands, a real redis-server reads, also an older one. It gets
- * the parts of the log as one file, which is all that Redis 6.2 and older know.
+ * Older versions of redis-server can load an AOF that respd wrote as commands. The AOF's parts are
+ * concatenated, because Redis 6.2 and older only support a single file.
  *
- *     what was appended since the last rewrite    Redis 6.2 and later
- *     what was rewritten                          every Redis that has the types
+ *     commands appended since the last rewrite    Redis 6.2 and later
+ *     a rewritten AOF                             any Redis that has the types
  *
- * REDIS_SERVER chooses the server.
+ * REDIS_SERVER selects the server.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import { describeWithRedis, redisVersion, startRealRedis } from '../support/real
 import { ask, type RespClient } from '../support/resp-client.js';
 
 const LATER_MS = 4_000_000_000_123;
-/** Commands and options that came late, on types that are old. */
+/** Newer commands and options on old data types. */
 const WRITES = `
   SET a 1 NX GET PXAT ${LATER_MS}|SET b 1|SET b 2 XX GET|SET c 1 EXAT 4000000000|SET c 3 KEEPTTL
   INCRBYFLOAT a 1.5|EXPIRE b 100000 NX|PEXPIREAT b ${LATER_MS} GT|SET d 1|GETDEL d|GETEX b PERSIST|COPY a e
@@ -30,10 +30,10 @@ const STREAMS = `
   XTRIM x MAXLEN = 3|XGROUP CREATE x g 2-0 ENTRIESREAD 1|XREADGROUP GROUP g c NOACK COUNT 1 STREAMS x >
   XREADGROUP GROUP g d COUNT 1 STREAMS x >|XAUTOCLAIM x g e 0 0|XGROUP CREATE n g 0 MKSTREAM ENTRIESREAD 0
   XGROUP CREATE x h 0|XGROUP SETID x h 3-1 ENTRIESREAD 3`;
-/** How far a group is, without what only newer ones know. */
+/** A consumer group's progress, without the fields that only newer versions report. */
 const GROUP_FACTS = /pending \d+ last-delivered-id \S+/g;
 
-describeWithRedis('a log of commands that respd has written', () => {
+describeWithRedis('an AOF that respd wrote without an RDB preamble', () => {
   const opened = new Opened();
   const version = redisVersion() ?? '7.0';
   const hasStreams = isSince(version, '5.0');
@@ -52,7 +52,7 @@ describeWithRedis('a log of commands that respd has written', () => {
     return [client, dir];
   }
 
-  /** Starts the other server with this log. */
+  /** Starts redis-server with this AOF. */
   async function load(text: Buffer): Promise<RespClient> {
     const dir = opened.folder();
     writeFileSync(join(dir, 'appendonly.aof'), text);
@@ -77,12 +77,15 @@ describeWithRedis('a log of commands that respd has written', () => {
     expect(facts(await ask(there, 'XINFO GROUPS x'))).toEqual(groups);
   }
 
-  it.runIf(isSince(version, '6.2'))('brings the same data: what was appended', async () => {
-    const [client, dir] = await fill();
-    await expectSame(await load(logOf(dir)), client);
-  });
+  it.runIf(isSince(version, '6.2'))(
+    'loads in Redis with the same data before a rewrite',
+    async () => {
+      const [client, dir] = await fill();
+      await expectSame(await load(logOf(dir)), client);
+    },
+  );
 
-  it('brings the same data: what was rewritten', async () => {
+  it('loads in Redis with the same data after BGREWRITEAOF', async () => {
     const [client, dir] = await fill();
     await ask(client, 'BGREWRITEAOF');
     await infoSays(client, 'aof_rewrite_in_progress:0');
@@ -96,7 +99,7 @@ async function infoSays(client: RespClient, line: string): Promise<void> {
   }
 }
 
-/** The parts of a log, in their order. */
+/** Concatenates the AOF files in manifest order. */
 function logOf(dir: string): Buffer {
   const folder = join(dir, 'appendonlydir');
   const manifest = readFileSync(join(folder, 'appendonly.aof.manifest'), 'utf8');

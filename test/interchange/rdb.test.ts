@@ -1,6 +1,6 @@
 /**
- * RDB files and DUMP payloads between respd and a real redis-server, in both directions: what one
- * writes the other reads, and then holds the same.
+ * Exchanges RDB files and DUMP payloads between respd and redis-server in both directions, and
+ * compares the loaded data.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -47,7 +47,7 @@ describeWithRedis('RDB between respd and redis-server', () => {
     await redis?.stop();
   });
 
-  it('a file that Redis wrote gives the same keys here', async () => {
+  it('respd loads the same keys from an RDB file that Redis wrote', async () => {
     expect(await ask(client, 'SAVE')).toMatch(/OK/);
     const file = await readFile(join(redis.dir, 'dump.rdb'));
     const loaded = new HandlerRig(coreCommands);
@@ -58,7 +58,7 @@ describeWithRedis('RDB between respd and redis-server', () => {
   });
 
   it.each([undefined, 9, 10])(
-    'Redis loads a file of ours (version %s) without complaint',
+    'Redis loads the same data from an RDB file that respd wrote (version %s)',
     async (version) => {
       const dir = await mkdtemp(join(tmpdir(), 'respd-test-rdb-'));
       const path = join(dir, 'dump.rdb');
@@ -85,7 +85,7 @@ describeWithRedis('RDB between respd and redis-server', () => {
     },
   );
 
-  it('payloads of DUMP go both ways', async () => {
+  it('DUMP payloads can be restored in both directions', async () => {
     const db = rig.keyspace.databases[0]!;
     const context = new LoadContext(moduleLoaders);
     context.db = db;
@@ -121,7 +121,8 @@ describeWithRedis('RDB between respd and redis-server', () => {
 });
 
 function runHere(rig: HandlerRig, request: Arg[]): void {
-  // The rig runs all in the first database: another one takes its place, and later gives it back.
+  // The rig always uses database 0, so SELECT is emulated by swapping databases, and later swapping
+  // back.
   if (request[0] === 'SELECT') {
     rig.keyspace.swap(0, 9);
     return;
@@ -129,7 +130,7 @@ function runHere(rig: HandlerRig, request: Arg[]): void {
   rig.run(request.map((arg) => (arg instanceof Uint8Array ? arg : String(arg))));
 }
 
-/** Digests of all values, by key, whatever their database. */
+/** The digest of every value by key, across all databases. */
 function digests(rig: HandlerRig): string[] {
   const lines: string[] = [];
   for (const db of rig.keyspace.databases) {
@@ -141,7 +142,7 @@ function digests(rig: HandlerRig): string[] {
   return lines.sort();
 }
 
-/** An answer of XINFO without the times at which something happened. */
+/** Masks the timestamps in an XINFO reply. */
 function withoutTimes(reply: string): string {
   return reply.replace(/:1[67]\d{11}\r\n/g, ':time\r\n');
 }

@@ -1,4 +1,6 @@
-/** The same requests to a cluster of respd and to one of redis-server: they are served and refused alike. */
+/**
+ * Sends the same requests to a respd cluster and a redis-server cluster, and compares the replies.
+ */
 import { expect, test } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { formsOf } from '../../differential/forms.js';
@@ -14,7 +16,10 @@ import { type NodeProcess, startCluster } from './node-process.js';
 
 const opened = new Opened();
 
-/** To the first of three masters; `<2>` is the id of the second. `bar` is its own, `foo` the third's. */
+/**
+ * Sent to the first of three masters. `<2>` is the second's node ID. `bar` hashes to the first,
+ * `foo` to the third.
+ */
 const SCRIPT = `CLUSTER SLOTS; HELLO 3; CLUSTER SLOTS; CLUSTER KEYSLOT a{b}c; CLUSTER KEYSLOT {}{b}; SET bar 1
   CLUSTER COUNTKEYSINSLOT 5061; CLUSTER COUNTKEYSINSLOT 16384; CLUSTER COUNTKEYSINSLOT x
   CLUSTER GETKEYSINSLOT 5061 5; CLUSTER GETKEYSINSLOT 5061 0; CLUSTER GETKEYSINSLOT 5061 -1
@@ -49,7 +54,7 @@ async function answers(nodes: NodeProcess[], requests: readonly (readonly (strin
 }
 
 describeWithRedis('A node of a cluster', () => {
-  test('answers as a real one', async () => {
+  test('gives the same replies and redirections as redis-server', async () => {
     const ours = await startCluster(opened, ['respd', 'respd', 'respd']);
     const theirs = await startCluster(opened, ['redis', 'redis', 'redis']);
     const version = redisVersion()!;
@@ -58,14 +63,14 @@ describeWithRedis('A node of a cluster', () => {
       (form) =>
         form.spec.keys !== undefined &&
         form.name !== 'watch' &&
-        // Redis 7.0 counts their arguments in another way.
+        // Their arity differs in Redis 7.0.
         !/^z(rev)?rank$/.test(form.name) &&
         ruleOf(form).excluded === undefined &&
         existsIn(version, form.spec),
     );
     const groups = [...new Set(forms.map(({ spec }) => spec.group))].filter(hasKeysOfItsOwn);
     const generator = new RequestGenerator(random, new Values(random, groups, 3, 5), version);
-    // Queued commands are routed, and not run.
+    // Commands queued in MULTI are routed but not executed.
     const queued = Array.from({ length: 5000 }, () =>
       generator.request(random.pick(forms), () => []),
     );

@@ -1,4 +1,7 @@
-/** One cluster of respd and redis-server, with real tools and real clients. */
+/**
+ * A mixed cluster of respd and redis-server nodes, used through redis-cli and real client
+ * libraries.
+ */
 
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
@@ -11,7 +14,10 @@ import { Workload } from './workload.js';
 
 const opened = new Opened();
 
-/** Slots move both ways, then each of two masters is killed and comes back. @returns the clients' errors */
+/**
+ * Migrates slots both ways, then kills and restarts two masters in turn. @returns the clients'
+ * errors
+ */
 async function reshardAndFailOver(masters: Kind[], replicas: Kind[]): Promise<string[]> {
   const nodes = await startCluster(opened, masters, replicas);
   const [a, b, , ofA, ofB] = nodes;
@@ -55,7 +61,7 @@ async function reshardAndFailOver(masters: Kind[], replicas: Kind[]): Promise<st
 }
 
 describeWithRedis('A cluster of respd and redis-server', () => {
-  test('reshards and fails over both ways; nothing safe is lost, and clients meet no new error', async () => {
+  test('reshards and fails over both ways without losing writes confirmed by WAIT or causing new client errors', async () => {
     const real = await reshardAndFailOver(['redis', 'redis', 'redis'], ['redis', 'redis', 'redis']);
     const mixed = await reshardAndFailOver(
       ['respd', 'redis', 'respd'],
@@ -64,7 +70,7 @@ describeWithRedis('A cluster of respd and redis-server', () => {
     expect(real).toEqual(expect.arrayContaining(mixed));
   });
 
-  test('is managed by redis-cli', async () => {
+  test('can be managed with redis-cli --cluster', async () => {
     const nodes = await startCluster(opened, ['respd', 'redis', 'respd']);
     const [a, b, c] = nodes;
     const single = await opened.server({ 'enable-debug-command': 'yes' });
@@ -99,7 +105,7 @@ describeWithRedis('A cluster of respd and redis-server', () => {
     expect(readdirSync(backup).filter((name) => name.endsWith('.rdb'))).toHaveLength(3);
   });
 
-  test('has a node replaced by one of the other kind, with its files', async () => {
+  test("lets respd and redis-server replace each other on a node's files", async () => {
     const nodes = await startCluster(opened, ['redis', 'respd', 'respd']);
     const [a] = nodes;
     await a.text('SET bar 1');

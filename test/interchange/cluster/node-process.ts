@@ -1,4 +1,4 @@
-/** Nodes of a cluster as processes, respd or redis-server, put together by redis-cli. */
+/** Cluster nodes as respd or redis-server processes, joined with redis-cli. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect } from 'vitest';
@@ -19,7 +19,7 @@ export async function startNode(opened: Opened, kind: Kind): Promise<NodeProcess
   return Object.assign(node, { id: await node.text('CLUSTER MYID') });
 }
 
-/** `redis-cli --cluster …` @throws if it fails, with what it has said */
+/** Runs `redis-cli --cluster …`. @throws on failure, with its output */
 export async function manage(words: string): Promise<string> {
   const run = promisify(execFile)(
     'redis-cli',
@@ -33,7 +33,7 @@ export async function manage(words: string): Promise<string> {
   return stdout;
 }
 
-/** The replicas follow the masters in their order. */
+/** The nth replica replicates the nth master. */
 export async function startCluster(opened: Opened, masterKinds: Kind[], replicaKinds: Kind[] = []) {
   const all: NodeProcess[] = [];
   for (const kind of [...masterKinds, ...replicaKinds]) all.push(await startNode(opened, kind));
@@ -49,7 +49,7 @@ export async function startCluster(opened: Opened, masterKinds: Kind[], replicaK
   return all;
 }
 
-/** All are up, and agree on roles and slots. */
+/** Waits until all nodes are up and agree on roles and slots. */
 export async function settled(nodes: readonly NodeProcess[]): Promise<void> {
   const viewOf = async (node: NodeProcess) =>
     (await node.text('CLUSTER NODES'))
@@ -64,8 +64,9 @@ export async function settled(nodes: readonly NodeProcess[]): Promise<void> {
 }
 
 /**
- * Has a replica become master. It is asked until it is one: Redis says OK and does nothing, if the
- * masters have voted on its shard within two node timeouts, or if it has stood within four.
+ * Promotes a replica, repeating CLUSTER FAILOVER until it is a master. Redis replies OK but does
+ * nothing if the masters voted on that shard within two node timeouts, or if the replica started an
+ * election within four.
  */
 export function takeOver(replica: NodeProcess): Promise<void> {
   return replica.until('CLUSTER FAILOVER', 'to a replica');

@@ -30,7 +30,7 @@ describeWithRedis("A replica whose master's address is reused", () => {
     expect(await a.text('WAIT 1 0')).toBe(':1');
     await b.text('SET c other');
     await b.text('SAVE');
-    // No election until the replica has met the other node.
+    // Prevent an election until the replica has contacted the other node.
     await replica.text('CONFIG SET cluster-replica-no-failover yes');
     await a.close();
     await b.close();

@@ -1,4 +1,4 @@
-/** Clients that use a cluster while things happen to it. */
+/** Client traffic for a cluster during resharding and failover. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createCluster } from '@redis/client';
 import { Cluster } from 'ioredis';
@@ -6,17 +6,17 @@ import { keySlot } from '../../../src/keyspace/key-slot.js';
 import { RespClient, showReply } from '../../support/resp-client.js';
 import type { NodeProcess } from './node-process.js';
 
-/** Keys of the first slots of each of three masters: those move first. */
+/** Keys in the first slots of each of three masters, which are migrated first. */
 const KEYS = Array.from({ length: 10_000 }, (_, i) => `k${i}`).filter(
   (key) => keySlot(Buffer.from(key), 0, key.length) % 5461 < 40,
 );
 
 export class Workload {
-  /** Such as `ioredis: CLUSTERDOWN`. */
+  /** For example `ioredis: CLUSTERDOWN`. */
   readonly errors = new Set<string>();
-  /** By client. */
+  /** Successful requests per client. */
   readonly successes = { ioredis: 0, 'node-redis': 0, waited: 0 };
-  /** Keys for which WAIT has answered 1. */
+  /** Keys for which WAIT returned 1. */
   private readonly safe: string[] = [];
   private readonly ioredis: Cluster;
   private readonly loops: Promise<unknown>;
@@ -39,7 +39,7 @@ export class Workload {
     ]);
   }
 
-  /** Those of the safe keys that are not there. */
+  /** Returns the keys confirmed by WAIT that no longer exist. */
   async lost(): Promise<string[]> {
     const keys = [...this.safe];
     const found = await Promise.all(keys.map((key) => this.ioredis.exists(key)));
@@ -52,7 +52,7 @@ export class Workload {
     this.ioredis.disconnect();
   }
 
-  /** Requests don't wait for each other, as those of a web server don't. */
+  /** Sends requests without waiting for earlier replies, as a web server does. */
   private async use(name: 'ioredis' | 'node-redis', client): Promise<void> {
     for (let i = 0; !this.isOver; i++) {
       const key = KEYS[i % KEYS.length];
@@ -93,7 +93,10 @@ async function exchange(port: number, requests: (string | number)[][]): Promise<
   return replies.map(({ reply }) => showReply(reply));
 }
 
-/** Where in a failover a request falls is chance: a dead node, redirections to it and a cluster that is down are one kind. */
+/**
+ * The error seen during a failover depends on timing, so a dead node, redirections to it and
+ * CLUSTERDOWN count as one kind.
+ */
 function kindOf(error: Error): string {
   const text = `${error.constructor.name} ${error.message}`;
   return /CLUSTERDOWN The cluster is down|redirections.*MOVED|ECONN|EPIPE|closed|Timeout|Disconnects|offline/i.test(

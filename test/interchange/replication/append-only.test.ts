@@ -1,6 +1,6 @@
 /**
- * An append-only file says where its data are in the history that replicas share: a restart from it costs
- * no full synchronization, on either side, and a real redis-server reads it as before.
+ * The AOF records the replication ID and offset, so neither a master nor a replica needs a full
+ * sync after restarting from it. redis-server can still load the file.
  */
 import { afterEach, expect, it } from 'vitest';
 import { describeWithRedis, redisVersion } from '../../support/real-redis.js';
@@ -11,13 +11,13 @@ import { Writer } from './writer.js';
 const COMMANDS = 5000;
 const LOGGED = { appendonly: 'yes', save: '' };
 
-describeWithRedis('restarts from an append-only file', () => {
+describeWithRedis('a restart from the AOF', () => {
   const open: Member[] = [];
   afterEach(async () => {
     for (const member of open.splice(0)) await member.stop();
   });
 
-  it('neither replica nor master needs all data again', async () => {
+  it('needs no full sync, as a replica or as a master', async () => {
     const master = await Member.start('redis');
     const replica = await Member.start('respd', LOGGED);
     open.push(master, replica);
@@ -33,7 +33,7 @@ describeWithRedis('restarts from an append-only file', () => {
     expect(await master.info('sync_full')).toBe('1');
     expect(await differences(master.client, replica.client)).toEqual([]);
 
-    // It takes the master's place, and is started anew as one.
+    // Promote the replica, then restart it as a master.
     await replica.lead();
     await master.follow(replica.port);
     await master.catchesUpWith(replica);

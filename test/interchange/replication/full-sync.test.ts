@@ -1,6 +1,6 @@
 /**
- * A real redis-server gets all data from respd: every type in every encoding, two replicas at once, while
- * clients write; straight from memory, and by a file.
+ * Full sync from respd to two redis-server replicas at once, under writes, with every type in every
+ * encoding. Covers both diskless and disk-based sync.
  */
 import { afterEach, expect, it } from 'vitest';
 import { describeWithRedis } from '../../support/real-redis.js';
@@ -13,7 +13,7 @@ import { Writer } from './writer.js';
 const SEED = 20_261_222;
 const COMMANDS = 5000;
 
-describeWithRedis('redis-server gets all data from respd', () => {
+describeWithRedis('a full sync from respd to redis-server', () => {
   const members: Member[] = [];
 
   afterEach(async () => {
@@ -26,7 +26,7 @@ describeWithRedis('redis-server gets all data from respd', () => {
     return member;
   }
 
-  it.each(['yes', 'no'])('with repl-diskless-sync %s', async (isDiskless) => {
+  it.each(['yes', 'no'])('copies all data with repl-diskless-sync %s', async (isDiskless) => {
     const master = await start('respd');
     const replicas = [await start('redis'), await start('redis')] as const;
     const version = await replicas[0].info('redis_version');
@@ -36,7 +36,7 @@ describeWithRedis('redis-server gets all data from respd', () => {
       for (const request of everything()) await master.client.send(...request);
     }
     await writer.write(master.client, COMMANDS);
-    // The snapshot takes a while, in which much is written.
+    // Slow the snapshot down so that many writes arrive during it.
     await ask(master.client, 'CONFIG SET rdb-key-save-delay 200');
     await Promise.all(replicas.map((replica) => replica.follow(master.port)));
     await writer.write(master.client, COMMANDS);

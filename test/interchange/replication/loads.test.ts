@@ -1,6 +1,6 @@
 /**
- * respd takes all data from a real redis-server, however that sends them (with their length, or with a mark
- * at their end), and however they are loaded. With a password that no text could hold.
+ * Full sync from redis-server to respd, for both transfer formats (length prefix and EOF mark) and
+ * each repl-diskless-load mode. The password is binary.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Opened } from '../../support/opened.js';
@@ -11,7 +11,7 @@ import { differences } from './same-data.js';
 
 const PASSWORD = Buffer.from([0x61, 0x00, 0xff, 0x62]);
 
-describeWithRedis('a master of another make', () => {
+describeWithRedis('a full sync from redis-server to respd', () => {
   const opened = new Opened();
   let redis: RealRedis;
   let master: RespClient;
@@ -39,20 +39,23 @@ describeWithRedis('a master of another make', () => {
     ['yes', 'disabled'],
     ['yes', 'swapdb'],
     ['yes', 'on-empty-db'],
-  ] as const)('repl-diskless-sync %s, repl-diskless-load %s', async (sends, loads) => {
-    await master.send('CONFIG', 'SET', 'repl-diskless-sync', sends);
-    const server = await opened.server({
-      dir: opened.folder(),
-      save: [],
-      'enable-debug-command': 'yes',
-      'repl-diskless-load': loads,
-    });
-    const replica = await opened.client(server);
-    await replica.send('CONFIG', 'SET', 'masterauth', PASSWORD);
-    await replica.send('REPLICAOF', '127.0.0.1', String(redis.port));
-    while (!(await ask(replica, 'ROLE')).includes('connected')) {
-      await new Promise((next) => setTimeout(next, 10));
-    }
-    expect(await differences(master, replica)).toEqual([]);
-  });
+  ] as const)(
+    'copies all data with repl-diskless-sync %s and repl-diskless-load %s',
+    async (sends, loads) => {
+      await master.send('CONFIG', 'SET', 'repl-diskless-sync', sends);
+      const server = await opened.server({
+        dir: opened.folder(),
+        save: [],
+        'enable-debug-command': 'yes',
+        'repl-diskless-load': loads,
+      });
+      const replica = await opened.client(server);
+      await replica.send('CONFIG', 'SET', 'masterauth', PASSWORD);
+      await replica.send('REPLICAOF', '127.0.0.1', String(redis.port));
+      while (!(await ask(replica, 'ROLE')).includes('connected')) {
+        await new Promise((next) => setTimeout(next, 10));
+      }
+      expect(await differences(master, replica)).toEqual([]);
+    },
+  );
 });

@@ -1,4 +1,4 @@
-/** A real redis-server as respd's replica: waiting for its word, and its taking over, and back. */
+/** WAIT and FAILOVER with redis-server as a replica of respd. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { describeWithRedis } from '../../support/real-redis.js';
 import { ask } from '../../support/resp-client.js';
@@ -20,17 +20,17 @@ describeWithRedis('respd as the master of a redis-server', () => {
     await replica.stop();
   });
 
-  it('WAIT is answered when the replica has the last write', async () => {
+  it('WAIT returns once the replica has acknowledged the last write', async () => {
     await ask(master.client, 'SET k v');
     const beganMs = performance.now();
     expect(await ask(master.client, 'WAIT 1 10000')).toBe(':1');
-    // It was asked: by itself it speaks once a second.
+    // This shows that REPLCONF GETACK was sent: unprompted, a replica acknowledges once a second.
     expect(performance.now() - beganMs).toBeLessThan(900);
     expect(await ask(replica.client, 'GET k')).toBe('"v"');
     expect(await ask(master.client, 'WAIT 2 50')).toBe(':1');
   });
 
-  it('FAILOVER has each take the other’s place, without all data', async () => {
+  it('FAILOVER swaps the roles, and swaps them back, without a full sync', async () => {
     await ask(master.client, 'SET k 1');
     expect(await ask(master.client, 'FAILOVER')).toBe('+OK');
     await master.catchesUpWith(replica);

@@ -1,4 +1,7 @@
-/** Servers that follow each other: respd in this process, or a real redis-server. One folder each. */
+/**
+ * A server in a replication test: respd in this process, or redis-server. Each has its own
+ * directory.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +17,7 @@ const OPTIONS = {
   'repl-diskless-sync-delay': 0,
   'repl-timeout': 20,
   'proto-max-bulk-len': '2mb',
-  // Such a save point is never reached, but has the data saved when the server ends.
+  // This save point is never reached, but makes the server save on shutdown.
   save: '3600 100000000',
 } as const;
 const POLL_MS = 20;
@@ -38,7 +41,7 @@ export class Member {
     return member;
   }
 
-  /** @param master port of the server that it follows from the start */
+  /** @param master port of the master to replicate from startup */
   private async start(master?: number): Promise<void> {
     const { dir, options: own } = this;
     const follows = master === undefined ? {} : { replicaof: `127.0.0.1 ${master}` };
@@ -62,13 +65,13 @@ export class Member {
     await this.redis?.stop();
   }
 
-  /** Ends it, which saves its data, and starts it anew as a replica with the files that it left. */
+  /** Shuts the server down, which saves its data, and restarts it from those files as a replica. */
   async restartFollowing(master: number): Promise<void> {
     await this.end();
     await this.start(master);
   }
 
-  /** Ends it, and starts a server of this kind with its files. */
+  /** Shuts the server down and starts one of the given kind on its files. */
   async restartAs(kind: Kind): Promise<void> {
     await this.end();
     this.kind = kind;
@@ -95,7 +98,7 @@ export class Member {
     return new RegExp(`^${field}:(.*)\r$`, 'm').exec(text)?.[1] ?? '';
   }
 
-  /** Waits until it has all that its master has. */
+  /** Waits until this replica has reached its master's offset. */
   async catchesUpWith(master: Member): Promise<void> {
     const deadline = Date.now() + PATIENCE_MS;
     for (;;) {

@@ -1,4 +1,4 @@
-/** Changes data of all types at random, as the commands' specs have it. */
+/** Generates random writes to all data types from the command specs. */
 import { coreCommands } from '../../../src/commands/index.js';
 import { type Form, formsOf } from '../../differential/forms.js';
 import { latin1 } from '../../differential/pools.js';
@@ -9,19 +9,19 @@ import { hasKeysOfItsOwn, Values } from '../../differential/values.js';
 import { existsIn } from '../../differential/versions.js';
 
 export interface WriteOptions {
-  /** That of the oldest server: what it doesn't know is not sent. */
+  /** Version of the oldest server. Commands that it lacks are not sent. */
   readonly version: string;
-  /** Of each type. */
+  /** Number of keys per type. */
   readonly keys: number;
-  /** Different ones, for the keys that have any. */
+  /** Number of distinct members for collection keys. */
   readonly members: number;
-  /** How often a command goes through a script. */
+  /** Probability that a command runs inside a script. */
   readonly scripts: number;
 }
 
-/** How often several commands go as one transaction. */
+/** Probability that several commands are sent as a transaction. */
 const TRANSACTION = 0.03;
-/** Empties all, or too much of it. */
+/** Commands that discard too much data to be sent often. */
 const TOO_SWEEPING = new Set(['flushall', 'flushdb', 'swapdb']);
 const SWEEPING = 0.0005;
 const CALLS = latin1("return redis.pcall(unpack(ARGV)) and 'done'");

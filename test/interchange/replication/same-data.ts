@@ -1,9 +1,9 @@
-/** What two servers hold, as far as every version tells it in the same words, and where it differs. */
+/** Compares the data of two servers, in a form that does not depend on their versions. */
 import { type Reply, type RespClient, showReply } from '../../support/resp-client.js';
 
 const DATABASES = 16;
 
-/** What reads a key of this type whole. */
+/** The command that reads a whole value of each type. */
 const READERS: Readonly<Record<string, (key: Buffer) => (string | Buffer | number)[]>> = {
   string: (key) => ['GET', key],
   list: (key) => ['LRANGE', key, 0, -1],
@@ -13,7 +13,10 @@ const READERS: Readonly<Record<string, (key: Buffer) => (string | Buffer | numbe
   stream: (key) => ['XRANGE', key, '-', '+'],
 };
 
-/** Redis 6.2 tells only how long a key has yet, and by then the clock has gone on: rounded, in ms. */
+/**
+ * Redis 6.2 has only PTTL, which changes as time passes, so expiry times are rounded to this many
+ * ms.
+ */
 const ROUNDED_MS = 100_000;
 
 async function tellsExpireTimes(client: RespClient): Promise<boolean> {
@@ -26,7 +29,7 @@ async function expiryOf(client: RespClient, key: Buffer, isExact: boolean): Prom
   return String(Math.round((Date.now() + Number(reply.value)) / ROUNDED_MS));
 }
 
-/** @returns a line for each key, with when it expires and what it holds */
+/** @returns a line per key, with its expiry time and value */
 async function describeData(client: RespClient, isExact: boolean): Promise<Map<string, string>> {
   const lines = new Map<string, string>();
   for (let database = 0; database < DATABASES; database++) {
@@ -50,7 +53,7 @@ async function describeData(client: RespClient, isExact: boolean): Promise<Map<s
   return lines;
 }
 
-/** Doubles have other digits in Redis 7.0 than later; hashes and sets have no order. */
+/** Redis 7.0 formats doubles differently from later versions, and hashes and sets are unordered. */
 function contentOf(type: string, reply: Reply): string {
   const items = itemsOf(reply);
   if (type === 'set') return items.map(showReply).sort().join(' ');
@@ -72,7 +75,7 @@ function bytesOf(reply: Reply): Buffer {
   return 'bytes' in reply ? reply.bytes : Buffer.alloc(0);
 }
 
-/** @returns the first keys that are not the same, as they are here and there; none: all are */
+/** @returns the first few keys that differ, with both values; empty if the data is the same */
 export async function differences(one: RespClient, other: RespClient): Promise<string[]> {
   const isExact = (await tellsExpireTimes(one)) && (await tellsExpireTimes(other));
   const [here, there] = await Promise.all([

@@ -1,7 +1,7 @@
 /**
- * respd and a real redis-server follow each other, in both directions: a full synchronization while
- * clients write, a link that is cut, a chain of three, a promotion, a restart; random commands of all
- * types all the while. In the end all have the same keys, with the same content and the same deadlines.
+ * Chained replication between respd and redis-server in both directions, under random writes to all
+ * types: full sync, a dropped link, a restart and a promotion. At the end all servers have the same
+ * keys, values and expiry times.
  *
  *     master ──wire──> middle ──> last
  */
@@ -33,54 +33,58 @@ describeWithRedis('respd and redis-server as masters and replicas of each other'
     return member;
   }
 
-  it.each(WAYS)('%s <- %s <- %s', async (first, second, third) => {
-    const master = await start(first);
-    const middle = await start(second);
-    const last = await start(third);
-    // What commands there are, INFO tells better than the program: Valkey 8 has those of Redis 7.2.
-    const theirs = first === 'redis' ? master : middle;
-    const writer = new Writer(SEED, await theirs.info('redis_version'));
-    const write = (member: Member) => writer.write(member.client, COMMANDS / PHASES);
-    const wire = await Wire.to(master.port);
-    open.push({ stop: async () => wire.close() });
-    const fullSyncs = async () =>
-      Number(await master.info('sync_full')) + Number(await middle.info('sync_full'));
+  it.each(WAYS)(
+    '%s <- %s <- %s keep the same data through a dropped link, a restart and a promotion',
+    async (first, second, third) => {
+      const master = await start(first);
+      const middle = await start(second);
+      const last = await start(third);
+      // INFO is a better guide to the command set than the binary's version: Valkey 8 has the
+      // commands of Redis 7.2.
+      const theirs = first === 'redis' ? master : middle;
+      const writer = new Writer(SEED, await theirs.info('redis_version'));
+      const write = (member: Member) => writer.write(member.client, COMMANDS / PHASES);
+      const wire = await Wire.to(master.port);
+      open.push({ stop: async () => wire.close() });
+      const fullSyncs = async () =>
+        Number(await master.info('sync_full')) + Number(await middle.info('sync_full'));
 
-    // A full synchronization, and then another, while clients write.
-    await writer.write(master.client, 1000);
-    await middle.follow(wire.port);
-    await write(master);
-    await middle.catchesUpWith(master);
-    await last.follow(middle.port);
-    await write(master);
-    await middle.catchesUpWith(master);
-    await last.catchesUpWith(middle);
-    expect(await differences(master.client, middle.client)).toEqual([]);
-    expect(await differences(master.client, last.client)).toEqual([]);
-    expect(await fullSyncs()).toBe(2);
+      // Two full syncs, one after the other, under writes.
+      await writer.write(master.client, 1000);
+      await middle.follow(wire.port);
+      await write(master);
+      await middle.catchesUpWith(master);
+      await last.follow(middle.port);
+      await write(master);
+      await middle.catchesUpWith(master);
+      await last.catchesUpWith(middle);
+      expect(await differences(master.client, middle.client)).toEqual([]);
+      expect(await differences(master.client, last.client)).toEqual([]);
+      expect(await fullSyncs()).toBe(2);
 
-    // From here on nobody needs all data again: first after a cut link …
-    wire.cut();
-    await write(master);
-    wire.repair();
-    await middle.catchesUpWith(master);
-    await last.catchesUpWith(middle);
-    expect(await master.info('sync_partial_ok')).toBe('1');
+      // From here on every resync is partial: first after a dropped link …
+      wire.cut();
+      await write(master);
+      wire.repair();
+      await middle.catchesUpWith(master);
+      await last.catchesUpWith(middle);
+      expect(await master.info('sync_partial_ok')).toBe('1');
 
-    // … then after a restart from its file …
-    await last.restartFollowing(middle.port);
-    await write(master);
-    await middle.catchesUpWith(master);
-    await last.catchesUpWith(middle);
+      // … then after a restart from the RDB file …
+      await last.restartFollowing(middle.port);
+      await write(master);
+      await middle.catchesUpWith(master);
+      await last.catchesUpWith(middle);
 
-    // … and when the middle one takes the master's place.
-    await middle.lead();
-    await master.follow(middle.port);
-    await write(middle);
-    await master.catchesUpWith(middle);
-    await last.catchesUpWith(middle);
-    expect(await fullSyncs()).toBe(2);
-    expect(await differences(middle.client, master.client)).toEqual([]);
-    expect(await differences(middle.client, last.client)).toEqual([]);
-  });
+      // … and after the middle server is promoted.
+      await middle.lead();
+      await master.follow(middle.port);
+      await write(middle);
+      await master.catchesUpWith(middle);
+      await last.catchesUpWith(middle);
+      expect(await fullSyncs()).toBe(2);
+      expect(await differences(middle.client, master.client)).toEqual([]);
+      expect(await differences(middle.client, last.client)).toEqual([]);
+    },
+  );
 });

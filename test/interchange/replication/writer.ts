@@ -1,4 +1,4 @@
-/** A client that changes data of all types at random, from one seed. */
+/** A seeded client that sends random writes to all data types. */
 import { Random } from '../../differential/random.js';
 import type { Request } from '../../differential/requests.js';
 import type { RespClient } from '../../support/resp-client.js';
@@ -8,16 +8,16 @@ const BATCH = 200;
 const DATA = { keys: 20, members: 300, scripts: 0.03 };
 
 export class Writer {
-  /** Commands that were sent. */
+  /** Number of commands sent. */
   sent = 0;
   private readonly writes: RandomWrites;
 
-  /** @param version of the oldest server: what it doesn't know is not sent */
+  /** @param version version of the oldest server; commands that it lacks are not sent */
   constructor(seed: number, version: string) {
     this.writes = new RandomWrites(new Random(seed), { ...DATA, version });
   }
 
-  /** Sends so many commands, and waits for their answers, whatever they are. */
+  /** Sends at least `count` commands and waits for the replies, ignoring errors. */
   async write(client: RespClient, count: number): Promise<void> {
     const until = this.sent + count;
     while (this.sent < until) {

@@ -12,7 +12,7 @@ export interface Plan {
   readonly sentinels: readonly Kind[];
   readonly serverLines?: readonly string[];
   readonly sentinelLines?: readonly string[];
-  /** Whether all reach the first master by a wire that can be cut. */
+  /** Whether the first master is reached through a proxy (`Wire`) that can drop the link. */
   readonly hasWire?: boolean;
 }
 
@@ -59,7 +59,10 @@ export class Installation {
     return (server === this.servers[0] && this.wire?.port) || server.port;
   }
 
-  /** All Sentinels know everybody and name one master, which the other servers follow. @returns that master */
+  /**
+   * Waits until every Sentinel has discovered all instances and agrees on the master, and the other
+   * servers replicate it. @returns that master
+   */
   async settled(): Promise<TcpProcess> {
     const { sentinels, servers } = this;
     let master!: TcpProcess;
@@ -92,7 +95,7 @@ export class Installation {
     return master;
   }
 
-  /** ioredis, as an application that asks the Sentinels. */
+  /** An ioredis client that discovers the master through the Sentinels. */
   client(options: RedisOptions = {}): Redis {
     const redis = new Redis({
       name: 'mymaster',
@@ -109,14 +112,16 @@ export class Installation {
     return redis;
   }
 
-  /** Kills the master so many times. @returns the ms from each kill to the first write that was taken */
+  /**
+   * Kills the master `count` times. @returns the ms from each kill to the first successful write
+   */
   async timeFailovers(count: number): Promise<number[]> {
     const redis = this.client();
     const times: number[] = [];
     for (let i = 0; i < count; i++) {
       const master = await this.settled();
       await redis.incr('n');
-      // Kills fall on all places between two PINGs.
+      // Spread the kills evenly over the interval between two PINGs.
       await sleep((i * 1000) / count);
       const began = performance.now();
       await master.close();

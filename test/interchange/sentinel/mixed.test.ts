@@ -30,7 +30,7 @@ const LEAST_RIGHTS = {
 
 describeWithRedis('Sentinels', () => {
   test.each<Kind>(['redis', 'respd'])(
-    'of %s pass over a replica that has diverged',
+    'of %s do not promote a replica that has diverged',
     async (kind) => {
       const all = await Installation.start(opened, {
         servers: OURS,
@@ -51,7 +51,7 @@ describeWithRedis('Sentinels', () => {
     ['respd', 'redis', 'redis'],
     ['respd', 'respd', 'redis'],
   ])(
-    'of %s, %s and %s replace a master that is cut off, paused or killed',
+    'of %s, %s and %s fail over a master that is partitioned, paused or killed',
     async (...sentinels) => {
       const all = await Installation.start(opened, {
         servers: SERVERS,
@@ -60,7 +60,7 @@ describeWithRedis('Sentinels', () => {
         ...LEAST_RIGHTS,
       });
       const redis = all.client({ failoverDetector: true });
-      // ioredis gives up what it has queued if it hears of a failover while it connects.
+      // ioredis drops its queued commands if it learns of a failover while connecting.
       const send = async (...words: [string, ...unknown[]]) => {
         try {
           await redis.call(...words);
@@ -92,7 +92,7 @@ describeWithRedis('Sentinels', () => {
     },
   );
 
-  test('fail over no later than real ones', async () => {
+  test("have a median failover time within 5% of Redis Sentinel's", async () => {
     const [mixed, real] = await Promise.all(
       [
         ['respd', 'respd', 'redis'],
@@ -136,7 +136,7 @@ describeWithRedis('Sentinels', () => {
     expect(taken.filter((i) => !there.has(String(i)))).toEqual([]);
   });
 
-  test("do what each line of a handbook's configuration says, and run scripts", async () => {
+  test('honor each directive of a typical sentinel.conf, and run its scripts', async () => {
     const script = join(opened.folder(), 'note it');
     writeFileSync(script, '#!/bin/sh\necho "$@" >> "$0.log"\n', { mode: 0o755 });
     const { sentinels, servers } = await Installation.start(opened, {
@@ -176,7 +176,7 @@ describeWithRedis('Sentinels', () => {
     }
   });
 
-  test("answer as real ones, and take each other's files over", async () => {
+  test('reply like Redis Sentinel, and can swap configuration files with it', async () => {
     const all = await Installation.start(opened, {
       servers: ['redis', 'redis'],
       sentinels: ['respd', 'redis'],
@@ -216,7 +216,7 @@ describeWithRedis('Sentinels', () => {
   });
 });
 
-test('A Sentinel reaches a master by name over TLS, names a wrong password, and has metrics', async () => {
+test('A Sentinel reaches a master by hostname over TLS, logs a wrong password and serves metrics', async () => {
   const { path, remove } = await makeCertificates();
   opened.keep({ close: remove });
   const tls = {
