@@ -1,6 +1,6 @@
 #!/usr/bin/env node
+/** The program `respd-check-rdb`. The checks are in check-rdb/. */
 import { nodeDisk } from '../persistence/disk.js';
-/** The entry point of respd-check-rdb: see check-rdb/command.ts. */
 import { mapUncaughtStacks } from '../platform/stack-trace.js';
 import { runCheckRdb } from './check-rdb/command.js';
 import { randomUnit, ToolOutput, versionIn } from './node-host.js';

@@ -132,7 +132,7 @@ const TYPE: ArgSpec = {
 };
 const BY_TYPE = { since: '8.1.0', arity: 3, args: [TYPE], history: undefined };
 
-/** The log that the last argument names. */
+/** The command log that the last argument names. */
 function namedLog({ args, server }: Call): SlowLogApi {
   const i = args.count - 1;
   if (args.is(i, 'SLOW')) return server.slowLog;

@@ -4,7 +4,7 @@
  * An address counts units of 8 bytes, and a unit is accessed as one double or two 32-bit words. All
  * segments have the same size, except that the first starts small and grows (see memory/slab.ts).
  *
- * Freed pages go on a free list. Page 0 is never freed, so address 0 can mean "none".
+ * Freed pages join a free list. Page 0 is never freed, so address 0 can mean "none".
  */
 import { DOUBLE_FIELD } from '../double-field.js';
 import { beginsSlab, lengthened, segmentAfter } from '../memory/slab.js';

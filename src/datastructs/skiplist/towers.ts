@@ -16,7 +16,7 @@
  * a run, so a member found through the dict is removed or ranked without a search.
  *
  * Tower 0 is the head. It belongs to the first run and is taller than all others. A `forward` of 0
- * means the end of the list, whose fence is infinity. Freed towers go on one free list per height.
+ * means the end of the list, whose fence is infinity. Freed towers join one free list per height.
  */
 import { PREFETCH_MAX, PREFETCH_SIZE } from '../dict.js';
 import { PAGE_UNITS, type Pages, pageOf, SEGMENT_MASK, SEGMENT_SHIFT } from './pages.js';

@@ -1,12 +1,13 @@
 /** The Execution of a Lua script: how the server runs it and gets its result or error. */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
+import { untilNul } from '../../text/c-string.js';
 import type { Execution, ScriptFailure } from '../engine.js';
 import { BAIL, first, PASSED } from './call.js';
 import { newError } from './from-reply.js';
 import type { Run } from './interpreter.js';
 import type { Lua } from './lua.js';
 import type { LuaRun } from './run.js';
-import { cString, type Place } from './site.js';
+import type { Place } from './site.js';
 import type { ReplyMaker } from './to-reply.js';
 import { LuaError, type LuaFunction, LuaTable, type LuaValue } from './value.js';
 
@@ -120,7 +121,7 @@ function failureOf(error: LuaError, home: ExecutionHome): ScriptFailure {
   const { place, value } = error;
   if (value instanceof LuaTable) return failureOfTable(value, place);
   const line = place === undefined ? undefined : String(place.line);
-  const message = cString(home.toText(value));
+  const message = untilNul(home.toText(value));
   return { text: `ERR ${message}`, source: place?.source, line, isCounted: false };
 }
 
@@ -131,7 +132,7 @@ function failureOfTable(table: LuaTable, place: Place | undefined): ScriptFailur
   return {
     text:
       typeof err === 'string' || typeof err === 'number'
-        ? cString(String(err))
+        ? untilNul(String(err))
         : 'ERR unknown error',
     source: source === undefined ? undefined : String(source),
     line: line === undefined ? undefined : String(line),

@@ -6,6 +6,7 @@
  * argument. Call sites are recovered from V8's stack trace (stack.ts), whose line numbers in the
  * generated code map to sites.
  */
+import { untilNul } from '../../text/c-string.js';
 
 /** The debug information of a compiled chunk. */
 export class Chunk {
@@ -63,21 +64,15 @@ export class Site implements Place {
 /** luaO_chunkid: the name for '=name' and '@name', otherwise '[string "the first line"]'. */
 export function chunkTitle(name: string): string {
   const MAX = 60;
-  if (name[0] === '=') return cString(name.slice(1)).slice(0, MAX - 1);
+  if (name[0] === '=') return untilNul(name.slice(1)).slice(0, MAX - 1);
   if (name[0] === '@') {
-    const file = cString(name.slice(1));
+    const file = untilNul(name.slice(1));
     const capacity = MAX - 8;
     return file.length > capacity ? `...${file.slice(file.length - capacity)}` : file;
   }
-  const source = cString(name);
+  const source = untilNul(name);
   const firstLine = /^[^\n\r]*/.exec(source)?.[0] ?? '';
   const capacity = MAX - 17;
   const shown = firstLine.slice(0, capacity);
   return shown.length < source.length ? `[string "${shown}..."]` : `[string "${shown}"]`;
-}
-
-/** Truncates at the first NUL byte, like a C string. */
-export function cString(text: string): string {
-  const end = text.indexOf('\0');
-  return end < 0 ? text : text.slice(0, end);
 }

@@ -13,6 +13,7 @@
  * replaced by an error.
  */
 import type { ReplyWriter } from '../../resp/reply-writer.js';
+import { untilNul } from '../../text/c-string.js';
 import { LuaTable, type LuaValue } from './value.js';
 
 /** The capacity of PUC Lua's C stack, and the free slots that a conversion needs. */
@@ -140,13 +141,13 @@ export class ReplyMaker {
     const { reply } = this;
     const err = table.getString('err');
     if (typeof err === 'string') {
-      if (table.getString('ignore_error_stats_update') === true) reply.repeatedError(cString(err));
-      else reply.error(cString(err));
+      if (table.getString('ignore_error_stats_update') === true) reply.repeatedError(untilNul(err));
+      else reply.error(untilNul(err));
       return true;
     }
     const ok = table.getString('ok');
     if (typeof ok === 'string') {
-      reply.status(onOneLine(cString(ok)));
+      reply.status(onOneLine(untilNul(ok)));
       return true;
     }
     const double = table.getString('double');
@@ -173,7 +174,7 @@ export class ReplyMaker {
       reply.bulkText(text);
       return true;
     }
-    const letters = cString(format).slice(0, 3).padEnd(3);
+    const letters = untilNul(format).slice(0, 3).padEnd(3);
     const bytes = Buffer.from(`=${text.length + 4}\r\n${letters}:${text}\r\n`, 'latin1');
     reply.raw(bytes, 0, bytes.length);
     return true;
@@ -197,12 +198,6 @@ function writeInteger(reply: ReplyWriter, n: number): void {
   if (Number.isSafeInteger(whole)) reply.int(whole === 0 ? 0 : whole);
   else if (whole >= -INT64_LIMIT && whole < INT64_LIMIT) reply.int64(BigInt(whole));
   else reply.int64(NOT_AN_INT64);
-}
-
-/** Truncates at the first NUL byte, like a C string. */
-function cString(text: string): string {
-  const end = text.indexOf('\0');
-  return end < 0 ? text : text.slice(0, end);
 }
 
 function onOneLine(text: string): string {

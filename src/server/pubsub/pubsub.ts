@@ -54,11 +54,11 @@ export class Pubsub implements PubsubApi {
   // ---- subscribing
 
   subscribe(client: ClientApi, kind: TopicKind, name: Buffer): number {
-    const impl = client as Client;
+    const fullClient = client as Client;
     const topic = this.tableOf(kind).open(name);
     topic.subscribers.add(client);
-    impl.subscriptions ??= new ClientSubscriptions();
-    impl.subscriptions.add(topic);
+    fullClient.subscriptions ??= new ClientSubscriptions();
+    fullClient.subscriptions.add(topic);
     client.flags |= ClientFlag.Pubsub;
     client.gate |= ClientGate.Subscribed;
     return this.countOf(client, kind);

@@ -99,37 +99,41 @@ export class Tracking implements TrackingApi, TrackingCounts, KeyspaceObserver {
   // ---- CLIENT TRACKING
 
   enable(client: ClientApi, options: TrackingOptions): void {
-    const impl = client as Client;
-    checkOptions(impl.tracking, options);
-    const state = impl.tracking ?? new TrackedClient(impl);
+    const fullClient = client as Client;
+    checkOptions(fullClient.tracking, options);
+    const state = fullClient.tracking ?? new TrackedClient(fullClient);
     this.redirected(state.redirect, -1);
     this.redirected(options.redirect, 1);
     state.set(options);
-    impl.tracking = state;
-    impl.flags &= ~(ClientFlag.TrackingBroken | ClientFlag.TrackingBcast);
-    impl.flags |= ClientFlag.Tracking;
+    fullClient.tracking = state;
+    fullClient.flags &= ~(ClientFlag.TrackingBroken | ClientFlag.TrackingBcast);
+    fullClient.flags |= ClientFlag.Tracking;
     if (options.isBcast) {
-      impl.flags |= ClientFlag.TrackingBcast;
+      fullClient.flags |= ClientFlag.TrackingBcast;
       const prefixes = options.prefixes.length > 0 ? options.prefixes : [NO_BYTES];
       for (const bytes of prefixes) state.joinedTo(this.prefixes.join(bytes, state));
     }
     this.tracked.add(state);
-    this.updateGate(impl);
+    this.updateGate(fullClient);
     this.checkSize();
     this.listen();
   }
 
   disable(client: ClientApi): void {
-    const impl = client as Client;
-    const state = impl.tracking;
+    const fullClient = client as Client;
+    const state = fullClient.tracking;
     if (state === undefined) return;
     for (const prefix of state.joined) this.prefixes.leave(prefix, state);
-    impl.tracking = undefined;
-    impl.flags &= ~(ClientFlag.Tracking | ClientFlag.TrackingBroken | ClientFlag.TrackingBcast);
+    fullClient.tracking = undefined;
+    fullClient.flags &= ~(
+      ClientFlag.Tracking |
+      ClientFlag.TrackingBroken |
+      ClientFlag.TrackingBcast
+    );
     this.tracked.delete(state);
     this.redirected(state.redirect, -1);
     // While its command is running, the gate bit must stay set so that `done` is called.
-    if (impl !== this.parts.pushes.current) this.updateGate(impl);
+    if (fullClient !== this.parts.pushes.current) this.updateGate(fullClient);
     this.listen();
   }
 

@@ -55,9 +55,9 @@ export class Transactions implements TransactionsApi {
   constructor(private readonly parts: TransactionsParts) {}
 
   begin(client: ClientApi): void {
-    const impl = client as Client;
-    if (impl.transaction !== undefined) throw NESTED;
-    impl.transaction = new Transaction(this.spare.pop() ?? new ArgsStore());
+    const fullClient = client as Client;
+    if (fullClient.transaction !== undefined) throw NESTED;
+    fullClient.transaction = new Transaction(this.spare.pop() ?? new ArgsStore());
     client.flags |= ClientFlag.Multi;
     client.gate |= ClientGate.Multi;
   }

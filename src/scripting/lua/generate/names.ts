@@ -3,7 +3,9 @@
  * instruction that loaded the operand (getobjname in ldebug.c). The AST gives the same answer,
  * except where a constant decides an `and` or `or` and PUC Lua folds it away.
  */
-import { cString, type NameKind } from '../site.js';
+
+import { untilNul } from '../../../text/c-string.js';
+import type { NameKind } from '../site.js';
 import type { Expression } from '../syntax/tree.js';
 
 /** The kind and name that error messages use for an expression. */
@@ -26,7 +28,7 @@ export function describe(start: Expression): { kind: NameKind; name: string } {
 function constantKey(key: Expression): string {
   let e = key;
   for (let inner = foldedInto(e); inner !== undefined; inner = foldedInto(e)) e = inner;
-  return e.kind === 'string' ? cString(e.value) : '?';
+  return e.kind === 'string' ? untilNul(e.value) : '?';
 }
 
 /** What remains of an expression after constant folding; undefined if nothing folds. */
