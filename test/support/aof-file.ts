@@ -1,10 +1,10 @@
-/** Append-only files for tests: a keyspace as commands, and commands out of bytes. */
+/** AOF helpers for tests: serializes a keyspace as commands, and parses an AOF into commands. */
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { CommandFormat } from '../../src/persistence/aof/command-format.js';
 import { AofReader, type AofVerdict } from '../../src/persistence/aof/reader.js';
 import { ChunkWriter } from '../../src/persistence/rdb/chunk-writer.js';
 
-/** All keys as the commands that make them. @param stepBytes bytes of a step of a big collection */
+/** Serializes all keys as commands. @param stepBytes bytes per step for a large collection */
 export function writeCommands(keyspace: Keyspace, stepBytes = 64 * 1024): Buffer {
   const out = new ChunkWriter();
   const format = new CommandFormat({ functions: [] });
@@ -20,7 +20,7 @@ export function writeCommands(keyspace: Keyspace, stepBytes = 64 * 1024): Buffer
   return out.take();
 }
 
-/** The commands of an append-only file, and whether it is whole. */
+/** Parses an AOF into its commands and a verdict on whether it is intact. */
 export function readCommands(file: Uint8Array): { commands: Buffer[][]; verdict: AofVerdict } {
   const reader = new AofReader(
     (buf, off, len, position) => {

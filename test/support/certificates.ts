@@ -1,6 +1,6 @@
 /**
- * Certificates for tests, made on the spot: an authority, a server and a client of its, and the same
- * of another authority that nobody here trusts.
+ * Generates TLS certificates for tests: a CA with server and client certificates, and a second,
+ * untrusted CA with one certificate of its own.
  */
 import { createPrivateKey } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,13 +9,15 @@ import { join } from 'node:path';
 import { generate } from 'selfsigned';
 
 export interface Certificates {
-  /** Where the files are: ca.crt, server.crt, server.key, client.crt, …, stranger.crt, stranger.key. */
+  /**
+   * The directory with ca.crt, server.crt, server.key, client.crt, …, stranger.crt, stranger.key.
+   */
   readonly dir: string;
   path(name: string): string;
   remove(): void;
 }
 
-/** The password of `encrypted.key`, which is the server's key. */
+/** The passphrase of `encrypted.key`, a server key. */
 export const KEY_PASSWORD = 'open sesame';
 
 const OPTIONS = { keyType: 'ec', curve: 'P-256', algorithm: 'sha256' } as const;

@@ -1,4 +1,4 @@
-/** respd-check-rdb and respd-check-aof, run in this process. Texts are latin1. */
+/** Runs respd-check-rdb and respd-check-aof in this process. Output is latin1. */
 import { nodeDisk } from '../../src/persistence/disk.js';
 import { runCheckAof } from '../../src/tools/check-aof/command.js';
 import { runCheckRdb } from '../../src/tools/check-rdb/command.js';
@@ -30,7 +30,7 @@ export function checkRdb(args: readonly string[], now = Date.now()): CheckResult
   return { code, out, err };
 }
 
-/** @param answer what is typed when the tool asks */
+/** @param answer the reply to the tool's confirmation prompt */
 export function checkAof(args: readonly string[], answer = ''): CheckResult {
   let out = '';
   const print = (text: string): void => {

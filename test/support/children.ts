@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** Processes that a process has started. */
+/** The PIDs of a process's children. */
 export function childrenOf(pid: number): number[] {
   const own = `/proc/${pid}/task/${pid}/children`;
   try {

@@ -1,4 +1,4 @@
-/** The built programs, as users run them. RESPD_DIST names another folder than dist. */
+/** Locates the built programs. RESPD_DIST overrides the dist directory. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 

@@ -1,6 +1,6 @@
 /**
- * As much of the interpreter as its libraries need, so that they can be tested without it: errors
- * happen at line 1 of `user_script`, time is up whenever the test says so.
+ * A stub Lua runtime for testing the libraries without the interpreter. Errors are reported at line
+ * 1 of `user_script`, and the test controls when a time slice ends.
  */
 import { BAIL } from '../../src/scripting/lua/call.js';
 import { numberToString } from '../../src/scripting/lua/number-text.js';
@@ -20,15 +20,15 @@ import {
 export class FakeLua implements LuaRuntime {
   readonly globals = new LuaTable();
   stringMetatable: LuaTable | undefined = undefined;
-  /** Steps until it is time to pause, again and again. */
+  /** Steps between pauses. */
   pauseEvery = Number.POSITIVE_INFINITY;
-  /** What may be charged. */
+  /** The memory limit for `charge`, in bytes. */
   memory = Number.POSITIVE_INFINITY;
   spent = 0;
   charged = 0;
-  /** Of the last call. */
+  /** Pauses during the last call. */
   pauses = 0;
-  /** Most steps that went by without a chance to pause. */
+  /** The most steps spent without a chance to pause. */
   longestSpend = 0;
 
   private running = '?';
@@ -46,7 +46,7 @@ export class FakeLua implements LuaRuntime {
     return fn.raw === undefined ? BAIL : fn.raw(...args);
   }
 
-  /** Calls a library's function to its end. */
+  /** Runs a library function to completion. */
   run(table: LuaTable, name: string, ...args: LuaValue[]): LuaValue[] {
     const callee = table.get(name);
     if (!(callee instanceof LuaFunction)) throw new Error(`there is no function ${name}`);

@@ -1,9 +1,9 @@
-/** A master for tests of replicas: its end of each connection, which says what a test wants it to. */
+/** A fake master for replica tests. The test scripts what it sends on each connection. */
 import type { Duplex } from 'node:stream';
 import type { Dial } from '../../src/server/network/dial.js';
 import { streamPair } from '../../src/server/stream-pair.js';
 
-/** Turns of the event loop in which what was said has been heard, and answered. */
+/** Event-loop turns needed for a message to be received and answered. */
 const TURNS = 6;
 
 export async function settle(): Promise<void> {
@@ -11,7 +11,7 @@ export async function settle(): Promise<void> {
 }
 
 export class FakeConnection {
-  /** All that the replica has sent. */
+  /** Everything that the replica has sent. */
   sent = '';
   isGone = false;
 
@@ -41,7 +41,7 @@ export class FakeMaster {
     return near;
   };
 
-  /** The connection that was begun last. */
+  /** The most recent connection. */
   get last(): FakeConnection {
     return this.connections.at(-1)!;
   }
@@ -58,7 +58,7 @@ export class FakeMaster {
     }
   }
 
-  /** Answers all up to PSYNC. */
+  /** Answers the handshake up to PSYNC. */
   async shakeHands(): Promise<void> {
     await this.accept();
     await this.say('+PONG\r\n', '+OK\r\n'.repeat(3));

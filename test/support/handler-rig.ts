@@ -1,8 +1,7 @@
 /**
- * Runs command handlers without a server: no sockets, no event loop, a clock that stands.
- *
- * What a handler does to others cannot be seen in its reply: what it has propagated, what it
- * notifies, how a value is encoded. Here all of it is plain data:
+ * Runs command handlers without a server: no sockets, no event loop and a frozen clock.
+ * A reply does not show what a handler propagates, which keyspace notifications it sends or how it
+ * encodes a value. The rig exposes these as plain data:
  *
  *     const rig = new HandlerRig(stringCommands);
  *     rig.run('SET k v EX 10');     // '+OK\r\n'
@@ -29,7 +28,7 @@ import { Config } from '../../src/server/config/config.js';
 import type { DirectiveOptions } from '../../src/server/config/directives/index.js';
 import { nodeFiles } from '../../src/server/config/node-files.js';
 
-/** What the clock says at first, Unix ms. */
+/** The initial time, Unix ms. */
 export const RIG_START_MS = 1_700_000_000_000;
 
 const EVENT_LETTERS = new Map<number, string>([
@@ -50,13 +49,13 @@ export class HandlerRig {
   now = RIG_START_MS;
   /** Notifications of the last command: class letter, name, key. */
   events: string[] = [];
-  /** Keys that the last command told to have changed, in order. */
+  /** Keys that the last command signaled as modified, in order. */
   changedKeys: string[] = [];
-  /** What the last command propagates, blanks between arguments. */
+  /** What the last command propagated, with arguments joined by spaces. */
   propagated: string[] = [];
-  /** What the last command propagates for fields that were due. */
+  /** The HDELs that the last command propagated for expired hash fields. */
   expiredFields: string[] = [];
-  /** What commands have waited for, in order. */
+  /** The keys that commands have blocked on, in order. */
   readonly waits: KeyWait[] = [];
   readonly keyspace: Keyspace;
   readonly call: Call;
@@ -92,7 +91,7 @@ export class HandlerRig {
 
   /**
    * Runs one command on database 0.
-   * @param request words with blanks between them, or arguments (latin1)
+   * @param request a space-separated command, or an array of arguments (latin1)
    * @returns the reply's bytes as latin1
    */
   run(request: string | readonly (string | Uint8Array)[]): string {
@@ -125,7 +124,7 @@ export class HandlerRig {
     return Buffer.concat(reply.take()).toString('latin1');
   }
 
-  /** Stores a hash (its content is of no interest) under a key that has no entry. */
+  /** Stores a hash with dummy content under a key that does not exist yet. */
   addHash(key: string): void {
     const name = Buffer.from(key, 'latin1');
     const db = this.keyspace.databases[0]!;
@@ -133,13 +132,13 @@ export class HandlerRig {
     db.addRaw(name, 0, name.length, 0, Kind.HashListpack, value, 0, value.length);
   }
 
-  /** OBJECT ENCODING's answer, `none` for no key. */
+  /** The reply of OBJECT ENCODING, or `none` if the key does not exist. */
   encoding(key: string): string {
     const e = this.find(key);
     return e === 0 ? 'none' : encodingName(this.call.db.kind(e));
   }
 
-  /** When the key expires, Unix ms; -1n: never, or no such key. */
+  /** The key's expiry time, Unix ms; -1n if it has no TTL or does not exist. */
   expiry(key: string): bigint {
     const e = this.find(key);
     return e === 0 ? -1n : this.call.db.expiryExact(e);

@@ -1,6 +1,6 @@
 /**
- * A worker that writes snapshots in the test's own process: the same frames, the same file, but no
- * process to wait for, and to be killed or to fail when a test wants it.
+ * A snapshot worker that runs in the test's process. It takes the same frames and writes the same
+ * file as the child process, and the test can stall it, kill it or make it fail.
  */
 import { Writable } from 'node:stream';
 import { type Disk, nodeDisk } from '../../src/persistence/disk.js';
@@ -19,7 +19,7 @@ import type {
 
 const SIGKILL = 9;
 
-/** Where workers write, and what they leave to be done soon. */
+/** The disk that workers write to, and the scheduler for their callbacks. */
 export interface WorkerHost {
   readonly disk: Disk;
   defer(run: () => void): void;
@@ -29,9 +29,9 @@ const THIS_PROCESS: WorkerHost = { disk: nodeDisk, defer: (run) => setImmediate(
 
 export class InProcessLauncher implements WorkerLauncher {
   readonly workers: InProcessWorker[] = [];
-  /** Why the next ones can't be started. */
+  /** If set, new workers fail to start with this message. */
   failure: string | undefined = undefined;
-  /** Whether the next ones read nothing, until they are told to. */
+  /** Whether new workers read nothing until `release` is called. */
   startsStuck = false;
 
   constructor(private readonly host = THIS_PROCESS) {}
@@ -88,7 +88,7 @@ export class InProcessWorker implements WorkerProcess {
     });
   }
 
-  /** A worker that was stuck goes on. */
+  /** Resumes a stalled worker. */
   release(): void {
     this.isStuck = false;
     for (const take of this.held.splice(0)) take();
@@ -96,7 +96,7 @@ export class InProcessWorker implements WorkerProcess {
 
   kill(signal = SIGKILL): void {
     if (this.isOver) return;
-    // A process that is killed leaves its file behind.
+    // A killed process leaves its file behind.
     this.end(undefined, signal);
   }
 

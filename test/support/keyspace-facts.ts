@@ -1,11 +1,11 @@
-/** All that can be known of the keys of a server, to be compared with those of another. */
+/** Describes a keyspace in full, for comparing two servers. */
 import { valueDigest } from '../../src/commands/server/debug/digest-commands.js';
 import { HashFields } from '../../src/keyspace/hash/hash-fields.js';
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { Kind } from '../../src/keyspace/kinds.js';
 import { PayloadWriter } from '../../src/persistence/rdb/payload.js';
 
-/** Every key of every database with all that can be known of it. */
+/** One line per key: database, name, expiry time, digest, and stream state or field TTLs. */
 export function keyspaceFacts(keyspace: Keyspace): string[] {
   const lines: string[] = [];
   const payloads = new PayloadWriter();

@@ -1,4 +1,4 @@
-/** Runs a text of Lua with all libraries: for tests of the language's libraries. */
+/** Runs Lua source with all libraries loaded, for tests of those libraries. */
 import { LuaRandom } from '../../src/scripting/lua/lib/math-random.js';
 import { Lua, type LuaOptions } from '../../src/scripting/lua/lua.js';
 import { openLibraries } from '../../src/scripting/lua/sandbox.js';
@@ -6,9 +6,9 @@ import type { LuaValue } from '../../src/scripting/lua/value.js';
 
 export interface Script {
   lua: Lua;
-  /** Runs a text to its end. @throws Error with Lua's message */
+  /** Runs a script to completion. @throws Error with Lua's message */
   run(source: string): LuaValue[];
-  /** Runs a text that pauses as often as it can. @returns how often that was */
+  /** Runs a script, pausing at every opportunity. @returns the number of pauses */
   pauses(source: string): number;
 }
 

@@ -1,23 +1,23 @@
 /**
- * A disk in memory that knows what a power failure would leave of it: the base of disks for tests.
+ * An in-memory disk that models power failure: the base class of test disks.
  *
- *     names   what programs find        content   what they read
- *       │ syncFolder                     │ sync
- *       v                                v
- *     saved   … after a power failure   synced    … after a power failure
+ *     names   visible directory entries   content   visible file data
+ *       │ syncFolder                       │ sync
+ *       v                                  v
+ *     saved   … after a power failure     synced    … after a power failure
  *
- * What was not synced may be there all the same: the first of the changed names, and a beginning of the
- * new bytes. How much of it is for `crash` to say.
+ * Unsynced changes may also survive: a prefix of the directory changes and a prefix of the new
+ * bytes. The argument of `crash` decides how much.
  */
 import { dirname } from 'node:path';
 import type { Disk, Done, OpenMode } from '../../src/persistence/disk.js';
 import { MemoryFile } from './memory-file.js';
 
-/** A name that leads to another file than before, or to none. */
+/** A directory entry that was created, replaced or removed. */
 interface NameChange {
   readonly path: string;
   readonly file: MemoryFile | undefined;
-  /** The name that the file had until then: it loses it at the same moment. */
+  /** For a rename: the old name, which is removed atomically. */
   readonly from?: string;
 }
 
@@ -29,29 +29,29 @@ interface OpenFile {
 export abstract class MemoryDisk implements Disk {
   private names = new Map<string, MemoryFile>();
   private readonly savedNames = new Map<string, MemoryFile>();
-  /** What has changed since in `names`, in its order, and how much ever has. */
+  /** Unsynced changes to `names`, in order. `changeCount` counts all changes ever made. */
   private changes: (NameChange & { readonly order: number })[] = [];
   private changeCount = 0;
   private readonly folders = new Set<string>(['/']);
   private readonly opened = new Map<number, OpenFile>();
   private nextFd = 3;
 
-  // ---- for those who have a disk of their own
+  // ---- for subclasses
 
-  /** Called before each operation; what it throws is what the operation throws. */
+  /** Called before each operation. Throwing here makes the operation fail. */
   protected abstract begin(operation: string, path: string): void;
 
-  /** @returns how many of `len` bytes a write takes */
+  /** @returns how many of `len` bytes a write accepts */
   protected abstract room(len: number): number;
 
-  /** Has a sync end some time: calls `sync`, and then `done`. */
+  /** Schedules an asynchronous sync: calls `sync`, then `done`. */
   protected abstract later(operation: string, path: string, sync: () => void, done: Done): void;
 
   // ---- for tests
 
   /**
-   * The machine has lost its power.
-   * @param kept how many there are of so many changes or bytes that were not synced
+   * Simulates a power failure.
+   * @param kept given a number of unsynced changes or bytes, returns how many survive
    */
   crash(kept: (count: number) => number = () => 0): void {
     const changes = this.changes.splice(0);
@@ -61,7 +61,7 @@ export abstract class MemoryDisk implements Disk {
     this.closeAll();
   }
 
-  /** The process that had files open is gone. */
+  /** Closes all files, as when the process exits. */
   closeAll(): void {
     this.opened.clear();
   }
@@ -218,13 +218,13 @@ export abstract class MemoryDisk implements Disk {
     this.changes.push({ ...change, order: this.changeCount++ });
   }
 
-  /** Has the first `count` changes last, as far as they are in this folder. */
+  /** Makes the first `count` changes durable, if they are in this folder. */
   private saveFolder(folder: string, count: number): void {
     let waiting: typeof this.changes = [];
     for (const change of this.changes) {
       if (change.order < count && dirname(change.path) === folder) {
         apply(this.savedNames, change);
-        // A name that it has lost, in another folder, does not come back.
+        // A renamed file's old name in another folder must not reappear.
         waiting = waiting.filter(({ path }) => path !== change.from);
       } else waiting.push(change);
     }
@@ -250,7 +250,7 @@ function apply(names: Map<string, MemoryFile>, { path, file, from }: NameChange)
   if (from !== undefined) names.delete(from);
 }
 
-/** An error as Node throws it. */
+/** A system error in the form that Node.js throws. */
 export function failure(code: string): Error {
   return Object.assign(new Error(code), { code });
 }

@@ -1,12 +1,12 @@
-/** A file in memory, and what a power failure would leave of it. */
+/** An in-memory file that tracks what would survive a power failure. */
 const FIRST_BYTES = 256;
 
 export class MemoryFile {
   size = 0;
   private data = Buffer.alloc(FIRST_BYTES);
-  /** So many of the first bytes are on the disk: those in `data`, unless they are in `before`. */
+  /** The length of the durable prefix of `data`. Not used while `before` is set. */
   private syncedSize = 0;
-  /** What is on the disk, if it was written over or cut off since. */
+  /** The durable content, if it has been overwritten or truncated since the last sync. */
   private before: Buffer | undefined = undefined;
 
   get content(): Buffer {
@@ -31,18 +31,18 @@ export class MemoryFile {
 
   truncate(size: number): void {
     if (size < this.syncedSize) this.keepSynced();
-    // What a later write leaves out must be empty.
+    // A hole left by a later write must read as zeros.
     this.data.fill(0, size, this.size);
     this.size = size;
   }
 
-  /** @param size how many of the first bytes are on the disk in any case */
+  /** @param size the length of the prefix that becomes durable */
   sync(size = this.size): void {
     this.before = undefined;
     this.syncedSize = Math.min(size, this.size);
   }
 
-  /** @param kept how much there is of so many bytes that were not synced */
+  /** @param kept given a number of unsynced bytes, returns how many survive */
   crash(kept: (count: number) => number): void {
     const { before, size, syncedSize } = this;
     if (before !== undefined && kept(1) === 0) {

@@ -1,4 +1,4 @@
-/** Tests that all types of modules share: tables of replies, and what the server does with any value. */
+/** Tests shared by all module data types: tables of expected replies, and generic key behavior. */
 import { describe, expect, test } from 'vitest';
 import { splitArgs } from '../../src/text/quote.js';
 import { MutationGuard } from './mutation-guard.js';
@@ -6,7 +6,7 @@ import { Opened } from './opened.js';
 import { type RespClient, showReply } from './resp-client.js';
 import { seeded } from './seeded.js';
 
-/** Sends a line as redis-cli would, with its quotes. @returns the answer as `showReply` has it */
+/** Sends a line, parsing quotes as redis-cli does. @returns the reply formatted by `showReply` */
 export async function say(client: RespClient, line: string): Promise<string> {
   return showReply(await client.send(...wordsOf(line)));
 }
@@ -16,10 +16,13 @@ function wordsOf(line: string): Buffer[] {
 }
 
 type Wanted = string | RegExp;
-/** A line alone must not fail. The second reply is that of RESP3, where it differs. */
+/** A bare line only has to succeed. The second reply is for RESP3, where it differs. */
 export type Row = string | [line: string, reply: Wanted, inResp3?: Wanted];
 
-/** Runs the rows on an empty server, in both protocols, under the mutation guard. @param commands which of them must come up */
+/**
+ * Runs the rows on an empty server, in both protocols, under the mutation guard. @param commands
+ * the commands that the rows must cover
+ */
 export function describeReplies(
   title: string,
   rows: readonly Row[],
@@ -48,15 +51,15 @@ export function describeReplies(
 }
 
 export interface ModuleType {
-  /** TYPE's answer. */
+  /** The reply of TYPE. */
   readonly type: string;
-  /** Of ACL. */
+  /** The ACL category. */
   readonly category: string;
-  /** Lines that make the key `k`, … */
+  /** Commands that create the key `k`. */
   readonly build: readonly string[];
-  /** … that change it: one of each command that writes, … */
+  /** One use of each write command on `k`. */
   readonly changes: readonly string[];
-  /** … and that read it: one of each command whose answer is certain. */
+  /** One use of each read command that has a deterministic reply. */
   readonly reads: readonly string[];
 }
 
@@ -98,7 +101,7 @@ export function describeModuleType({ type, category, build, changes, reads }: Mo
     const dump = async (client: RespClient) =>
       ((await client.send('DUMP', 'k')) as { bytes: Buffer }).bytes;
 
-    test('is a key like any other', async () => {
+    test('works with TYPE, SCAN, DUMP, RESTORE, COPY, MOVE and RENAME', async () => {
       const client = await start();
       const before = await look(client);
       expect(await say(client, 'TYPE k')).toBe(`+${type}`);
@@ -121,7 +124,7 @@ export function describeModuleType({ type, category, build, changes, reads }: Mo
       expect(await say(client, reads[0])).toMatch(/^-/);
     });
 
-    test('is counted and evicted', async () => {
+    test('is counted by MEMORY USAGE and evicted under maxmemory', async () => {
       const client = await start({ 'maxmemory-policy': 'allkeys-random' }, [...build, ...changes]);
       const payload = await dump(client);
       const bytes = Number((await say(client, 'MEMORY USAGE k')).slice(1));
@@ -131,7 +134,7 @@ export function describeModuleType({ type, category, build, changes, reads }: Mo
       expect(await say(client, build[0])).toContain('OOM');
     });
 
-    test('comes back from the log, and from a dump', async () => {
+    test('survives a restart from the AOF, and DEBUG RELOAD', async () => {
       const options = { dir: opened.folder(), appendonly: true };
       const first = await start(options, [...build, ...changes]);
       const before = await look(first);
@@ -142,7 +145,7 @@ export function describeModuleType({ type, category, build, changes, reads }: Mo
       expect(await look(second)).toEqual(before);
     });
 
-    test('reaches a replica, whole and change by change', async () => {
+    test('is replicated by full sync and by command propagation', async () => {
       const master = await start();
       const replica = await start({}, [`REPLICAOF 127.0.0.1 ${master.server.port}`]);
       await expect.poll(() => say(replica, 'ROLE'), { interval: 5 }).toContain('connected');
@@ -150,7 +153,7 @@ export function describeModuleType({ type, category, build, changes, reads }: Mo
       expect(await look(replica)).toEqual(await look(master));
     });
 
-    test('changes in a transaction and a script, and WATCH sees that', async () => {
+    test('can be modified in MULTI and in a script, which triggers WATCH', async () => {
       const one = await start({}, [...build, 'MULTI', ...changes, 'EXEC']);
       const other = await start({}, [...build, 'WATCH k']);
       for (const line of changes)
@@ -159,7 +162,7 @@ export function describeModuleType({ type, category, build, changes, reads }: Mo
       expect(await run(other, reads)).toEqual(await run(one, reads));
     });
 
-    test('is under the rules of ACL', async () => {
+    test('is subject to ACL categories and key patterns', async () => {
       const client = await start({}, [
         ...build,
         `ACL SETUSER u ~* +@${category} -@write`,
@@ -172,7 +175,7 @@ export function describeModuleType({ type, category, build, changes, reads }: Mo
       }
     });
 
-    test('answers wrong arguments and damaged payloads with errors of its own', async () => {
+    test('causes no internal error with invalid arguments or corrupt RESTORE payloads', async () => {
       const client = await start({ 'proto-max-bulk-len': '1mb' }, [
         ...build,
         'DEBUG SET-SKIP-CHECKSUM-VALIDATION 1',

@@ -1,15 +1,15 @@
 /**
- * Checks that no value changes unannounced. After each command it compares every key with its state before, and
- * for each one that differs it requires that
+ * Checks that no value changes without notice. After each command it compares every key with its
+ * previous state, and for each changed key it requires that
  *
- *     the snapshot   was told of the entry while it still had its old state
- *     propagation    got a command that names the key
- *     WATCH          was told of the key
+ *     the snapshot   was notified while the entry still had its old state
+ *     propagation    received a command that names the key
+ *     WATCH          was signaled for the key
  *
- * It also requires that a large value's writer could have waited for the snapshot (snapshot-wait.ts).
- *
- * It stands in for a snapshot, a propagation sink and a keyspace observer, so the server must not save while it is
- * guarded. Each check serializes all keys: keep the data small.
+ * It also requires that a large value's writer could have waited for the snapshot
+ * (snapshot-wait.ts).
+ * It stands in for a snapshot, a propagation sink and a keyspace observer, so the server must not
+ * save while it is guarded. Each check serializes all keys: keep the data small.
  */
 import type { Server } from '../../src/app/server.js';
 import { valueDigest } from '../../src/commands/server/debug/digest-commands.js';
@@ -24,9 +24,9 @@ import { PropagateTo } from '../../src/server/api/propagation.js';
 import { entriesChangedInPlace } from '../../src/server/execution/snapshot-wait.js';
 
 interface KeyState {
-  /** All that an RDB file holds of the key. */
+  /** The key as an RDB file stores it. */
   readonly saved: string;
-  /** The same whatever its encoding is, which a read may change (SORT). */
+  /** The value independent of its encoding, which a read may change (SORT). */
   readonly content: string;
   /** The same without a stream's groups, whose changes do not break a WATCH in Redis either. */
   readonly watched: string;
@@ -38,7 +38,7 @@ interface KeyState {
 /** What is known of one database since the last check. */
 class Tracked {
   states = new Map<string, KeyState>();
-  /** Keys that the snapshot was told of, with their state at that moment. */
+  /** Keys that the snapshot was notified of, with their state at that moment. */
   readonly told = new Map<string, string>();
   /** Keys whose object was removed or replaced: a snapshot takes that over without encoding it. */
   readonly lost = new Set<string>();
@@ -46,7 +46,10 @@ class Tracked {
   isFlushed = false;
 }
 
-/** Commands that run others: what those change cannot be predicted from their own keys. */
+/**
+ * Commands that run other commands, whose changes cannot be predicted from the outer command's
+ * keys.
+ */
 const RUNS_OTHERS = /^(exec|eval|evalsha|fcall)$/;
 
 export class MutationGuard {
@@ -66,7 +69,7 @@ export class MutationGuard {
     const { runner } = server.execution;
     const run = runner.run.bind(runner);
     const finish = runner.finish.bind(runner);
-    // The end of a command that has waited, such as MIGRATE.
+    // Called when a blocked command, such as MIGRATE, completes.
     runner.finish = (client, command, call, rest) => {
       finish(client, command, call, rest);
       if (this.propagatedWords.size > 0) this.propagated.add(command.fullName);
@@ -85,9 +88,9 @@ export class MutationGuard {
         this.depth--;
       }
       if (this.propagatedWords.size > 0) this.propagated.add(command.fullName);
-      // DEBUG RELOAD and DEBUG POPULATE change data behind everyone's back, on purpose.
+      // DEBUG RELOAD and DEBUG POPULATE deliberately change data without notice.
       if (command.fullName === 'debug') return this.restart();
-      // Redis does not tell WATCH of this debugging command's change of encoding.
+      // Redis does not signal WATCH when this debugging command changes the encoding.
       if (command.fullName === 'pfdebug') this.databases.get(db).watched.add(call.args.text(2));
       this.check(request, RUNS_OTHERS.test(command.fullName) ? undefined : predicted);
     };
@@ -107,7 +110,7 @@ export class MutationGuard {
     });
   }
 
-  /** Takes the data as they are now as the state before the next command. */
+  /** Records the current data as the baseline for the next command. */
   private restart(current = (db: Database) => this.statesOf(db)): void {
     this.propagatedWords.clear();
     this.checkedMs = this.server.clock.now();
@@ -135,7 +138,10 @@ export class MutationGuard {
     }
   }
 
-  /** @param predicted the keys that a writer would have waited for; undefined: it cannot know them */
+  /**
+   * @param predicted the keys that a writer would have waited for; undefined if they cannot be
+   *   predicted
+   */
   private check(cause: string, predicted?: readonly string[]): void {
     this.server.propagation.propagatePending();
     const now = new Map([...this.databases.keys()].map((db) => [db, this.statesOf(db)]));

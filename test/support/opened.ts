@@ -1,5 +1,5 @@
 /**
- * What a test opens is closed when it is over, the last first: servers, their clients, folders.
+ * Closes a test's servers, clients and folders after the test, in reverse order.
  *
  *     const opened = new Opened();
  *     test('…', async () => {
@@ -21,20 +21,20 @@ import { THREADS } from './threads.js';
 export class Opened {
   private readonly open: { close(): unknown }[] = [];
 
-  /** To be made where tests are declared: at the top of a file, or of a `describe`. */
+  /** Registers an `afterEach` hook, so call it at the top of a file or of a `describe`. */
   constructor() {
     afterEach(async () => {
       for (const one of this.open.splice(0).reverse()) await one.close();
     });
   }
 
-  /** Has something closed with the rest. */
+  /** Registers a resource to be closed after the test. */
   keep<T extends { close(): unknown }>(one: T): T {
     this.open.push(one);
     return one;
   }
 
-  /** Closes what was opened last: now. */
+  /** Closes the most recently opened resource now. */
   async closeLast(): Promise<void> {
     await this.open.pop()?.close();
   }
@@ -44,12 +44,12 @@ export class Opened {
     return this.keep(await createServer({ debugArena: true, ...THREADS, ...options }));
   }
 
-  /** A client that shows each byte. */
+  /** A raw RESP client. */
   async client({ port }: { readonly port: number }, host?: string): Promise<RespClient> {
     return this.keep(await RespClient.connect(port, host));
   }
 
-  /** A client as programs have it; a connection that was lost stays lost. */
+  /** An ioredis client that does not reconnect. */
   redis({ url }: { readonly url: string }, options: RedisOptions = {}): Redis {
     const redis = new Redis(url, { retryStrategy: null, ...options });
     redis.on('error', () => {});
@@ -64,7 +64,7 @@ export class Opened {
     return path;
   }
 
-  /** Waits until a server of its own process serves. */
+  /** Waits until a server process accepts connections, and connects to it. */
   async process(server: ServerProcess): Promise<[RespClient, ServerProcess]> {
     this.keep({ close: () => server.kill() });
     await server.ready();

@@ -2,7 +2,7 @@
 import type { ArgSpec } from '../../src/server/api/declaration.js';
 import type { Form } from '../differential/forms.js';
 
-/** What every string argument is. */
+/** The value of every string argument. */
 export const TEXT = 'aaa';
 const KEY = Symbol('key');
 type Words = (string | typeof KEY)[];

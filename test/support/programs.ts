@@ -1,4 +1,4 @@
-/** Other programs that tests use: where they are, and ports for them. */
+/** Finds external programs and free ports for tests. */
 import { accessSync, constants } from 'node:fs';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
@@ -14,7 +14,10 @@ export function findProgram(name: string, env = process.env): string | undefined
     .find(isExecutable);
 }
 
-/** As `describe`, for tests that need a program: left out where it is missing, but not in CI. */
+/**
+ * A `describe` for tests that need a program. It is skipped if the program is missing, except in
+ * CI.
+ */
 export function describeWithProgram(name: string, title: string, tests: () => void): void {
   const isMissing = findProgram(name) === undefined && !process.env.CI;
   describe.skipIf(isMissing)(title, tests);
@@ -29,7 +32,7 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** A TCP port of the loopback that was free a moment ago. @param wanted 0: any */
+/** A loopback TCP port that was free a moment ago. @param wanted 0 for any port */
 export function freePort(wanted = 0): Promise<number> {
   return new Promise((resolve, reject) => {
     const probe = createServer();
@@ -42,7 +45,10 @@ export function freePort(wanted = 0): Promise<number> {
   });
 }
 
-/** The first of so many free ports in a row, whose bus ports are free too. The system hands out none as low. */
+/**
+ * The first of `count` consecutive free ports whose cluster bus ports are also free. They lie below
+ * the ephemeral range.
+ */
 export async function freePortRow(count: number): Promise<number> {
   for (let first = 10_000 + (process.pid % 200) * 40; ; first += count) {
     const ports = Array.from({ length: count }, (_, i) => [first + i, first + i + 10_000]).flat();

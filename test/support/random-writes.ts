@@ -1,8 +1,8 @@
 /**
- * Random requests of all commands that write, as `coreCommands` declares them: a command that is new comes up
- * by itself. Most requests are right, and many meet on the same keys.
- *
- * A command that may wait is sent in a transaction, where it never does; others are at times, too.
+ * Generates random requests for every write command in `coreCommands`, so new commands are covered
+ * automatically. Most requests are valid, and many use the same keys.
+ * Blocking commands are sent in a transaction, where they never block. Other commands sometimes are
+ * too.
  */
 import { coreCommands } from '../../src/commands/index.js';
 import { Keyspace } from '../../src/keyspace/keyspace.js';
@@ -13,9 +13,14 @@ import { Random } from '../differential/random.js';
 import { type Request, RequestGenerator } from '../differential/requests.js';
 import { hasKeysOfItsOwn, Values } from '../differential/values.js';
 
-/** They write, and are not sent: one needs another server, the other shows what is inside. */
+/**
+ * Write commands that are not sent: MIGRATE needs another server, and PFDEBUG exposes internals.
+ */
 const LEFT_OUT = new Set(['migrate', 'pfdebug']);
-/** How often these come, compared with the others: they leave little, or bring what the others need. */
+/**
+ * Relative frequencies: lower for commands that discard data, higher for those that others depend
+ * on.
+ */
 const WEIGHTS: Readonly<Record<string, number>> = {
   flushall: 0.02,
   flushdb: 0.05,
@@ -25,7 +30,7 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   hset: 3,
   xreadgroup: 3,
 };
-/** Sent beside those that write, for what they do to a key that is due. */
+/** Read commands that are also sent, because they delete expired keys. */
 const READERS = new Set(['select', 'exists', 'get', 'hgetall', 'randomkey', 'scan']);
 const IN_TRANSACTION = 0.05;
 const LONGEST_TRANSACTION = 5;
@@ -33,9 +38,9 @@ const NEWEST = '99.0.0';
 
 export interface RandomWritesOptions {
   readonly seed: number;
-  /** Leaves commands out. */
+  /** Filters the commands. */
   readonly sends?: (form: Form) => boolean;
-  /** Where arguments come from, in place of good and bad values of every sort. */
+  /** The source of arguments. The default mixes valid and invalid values of every kind. */
   readonly values?: (random: Random) => Values;
   readonly keysPerGroup?: number;
   /** Also sends every command that only reads keys. */
@@ -101,7 +106,7 @@ function hasKeys({ spec }: Form): boolean {
   return (spec.keys?.length ?? 0) > 0;
 }
 
-/** What DUMP gives for a string. */
+/** The DUMP payload of a string. */
 function makePayload(): Buffer {
   const db = new Keyspace({ databases: 1, random: () => 0.5 }).databases[0]!;
   const word = latin1('restored');

@@ -1,4 +1,4 @@
-/** Whole RDB files for tests, written and read at one go. */
+/** Writes and reads whole RDB files synchronously, for tests. */
 import type { Keyspace } from '../../src/keyspace/keyspace.js';
 import { moduleLoaders } from '../../src/modules/loaders.js';
 import { Crc64 } from '../../src/persistence/crc64.js';
@@ -9,13 +9,13 @@ import { RdbReader, type RdbReaderOptions } from '../../src/persistence/rdb/read
 
 export interface WriteOptions extends EncoderSettings {
   readonly compresses?: boolean;
-  /** Bytes of a step of a big collection. */
+  /** Bytes per step for a large collection. */
   readonly stepBytes?: number;
   /** Runs between two steps. */
   readonly betweenSteps?: () => void;
 }
 
-/** All keys of a keyspace as a file. */
+/** Serializes a keyspace as an RDB file. */
 export function writeRdb(keyspace: Keyspace, options: WriteOptions = {}): Buffer {
   const out = new ChunkWriter(options.compresses ?? true);
   const file = new FileWriter(out);
@@ -40,7 +40,7 @@ export function writeRdb(keyspace: Keyspace, options: WriteOptions = {}): Buffer
       : Math.max(options.version, encoder.neededVersion),
   );
   const header = out.take();
-  // The header's checksum joined with the body's, as whoever writes the header last does it.
+  // Combine the checksums of header and body, as a writer that writes the header last must.
   const crc = new Crc64();
   crc.update(header, 0, header.length);
   const bodyCrc = new Crc64();
@@ -50,7 +50,7 @@ export function writeRdb(keyspace: Keyspace, options: WriteOptions = {}): Buffer
   return Buffer.concat([header, body, out.take()]);
 }
 
-/** Reads a file into a keyspace, in chunks of so many bytes. */
+/** Loads an RDB file into a keyspace, in chunks of `chunkBytes`. */
 export function readRdb(
   keyspace: Keyspace,
   bytes: Uint8Array,
@@ -65,7 +65,7 @@ export function readRdb(
   });
   const chunkBytes = options.chunkBytes ?? 1 << 20;
   for (let at = 0; at < bytes.length; at += chunkBytes) {
-    // A buffer of its own that is spoiled afterwards: a reader must not go on looking at it.
+    // Each chunk is a copy that is overwritten afterwards, to catch a reader that retains it.
     const chunk = Uint8Array.from(bytes.subarray(at, at + chunkBytes));
     const progress = reader.read(chunk);
     if (progress !== 'more') return reader;

@@ -31,7 +31,7 @@ describeWithRedis('a real redis-server', () => {
     client.close();
   });
 
-  it('was started with the arguments given and is of the version reported', async () => {
+  it('uses the given arguments and has the version that redisVersion reports', async () => {
     const client = await redis.connect();
     expect(showReply(await client.send('CONFIG', 'GET', 'maxmemory'))).toBe(
       '["maxmemory" "104857600"]',
@@ -41,7 +41,7 @@ describeWithRedis('a real redis-server', () => {
     client.close();
   });
 
-  it('says why when it cannot start', async () => {
+  it('reports the exit code when it cannot start', async () => {
     await expect(startRealRedis(['--no-such-option', 'x'])).rejects.toThrow(/ended with code 1/);
   });
 });

@@ -1,10 +1,7 @@
 /**
- * Real redis-servers for tests: found, started on a free port in a temporary folder, stopped.
- *
- * A test that compares respd with Redis needs the real program. On a user's machine it may be
- * missing: then such tests are reported as skipped, by name, so that nobody takes them for passed.
- * In CI a missing program is a failure, because there a skipped comparison proves nothing.
- *
+ * Starts and stops redis-server for tests, on a free port in a temporary folder.
+ * If the program is missing, the tests that need it are reported as skipped, by name. In CI a
+ * missing program is a failure, because a skipped comparison proves nothing.
  * REDIS_SERVER names the program; otherwise `redis-server` is looked up in PATH.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
@@ -34,7 +31,9 @@ export interface RealRedis {
   /** What it has logged so far. */
   output(): string;
   connect(): Promise<RespClient>;
-  /** Ends it with SIGTERM, or SIGKILL when it hangs or `signal` says so, and removes its folder. */
+  /**
+   * Sends `signal` (SIGTERM by default), then SIGKILL if the server hangs, and removes its folder.
+   */
   stop(signal?: NodeJS.Signals): Promise<void>;
 }
 

@@ -1,4 +1,7 @@
-/** Takes down what is propagated: as the bytes that a log or a replica would get, read again. */
+/**
+ * Records propagated commands by encoding them as for the AOF or a replica, and parsing the bytes
+ * back.
+ */
 import { CommandBuffer } from '../../src/persistence/aof/command-buffer.js';
 import type { Args } from '../../src/resp/args.js';
 import { encodeRequest } from '../../src/resp/encode-request.js';
@@ -23,7 +26,7 @@ export class Recorder implements PropagationSink {
     this.stream.appendRequest(encodeRequest('EXEC'), 0);
   }
 
-  /** The commands that have come since the last time. */
+  /** The commands recorded since the last call. */
   takenCommands(): Buffer[][] {
     const { bytes, length } = this.stream;
     const { commands } = readCommands(Buffer.from(bytes.subarray(0, length)));
@@ -31,7 +34,7 @@ export class Recorder implements PropagationSink {
     return commands;
   }
 
-  /** Likewise, each in a line. */
+  /** Like `takenCommands`, with each command as a string. */
   taken(): string[] {
     return this.takenCommands().map((words) => words.map((w) => w.toString('latin1')).join(' '));
   }

@@ -1,7 +1,7 @@
 /**
- * Counts anew how much memory a server's clients take, and all else that is no data: buffers, queued
- * commands, subscriptions, the table of tracked keys, scripts. As recount.ts, it goes by what is
- * there and not by the counters.
+ * Recomputes the memory that a server uses outside the keyspace: client buffers, queued commands,
+ * subscriptions, the tracking table and scripts. Like recount.ts, it walks the structures and does
+ * not rely on the counters.
  */
 
 import type { Server } from '../../src/app/server.js';
@@ -13,7 +13,9 @@ import type { LibraryEntry } from '../../src/server/scripting/libraries.js';
 import type { CachedScript } from '../../src/server/scripting/script-cache.js';
 import { Recount, type Recounted } from './recount.js';
 
-/** What is said of objects without buffers: a client, its channels, a queued command, … */
+/**
+ * Estimated sizes of objects, excluding their buffers: a client, its channels, a queued command, …
+ */
 const CLIENT_BYTES = 4096;
 const SUBSCRIPTIONS_BYTES = 208;
 const SUBSCRIPTION_BYTES = 72;
@@ -46,7 +48,7 @@ interface ServerInside {
   watches: { byClient: Map<unknown, Map<string, { key: Buffer }>> };
 }
 
-/** Counts all that a server has in memory beside its keyspace. */
+/** Recomputes all of a server's memory except its keyspace. */
 export function recountClients(server: Server): Recounted {
   const check = new Recount();
   const budgets = new Map<OutputBudget<unknown>, number>();
@@ -80,7 +82,7 @@ function waitingBytes(output: OutputQueue): number {
   return bytes;
 }
 
-/** All of a client but what waits in its queue. */
+/** A client's memory, excluding its output queue. */
 function clientBytes(client: Client, server: Server): number {
   const { segStart, segEnd } = client as unknown as ClientInside;
   let bytes = CLIENT_BYTES + client.inBuf.byteLength + segEnd - segStart;
@@ -153,7 +155,7 @@ function scriptBytes(server: Server, check: Recount): number {
   return cached + libraries;
 }
 
-/** What waits to be written to the append-only file, and what is kept for replicas. */
+/** The AOF buffer and the replication backlog. */
 function aofBufferBytes(server: Server): number {
   const { appendOnly, replication } = server;
   const waiting = appendOnly.isOn ? appendOnly.file.writer.bufferBytes : 0;

@@ -1,13 +1,13 @@
 /**
- * Counts anew how much memory a keyspace takes: by a walk over every table and every block that
- * something refers to, and not from any of the counters that are kept while it changes.
+ * Recomputes a keyspace's memory use by walking every table and every referenced block,
+ * independently of the counters that the server maintains.
  *
- *     keyspace -> databases -> dict, tables of deadlines -> typed arrays, by their length
- *                          `-> keys -> blocks, by the lengths that stand in them
- *                                  `-> objects -> their tables, and their blocks
+ *     keyspace -> databases -> dict, expiry tables -> typed arrays, by their length
+ *                          `-> keys -> blocks, by their stored lengths
+ *                                  `-> objects -> their tables and blocks
  *
- * Every block that is found is noted by its arena. In the end an arena must hold just these blocks:
- * one that it counts and nobody refers to is lost, one that two refer to is in use twice.
+ * Each block is recorded under its arena, and at the end an arena must hold exactly those blocks.
+ * An unreferenced block is a leak, and a block with two references is a double use.
  */
 
 import { blockSize } from '../../src/datastructs/block-lengths.js';
@@ -20,8 +20,8 @@ import {
 } from '../../src/datastructs/memory/arena.js';
 import { readUint32 } from '../../src/datastructs/memory/uint32.js';
 import { Quicklist } from '../../src/datastructs/quicklist/quicklist.js';
-import type { Rax } from '../../src/datastructs/rax/rax.js';
 import { KEY, NodeView, nodeBytes, slotCount } from '../../src/datastructs/rax/node.js';
+import type { Rax } from '../../src/datastructs/rax/rax.js';
 import type { Pages } from '../../src/datastructs/skiplist/pages.js';
 import type { Database } from '../../src/keyspace/database.js';
 import type { ExpiryTable } from '../../src/keyspace/expiry-table.js';
@@ -39,30 +39,30 @@ import { ZsetSkiplist } from '../../src/keyspace/zset/zset-skiplist.js';
 const PAGE_BYTES = 64 * 1024;
 const PAGE_SHIFT = 13;
 const UNIT_BYTES = 8;
-/** The class of pages that belong to a block longer than one. */
+/** The size class of pages in a multi-page block. */
 const LARGE_PAGE = 255;
 const LONGEST_SMALL_BLOCK = 32768;
-/** What objects are said to take on the JavaScript heap, beside their tables. */
+/** Estimated sizes of objects on the JavaScript heap, excluding their tables. */
 const STREAM_BYTES = 820;
 const LIST_BYTES = 520;
 const SET_BYTES = 720;
 const HASH_BYTES = 770;
 const FIELD_TTLS_BYTES = 800;
 const ZSET_BYTES = 2050;
-/** A list's node: eight words. */
+/** A quicklist node is eight words. */
 const NODE_WORDS = 8;
 const NODE_BLOCK = 2;
 const NODE_ROOM = 7;
 const NODE_NEXT = 1;
 
-/** Sizes of an arena's classes, by their numbers. */
+/** The arena's size classes, by index. */
 const CLASS_SIZES: readonly number[] = (() => {
   const sizes = new Set([0]);
   for (let size = 1; size <= LONGEST_SMALL_BLOCK; size += UNIT_BYTES) sizes.add(blockBytes(size));
   return [...sizes];
 })();
 
-/** What the walk reads though it is nobody's business. */
+/** Private fields that the walk reads. */
 interface DictInside {
   entries: Int32Array[];
   table: Int32Array;
@@ -72,7 +72,7 @@ interface DictInside {
 export interface Recounted {
   /** Bytes of all data and tables. */
   readonly bytes: number;
-  /** What is not as it should be, in words. */
+  /** Descriptions of the inconsistencies found. */
   readonly faults: readonly string[];
 }
 
@@ -87,11 +87,11 @@ export function recount(keyspace: Keyspace): Recounted {
 
 export class Recount {
   readonly faults: string[] = [];
-  /** Bytes by address, by arena. */
+  /** Block sizes by arena and address. */
   private readonly blocks = new Map<Arena, Map<number, number>>();
   private where = '';
 
-  /** @returns all bytes that a database takes */
+  /** @returns the database's total bytes */
   database(db: Database): number {
     const name = `db${db.index}`;
     this.where = name;
@@ -125,12 +125,12 @@ export class Recount {
     return tables;
   }
 
-  /** Notes a fault unless both numbers are the same. */
+  /** Records a fault if the numbers differ. */
   expectEqual(what: string, kept: number, found: number): void {
     if (kept !== found) this.fault(`${what}: ${kept} is kept, ${found} found`);
   }
 
-  /** @returns bytes of an arena's blocks, all of which have been found */
+  /** Checks an arena after all its blocks have been recorded. @returns their total bytes */
   arena(arena: Arena): number {
     const found = this.blocks.get(arena) ?? new Map<number, number>();
     let bytes = 0;
@@ -143,7 +143,7 @@ export class Recount {
     return bytes;
   }
 
-  /** Notes the nodes of a tree. @param visit is given each value */
+  /** Records the nodes of a radix tree. @param visit called with each value */
   tree(rax: Rax, visit: (value: number) => void): void {
     const view = new NodeView();
     const pending: number[] = [];
@@ -174,7 +174,7 @@ export class Recount {
     this.expectEqual("a tree's keys", rax.size, keys);
   }
 
-  /** @returns what of an object is not in the database's arena */
+  /** @returns the object's bytes outside the database's arena */
   private object(object: OwnedObject, shared: Arena): number {
     const before = this.sumOf(shared);
     const own = this.ownOf(object, shared);
@@ -260,7 +260,7 @@ export class Recount {
     return bytes + (arena === shared ? 0 : this.arena(arena));
   }
 
-  /** Notes the blocks of a dict's entries. */
+  /** Records the blocks of a dict's entries. */
   private blocksOf(dict: Dict): void {
     let size = 0;
     for (let e = 1; e < dict.entryTop; e++) {
@@ -277,7 +277,7 @@ export class Recount {
     return sum([...entries, table, table1]);
   }
 
-  /** Notes a block. @param size that its owner thinks it was asked for with */
+  /** Records a block. @param size the allocation size according to its owner */
   private block(arena: Arena, address: number, size: number): void {
     let blocks = this.blocks.get(arena);
     if (blocks === undefined) this.blocks.set(arena, (blocks = new Map()));
@@ -314,7 +314,7 @@ function sum(arrays: readonly { readonly byteLength: number }[]): number {
   return arrays.reduce((bytes, { byteLength }) => bytes + byteLength, 0);
 }
 
-/** Where a block begins in its segment, in bytes. */
+/** A block's byte offset in its segment. */
 function offset(address: number): number {
   return (address & SEGMENT_MASK) * UNIT_BYTES;
 }

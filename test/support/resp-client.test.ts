@@ -4,7 +4,7 @@ import { encodeCommand, type Reply, ReplyDecoder, RespClient, showReply } from '
 
 const bulk = (text: string): Reply => ({ kind: 'bulk', bytes: Buffer.from(text) });
 
-/** Every kind of reply, with the reply it must become. */
+/** Every RESP type, with its decoded form. */
 const samples: [string, Reply][] = [
   ['+OK\r\n', { kind: 'status', text: 'OK' }],
   ['+\r\n', { kind: 'status', text: '' }],
@@ -77,7 +77,7 @@ const samples: [string, Reply][] = [
 const stream = Buffer.from(samples.map(([bytes]) => bytes).join(''));
 const expected = samples.map(([bytes, reply]) => ({ reply, raw: Buffer.from(bytes) }));
 
-/** A Duplex whose other end is the test: what was written, and a way to answer. */
+/** A Duplex whose peer is the test, which can inspect what was written and reply. */
 function fakeServer(): { duplex: Duplex; written: () => string; answer: (bytes: string) => void } {
   let written = '';
   const duplex = new Duplex({
@@ -91,17 +91,17 @@ function fakeServer(): { duplex: Duplex; written: () => string; answer: (bytes: 
 }
 
 describe('the reply decoder', () => {
-  it.each(samples)('reads %j as its own kind', (bytes, reply) => {
+  it.each(samples)('decodes %j with its RESP type', (bytes, reply) => {
     expect(new ReplyDecoder().push(Buffer.from(bytes))).toEqual([
       { reply, raw: Buffer.from(bytes) },
     ]);
   });
 
-  it('reads all kinds in one chunk, each with its own bytes', () => {
+  it('decodes all types from one chunk, each with its raw bytes', () => {
     expect(new ReplyDecoder().push(stream)).toEqual(expected);
   });
 
-  it('reads the same when the stream is split in two at any byte', () => {
+  it('gives the same result when the stream is split at any byte', () => {
     for (let cut = 0; cut <= stream.length; cut++) {
       const decoder = new ReplyDecoder();
       const got = [...decoder.push(stream.subarray(0, cut)), ...decoder.push(stream.subarray(cut))];
@@ -110,14 +110,14 @@ describe('the reply decoder', () => {
     }
   });
 
-  it('reads the same when every byte comes alone', () => {
+  it('gives the same result when fed one byte at a time', () => {
     const decoder = new ReplyDecoder();
     const got = [];
     for (const byte of stream) got.push(...decoder.push(Buffer.of(byte)));
     expect(got).toEqual(expected);
   });
 
-  it('reads replies larger than its first buffer, in chunks that fit nothing', () => {
+  it('decodes replies larger than its initial buffer from unaligned chunks', () => {
     const body = 'x'.repeat(100_000);
     const bytes = Buffer.from(`*2\r\n$${body.length}\r\n${body}\r\n:1\r\n`.repeat(3));
     const decoder = new ReplyDecoder();
@@ -147,7 +147,7 @@ describe('the reply decoder', () => {
     expect(() => new ReplyDecoder().push(Buffer.from(bytes))).toThrow(/The server sent/);
   });
 
-  it('shows the three nulls as three different texts', () => {
+  it('formats the three null types differently', () => {
     const shown = ['$-1\r\n', '*-1\r\n', '_\r\n'].map((bytes) =>
       showReply(new ReplyDecoder().push(Buffer.from(bytes))[0].reply),
     );
@@ -162,7 +162,7 @@ describe('the client', () => {
     );
   });
 
-  it('answers pipelined requests in order and keeps pushes apart', async () => {
+  it('matches pipelined replies to requests in order and keeps pushes separate', async () => {
     const { duplex, written, answer } = fakeServer();
     const client = new RespClient(duplex);
     const replies = client.pipeline([
@@ -177,7 +177,7 @@ describe('the client', () => {
     client.close();
   });
 
-  it('hands out what nobody asked for to the next taker', async () => {
+  it('delivers an unsolicited reply to nextOutOfBand', async () => {
     const { duplex, answer } = fakeServer();
     const client = new RespClient(duplex);
     const next = client.nextOutOfBand();
@@ -186,7 +186,7 @@ describe('the client', () => {
     client.close();
   });
 
-  it('rejects what still waits when the server closes the connection', async () => {
+  it('rejects pending requests when the server closes the connection', async () => {
     const { duplex } = fakeServer();
     const client = new RespClient(duplex);
     const reply = client.send('PING');
@@ -196,7 +196,7 @@ describe('the client', () => {
     await expect(client.send('PING')).rejects.toThrow('closed the connection');
   });
 
-  it('rejects what waits, and closes, when the bytes are not RESP', async () => {
+  it('rejects pending requests and closes when the input is not RESP', async () => {
     const { duplex, answer } = fakeServer();
     const client = new RespClient(duplex);
     const reply = client.send('PING');

@@ -1,23 +1,22 @@
 /**
- * A raw RESP client for tests: what was said on the wire, and nothing more.
- *
- * Ordinary clients turn replies into JavaScript values and so hide what a compatible server must
+ * A raw RESP client for tests, which preserves exactly what was on the wire.
+ * Ordinary clients convert replies to JavaScript values and so hide what a compatible server must
  * get right: `$-1`, `*-1` and `_` all become null, `+OK` and `$2 OK` the same string, a set an
- * array. Here every reply keeps its kind, a double keeps its text, and each reply can be had with
- * the very bytes it came in, so that two servers can be compared to the byte.
+ * array. Here every reply keeps its type, a double keeps its text, and the raw bytes are available,
+ * so two servers can be compared byte for byte.
  *
- *     socket chunks -> ReplyDecoder (kept bytes, a stack of open aggregates) -> Received
- *                                                             |-> the oldest waiting request
- *                                                             `-> outOfBand (pushes, unasked replies)
+ *     socket chunks -> ReplyDecoder (buffer, stack of open aggregates) -> Received
+ *                                                     |-> the oldest pending request
+ *                                                     `-> outOfBand (pushes, unsolicited replies)
  *
- * Invariant: replies answer requests strictly in order; a RESP3 push never answers a request.
- * Beware: under RESP3 the answer to SUBSCRIBE is itself a push, so send it with `write` and await
+ * Invariant: replies answer requests strictly in order; a RESP3 push never answers a request. Under
+ * RESP3 the reply to SUBSCRIBE is itself a push, so send it with `write` and await
  * `nextOutOfBand()`.
  */
 import { createConnection } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-/** A reply by its kind on the wire. Texts of a line are latin1, so no byte is lost. */
+/** A reply, tagged with its RESP type. Simple strings are decoded as latin1, so no byte is lost. */
 export type Reply =
   | { kind: 'status'; text: string }
   | { kind: 'error'; text: string }
@@ -55,7 +54,7 @@ interface Frame {
 const CR = 13;
 const LF = 10;
 const MIN_CAPACITY_BYTES = 4096;
-/** Bytes a length or number line may have; anything longer is a broken server. */
+/** The longest line accepted; anything longer indicates a broken server. */
 const MAX_LINE_BYTES = 1024 * 1024;
 const MAX_DEPTH = 1024;
 
@@ -68,8 +67,8 @@ const FRAME_TYPES: Record<string, Frame['type']> = {
 };
 
 /**
- * An incremental decoder. Feed it chunks cut anywhere; it hands out each top-level reply once.
- * It remembers where it stopped, so a reply of n bytes costs O(n) however it is cut.
+ * An incremental decoder. It accepts chunks split anywhere and returns each top-level reply once.
+ * It resumes where it stopped, so a reply of n bytes costs O(n) however it is split.
  */
 export class ReplyDecoder {
   private kept = Buffer.alloc(MIN_CAPACITY_BYTES);
@@ -349,7 +348,7 @@ export class RespClient {
     return this.request(Buffer.concat(commands.map(encodeCommand)), commands.length);
   }
 
-  /** Sends any bytes, well-formed or not, and awaits so many replies. */
+  /** Sends raw bytes, well-formed or not, and awaits the given number of replies. */
   request(bytes: Buffer | string, replies: number): Promise<Received[]> {
     if (this.ended !== undefined) return Promise.reject(this.ended);
     const promises: Promise<Received>[] = [];
@@ -360,12 +359,12 @@ export class RespClient {
     return Promise.all(promises);
   }
 
-  /** Sends a command whose answer, if any, will be taken with `nextOutOfBand`. */
+  /** Sends a command whose reply, if any, will be read with `nextOutOfBand`. */
   write(...args: Arg[]): void {
     this.stream.write(encodeCommand(args));
   }
 
-  /** The next push or unasked reply: one that has come already, or else the next to come. */
+  /** The next push or unsolicited reply, waiting for one if none is queued. */
   nextOutOfBand(): Promise<Received> {
     const first = this.outOfBand.shift();
     if (first !== undefined) return Promise.resolve(first);
@@ -406,19 +405,19 @@ export class RespClient {
   }
 }
 
-/** Sends a request of words without blanks in them. @returns the answer as `showReply` has it */
+/** Sends a space-separated command. @returns the reply formatted by `showReply` */
 export async function ask(client: RespClient, request: string): Promise<string> {
   return showReply(await client.send(...request.split(' ')));
 }
 
-/** Sends such requests one after the other. @returns the answer to the last */
+/** Sends space-separated commands in sequence. @returns the last reply */
 export async function run(client: RespClient, ...requests: string[]): Promise<string> {
   let answer = '';
   for (const request of requests) answer = await ask(client, request);
   return answer;
 }
 
-/** As `ask`, but a string comes as it is: whole, and without quotes. */
+/** Like `ask`, but returns bulk strings unquoted. */
 export async function text(client: RespClient, request: string): Promise<string> {
   return plainText(await client.send(...request.split(' ')));
 }

@@ -1,4 +1,4 @@
-/** Numbers that look random and are the same every time. @returns a function: 0 to below - 1 */
+/** A seeded pseudorandom generator. @returns a function that returns 0 to below - 1 */
 export function seeded(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {

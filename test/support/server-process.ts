@@ -1,8 +1,7 @@
 /**
- * Servers as processes of their own, respd's or Redis's, on a folder that outlives them: for tests that
- * kill them and look at what they leave.
- *
- * They listen on a Unix socket in their folder, so that no two tests are in each other's way.
+ * Runs respd or redis-server as a child process, in a folder that outlives it, for tests that kill
+ * a server and inspect its files.
+ * The server listens on a Unix socket in its folder, so tests do not compete for ports.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createConnection } from 'node:net';
@@ -12,12 +11,14 @@ import { findRedisServer } from './real-redis.js';
 import { RespClient } from './resp-client.js';
 import { IO_THREADS } from './threads.js';
 
-/** What both servers log once they serve. */
+/** The startup log line of both servers. */
 const READY = /ready to accept connections/i;
 const KEPT_OUTPUT_CHARS = 256 * 1024;
 const PATIENCE_MS = 30_000;
 
-/** Threads serve TCP only. Each process of tests has its own ports for that, below those of the system. */
+/**
+ * I/O threads serve only TCP. Each test process has its own port range, below the ephemeral range.
+ */
 let portsTaken = 0;
 const nextPort = () => 20_000 + (process.pid % 100) * 100 + (portsTaken++ % 100);
 
@@ -33,7 +34,7 @@ export function connectTo(path: string): Promise<RespClient> {
   });
 }
 
-/** How a process has ended. */
+/** How a process exited. */
 export interface ProcessEnd {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -87,17 +88,17 @@ export class ServerProcess {
     });
   }
 
-  /** Starts respd. `ready` tells whether it serves. */
+  /** Starts respd. Await `ready` before connecting. */
   static respd(dir: string, ...args: string[]): ServerProcess {
     return new ServerProcess([process.execPath, distFile('main.js')], dir, args);
   }
 
-  /** Starts respd with more variables in its environment. */
+  /** Starts respd with additional environment variables. */
   static withEnvironment(env: NodeJS.ProcessEnv, dir: string, ...args: string[]): ServerProcess {
     return new ServerProcess([process.execPath, distFile('main.js')], dir, args, env);
   }
 
-  /** Starts respd under a limit of the shell's. @param limit as for ulimit, such as `-f 100` */
+  /** Starts respd under a resource limit. @param limit ulimit arguments, such as `-f 100` */
   static limited(limit: string, dir: string, ...args: string[]): ServerProcess {
     const shell = ['/bin/sh', '-c', `ulimit ${limit}; exec "$0" "$@"`];
     return new ServerProcess([...shell, process.execPath, distFile('main.js')], dir, args);
@@ -121,13 +122,13 @@ export class ServerProcess {
     return join(this.dir, 's');
   }
 
-  /** Resolves once it serves. @returns itself @throws it has ended instead */
+  /** Resolves once the server accepts connections. @throws if it exits first */
   async ready(): Promise<this> {
     await this.logs(READY);
     return this;
   }
 
-  /** Resolves once it has logged this. @throws it has ended without, or takes too long */
+  /** Resolves once the server log matches. @throws if the server exits first, or on timeout */
   async logs(text: RegExp): Promise<void> {
     let isLate = false;
     const alarm = setTimeout(() => {
@@ -149,7 +150,7 @@ export class ServerProcess {
     return this.threadsPort ? RespClient.connect(this.threadsPort) : connectTo(this.socket);
   }
 
-  /** Kills it, at once unless told otherwise. */
+  /** Sends a signal, SIGKILL by default, and waits for the exit. */
   kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<ProcessEnd> {
     this.child.kill(signal);
     return this.ended;

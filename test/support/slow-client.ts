@@ -1,7 +1,6 @@
 /**
- * A server whose clients read when they are told to: for tests of what waits for them.
- *
- * A client's connection takes one piece at a time, and the next only after `read`.
+ * A server with clients that read only on demand, for tests of output buffers and backpressure.
+ * After `stopReading` a connection accepts one more chunk, and the next only after `read`.
  */
 import { tmpdir } from 'node:os';
 import { Duplex } from 'node:stream';
@@ -14,11 +13,11 @@ import { nodeFiles } from '../../src/server/config/node-files.js';
 import { silentLog } from '../../src/server/silent-log.js';
 import { InProcessLauncher } from './in-process-worker.js';
 
-/** Turns of the event loop in which a request and its reply have gone through memory. */
+/** Event-loop turns needed for an in-memory round trip. */
 const TURNS = 4;
 
 export class SlowClient {
-  /** Bytes that it has been handed. */
+  /** Bytes received. */
   received = 0;
   text = '';
   isClosed = false;
@@ -42,22 +41,22 @@ export class SlowClient {
     server.attach(this.stream);
   }
 
-  /** Sends bytes as they are. */
+  /** Sends raw bytes. */
   send(text: string | Buffer): void {
     this.stream.push(text);
   }
 
-  /** Whether the server reads what it sends. */
+  /** Whether the server is reading from this client. */
   get isRead(): boolean {
     return !this.stream.isPaused();
   }
 
-  /** Takes nothing any more, but for one last piece. */
+  /** Stops reading after one more chunk. */
   stopReading(): void {
     this.reads = false;
   }
 
-  /** Takes all that comes, again. */
+  /** Resumes reading. */
   read(): void {
     this.reads = true;
     for (const done of this.taken.splice(0)) done();
@@ -71,9 +70,9 @@ export class SlowClient {
 export class SlowRig {
   readonly clock = new ManualClock(1_700_000_000_000);
   readonly server: Server;
-  /** What the log says, one line each. */
+  /** The lines of the server log. */
   readonly logged: string[] = [];
-  /** Who writes its files. */
+  /** The server's snapshot workers. */
   readonly workers = new InProcessLauncher();
   private readonly clients: SlowClient[] = [];
 
@@ -109,7 +108,7 @@ export class SlowRig {
     await this.settle();
   }
 
-  /** Sends an inline request and gives what is answered. */
+  /** Sends an inline request and returns the reply. */
   async ask(client: SlowClient, request: string): Promise<string> {
     client.text = '';
     client.send(`${request}\r\n`);

@@ -1,4 +1,7 @@
-/** What XINFO STREAM of Redis 8 tells of a stream without IDMP and XNACK, and respd leaves out. */
+/**
+ * XINFO STREAM fields that Redis 8 reports, and respd omits, for a stream that uses neither IDMP
+ * nor XNACK.
+ */
 export const UNUSED_STREAM_FACTS: Readonly<Record<string, number>> = {
   'idmp-duration': 100,
   'idmp-maxsize': 100,

@@ -45,7 +45,7 @@ export function streamWorkload(seed: number, count: number): string[] {
   return [...start, ...rest].map((line) => line.trim().replace(/ +/g, ' '));
 }
 
-/** A reply of XINFO STREAM FULL as `showReply` has it, without the numbers that these names have. */
+/** Removes the named integer fields from an XINFO STREAM FULL reply formatted by `showReply`. */
 export function withoutFields(info: string, ...names: string[]): string {
   return info.replace(new RegExp(`"(${names.join('|')})" :-?\\d+ `, 'g'), '');
 }

@@ -1,4 +1,4 @@
-/** A process of respd or Redis on a port of its own. It can be killed and started again, as either kind. */
+/** A respd or Redis process on its own TCP port. It can be killed and restarted as either kind. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -24,7 +24,7 @@ export class TcpProcess {
     this.file = join(dir, 'redis.conf');
   }
 
-  /** @param lines of its configuration file; with `sentinel` among them it is one */
+  /** @param lines its configuration file; a `sentinel` line starts it in Sentinel mode */
   static async start(opened: Opened, kind: Kind, lines: readonly string[]): Promise<TcpProcess> {
     const started = opened.keep(new TcpProcess(kind, opened.folder(), await freePort()));
     writeFileSync(started.file, `bind 127.0.0.1\n${lines.join('\n')}\n`);
@@ -32,7 +32,7 @@ export class TcpProcess {
     return started;
   }
 
-  /** Starts it with the files that it has. */
+  /** Starts the process on its existing files. */
   async run(kind = this.kind): Promise<void> {
     const config = readFileSync(this.file, 'utf8');
     const program =
@@ -54,7 +54,7 @@ export class TcpProcess {
     return `127.0.0.1:${this.port}`;
   }
 
-  /** Connects again if it was closed, as Sentinels do to clients. */
+  /** Reconnects if needed, since a Sentinel disconnects clients with CLIENT KILL. */
   async text(request: string): Promise<string> {
     if (this.client.stream.destroyed) await this.connect();
     return text(this.client, request);

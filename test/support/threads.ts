@@ -1,6 +1,7 @@
 /**
- * TEST_IO_THREADS=4 gives I/O threads to the servers of the differential and crash tests, and to all that
- * `Opened` makes. The tests themselves have to run on a Node.js that can do it.
+ * TEST_IO_THREADS=4 enables I/O threads on the servers of the differential and crash tests, and on
+ * all that `Opened` creates. The tests must then run on a Node.js version that supports I/O
+ * threads.
  */
 import { handsOverSockets } from '../../src/server/io-threads/io-threads.js';
 

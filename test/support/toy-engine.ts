@@ -1,16 +1,15 @@
 /**
- * A scripting language as small as can be, for tests of what is around languages: it shows that the
- * server needs no Lua.
+ * A minimal scripting engine for testing the engine-independent code. It also shows that the server
+ * does not depend on Lua.
+ * A script has one statement per line:
  *
- * A script is lines of words:
- *
- *     call SET key value    runs a command; its reply is the script's result, as it is
+ *     call SET key value    runs a command; its reply becomes the script's result
  *     call SET $1 $2        … with the first key or argument, the second, …
- *     pause 3               pauses so many times
- *     loop                  pauses for ever
- *     hold                  pauses until the test has called the engine's `letGo`
- *     fail ERR no           ends with this error, at line 1
- *     function f [flag …]   a library: registers a function whose body are the lines up to `end`
+ *     pause 3               pauses three times
+ *     loop                  pauses forever
+ *     hold                  pauses until the test calls the engine's `letGo`
+ *     fail ERR no           fails with this error, at line 1
+ *     function f [flag …]   in a library: registers the lines up to `end` as a function
  */
 import type { Args } from '../../src/resp/args.js';
 import type { ReplyWriter } from '../../src/resp/reply-writer.js';
@@ -33,7 +32,7 @@ export class ToyEngine implements ScriptEngine {
   resets = 0;
   private readonly hold: Hold = { isOver: false };
 
-  /** Has the scripts go on that are at `hold`, or come to one. */
+  /** Releases the scripts that are at `hold` or reach one later. */
   letGo(): void {
     this.hold.isOver = true;
   }

@@ -1,15 +1,14 @@
 /**
- * A server with clients in memory and a clock that stands, for tests of waiting.
+ * A server with in-memory clients and a manual clock, for tests of blocking commands.
+ * It adds test commands that cover every way of blocking. They operate on a string of letters that
+ * the server treats as a list.
  *
- * It has all commands, and a family of its own that waits in every way there is, on a type as simple
- * as can be: a string of letters, which the server takes for a list.
+ *     wpush key letters              appends letters; replies with the length
+ *     wpop key [key ...] timeout     pops the first letter of the first non-empty key
+ *     wmove source target timeout    moves the first letter of one key to the end of another
+ *     wtake key n timeout            pops n letters at once; fails with NOGROUP if the key is deleted
  *
- *     wpush key letters              adds letters at the end; replies with the length
- *     wpop key [key ...] timeout     takes the first letter of the first key that has one
- *     wmove source target timeout    takes the first letter of one key to the end of another
- *     wtake key n timeout            takes n letters at once; looks at deletions: NOGROUP
- *
- * Tests that use it say nothing of BLPOP's own details, and need no list.
+ * Tests that use them do not depend on lists or on the details of BLPOP.
  */
 import { tmpdir } from 'node:os';
 import type { Duplex } from 'node:stream';
@@ -28,7 +27,7 @@ import { nodeFiles } from '../../src/server/config/node-files.js';
 import { silentLog } from '../../src/server/silent-log.js';
 import { pair } from '../fuzz/connection.js';
 
-/** Turns of the event loop in which a request and its reply have gone through memory. */
+/** Event-loop turns needed for an in-memory round trip. */
 const TURNS = 4;
 const CRLF = Buffer.from('\r\n');
 const GONE = new ReplyError('NOGROUP the key is gone');
@@ -64,18 +63,18 @@ export class WaitingRig {
     return client;
   }
 
-  /** Lets all that is under way happen. */
+  /** Lets pending I/O complete. */
   async settle(): Promise<void> {
     for (let i = 0; i < TURNS; i++) await new Promise((next) => setImmediate(next));
   }
 
-  /** Moves time on. */
+  /** Advances the clock. */
   async advance(ms: number): Promise<void> {
     this.clock.advance(ms);
     await this.settle();
   }
 
-  /** Sends requests in one piece and gives all that has been answered since the last time. */
+  /** Sends requests in one write and returns all replies since the last call. */
   async ask(client: RigClient, ...requests: string[]): Promise<string> {
     client.send(...requests);
     await this.settle();
@@ -111,7 +110,7 @@ export class RigClient {
     this.stream.write(requests.map((request) => `${request}\r\n`).join(''));
   }
 
-  /** Sends requests of any bytes. @returns what was answered, once the last was */
+  /** Sends binary requests. @returns the replies, once the last has arrived */
   async askBytes(requests: readonly (readonly Uint8Array[])[]): Promise<string> {
     const end = `end of ${++this.asked}`;
     const parts: Uint8Array[] = [];
@@ -124,14 +123,14 @@ export class RigClient {
     return this.taken();
   }
 
-  /** What has come since the last time: lines, with blanks between them. */
+  /** The data received since the last call, with lines joined by spaces. */
   taken(): string {
     const { text } = this;
     this.text = '';
     return text.trimEnd().replaceAll('\r\n', ' ');
   }
 
-  /** Likewise, line by line. */
+  /** Like `taken`, as an array of lines. */
   takenLines(): string[] {
     const { text } = this;
     this.text = '';
@@ -203,7 +202,7 @@ export const waitingCommands: readonly CommandSpec[] = [
   }),
 ];
 
-/** Adds letters to a key. @returns how many it has then */
+/** Appends letters to a key. @returns the new length */
 function push(call: Call, i: number, letters: Uint8Array): number {
   const { db } = call;
   const e = call.writeKind(i, KindSet.List);
@@ -220,7 +219,7 @@ function push(call: Call, i: number, letters: Uint8Array): number {
   return after.length;
 }
 
-/** Takes `n` letters of a key, all or none. */
+/** Pops `n` letters from a key, all or none. */
 function take(call: Call, i: number, n: number): Buffer | undefined {
   const { db } = call;
   const e = call.writeKind(i, KindSet.List);

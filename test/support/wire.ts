@@ -1,4 +1,4 @@
-/** A connection between two servers that can be cut: a port that hands on all bytes to another one. */
+/** A TCP proxy between two servers, which lets a test drop their link. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 export class Wire {
@@ -24,7 +24,7 @@ export class Wire {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Ends what is connected, and lets nobody through until `repair`. */
+  /** Drops all connections and refuses new ones until `repair`. */
   cut(): void {
     this.isCut = true;
     for (const socket of this.sockets) socket.destroy();
