@@ -1,6 +1,6 @@
 /**
- * Random clients, keys, pushes, timeouts and partings against a model that a page holds: nothing is
- * lost, nothing comes twice, and everyone gets what is due to him when it is his turn.
+ * Blocking commands against a small model, with random clients, keys, pushes, timeouts and
+ * disconnects: no element is lost or delivered twice, and blocked clients are served in order.
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -28,7 +28,7 @@ interface Waiter {
   deadlineMs: number;
 }
 
-/** What a server does, with arrays. */
+/** A model of the server, built on arrays. */
 class Model {
   nowMs = 0;
   readonly lists = new Map<string, string[]>();
@@ -65,7 +65,7 @@ class Model {
     this.waiters = this.waiters.filter((waiter) => waiter.client !== client);
   }
 
-  /** Answers null to a client that waits. */
+  /** Replies null to a blocked client. */
   giveUp(client: number): void {
     const { want } = this.waiters.find((waiter) => waiter.client === client)!;
     this.leave(client);
@@ -88,7 +88,7 @@ class Model {
     }
   }
 
-  /** @returns whether it is answered */
+  /** @returns whether the client got a reply */
   private attempt({ client, want }: Waiter): boolean {
     if (want.kind === 'take') {
       const have = this.lists.get(want.keys[0]!)?.length;
@@ -174,7 +174,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('advance' as const), ms: fc.nat(12) }) },
 );
 
-test('everyone gets what the model says, and in its order', async () => {
+test('blocked clients get the replies that the model predicts, in the same order', async () => {
   await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 60 }), play), {
     numRuns: 120,
     seed: 20,

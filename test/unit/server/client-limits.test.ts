@@ -1,4 +1,4 @@
-/** What clients may take: output limits, backpressure, and eviction when all take too much. */
+/** Limits on client memory: output buffer limits, backpressure and client eviction. */
 import fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { SlowRig } from '../../support/slow-client.js';
@@ -14,7 +14,7 @@ function field(list: string, client: string, name: string): string | undefined {
 }
 
 describe('a client that does not read', () => {
-  test('is ended when more waits for it than the hard limit of its class, and is sent nothing', async () => {
+  test('is closed without any reply when its output exceeds the hard limit of its class', async () => {
     rig = new SlowRig({ 'client-output-buffer-limit': 'normal 100kb 0 0' });
     const [greedy, other] = [rig.connect(), rig.connect()];
     await rig.ask(other, `SETRANGE k ${200 * KB} v`);
@@ -28,7 +28,7 @@ describe('a client that does not read', () => {
     expect(await rig.ask(other, 'EXISTS after')).toBe(':0\r\n');
   });
 
-  test('is ended when small replies of one turn add up to more', async () => {
+  test('is closed when the small replies of one event-loop iteration add up to the hard limit', async () => {
     rig = new SlowRig({ 'client-output-buffer-limit': 'normal 100kb 0 0' });
     const client = rig.connect();
     await rig.ask(client, `SETRANGE k ${10 * KB} v`);
@@ -39,7 +39,7 @@ describe('a client that does not read', () => {
     expect(client.received).toBe(0);
   });
 
-  test('has its transaction run to the end before it is ended', async () => {
+  test('has its transaction run to the end before it is closed', async () => {
     rig = new SlowRig({ 'client-output-buffer-limit': 'normal 100kb 0 0' });
     const [client, other] = [rig.connect(), rig.connect()];
     await rig.ask(other, `SETRANGE k ${200 * KB} v`);
@@ -49,7 +49,7 @@ describe('a client that does not read', () => {
     expect(await rig.ask(other, 'MGET a b')).toBe('*2\r\n$1\r\n1\r\n$1\r\n2\r\n');
   });
 
-  test('is ended by the cron when it was above the soft limit for its seconds', async () => {
+  test('is closed by the cron after staying above the soft limit for the configured seconds', async () => {
     rig = new SlowRig({ 'client-output-buffer-limit': 'normal 0 100kb 3' });
     const client = rig.connect();
     await rig.ask(client, `SETRANGE k ${600 * KB} v`);
@@ -63,7 +63,7 @@ describe('a client that does not read', () => {
     expect(rig.logged.at(-1)).toMatch(/ closed for overcoming of output buffer limits\.$/);
   });
 
-  test('has its requests wait while the replies of all clients exceed the budget', async () => {
+  test('gets backpressure while the output of all clients exceeds the budget', async () => {
     rig = new SlowRig({}, 1000 * KB);
     const [greedy, other] = [rig.connect(), rig.connect()];
     await rig.ask(greedy, `SETRANGE k ${99 * KB} v`);
@@ -97,7 +97,7 @@ describe('a client that does not read', () => {
     expect(other.received).toBeGreaterThan(990 * KB);
   });
 
-  test('goes on as soon as others that took the budget are gone', async () => {
+  test('resumes as soon as the clients that used up the budget disconnect', async () => {
     rig = new SlowRig({}, 500 * KB);
     const [one, two] = [rig.connect(), rig.connect()];
     await rig.ask(one, `SETRANGE k ${99 * KB} v`);
@@ -119,7 +119,9 @@ describe('with maxmemory', () => {
   const MAX_MEMORY = 64 * 1024 * KB;
   const QUARTER = MAX_MEMORY / 4;
 
-  /** Requests for replies of these sizes, and then one that says that all have run. */
+  /**
+   * Returns requests for replies of these sizes, followed by an INCR that shows that all have run.
+   */
   async function prepare(sizes: readonly number[]): Promise<string> {
     const client = rig.connect();
     for (const size of sizes) await rig.ask(client, `SETRANGE v:${size} ${size - 1} v`);
@@ -135,7 +137,7 @@ describe('with maxmemory', () => {
     return bytes;
   }
 
-  test('what waits for all who do not read is a quarter of it at most, and none of it is lost', async () => {
+  test('unread output of all clients stays within a quarter of maxmemory, and none is lost', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.integer({ min: 1, max: 200 * KB }), { minLength: 60, maxLength: 100 }),
@@ -167,7 +169,7 @@ describe('with maxmemory', () => {
     rig = new SlowRig();
   });
 
-  test('who sends more requests than there is room for and does not read is ended, and the log says why', async () => {
+  test('a client that keeps sending and never reads is closed, and the reason is logged', async () => {
     rig = new SlowRig({ maxmemory: MAX_MEMORY });
     const requests = await prepare([100 * KB]);
     const [greedy, slow] = [rig.connect(), rig.connect()];
@@ -188,7 +190,7 @@ describe('with maxmemory', () => {
     expect(rig.logged.at(-1)).toMatch(/ closed: it does not read, and too much waits for all/);
   });
 
-  test('a client that monitors and does not read is ended', async () => {
+  test('a MONITOR client that does not read is closed', async () => {
     rig = new SlowRig({ maxmemory: MAX_MEMORY });
     const [monitor, other] = [rig.connect(), rig.connect()];
     await rig.ask(monitor, 'MONITOR');
@@ -203,7 +205,7 @@ describe('with maxmemory', () => {
   });
 });
 
-test('between long commands of one client, others are served', async () => {
+test('other clients are served between the slow commands of one pipeline', async () => {
   rig = new SlowRig();
   const [busy, other] = [rig.connect(), rig.connect()];
   const loop = "EVAL 'for i = 1, 300000 do local t = {i} end' 0\r\n";
@@ -214,13 +216,13 @@ test('between long commands of one client, others are served', async () => {
   expect(busy.text).toMatch(/^(\$-1\r\n:\d+\r\n){20}$/);
 });
 
-describe('when clients take more than maxmemory-clients', () => {
-  /** Sends the beginning of a request, which waits for the rest. */
+describe('when clients exceed maxmemory-clients', () => {
+  /** Sends an incomplete request, which stays in the query buffer. */
   function fill(client: { send(text: string): void }, bytes: number): void {
     client.send(`*2\r\n$${bytes}\r\n${'v'.repeat(bytes)}`);
   }
 
-  test('the biggest is ended first, and only as many as needed', async () => {
+  test('the largest client is evicted first, and no more than needed', async () => {
     rig = new SlowRig({ 'maxmemory-clients': 1000 * KB });
     const small = rig.connect();
     const big = rig.connect();
@@ -237,7 +239,7 @@ describe('when clients take more than maxmemory-clients', () => {
     expect(rig.server.info.render(['stats'])).toContain('evicted_clients:1\r\n');
   });
 
-  test('one with CLIENT NO-EVICT stays, until it takes that back', async () => {
+  test('a client with CLIENT NO-EVICT ON is spared until it turns that off', async () => {
     rig = new SlowRig({ 'maxmemory-clients': 500 * KB });
     const client = rig.connect();
     await rig.ask(client, `SETRANGE k ${600 * KB} v`);
@@ -252,7 +254,7 @@ describe('when clients take more than maxmemory-clients', () => {
     expect(client.isClosed).toBe(true);
   });
 
-  test('what counts is input, queued commands, watched keys, subscriptions and output', async () => {
+  test('queued commands, watched keys and subscriptions count toward the limit', async () => {
     rig = new SlowRig({ 'maxmemory-clients': 200 * KB });
     const requests: ((i: number) => string)[] = [
       (i) => (i === 0 ? 'MULTI' : `SET key ${'v'.repeat(2000)}`),
@@ -270,7 +272,7 @@ describe('when clients take more than maxmemory-clients', () => {
     }
   });
 
-  test('a percentage is one of maxmemory, and a lower limit ends clients at once', async () => {
+  test('a percentage refers to maxmemory, and lowering the limit evicts clients at once', async () => {
     rig = new SlowRig({ maxmemory: 10_000 * KB, 'maxmemory-clients': '10%' });
     const [client, other] = [rig.connect(), rig.connect()];
     await rig.settle();
@@ -282,7 +284,7 @@ describe('when clients take more than maxmemory-clients', () => {
     expect(other.isClosed).toBe(false);
   });
 
-  test('a percentage of no maxmemory is no limit', async () => {
+  test('a percentage means no limit when maxmemory is 0', async () => {
     rig = new SlowRig({ maxmemory: 10_000 * KB, 'maxmemory-clients': '5%' });
     const [client, other] = [rig.connect(), rig.connect()];
     await rig.settle();
@@ -299,7 +301,7 @@ describe('when clients take more than maxmemory-clients', () => {
 });
 
 describe('CLIENT LIST', () => {
-  test('tells how far an unfinished request has come', async () => {
+  test('shows the size of an incomplete request in argv-mem, qbuf and tot-mem', async () => {
     rig = new SlowRig();
     const [client, other] = [rig.connect(), rig.connect()];
     await rig.ask(client, 'CLIENT SETNAME sender');
@@ -323,7 +325,7 @@ describe('CLIENT LIST', () => {
     expect(field(await rig.ask(other, 'CLIENT LIST'), 'watcher', 'flags')).toBe('N');
   });
 
-  test('shows the size of the replies that a client was sent of late', async () => {
+  test('shows the size of recent replies in rbs and rbp', async () => {
     rig = new SlowRig();
     const client = rig.connect();
     await rig.ask(client, 'CLIENT SETNAME me');

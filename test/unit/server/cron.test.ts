@@ -3,7 +3,7 @@ import { ManualClock } from '../../../src/server/clock.js';
 import { Cron } from '../../../src/server/cron.js';
 import { Stats } from '../../../src/server/stats.js';
 
-test('a task that fails does not keep the others from running, then or later', () => {
+test('a cron task that throws does not keep other tasks from running, then or later', () => {
   const clock = new ManualClock(0);
   const errors: unknown[] = [];
   const cron = new Cron(

@@ -1,4 +1,4 @@
-/** The last save: in slices, whole or not at all. */
+/** The final RDB save at shutdown: it runs in time slices, and writes a complete file or none. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,7 +50,7 @@ function newSave(delayUs = 0): FinalSave {
 const temporary = () => readdirSync(dir).filter((name) => name === `temp-${process.pid}.rdb`);
 const turn = () => new Promise((next) => setImmediate(next));
 
-test('All keys are in the file, and nothing else is left', async () => {
+test('The final save writes all keys and leaves no temporary file', async () => {
   expect(await newSave().run()).toBe(true);
   expect(readdirSync(dir)).toEqual(['dump.rdb']);
   const keyspace = new Keyspace({ databases: 16, random: () => 0.5 });
@@ -60,7 +60,7 @@ test('All keys are in the file, and nothing else is left', async () => {
   expect(lines).toEqual(['DB saved on disk']);
 });
 
-test('It tells how far it has come, and the event loop turns meanwhile', async () => {
+test('The final save reports its progress and does not block the event loop', async () => {
   const save = newSave(10_000);
   const seen: number[] = [];
   save.onProgress = (fraction) => seen.push(fraction);
@@ -78,7 +78,7 @@ test('It tells how far it has come, and the event loop turns meanwhile', async (
   expect(seen.at(-1)).toBe(1);
 });
 
-test('What can not be saved is told in the words of the system', async () => {
+test("A failed final save logs the system's error message", async () => {
   mkdirSync(join(dir, 'dump.rdb'));
   expect(await newSave().run()).toBe(false);
   expect(lines).toEqual([
@@ -88,7 +88,7 @@ test('What can not be saved is told in the words of the system', async () => {
   expect(temporary()).toEqual([]);
 });
 
-test('Given up halfway, it leaves nothing behind', async () => {
+test('An abandoned final save removes its temporary file', async () => {
   const save = newSave(1_000_000);
   void save.run();
   await turn();

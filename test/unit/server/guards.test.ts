@@ -1,4 +1,7 @@
-/** Who may connect, and what of the network's side is refused. */
+/**
+ * Connection guards: protected mode, maxclients, the file descriptor limit, cross-protocol requests
+ * and MODULE.
+ */
 import { connect, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -34,7 +37,7 @@ async function ask(client: RespClient, ...words: string[]): Promise<string> {
   return showReply(await client.send(...words));
 }
 
-/** An address of this machine that is not the loopback's. */
+/** A non-loopback address of this machine. */
 const outside = Object.values(networkInterfaces())
   .flat()
   .find((one) => one !== undefined && !one.internal && one.family === 'IPv4')?.address;
@@ -69,7 +72,7 @@ describe('protected mode', () => {
     expect(acceptPolicy(true, 'no').refusal(stranger, -1)).toBeUndefined();
   });
 
-  test.runIf(outside)('follows CONFIG SET, and counts whom it refuses', async () => {
+  test.runIf(outside)('follows CONFIG SET, and counts rejected connections', async () => {
     const server = await start({ bind: ['*'], port: 0 });
     const local = await opened.client(server);
     const refused = await opened.client(server, outside);
@@ -83,29 +86,32 @@ describe('protected mode', () => {
     expect(await ask(await opened.client(server, outside), 'PING')).toContain('PONG');
   });
 
-  test.runIf(outside)('refuses who is gone before it is asked for its address', async () => {
-    const server = await start({ bind: ['*'], port: 0 });
-    const local = await opened.client(server);
-    const strangers = 100;
-    const sendAndReset = () => {
-      for (let i = 0; i < strangers; i++) {
-        const socket = connect(server.port, outside, () => {
-          socket.write('INCR stolen\r\n', () => socket.resetAndDestroy());
-        });
-        socket.on('error', () => {});
-      }
-    };
-    sendAndReset();
-    const stats = () => ask(local, 'INFO', 'stats');
-    await expect.poll(stats).toMatch(new RegExp(`rejected_connections:${strangers}\\D`));
-    expect(await ask(local, 'EXISTS', 'stolen')).toContain('0');
-    await ask(local, 'CONFIG', 'SET', 'protected-mode', 'no');
-    sendAndReset();
-    await expect.poll(() => ask(local, 'GET', 'stolen')).toContain(String(strangers));
-  });
+  test.runIf(outside)(
+    'refuses a client that resets the connection before its address is read',
+    async () => {
+      const server = await start({ bind: ['*'], port: 0 });
+      const local = await opened.client(server);
+      const strangers = 100;
+      const sendAndReset = () => {
+        for (let i = 0; i < strangers; i++) {
+          const socket = connect(server.port, outside, () => {
+            socket.write('INCR stolen\r\n', () => socket.resetAndDestroy());
+          });
+          socket.on('error', () => {});
+        }
+      };
+      sendAndReset();
+      const stats = () => ask(local, 'INFO', 'stats');
+      await expect.poll(stats).toMatch(new RegExp(`rejected_connections:${strangers}\\D`));
+      expect(await ask(local, 'EXISTS', 'stolen')).toContain('0');
+      await ask(local, 'CONFIG', 'SET', 'protected-mode', 'no');
+      sendAndReset();
+      await expect.poll(() => ask(local, 'GET', 'stolen')).toContain(String(strangers));
+    },
+  );
 });
 
-test('who is at the other end: an unknown address is nobody of this machine', () => {
+test('a peer is local only if it has a loopback address, not if its address is unknown', () => {
   const peer = (remoteAddress?: string) => networkPeer({ remoteAddress, remotePort: 7 } as Socket);
   expect(peer()).toEqual({
     addr: '?:7',
@@ -119,7 +125,7 @@ test('who is at the other end: an unknown address is nobody of this machine', ()
   expect(peer('10.127.0.1').isLocal).toBe(false);
 });
 
-test('one client too many is told so; a client that goes makes room', async () => {
+test('a client beyond maxclients gets an error, and raising maxclients admits the next', async () => {
   const server = await start({ maxclients: 1 });
   const first = await opened.client(server);
   await ask(first, 'PING');
@@ -130,7 +136,7 @@ test('one client too many is told so; a client that goes makes room', async () =
   expect(await ask(await opened.client(server), 'PING')).toContain('PONG');
 });
 
-test('maxclients can not be more than the system has files for', () => {
+test('maxclients cannot exceed what the open file limit allows', () => {
   const limit = openFileLimit();
   expect(maxClientsRefusal(1)).toBeUndefined();
   if (limit === Number.POSITIVE_INFINITY) return;
@@ -140,7 +146,7 @@ test('maxclients can not be more than the system has files for', () => {
   );
 });
 
-test('the last files are not for connections, and the log tells it once until there is room', () => {
+test('the last file descriptors are reserved, with one warning until usage drops again', () => {
   const lines: string[] = [];
   const files = new SpareFiles({ ...silentLog, warning: (line) => void lines.push(line) }, 1000);
   expect([20, 983, -1].map((fd) => files.isTouchedBy(fd))).toEqual([false, false, false]);
@@ -153,7 +159,7 @@ test('the last files are not for connections, and the log tells it once until th
   expect(lines).toHaveLength(2);
 });
 
-test('a path too long for a Unix socket is refused, where Node.js would cut it off', async () => {
+test('a Unix socket path that is too long is refused, where Node.js would truncate it', async () => {
   const unixsocket = `/tmp/${'x'.repeat(103)}`;
   await expect(opened.server({ unixsocket })).rejects.toMatchObject({
     reason: expect.stringMatching(/^unix socket path too long \(108\), must be under 10[48]$/),
@@ -161,7 +167,7 @@ test('a path too long for a Unix socket is refused, where Node.js would cut it o
 });
 
 describe('the cross-protocol guard', () => {
-  test('cuts off who sends POST or Host:, in any case, without a word', async () => {
+  test('closes a client that sends POST or Host: in any case, and logs it once a minute', async () => {
     const server = await start({ clock: 'manual' });
     const one = await opened.client(server);
     for (const line of ['POST / HTTP/1.1', 'host: example', '*1\r\n$4\r\npOsT']) {
@@ -178,7 +184,7 @@ describe('the cross-protocol guard', () => {
     await expect.poll(() => told().length).toBe(2);
   });
 
-  test('lets words pass that only resemble these', async () => {
+  test('ignores commands and arguments that only resemble these', async () => {
     const one = await opened.client(await start());
     expect(await ask(one, 'posts')).toContain('unknown command');
     expect(await ask(one, 'host')).toContain('unknown command');
@@ -187,7 +193,7 @@ describe('the cross-protocol guard', () => {
 });
 
 describe('MODULE', () => {
-  test('names those that are built in, and can load none', async () => {
+  test('lists the built-in modules, and cannot load or unload any', async () => {
     const one = await opened.client(await start({ 'enable-module-command': 'local' }));
     expect(
       showReply(await one.send('MODULE', 'LIST'))
@@ -203,7 +209,7 @@ describe('MODULE', () => {
     );
   });
 
-  test('is for those that enable-module-command allows', async () => {
+  test('LOAD requires enable-module-command, but HELP does not', async () => {
     const one = await opened.client(await start());
     expect(await ask(one, 'MODULE', 'LOAD', '/x.so')).toContain(
       'ERR MODULE command not allowed. If the enable-module-command option is set to',

@@ -1,4 +1,7 @@
-/** The heap guard's decisions, on a heap whose size the test sets. Real heaps: test/memory. */
+/**
+ * The heap guard's decisions, on a fake heap whose size the test sets. Real heaps are tested in
+ * test/memory.
+ */
 import { afterEach, describe, expect, test } from 'vitest';
 import { heapFlags } from '../../../src/cli/heap-size.js';
 import { HeapGauge } from '../../../src/platform/heap-gauge.js';
@@ -28,7 +31,7 @@ class FakeHeap {
   }
 }
 
-describe('the guard', () => {
+describe('the heap guard', () => {
   let rig: SlowRig;
   let heap: FakeHeap;
   let client: SlowClient;
@@ -51,7 +54,7 @@ describe('the guard', () => {
 
   afterEach(() => rig.close());
 
-  test('collects nothing below the first mark, and takes garbage for no reason to refuse', async () => {
+  test('runs no GC below the first threshold, and does not refuse writes because of garbage', async () => {
     start();
     heap.live = 60;
     await rig.advance(1000);
@@ -62,7 +65,7 @@ describe('the guard', () => {
     expect(await ask('SET k v')).toBe('+OK\r\n');
   });
 
-  test('refuses writes first and tables later, and logs it once', async () => {
+  test('refuses writes first and WATCH at a higher threshold, and logs it once', async () => {
     start();
     heap.live = 73;
     await rig.advance(100);
@@ -75,7 +78,7 @@ describe('the guard', () => {
     expect(rig.logged.filter((line) => line.includes('--max-old-space-size=2'))).toHaveLength(1);
   });
 
-  test('takes writes again once objects have become garbage', async () => {
+  test('accepts writes again once objects have become garbage', async () => {
     start();
     heap.live = 73;
     await rig.advance(100);
@@ -85,7 +88,7 @@ describe('the guard', () => {
   });
 
   test.each(['volatile-lru', 'volatile-random', 'volatile-ttl'])(
-    'evicts by %s only keys with a TTL that have objects',
+    'under %s evicts only keys that have a TTL and use the JavaScript heap',
     async (policy) => {
       start(policy);
       await addSets(300);
@@ -102,7 +105,7 @@ describe('the guard', () => {
     },
   );
 
-  test('evicts nothing where the keys are not what fills the heap', async () => {
+  test('evicts nothing if the keys are not what fills the heap', async () => {
     start('allkeys-lru');
     await addSets(50);
     heap.live = 73;
@@ -119,15 +122,15 @@ test.each([
   { total: 4144, flags: '--max-old-space-size=64', old: 3952 },
   { total: 4864, flags: '--max-semi-space-size=256', old: 4096 },
   { total: 256, flags: '', old: 192 },
-])('a heap of $total MiB under "$flags" has $old for old objects', ({ total, flags, old }) => {
+])('a heap of $total MiB under "$flags" has $old MiB of old space', ({ total, flags, old }) => {
   expect(oldSpaceLimit(total * MB, flags, {})).toBe(old * MB);
 });
 
-test("a worker's heap is that of its resourceLimits", () => {
+test("a worker's old space limit comes from its resourceLimits", () => {
   expect(oldSpaceLimit(80 * MB, '', { maxOldGenerationSizeMb: 32 })).toBe(32 * MB);
 });
 
-test('the heap is sized for the memory, unless the user has sized it or little is gained', () => {
+test('the heap limit is raised to the memory size, unless the user has set it or the gain is small', () => {
   expect(heapFlags('', 4 * GB, 64 * GB)).toEqual(['--max-old-space-size=65536']);
   expect(heapFlags('--max_old_space_size=100', 100 * MB, 64 * GB)).toEqual([]);
   expect(heapFlags('', 4 * GB, 4.5 * GB)).toEqual([]);

@@ -1,4 +1,4 @@
-/** Keys whose time has come while nothing may expire, or only another server says so. */
+/** Logically expired keys while expiry is suspended, as during a pause or on a replica. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RandomWrites } from '../../support/random-writes.js';
 import { Recorder } from '../../support/recorder.js';
@@ -27,8 +27,8 @@ beforeEach(async () => {
 
 afterEach(() => rig.close());
 
-describe('What is due while expiry is held', () => {
-  it('is hidden from who reads, and stays', async () => {
+describe('An expired key or hash field, while expiry is suspended,', () => {
+  it('is hidden from reads but not deleted', async () => {
     rig.server.databasesCron.expireCycle.slow();
     const replies = await rig.ask(client, 'GET k', 'EXISTS k', 'TTL k', 'HGET h a', 'DBSIZE');
     expect(replies).toBe('$-1 :0 :-2 $-1 :3');
@@ -37,7 +37,7 @@ describe('What is due while expiry is held', () => {
     expect(rig.server.keyspace.expired).toBe(0);
   });
 
-  it('goes when somebody writes to it', async () => {
+  it('is deleted by a write, and the deletion is propagated', async () => {
     expect(await rig.ask(client, 'APPEND k new', 'GET k', 'TTL k')).toBe(':3 $3 new :-1');
     expect(await rig.ask(client, 'HINCRBY h a 1', 'HGETALL h', 'DBSIZE')).toMatch(/^:1 \*4 .* :3$/);
     expect(log.taken()).toEqual([
@@ -52,7 +52,7 @@ describe('What is due while expiry is held', () => {
     ]);
   });
 
-  it('is never there twice, whatever is written', async () => {
+  it('is never duplicated by random writes', async () => {
     const { databases } = rig.server.keyspace;
     for (const seed of [1, 2, 3]) {
       const writes = new RandomWrites({ seed });

@@ -1,4 +1,4 @@
-/** How a server ends: what is done about the data, and when it does not end. */
+/** Shutdown: when the dataset is saved, and when the server refuses to exit. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { BlockReason, ClientApi } from '../../../src/server/api/client.js';
 import type { Pause, PausesApi } from '../../../src/server/api/pauses.js';
@@ -9,7 +9,7 @@ import { type BackgroundWork, ServerLifecycle } from '../../../src/server/lifecy
 import { silentLog } from '../../../src/server/silent-log.js';
 import { Stats } from '../../../src/server/stats.js';
 
-/** What has happened, in order: the log's lines, and what was done. */
+/** Server log lines and actions, in order. */
 let story: string[];
 let work: BackgroundWork | undefined;
 let hasSavePoints: boolean;
@@ -79,13 +79,13 @@ beforeEach(() => {
   });
 });
 
-/** Ends it, and tells what has happened. */
+/** Shuts the server down and returns the recorded events. */
 async function end(options: Partial<ShutdownOptions> = {}): Promise<string[]> {
   await lifecycle.end({ now: false, force: false, ...options });
   return story;
 }
 
-/** A client that takes note of its reply. */
+/** A stub client that records its reply. */
 function client(): { client: ClientApi; reply: () => string } {
   let text = '';
   let waits: BlockReason | undefined;
@@ -106,8 +106,8 @@ const REQUESTED = 'User requested shutdown...';
 const SAVING = 'Saving the final RDB snapshot before exiting.';
 const ERRORS = 'Errors trying to shut down the server. Check the logs for more information.';
 
-describe('A server that is to end', () => {
-  test('saves if there are save points, while clients wait', async () => {
+describe('A shutdown', () => {
+  test('saves if there are save points, with clients paused', async () => {
     hasSavePoints = true;
     expect(await end()).toEqual([REQUESTED, SAVING, '(shutdown: all wait)', '(saves)', '(stops)']);
   });
@@ -116,22 +116,22 @@ describe('A server that is to end', () => {
     expect(await end()).toEqual([REQUESTED, '(stops)']);
   });
 
-  test('saves without save points if it is told to', async () => {
+  test('with SAVE saves even without save points', async () => {
     expect(await end({ save: true })).toContain('(saves)');
   });
 
-  test('does not save when it is told not to', async () => {
+  test('with NOSAVE does not save', async () => {
     hasSavePoints = true;
     expect(await end({ save: false })).toEqual([REQUESTED, '(stops)']);
   });
 
-  test('does not save half of the data: while they are loaded, it never does', async () => {
+  test('never saves while the dataset is loading', async () => {
     hasSavePoints = true;
     isLoading = true;
     expect(await end({ save: true })).toEqual([REQUESTED, '(stops)']);
   });
 
-  test('goes on if it can not save', async () => {
+  test('is cancelled if the save fails', async () => {
     hasSavePoints = true;
     canSave = false;
     expect((await end()).slice(4)).toEqual([
@@ -144,7 +144,7 @@ describe('A server that is to end', () => {
     expect(await end()).toContain('(stops)');
   });
 
-  test('ends without saving if it is forced to', async () => {
+  test('with FORCE exits even if the save fails', async () => {
     hasSavePoints = true;
     canSave = false;
     expect((await end({ force: true })).slice(4)).toEqual([
@@ -153,7 +153,7 @@ describe('A server that is to end', () => {
     ]);
   });
 
-  test('ends what is being saved in the background', async () => {
+  test('kills a running BGSAVE', async () => {
     work = 'snapshot';
     expect((await end()).slice(1, 3)).toEqual([
       'There is a child saving an .rdb. Killing it!',
@@ -161,7 +161,7 @@ describe('A server that is to end', () => {
     ]);
   });
 
-  test('ends a rewrite, for the log as it is has all there is', async () => {
+  test('kills a running AOF rewrite', async () => {
     work = 'rewrite';
     expect((await end()).slice(1, 3)).toEqual([
       'There is a child rewriting the AOF. Killing it!',
@@ -169,7 +169,7 @@ describe('A server that is to end', () => {
     ]);
   });
 
-  test('goes on if the log has not got its first base, unless it is forced', async () => {
+  test('is refused while the initial AOF is being written, unless it is forced', async () => {
     work = 'first base';
     expect(await end()).toEqual([REQUESTED, "Writing initial AOF, can't exit.", ERRORS]);
     story = [];
@@ -182,7 +182,7 @@ describe('A server that is to end', () => {
 });
 
 describe('SHUTDOWN', () => {
-  test('is answered only if the server goes on', async () => {
+  test('replies only if the shutdown fails', async () => {
     canSave = false;
     const one = client();
     lifecycle.shutdown({ save: true, now: false, force: false }, one.client);
@@ -195,7 +195,7 @@ describe('SHUTDOWN', () => {
     expect(story).toContain('(stops)');
   });
 
-  test('ABORT gives up what a signal has asked for, as long as it has not begun', async () => {
+  test('ABORT cancels a shutdown that a signal requested, if it has not begun', async () => {
     isCronPaused = true;
     lifecycle.shutdownBySignal(['default']);
     expect(lifecycle.isShutdownPending).toBe(true);
@@ -212,7 +212,7 @@ describe('SHUTDOWN', () => {
   });
 });
 
-describe('Replicas that lag behind', () => {
+describe('At shutdown, lagging replicas', () => {
   const WAITING = [
     REQUESTED,
     '(asks replicas)',
@@ -228,7 +228,7 @@ describe('Replicas that lag behind', () => {
     cron.start();
   });
 
-  test('are waited for', async () => {
+  test('are waited for until they catch up', async () => {
     lifecycle.shutdownBySignal(['default']);
     await turn();
     expect(story).toEqual(WAITING);
@@ -250,7 +250,7 @@ describe('Replicas that lag behind', () => {
     expect((await ended).at(-1)).toBe('(stops)');
   });
 
-  test('are waited for by all who have asked; ABORT tells each of them', async () => {
+  test('block every client that sent SHUTDOWN, and ABORT gives each an error', async () => {
     const clients = [client(), client()];
     for (const one of clients) lifecycle.shutdown({ now: false, force: false }, one.client);
     await turn();
@@ -271,8 +271,8 @@ describe('Replicas that lag behind', () => {
   });
 });
 
-describe('A signal', () => {
-  test('ends the server in the words of the configuration', async () => {
+describe('A shutdown signal', () => {
+  test('shuts down with the configured flags', async () => {
     hasSavePoints = true;
     lifecycle.shutdownBySignal(['nosave', 'now']);
     expect(story).toEqual([]);
@@ -292,7 +292,7 @@ describe('A signal', () => {
     expect(story).toContain('(stops)');
   });
 
-  test('waits for the cron, where that stands still', async () => {
+  test('waits for the cron if the cron is paused', async () => {
     isCronPaused = true;
     lifecycle.shutdownBySignal(['force']);
     await turn();

@@ -1,4 +1,7 @@
-/** Loading while clients are connected: who is served meanwhile, and what becomes of bad files. */
+/**
+ * Loading while clients are connected: which commands are served meanwhile, and how corrupt files
+ * are handled.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +15,7 @@ import { ToyEngine } from '../../support/toy-engine.js';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 
 const NOW = 1_700_000_000_000;
-/** Microseconds: with this `key-load-delay` a load goes on only when the clock does. */
+/** In microseconds. With this `key-load-delay`, loading advances only when the clock does. */
 const SLOW = 1_000_000;
 const LOADING = '-LOADING Redis is loading the dataset in memory';
 
@@ -59,7 +62,7 @@ function saveKeys(count: number): void {
   writeFileSync(join(dir, 'dump.rdb'), bytes);
 }
 
-/** Writes an append-only log: commands in words, as one incr file. */
+/** Writes an AOF that consists of one incr file with these commands. */
 function openAof(...commands: (string | Buffer)[]): string {
   const folder = join(dir, 'appendonlydir');
   mkdirSync(folder);
@@ -78,7 +81,7 @@ function encode(command: string | Buffer): Buffer {
   );
 }
 
-/** Loads on until it is done. */
+/** Advances the clock until loading is done. */
 async function finish(load: Promise<boolean>): Promise<void> {
   let isDone = false;
   void load.finally(() => {
@@ -94,10 +97,10 @@ async function loadAof(directives: DirectiveOptions = {}): Promise<RigClient> {
   return rig.connect();
 }
 
-describe('While data are loaded', () => {
+describe('While the dataset is loading', () => {
   const slowly = { 'key-load-delay': SLOW, 'loading-process-events-interval-bytes': 1024 };
 
-  test('commands that need them are refused, and others are answered', async () => {
+  test('commands that need it get -LOADING, and others are served', async () => {
     saveKeys(100);
     start(slowly);
     const client = rig.connect();
@@ -128,7 +131,7 @@ describe('While data are loaded', () => {
     await finish(load);
   });
 
-  test('INFO tells how far it has come, and afterwards what it has brought', async () => {
+  test('INFO reports the progress, and afterwards the number of keys loaded', async () => {
     saveKeys(100);
     start(slowly);
     const load = rig.server.load();
@@ -154,7 +157,7 @@ describe('While data are loaded', () => {
     expect(info('rdb_last_load_keys_loaded')).toBe(100);
   });
 
-  test('that goes for DEBUG RELOAD, too, whose client waits', async () => {
+  test('for DEBUG RELOAD, its client blocks and others get -LOADING', async () => {
     saveKeys(100);
     start({ 'enable-debug-command': 'yes', 'loading-process-events-interval-bytes': 1024 });
     await rig.server.load();
@@ -166,12 +169,12 @@ describe('While data are loaded', () => {
     await rig.settle();
     expect(one.taken()).toBe('+OK +PONG');
     expect(await rig.ask(other, 'DBSIZE')).toBe(':100');
-    // In a transaction nobody can wait, and so all others do.
+    // A command in a transaction cannot block, so the reload is synchronous.
     await rig.ask(one, 'CONFIG SET key-load-delay -1000000');
     expect(await rig.ask(one, 'MULTI', 'DEBUG RELOAD NOSAVE', 'EXEC')).toBe('+OK +QUEUED *1 +OK');
   });
 
-  test('a load can be stopped, and does not go on', async () => {
+  test('stopping the server aborts the load', async () => {
     saveKeys(100);
     start(slowly);
     const load = rig.server.load();
@@ -181,7 +184,7 @@ describe('While data are loaded', () => {
     expect(rig.server.keyspace.databases[0]!.size).toBeLessThan(100);
   });
 
-  test('nothing expires', async () => {
+  test('no key expires', async () => {
     writeFileSync(
       join(dir, 'dump.rdb'),
       rdbOf((keyspace) => {
@@ -199,13 +202,13 @@ describe('While data are loaded', () => {
 });
 
 describe('An RDB file', () => {
-  test('that is not there is no data, and takes no time', async () => {
+  test('that is missing loads as an empty dataset, and nothing is logged', async () => {
     start();
     expect(await rig.server.load()).toBe(true);
     expect(lines).toEqual([]);
   });
 
-  test('loses the keys that are due', async () => {
+  test('is loaded without its expired keys', async () => {
     writeFileSync(
       join(dir, 'dump.rdb'),
       rdbOf((keyspace) => {
@@ -221,7 +224,7 @@ describe('An RDB file', () => {
     expect(rig.info('persistence', 'rdb_last_load_keys_expired')).toBe('1');
   });
 
-  test('that is damaged ends the start: where, which key, why', async () => {
+  test('that is corrupt aborts startup with the offset and the reason', async () => {
     saveKeys(3);
     const bytes = readFileSync(join(dir, 'dump.rdb'));
     const at = bytes.indexOf('key:1') - 2;
@@ -236,7 +239,7 @@ describe('An RDB file', () => {
     expect(rig.server.loading.isActive).toBe(false);
   });
 
-  test('that ends early ends the start', async () => {
+  test('that is truncated aborts startup', async () => {
     saveKeys(3);
     const bytes = readFileSync(join(dir, 'dump.rdb'));
     writeFileSync(join(dir, 'dump.rdb'), bytes.subarray(0, bytes.length - 20));
@@ -244,14 +247,14 @@ describe('An RDB file', () => {
     await expect(rig.server.load()).rejects.toThrow(/damaged: offset \d+/);
   });
 
-  test('that can not be read ends the start', async () => {
+  test('that cannot be read aborts startup', async () => {
     mkdirSync(join(dir, 'dump.rdb'));
     start();
     await expect(rig.server.load()).rejects.toThrow(/can't be read: Is a directory/);
     expect(lines.join('\n')).toMatch(/Fatal error: can't open the RDB file .*: Is a directory/);
   });
 
-  test('can be loaded anew, over the keys that are there', async () => {
+  test('can be merged over the existing keys by DEBUG RELOAD', async () => {
     saveKeys(2);
     start({ 'enable-debug-command': 'yes' });
     await rig.server.load();
@@ -264,8 +267,8 @@ describe('An RDB file', () => {
   });
 });
 
-describe('An append-only log', () => {
-  test('is carried out, transactions and all', async () => {
+describe('An AOF', () => {
+  test('is replayed, including transactions', async () => {
     openAof(
       'SELECT 2',
       'SET a 1',
@@ -282,7 +285,7 @@ describe('An append-only log', () => {
     );
   });
 
-  test('does not count what a MULTI without EXEC has begun, and is cut back to there', async () => {
+  test('that ends in MULTI without EXEC is truncated to before the MULTI', async () => {
     const path = openAof('SET a 1', 'MULTI', 'SET a 2');
     const client = await loadAof();
     expect(await rig.ask(client, 'GET a')).toBe('$1 1');
@@ -290,7 +293,7 @@ describe('An append-only log', () => {
     expect(lines.join('\n')).toMatch(/Revert incomplete MULTI\/EXEC transaction in AOF file/);
   });
 
-  test('keeps what is due until its own deletions come', async () => {
+  test('is replayed without expiring keys or hash fields', async () => {
     const past = NOW - 1000;
     openAof(
       'SET a 1',
@@ -310,7 +313,7 @@ describe('An append-only log', () => {
     expect(await rig.ask(client, 'GET a', 'GET b', 'GET c', 'HGET h f')).toBe('$-1 $-1 $1 1 $1 2');
   });
 
-  test('of a Redis before 7.0 is moved into the folder and loaded', async () => {
+  test('from before Redis 7.0 is moved into the AOF directory and loaded', async () => {
     writeFileSync(join(dir, 'appendonly.aof'), encode('SET a old'));
     const client = await loadAof();
     expect(await rig.ask(client, 'GET a')).toBe('$3 old');
@@ -320,18 +323,18 @@ describe('An append-only log', () => {
     );
   });
 
-  test('with a command that is none ends the start', async () => {
+  test('with an unknown command aborts startup', async () => {
     openAof('SET a 1', 'BLA b');
     await expect(loadAof()).rejects.toThrow(/Unknown command 'BLA' reading the append only file/);
     expect(lines.at(-1)).toMatch(/^Unknown command 'BLA' reading the append only file appendonly/);
   });
 
-  test('with a database that the server lacks ends the start', async () => {
+  test('that selects a database out of range aborts startup', async () => {
     openAof('SET a 1', 'SELECT 99', 'FLUSHDB');
     await expect(loadAof()).rejects.toThrow(/SELECT 99 fails .* 'databases'/);
   });
 
-  test('with a command that fails is reported, and gone on with', async () => {
+  test('with a command that fails logs the error and continues loading', async () => {
     openAof('SET a x', 'INCR a', 'SET b y');
     const client = await loadAof();
     expect(await rig.ask(client, 'GET b')).toBe('$1 y');
@@ -341,14 +344,14 @@ describe('An append-only log', () => {
     expect(rig.info('stats', 'unexpected_error_replies')).toBe('1');
   });
 
-  test('with a manifest that is none ends the start, wanted or not', async () => {
+  test('with a malformed manifest aborts startup, even with appendonly no', async () => {
     mkdirSync(join(dir, 'appendonlydir'));
     writeFileSync(join(dir, 'appendonlydir', 'appendonly.aof.manifest'), 'bla\n');
     start();
     await expect(rig.server.load()).rejects.toThrow(LoadError);
   });
 
-  test('is left while one of its scripts takes its time, so that others are answered', async () => {
+  test('with a slow script yields, so that clients get -LOADING meanwhile', async () => {
     const script = '#!toy\ncall SET k early\nhold\ncall SET k late';
     const words = ['EVAL', script, '0'].map((word) => `$${word.length}\r\n${word}\r\n`);
     openAof('SET a 1', Buffer.from(`*3\r\n${words.join('')}`), 'RENAME k after');
@@ -361,14 +364,14 @@ describe('An append-only log', () => {
     expect(await rig.ask(client, 'MGET a after')).toBe('*2 $1 1 $4 late');
   });
 
-  test('does not make anybody wait who waits for keys', async () => {
+  test('with a blocking command does not block', async () => {
     openAof('BLPOP list 0', 'SET a 1');
     const client = await loadAof();
     expect(await rig.ask(client, 'GET a')).toBe('$1 1');
     expect(rig.info('clients', 'blocked_clients')).toBe('0');
   });
 
-  test('is loaded anew in the middle of a pipeline, and grows no longer by that', async () => {
+  test('can be reloaded by DEBUG LOADAOF within a pipeline, and does not grow from that', async () => {
     const path = openAof('SET a 1');
     const client = await loadAof({ 'enable-debug-command': 'yes' });
     const answers = await rig.ask(client, 'SET b 2', 'ECHO x', 'DEBUG LOADAOF', 'MGET a b', 'PING');

@@ -24,8 +24,8 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 const lines = () => readFileSync(file, 'utf8').split('\n').slice(0, -1);
 
-describe('The log', () => {
-  it('has lines as Redis writes them, from its level on', () => {
+describe('The server log', () => {
+  it("uses Redis's line format and honours the log level", () => {
     const log = openLog({ file, format: 'redis', level: 'notice', role: () => 'S' });
     log.verbose('not told');
     log.notice('Ready to accept connections');
@@ -43,7 +43,7 @@ describe('The log', () => {
     ]);
   });
 
-  it('is JSON, line by line, where that is wanted, and from when on', () => {
+  it('writes one JSON object per line once the format is switched to json', () => {
     const log = openLog({ file, format: 'redis', level: 'verbose' });
     log.notice('as Redis');
     log.setFormat('json');
@@ -58,7 +58,7 @@ describe('The log', () => {
     ]);
   });
 
-  it('goes to a new file when the old one is moved away', () => {
+  it('creates a new file when the old one is rotated away', () => {
     const log = openLog({ file, format: 'redis', level: 'notice' });
     log.notice('one');
     renameSync(file, `${file}.1`);
@@ -68,7 +68,7 @@ describe('The log', () => {
 
   const written = () => (existsSync(file) ? lines() : []);
 
-  it('keeps its lines while its folder is gone, and says so once it is back', async () => {
+  it('buffers lines while its directory is missing, and reports the outage afterwards', async () => {
     const log = openLog({ file, format: 'redis', level: 'notice' });
     log.notice('one');
     renameSync(directory, `${directory}.away`);
@@ -84,18 +84,21 @@ describe('The log', () => {
     ]);
   });
 
-  it.skipIf(!existsSync(FULL))('keeps what fits into memory while the disk is full', async () => {
-    symlinkSync(FULL, file);
-    const log = openLog({ file, format: 'redis', level: 'notice' });
-    const long = 'x'.repeat(1024 * 1024);
-    for (let i = 0; i < 5; i++) log.notice(long);
-    log.finish();
-    unlinkSync(file);
-    await expect.poll(written).toHaveLength(4);
-    expect(lines().at(-1)).toMatch(/No space left on device\. Lines lost: 2$/);
-  });
+  it.skipIf(!existsSync(FULL))(
+    'buffers a limited amount while the disk is full, and counts the lines lost',
+    async () => {
+      symlinkSync(FULL, file);
+      const log = openLog({ file, format: 'redis', level: 'notice' });
+      const long = 'x'.repeat(1024 * 1024);
+      for (let i = 0; i < 5; i++) log.notice(long);
+      log.finish();
+      unlinkSync(file);
+      await expect.poll(written).toHaveLength(4);
+      expect(lines().at(-1)).toMatch(/No space left on device\. Lines lost: 2$/);
+    },
+  );
 
-  it('can not be opened where there is no folder', () => {
+  it('cannot be opened in a missing directory', () => {
     const open = () => openLog({ file: join(file, 'none'), format: 'redis', level: 'notice' });
     expect(open).toThrow('ENOENT');
   });

@@ -2,7 +2,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { WaitingRig, waitingCommands } from '../../support/waiting-rig.js';
 
-/** Has AWAIT key, which works until there is such a string. */
+/**
+ * Starts a server with the test command `AWAIT key`, a long read that runs until that string
+ * exists.
+ */
 function start() {
   const ended = [];
   function* work(call) {
@@ -29,7 +32,7 @@ test('Others are served during a long read, and its client gets its replies in o
   expect(rig.info('commandstats', 'cmdstat_await')).toMatch(/^calls=2,.*failed_calls=1/);
 });
 
-test('It ends with its client, and in a transaction at a limit', async () => {
+test('A long read ends when its client is killed, and at busy-reply-threshold in a transaction', async () => {
   const { rig, ended, one, other } = start();
   await rig.ask(one, 'AWAIT a');
   await rig.ask(other, 'CLIENT KILL TYPE normal');

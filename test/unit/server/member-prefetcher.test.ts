@@ -21,7 +21,7 @@ function addSet(name: string): void {
   db.addObjectKey(key, 0, key.length, 0, Kind.SetDict, set);
 }
 
-/** Parses requests, hashes their keys as the batch does, and warms. */
+/** Parses requests, hashes their keys as the batch does, and prefetches. */
 function prefetch(text: string): RequestReader {
   const reader = new RequestReader();
   const bytes = Buffer.from(text);
@@ -41,32 +41,32 @@ function prefetch(text: string): RequestReader {
   return reader;
 }
 
-/** Arguments from the third on whose hash is known. */
+/** Counts the arguments, from the third on, whose hash is cached. */
 function hashed(reader: RequestReader, request: number): number {
   const at = reader.first[request]!;
   const hashes = reader.hashes.subarray(at + 2, at + reader.argc[request]!);
   return hashes.filter((hash) => hash !== 0).length;
 }
 
-describe('Warming members', () => {
+describe('Member prefetch', () => {
   addSet('s');
   addSet('t');
 
-  it('hashes those that requests on hash tables name, and keeps the hashes', () => {
+  it('caches the hashes of the members that requests on hash tables name', () => {
     const reader = prefetch('SADD s 1 22 3\r\nSISMEMBER s 4\r\nSREM t 5 6\r\nSCARD s\r\nPING\r\n');
     expect([0, 1, 2, 3].map((i) => hashed(reader, i))).toEqual([3, 1, 2, 0]);
     const at = reader.first[0]! + 3;
     expect(reader.hashes[at]).toBe(db.hasher.hash(Buffer.from('22'), 0, 2));
   });
 
-  it('leaves other values, missing keys and requests too short alone', () => {
+  it('skips other types, missing keys and requests without members', () => {
     const key = Buffer.from('str');
     db.addString(key, 0, 3, 0, key, 0, 3);
     const reader = prefetch('SADD str 1 2\r\nSADD none 1 2\r\nSADD s\r\nSADD\r\nNONSENSE s 1\r\n');
     expect([0, 1, 2, 3, 4].map((i) => hashed(reader, i))).toEqual([0, 0, 0, 0, 0]);
   });
 
-  it('takes more members than fit its table at a time', () => {
+  it('handles more than PREFETCH_MAX members', () => {
     const members = Array.from({ length: PREFETCH_MAX + 100 }, (_, i) => i % 20);
     const multibulk = ['SADD', 's', ...members].map((arg) => `$${`${arg}`.length}\r\n${arg}\r\n`);
     const reader = prefetch(`*${multibulk.length}\r\n${multibulk.join('')}`);

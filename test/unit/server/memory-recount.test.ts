@@ -1,12 +1,11 @@
 /**
- * `used_memory` to the byte: a storm of commands of all types, right and wrong, and after every few of
- * them all memory is counted anew (recount.ts), which must come to what the running counters say.
+ * Checks `used_memory` to the byte. A storm of valid and invalid commands on all types runs, and
+ * after every batch all memory is recounted (recount.ts) and compared with the running counters.
  *
- * The commands are those of the differential test, by the specs of all commands, and beside them what
- * that leaves out: keys and fields that become due, payloads, eviction, snapshots meanwhile, clients
- * that wait, watch, listen, and read nothing.
- *
- * MEMORY_SEED and MEMORY_COUNT choose another storm.
+ * The commands come from the differential test's generator, which follows the command specs. Added
+ * to them is what it leaves out: expiring keys and fields, RESTORE payloads, eviction, concurrent
+ * snapshots, and clients that block, watch, subscribe or never read. MEMORY_SEED and MEMORY_COUNT
+ * select another storm.
  */
 import { tmpdir } from 'node:os';
 import { Duplex } from 'node:stream';
@@ -38,11 +37,13 @@ const BATCH = 25;
 const TIMEOUT_MS = 120_000;
 const START_MS = 1_700_000_000_000;
 const VERSION = '7.2.6';
-/** How often something else happens between two batches. */
+/** Probability of an incident between two batches. */
 const INCIDENT = 0.5;
-/** Turns of the event loop in which requests and their replies have gone through memory. */
+/** Event-loop iterations that requests and their replies need to cross the in-memory connection. */
 const TURNS = 4;
-/** Would forget what the test looks at in the end, or all data too often. */
+/**
+ * These would reset the statistics that the test checks at the end, or clear the data too often.
+ */
 const LEFT_OUT = new Set(['config|resetstat', 'flushall', 'flushdb']);
 const DATABASES = 3;
 const CLIENTS = 4;
@@ -97,7 +98,7 @@ function connect(reads = true): Duplex {
   return mine;
 }
 
-/** A connection whose peer takes one piece and no more. */
+/** A connection whose peer accepts one chunk and then stops reading. */
 function stuck(stream: Duplex): Duplex {
   return new Duplex({
     read() {},
@@ -124,7 +125,7 @@ function send(client: Duplex, ...words: readonly (string | Buffer)[]): void {
   client.write(Buffer.concat(parts));
 }
 
-/** Requests of all commands that may be sent, by their weights. */
+/** Generates weighted random requests for all permitted commands. */
 class Storm {
   private readonly generator: RequestGenerator;
   private readonly forms: readonly Form[];
@@ -158,7 +159,7 @@ class Storm {
 const key = (type: string) => `${type}:${random.below(4)}`;
 const many = (n: number, of: (i: number) => string) => Array.from({ length: n }, (_, i) => of(i));
 
-/** What makes collections big, small again, due and gone. */
+/** Commands that grow, shrink, expire and delete collections. */
 const SWELLS: readonly (() => readonly string[])[] = [
   () => ['SADD', key('set'), ...many(random.below(5000), (i) => `member:${i}`)],
   () => ['SREM', key('set'), ...many(random.below(5000), (i) => `member:${i}`)],
@@ -200,7 +201,7 @@ function anyKey(): string {
   return key(random.pick(['string', 'list', 'hash', 'set', 'sorted-set', 'stream']));
 }
 
-/** What happens beside commands. @param main a client that is given back as it was */
+/** Events between batches. @param main a client that must be left usable */
 const INCIDENTS: readonly ((main: Duplex) => void)[] = [
   () => clock.advance(random.below(400)),
   () => clock.advance(random.below(400)),
@@ -229,7 +230,7 @@ const USUAL_THRESHOLDS = [
   ...['stream-node-max-entries', '100'],
 ];
 
-/** Takes the memory limit below what is used, for one command. */
+/** Sets maxmemory below the current usage for one command. */
 function evictSome(main: Duplex): void {
   const policy = random.pick(['allkeys-lru', 'allkeys-lfu', 'allkeys-random', 'volatile-ttl']);
   const limit = Math.floor(server.memory.used() * (0.9 + random.fraction() / 10));
@@ -238,14 +239,14 @@ function evictSome(main: Duplex): void {
   send(main, 'CONFIG', 'SET', 'maxmemory', '0', 'maxmemory-policy', 'noeviction');
 }
 
-/** A field that is due as soon as the clock goes on. */
+/** Creates a hash field that expires as soon as the clock advances. */
 function ageField(main: Duplex): void {
   const hash = key('hash');
   send(main, 'HSET', hash, 'field:0', 'a', 'field:1', 'b');
   send(main, 'HPEXPIRE', hash, '1', 'FIELDS', '1', 'field:0');
 }
 
-/** Entries that are read by a group, taken over, acknowledged, deleted. */
+/** Adds stream entries that a group then reads, claims, acknowledges and deletes. */
 function shareOut(main: Duplex, entries = random.below(random.chance(0.2) ? 6000 : 300)): void {
   const stream = key('stream');
   const group = `g${random.below(3)}`;
@@ -264,7 +265,7 @@ function shareOut(main: Duplex, entries = random.below(random.chance(0.2) ? 6000
   if (random.chance(0.2)) send(main, 'XGROUP', 'DESTROY', stream, group);
 }
 
-/** Stores what some keys hold under other names, as RESTORE does. */
+/** Copies some keys to other names with RESTORE. */
 function restoreCopies(main: Duplex): void {
   const db = server.keyspace.databases[0]!;
   send(main, 'SELECT', '0');
@@ -277,7 +278,10 @@ function restoreCopies(main: Duplex): void {
   }
 }
 
-/** A client that comes to stay for a while. */
+/**
+ * Connects a client that holds state: a transaction, watched keys, subscriptions, a blocked command
+ * or tracking.
+ */
 function pretend(): void {
   const client = connect(random.chance(0.7));
   const words = random.pick<readonly string[]>([
@@ -296,7 +300,7 @@ function pretend(): void {
   if (random.chance(0.5)) client.write(`*2\r\n$3\r\nSET\r\n$${random.below(90_000)}\r\nunfinished`);
 }
 
-/** What the storms have come by: whether the counters were put to the test. */
+/** Records what the storms covered, to show that the counters were exercised. */
 class Seen {
   readonly encodings = new Set<string>();
   /** Encodings of collections that had an arena of their own. */
@@ -338,16 +342,16 @@ function faults(): readonly string[] {
   return [...data.faults, ...clients.faults];
 }
 
-describe('what the counters of memory say', () => {
+describe('memory accounting', () => {
   const seen = new Seen();
 
   it.each(SEEDS)(
-    'is what a recount of all data, tables and buffers finds, to the byte (seed %i)',
+    'matches a recount of all data, tables and buffers to the byte (seed %i)',
     async (seed) => {
       begin(seed);
       const clients = Array.from({ length: CLIENTS }, () => connect());
       const storm = new Storm();
-      // A stream that is large enough for an arena of its own seldom comes about by chance.
+      // A stream that is large enough for an arena of its own seldom arises by chance.
       if (seed === SEEDS[0]) shareOut(clients[0]!, 12_000);
       await settle();
       seen.look();
@@ -382,11 +386,14 @@ describe('what the counters of memory say', () => {
     TIMEOUT_MS,
   );
 
-  it.runIf(SEEDS.length > 1)('has been put to the test by all that changes memory', () => {
-    const { apart, encodings, ...counts } = seen;
-    expect([...encodings].sort()).toEqual(ENCODINGS);
-    expect([...apart].sort()).toEqual(['hashtable', 'quicklist', 'skiplist', 'stream']);
-    for (const [what, count] of Object.entries(counts))
-      expect({ what, count }).not.toEqual({ what, count: 0 });
-  });
+  it.runIf(SEEDS.length > 1)(
+    'has been exercised by every encoding, expiry, eviction, RESTORE and pending entries',
+    () => {
+      const { apart, encodings, ...counts } = seen;
+      expect([...encodings].sort()).toEqual(ENCODINGS);
+      expect([...apart].sort()).toEqual(['hashtable', 'quicklist', 'skiplist', 'stream']);
+      for (const [what, count] of Object.entries(counts))
+        expect({ what, count }).not.toEqual({ what, count: 0 });
+    },
+  );
 });

@@ -28,7 +28,7 @@ function happen(eventClass: number, event: string, database = 0): string[] {
 }
 
 describe('keyspace notifications', () => {
-  it('leave the keyspace alone while there is nothing to publish', () => {
+  it('do not observe the keyspace while the flags select no event', () => {
     for (const letters of ['', 'A', 'g$', 'K', 'KE', 'E']) {
       notifications.configure(letters);
       expect(keyspace.observed).toBe(false);
@@ -39,7 +39,7 @@ describe('keyspace notifications', () => {
     expect(keyspace.observed).toBe(false);
   });
 
-  it('come by key, then by event, with the number of the database', () => {
+  it('go to the keyspace channel, then the keyevent channel, with the database number', () => {
     notifications.configure('KEA');
     expect(happen(EventClass.String, 'set', 9)).toEqual([
       '__keyspace@9__:k set',
@@ -64,20 +64,20 @@ describe('keyspace notifications', () => {
     ['d', EventClass.Module],
     ['m', EventClass.KeyMiss],
     ['n', EventClass.New],
-  ])('of class %s come for that class alone', (letter, eventClass) => {
+  ])('with flag %s are published for that event class only', (letter, eventClass) => {
     notifications.configure(`E${letter}`);
     for (const one of Object.values(EventClass)) {
       expect(happen(one, 'e').length).toBe(one === eventClass ? 1 : 0);
     }
   });
 
-  it('of all classes (A) leave out misses, new keys and replaced ones', () => {
+  it('with flag A exclude key-miss, new-key, overwritten and type-changed events', () => {
     notifications.configure('EA');
     const silent = Object.entries(EventClass).filter(([, one]) => happen(one, 'e').length === 0);
     expect(silent.map(([name]) => name)).toEqual(['KeyMiss', 'New', 'Overwritten', 'TypeChanged']);
   });
 
-  it('are not even made up while nobody listens to any channel', () => {
+  it('are not built while there are no subscribers', () => {
     notifications.configure('KEA');
     hasNoSubscribers = true;
     expect(happen(EventClass.String, 'set')).toEqual([]);

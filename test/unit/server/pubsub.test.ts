@@ -29,8 +29,8 @@ const bytes = (text: string) => Buffer.from(text, 'latin1');
 const publish = (pubsub: Pubsub, channel: string | Buffer, message: string | Buffer) =>
   pubsub.publish(Args.from([channel, message]), 0, 1);
 
-describe('a message', () => {
-  it('is encoded once for each protocol, however many get it', () => {
+describe('a Pub/Sub message', () => {
+  it('is encoded once per protocol version, however many subscribers get it', () => {
     const { pubsub, newClient, take } = rig();
     const clients = [2, 3, 2, 3, 2].map(newClient);
     for (const client of clients) pubsub.subscribe(client, 'channel', bytes('news'));
@@ -43,7 +43,7 @@ describe('a message', () => {
     expect(String(sent[1]!.message)).toBe('>3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$2\r\nhi\r\n');
   });
 
-  it('comes by the channel first, then by each pattern that matches', () => {
+  it('is delivered for the channel first, then for each matching pattern', () => {
     const { pubsub, newClient, take } = rig();
     const client = newClient();
     for (const pattern of ['n*', 'x*', '*s']) pubsub.subscribe(client, 'pattern', bytes(pattern));
@@ -67,7 +67,7 @@ describe('a message', () => {
     expect(pubsub.publishShard(Args.from(['other', 'm']), 0, 1)).toBe(0);
   });
 
-  it('keeps every byte of names and contents, of any length', () => {
+  it('is binary-safe in its channel name and its payload, even a long one', () => {
     const { pubsub, newClient, take } = rig();
     const name = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
     const content = Buffer.alloc(100_000, 0xe9);
@@ -83,7 +83,7 @@ describe('a message', () => {
     expect(take()[0]!.message.equals(expected)).toBe(true);
   });
 
-  it('is not written to a connection that ends after its reply, but counted', () => {
+  it('is counted but not written for a client that closes after its reply', () => {
     const { pubsub, newClient, take } = rig();
     const client = newClient();
     pubsub.subscribe(client, 'channel', bytes('c'));
@@ -93,8 +93,8 @@ describe('a message', () => {
   });
 });
 
-describe('a client that listens', () => {
-  it('carries the flag and the gate bit as long as it listens to anything', () => {
+describe('a subscriber', () => {
+  it('has the Pub/Sub flag and the gate bit as long as it has any subscription', () => {
     const { pubsub, newClient } = rig();
     const client = newClient();
     const isMarked = () => [
@@ -110,7 +110,7 @@ describe('a client that listens', () => {
     expect(client.subscriptions).toBe(undefined);
   });
 
-  it('is charged for each name, and no more once it has left', () => {
+  it('is charged memory for each subscription until it unsubscribes', () => {
     const { pubsub, newClient } = rig();
     const client = newClient();
     pubsub.subscribe(client, 'channel', bytes('first'));
@@ -124,7 +124,7 @@ describe('a client that listens', () => {
   });
 });
 
-describe('who listens to what', () => {
+describe('the subscription tables', () => {
   const kinds: readonly TopicKind[] = ['channel', 'pattern', 'shard'];
   const step = fc.record({
     who: fc.nat(3),
@@ -133,7 +133,7 @@ describe('who listens to what', () => {
     name: fc.constantFrom('a', 'b', '*', ''),
   });
 
-  it('is as sets of names, after any sequence of coming and going', () => {
+  it('match a model of sets after any sequence of subscribes, unsubscribes and disconnects', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const { pubsub, newClient } = rig();

@@ -1,4 +1,4 @@
-/** min-replicas-to-write: writes are refused while too few replicas are there. */
+/** min-replicas-to-write: writes are refused while there are too few good replicas. */
 import { afterEach, expect, test } from 'vitest';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 
@@ -12,7 +12,7 @@ function ask(...requests: string[]): Promise<string> {
   return rig.ask(client, ...requests);
 }
 
-test('refuses writes, and transactions with writes in them, but nothing else', async () => {
+test('min-replicas-to-write refuses writes, also in transactions and scripts, but not reads', async () => {
   rig = new WaitingRig({ 'min-replicas-to-write': 1 });
   client = rig.connect();
   expect(await ask('SET k v', 'GET k', 'PUBLISH c m')).toBe(`${REFUSED} $-1 :0`);
@@ -26,7 +26,7 @@ test('refuses writes, and transactions with writes in them, but nothing else', a
   );
 });
 
-test('is switched at run time, by either directive', async () => {
+test('min-replicas-to-write and min-replicas-max-lag both take effect with CONFIG SET', async () => {
   rig = new WaitingRig();
   client = rig.connect();
   expect(await ask('SET k v', 'CONFIG SET min-replicas-to-write 1', 'SET k v')).toBe(

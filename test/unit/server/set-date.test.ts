@@ -1,4 +1,4 @@
-/** The date is set by an hour, back or forward: periods, timeouts and ages don't notice. */
+/** The system clock jumps back or forward by an hour: periods, timeouts and ages are unaffected. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 
@@ -18,12 +18,12 @@ afterEach(() => rig.close());
 describe.each([
   ['back', -HOUR_MS],
   ['forward', HOUR_MS],
-])('when the date is set %s', (_way, ms) => {
+])('when the system clock is set %s', (_way, ms) => {
   const setDate = () => {
     rig.clock.ms += ms;
   };
 
-  it('who waits does so for as long as was asked', async () => {
+  it('a blocked client times out after the requested time', async () => {
     expect(await rig.ask(one, 'BLPOP a 10')).toBe('');
     setDate();
     await rig.advance(9_999);
@@ -32,7 +32,7 @@ describe.each([
     expect(one.taken()).toBe('*-1');
   });
 
-  it('a pause lasts as long as was asked', async () => {
+  it('CLIENT PAUSE lasts for the requested time', async () => {
     await rig.ask(one, 'CLIENT PAUSE 10000');
     setDate();
     expect(await rig.ask(one, 'PING')).toBe('');
@@ -42,14 +42,14 @@ describe.each([
     expect(one.taken()).toBe('+PONG');
   });
 
-  it('the cron goes on, and keys expire by the date', async () => {
+  it('the cron keeps running, and keys expire by the new time', async () => {
     await rig.ask(one, `SET a 1 PXAT ${rig.clock.ms + ms + 1000}`, 'SET b 1');
     setDate();
     await rig.advance(1_200);
     expect(rig.info('stats', 'expired_keys')).toBe('1');
   });
 
-  it('ages of connections and of the server are right', async () => {
+  it('client ages and the uptime stay correct', async () => {
     await rig.ask(one, 'PING');
     await rig.advance(5_000);
     setDate();
@@ -58,7 +58,7 @@ describe.each([
     expect(await rig.ask(rig.connect(), 'CLIENT LIST ID 1')).toContain(' age=10 idle=10 ');
   });
 
-  it('connections are closed after so many seconds without a word', async () => {
+  it('idle clients are closed after the configured timeout', async () => {
     await rig.ask(one, 'PING');
     setDate();
     await rig.advance(99_000);
@@ -67,7 +67,7 @@ describe.each([
     expect(one.isEnded).toBe(true);
   });
 
-  it('keys stay as often used as they were', async () => {
+  it('LFU counters do not decay', async () => {
     await rig.ask(one, 'SET a 1', 'GET a', 'GET a', 'GET a');
     setDate();
     await rig.advance(1_000);

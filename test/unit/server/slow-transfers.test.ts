@@ -1,4 +1,7 @@
-/** Long requests and replies that take their time: they are no idleness, and cost linear work. */
+/**
+ * Slow transfers of long requests and replies: they do not count as idle time, and cost linear
+ * work.
+ */
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { type SlowClient, SlowRig } from '../../support/slow-client.js';
 

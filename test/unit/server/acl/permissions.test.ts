@@ -1,4 +1,4 @@
-/** Whether a user may run a command: commands, keys, channels, and the reason told if not. */
+/** ACL permission checks on commands, keys and channels, and the reason given for a denial. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../../src/commands/index.js';
@@ -29,7 +29,7 @@ function userOf(rules: string): User {
   return user;
 }
 
-/** `ok`, or why not: `key k`. */
+/** Returns `ok`, or the reason for the denial, such as `key k`. */
 function ask(rules: string, request: string): string {
   const args = Args.from(request.split(' '));
   let command = table.find(args.buf, args.off(0), args.len(0))!;
@@ -41,7 +41,7 @@ function ask(rules: string, request: string): string {
   return `${reason} ${reason === 'command' ? command.fullName : args.text(deniedArg)}`;
 }
 
-describe('a user may', () => {
+describe('the ACL check', () => {
   it.each([
     ['+get ~a', 'GET a', 'ok'],
     ['+get ~a', 'get b', 'key b'],
@@ -75,11 +75,11 @@ describe('a user may', () => {
     ['+mget ~k (+mget ~k ~o)', 'MGET k o x', 'key x'],
     ['+mget ~k (+mget ~k ~o)', 'MGET o k', 'ok'],
     ['(%R~r +@all) (%W~w +@all)', 'COPY r w', 'key w'],
-  ])('with %s: %s? %s', (rules, request, answer) => {
+  ])('with rules %s answers %s with: %s', (rules, request, answer) => {
     expect(ask(rules, request)).toBe(answer);
   });
 
-  it('read any key only with a pattern that says so for all', () => {
+  it('grants read access to all keys only through a * pattern with read permission', () => {
     const args = Args.from(['SORT', 'l', 'BY', 'w*']);
     const may = (rules: string) =>
       permissions.allowsWithAllKeys(userOf(rules), table.byName('sort')!, args, 0, Permission.Read);
@@ -91,8 +91,8 @@ describe('a user may', () => {
   });
 });
 
-describe('a pattern', () => {
-  it('matches what the glob matches', () => {
+describe('an ACL pattern', () => {
+  it('matches the same names as the glob matcher', () => {
     const text = fc.stringMatching(/^[ab*?[\]\\^-]{0,6}$/);
     fc.assert(
       fc.property(text, text, (pattern, name) => {
@@ -103,12 +103,12 @@ describe('a pattern', () => {
   });
 });
 
-describe('the log of refusals', () => {
+describe('the ACL log', () => {
   const at = (ms: number) => ({ now: () => ms, monotonicNow: () => ms });
   const denial = (object: string) =>
     ({ reason: 'key', context: 'toplevel', object, username: 'u', clientInfo: '' }) as const;
 
-  it('counts similar ones within a minute as one, and puts it first', () => {
+  it('merges similar denials within a minute into one entry, and moves it to the front', () => {
     const log = new AclLog(() => 10);
     log.add(denial('a'), at(1000));
     log.add(denial('b'), at(2000));
@@ -130,7 +130,7 @@ describe('the log of refusals', () => {
     ]);
   });
 
-  it('forgets the oldest when there are too many', () => {
+  it('drops the oldest entry when it is full', () => {
     const log = new AclLog(() => 2);
     for (const object of ['a', 'b', 'c']) log.add(denial(object), at(0));
     expect(log.all().map(({ object }) => object)).toEqual(['c', 'b']);

@@ -1,4 +1,4 @@
-/** The language of ACL rules: what each word does to a user, and that what is shown makes the user. */
+/** ACL rules: the effect of each rule on a user, and the round trip through the ACL LIST format. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../../src/commands/index.js';
@@ -38,7 +38,7 @@ const errorOf = (...rules: string[]) => {
 };
 const HASH = '0f'.repeat(32);
 
-describe('a rule', () => {
+describe('an ACL rule', () => {
   it.each<[string[], string]>([
     [[], 'off sanitize-payload resetchannels -@all'],
     [['on', 'nopass', '+@all', '~*', '&*'], 'on nopass sanitize-payload ~* &* +@all'],
@@ -64,7 +64,7 @@ describe('a rule', () => {
     ],
     [['(+get)', 'clearselectors'], 'off sanitize-payload resetchannels -@all'],
     [['on', '>x', '~*', '+@all', '(+get)', 'reset'], 'off sanitize-payload resetchannels -@all'],
-  ])('%j makes %s', (rules, line) => {
+  ])('%j is listed as %s', (rules, line) => {
     expect(lineOf(...rules)).toBe(line);
   });
 
@@ -92,11 +92,11 @@ describe('a rule', () => {
     [[`!${HASH}`], RuleError.NoSuchPassword],
     [[`#${HASH.toUpperCase()}`], RuleError.BadHash],
     [['#0f'], RuleError.BadHash],
-  ])('%j is wrong: %s', (rules, error) => {
+  ])('%j is rejected: %s', (rules, error) => {
     expect(errorOf(...rules)).toBe(error);
   });
 
-  it('on a first argument warns that this may end one day', () => {
+  it('on a first argument logs a deprecation warning', () => {
     warnings.length = 0;
     userOf('+select|0');
     expect(warnings).toEqual([
@@ -105,14 +105,14 @@ describe('a rule', () => {
     ]);
   });
 
-  it('on a first argument keeps its letters beyond ASCII', () => {
+  it('on a first argument keeps its non-ASCII characters', () => {
     const word = Buffer.from('À-à').toString('latin1');
     expect(lineOf(`+SELECT|${word}`)).toBe(
       `off sanitize-payload resetchannels -@all +select|${word}`,
     );
   });
 
-  it('in parentheses may be spread over several words', () => {
+  it('in parentheses (a selector) may span several arguments', () => {
     expect(joinSelectors(['on', '(~a', '+get', ')', '()', '(+set)'])).toEqual([
       'on',
       '(~a +get )',
@@ -123,7 +123,7 @@ describe('a rule', () => {
   });
 });
 
-describe('a user as it is shown', () => {
+describe('an ACL user', () => {
   const names = commands.all.map(({ fullName }) => fullName);
   const command = fc
     .tuple(fc.constantFrom('+', '-'), fc.constantFrom(...names))
@@ -138,7 +138,7 @@ describe('a user as it is shown', () => {
   );
   const rules = fc.array(fc.oneof(command, category, other), { maxLength: 20 });
 
-  it('is made by the rules that show it', () => {
+  it('is recreated by the rules that it is listed with', () => {
     fc.assert(
       fc.property(rules, (words) => {
         const user = new User('u', newSelector(context));
@@ -160,7 +160,7 @@ describe('a user as it is shown', () => {
     );
   });
 
-  it('changes only when its draft takes its place', () => {
+  it('is unchanged by edits to a draft until the draft is committed', () => {
     fc.assert(
       fc.property(rules, rules, (first, second) => {
         const user = new User('u', newSelector(context));
@@ -180,7 +180,7 @@ describe('a user as it is shown', () => {
 describe('a password', () => {
   const pw = (text: string) => Buffer.from(text, 'latin1');
 
-  it('lets in who knows one of them, once the user is on', () => {
+  it("authenticates if it is one of the user's passwords and the user is on", () => {
     const user = userOf('>one', '>tw\0o');
     expect(mayLogIn(user, pw('one'))).toBe(false);
     applyRule(context, user, 'on');
@@ -190,13 +190,13 @@ describe('a password', () => {
     expect(mayLogIn(user, pw(''))).toBe(false);
   });
 
-  it('is none where there is no user, or no password was ever given', () => {
+  it('is rejected for an unknown user or one without passwords, and accepted with nopass', () => {
     expect(mayLogIn(undefined, pw(''))).toBe(false);
     expect(mayLogIn(userOf('on'), pw(''))).toBe(false);
     expect(mayLogIn(userOf('on', 'nopass'), pw('anything'))).toBe(true);
   });
 
-  it('that was hashed elsewhere is the same', () => {
+  it('can be given as a SHA-256 hash', () => {
     const user = userOf('on', '#2bd806c97f0e00af1a1fc3328fa763a9269723c8db8fac4f93af71db186d6e90');
     expect(mayLogIn(user, pw('alice'))).toBe(true);
   });
@@ -205,12 +205,12 @@ describe('a password', () => {
 describe('an ACL file', () => {
   const read = (text: string) => readAclFile(text, 'users.acl', context);
 
-  it('may have empty lines and blanks around lines', () => {
+  it('may have empty lines, and whitespace around lines', () => {
     const users = read('\n \t\r\nuser a on +get\r\n  user b\t\n');
     expect(typeof users === 'string' ? users : [...users.keys()]).toEqual(['a', 'b']);
   });
 
-  it('is told of with all that is wrong in it, by line', () => {
+  it('has all its errors reported, with line numbers', () => {
     expect(
       read('user a on\nusr b\nuser\nuser a off\nuser c >pw nonsense +nosuch ~* ~x\nuser d (+get'),
     ).toBe(
@@ -224,7 +224,7 @@ describe('an ACL file', () => {
     );
   });
 
-  it('may have blanks that only look like some, where they part words', () => {
+  it('may separate rules with non-breaking spaces, which an error message points out', () => {
     const nbsp = Buffer.from('\u00a0').toString('latin1');
     const users = read(`user${nbsp}a on${nbsp}>\u00c3\u00a0 +get\n`);
     const user = typeof users === 'string' ? undefined : users.get('a');
@@ -235,7 +235,7 @@ describe('an ACL file', () => {
   });
 });
 
-describe('categories', () => {
+describe('ACL categories', () => {
   it('are listed once each', () => {
     expect(ACL_CATEGORIES).toEqual([...new Set(ACL_CATEGORIES)]);
   });

@@ -1,4 +1,4 @@
-/** Waiting for keys: who is served, when, with what, and how it is counted. */
+/** Clients blocked on keys: the order in which they are served, timeouts and statistics. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { WaitingRig } from '../../../support/waiting-rig.js';
 
@@ -14,15 +14,15 @@ function start(directives?: ConstructorParameters<typeof WaitingRig>[0]): Waitin
   return rig;
 }
 
-/** A rig, someone who writes, and so many who wait. */
+/** Starts a rig with one writer and `waiters` clients that will block. */
 function cast(waiters: number, directives?: ConstructorParameters<typeof WaitingRig>[0]) {
   const rig = start(directives);
   const writer = rig.connect();
   return { rig, writer, waiters: Array.from({ length: waiters }, () => rig.connect()) };
 }
 
-describe('a client that waits for a key', () => {
-  test('is answered when the key comes', async () => {
+describe('a client blocked on a key', () => {
+  test('is served when the key is created', async () => {
     const { rig, writer, waiters } = cast(1);
     const [a] = waiters;
     expect(await rig.ask(a!, 'wpop k 0')).toBe('');
@@ -31,13 +31,13 @@ describe('a client that waits for a key', () => {
     expect(await rig.ask(writer, 'exists k')).toBe(':0');
   });
 
-  test('does not wait when there is something already', async () => {
+  test('is served at once if the key already has an element', async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.ask(writer, 'wpush k x');
     expect(await rig.ask(waiters[0]!, 'wpop k 0')).toBe('*2 $1 k $1 x');
   });
 
-  test('has its further requests run after that, in order', async () => {
+  test('has its pipelined commands run in order once it is served', async () => {
     const { rig, writer, waiters } = cast(1);
     const [a] = waiters;
     expect(await rig.ask(a!, 'ping', 'wpop k 0', 'echo 1', 'wpop k 0', 'echo 2')).toBe('+PONG');
@@ -47,7 +47,7 @@ describe('a client that waits for a key', () => {
     expect(a!.taken()).toBe('*2 $1 k $1 y $1 2');
   });
 
-  test('is served before the next command of whoever brought the key', async () => {
+  test("is served before the writer's next command", async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.ask(waiters[0]!, 'wpop k 0');
     expect(await rig.ask(writer, 'ping', 'wpush k x', 'exists k', 'ping')).toBe(
@@ -56,7 +56,7 @@ describe('a client that waits for a key', () => {
     expect(waiters[0]!.taken()).toBe('*2 $1 k $1 x');
   });
 
-  test('takes the first of its keys that has something, whichever has woken it', async () => {
+  test('pops from whichever of its keys gets an element', async () => {
     const { rig, writer, waiters } = cast(2);
     await rig.ask(waiters[0]!, 'wpop a b 0');
     await rig.ask(waiters[1]!, 'wpop b a 0');
@@ -74,7 +74,7 @@ describe('a client that waits for a key', () => {
     expect(await rig.ask(writer, 'wpop k 0')).toBe('*2 $1 k $1 b');
   });
 
-  test('is not woken by a key of another type, nor by one that is gone again', async () => {
+  test('is not woken by a key of another type, nor by its deletion', async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.ask(waiters[0]!, 'wpop k 0');
     await rig.ask(writer, 'set k x', 'get k', 'del k');
@@ -95,7 +95,7 @@ describe('a client that waits for a key', () => {
     ]);
   });
 
-  test('waits in its own database', async () => {
+  test('is woken only by a key in its own database', async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.ask(waiters[0]!, 'select 1', 'wpop k 0');
     await rig.ask(writer, 'wpush k x');
@@ -115,7 +115,7 @@ describe('a client that waits for a key', () => {
     expect(waiters[1]!.taken()).toBe('*2 $5 other $1 y');
   });
 
-  test('ignores a key whose time has come, also in a database that comes by SWAPDB', async () => {
+  test('is not woken by an expired key that SWAPDB brings in', async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.ask(writer, 'debug set-active-expire 0', 'select 1', 'wpush k x', 'pexpire k 100');
     await rig.ask(waiters[0]!, 'wpop k 0');
@@ -124,7 +124,7 @@ describe('a client that waits for a key', () => {
     expect(waiters[0]!.taken()).toBe('');
   });
 
-  test('loses nothing by going away', async () => {
+  test('consumes no element after it disconnects', async () => {
     const { rig, writer, waiters } = cast(2);
     await rig.ask(waiters[0]!, 'wpop k 0');
     await rig.ask(waiters[1]!, 'wpop k 0');
@@ -135,7 +135,7 @@ describe('a client that waits for a key', () => {
     expect(rig.info('clients', 'blocked_clients')).toBe('0');
   });
 
-  test('loses nothing by CLIENT KILL', async () => {
+  test('consumes no element after CLIENT KILL', async () => {
     const { rig, writer, waiters } = cast(1);
     const id = (await rig.ask(waiters[0]!, 'client id', 'wpop k 5')).slice(1);
     await rig.ask(writer, `client kill id ${id}`, 'wpush k x');
@@ -143,7 +143,7 @@ describe('a client that waits for a key', () => {
     expect(rig.info('clients', 'clients_in_timeout_table')).toBe('0');
   });
 
-  test('has the error of its command when that fails at last', async () => {
+  test('gets the error if its command fails once it is unblocked', async () => {
     const { rig, writer, waiters } = cast(2);
     await rig.ask(waiters[0]!, 'wmove src dst 0');
     await rig.ask(waiters[1]!, 'wpop src 0');
@@ -153,15 +153,15 @@ describe('a client that waits for a key', () => {
   });
 });
 
-describe('several clients', () => {
-  test('are served in the order in which they came, as far as there is something', async () => {
+describe('several blocked clients', () => {
+  test('are served in FIFO order while elements remain', async () => {
     const { rig, writer, waiters } = cast(4);
     for (const waiter of waiters) await rig.ask(waiter, 'wpop k 0');
     await rig.ask(writer, 'wpush k abc');
     expect(waiters.map((waiter) => waiter.taken().at(-1))).toEqual(['a', 'b', 'c', undefined]);
   });
 
-  test('keep their order when they come while others are served', async () => {
+  test('go to the back of the queue when they block again', async () => {
     const { rig, writer, waiters } = cast(2);
     await rig.ask(waiters[0]!, 'wpop k 0', 'wpop k 0');
     await rig.ask(waiters[1]!, 'wpop k 0');
@@ -169,7 +169,7 @@ describe('several clients', () => {
     expect(waiters.map((waiter) => waiter.taken())).toEqual(['*2 $1 k $1 a', '*2 $1 k $1 b']);
   });
 
-  test('come before a pop that is pipelined behind the push', async () => {
+  test('are served before a pop that is pipelined after the push', async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.ask(waiters[0]!, 'wpop k 0');
     expect(await rig.ask(writer, 'wpush k 1', 'wpop k 0')).toBe(':1');
@@ -198,7 +198,7 @@ describe('several clients', () => {
     expect(await rig.ask(writer, 'wpop a 0')).toBe('*2 $1 a $1 x');
   });
 
-  test('that find nothing wait on in their place, with their deadline', async () => {
+  test('keep their place in the queue when a push is too small to serve them', async () => {
     const { rig, writer, waiters } = cast(2);
     await rig.ask(writer, 'wpush k a');
     await rig.ask(waiters[0]!, 'wtake k 3 10');
@@ -211,7 +211,7 @@ describe('several clients', () => {
     expect(rig.info('clients', 'clients_in_timeout_table')).toBe('0');
   });
 
-  test('that look at deletions are told of them, the others are not', async () => {
+  test('are unblocked by DEL, an overwrite or FLUSHDB if they need the key to exist', async () => {
     const { rig, writer, waiters } = cast(3);
     await rig.ask(writer, 'wpush k a', 'wpush l a', 'wpush m a');
     for (const [i, key] of ['k', 'l', 'm'].entries())
@@ -224,7 +224,7 @@ describe('several clients', () => {
     expect(waiters[2]!.taken()).toBe('-NOGROUP the key is gone');
   });
 
-  test('are told of deletions that nobody asked for: a key that expires', async () => {
+  test('are unblocked when the key expires, if they need it to exist', async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.server.start();
     await rig.ask(writer, 'wpush k a', 'pexpire k 50');
@@ -234,8 +234,8 @@ describe('several clients', () => {
   });
 });
 
-describe('a deadline', () => {
-  test('answers null, to the millisecond', async () => {
+describe('the timeout of a blocking command', () => {
+  test('replies null, at the exact millisecond', async () => {
     const { rig, writer, waiters } = cast(3);
     await rig.ask(waiters[0]!, 'wpop k 0.0101', 'ping');
     await rig.ask(waiters[1]!, 'wmove k l 0.02');
@@ -252,7 +252,7 @@ describe('a deadline', () => {
     expect(rig.info('clients', 'clients_in_timeout_table')).toBe('0');
   });
 
-  test('of zero never passes', async () => {
+  test('of zero blocks forever', async () => {
     const { rig, waiters } = cast(1);
     await rig.ask(waiters[0]!, 'wpop k 0');
     await rig.advance(1e12);
@@ -260,7 +260,7 @@ describe('a deadline', () => {
     expect(rig.info('clients', 'clients_in_timeout_table')).toBe('0');
   });
 
-  test('passes for many at once in the order of their deadlines', async () => {
+  test('fires in order of timeout for many clients', async () => {
     const { rig, waiters } = cast(20);
     for (const [i, waiter] of waiters.entries()) await rig.ask(waiter, `wpop k ${20 - i}`);
     for (let second = 1; second <= 20; second++) {
@@ -271,7 +271,7 @@ describe('a deadline', () => {
     }
   });
 
-  test('does not close a client as idle that has waited long', async () => {
+  test('does not count toward the idle timeout', async () => {
     const { rig, waiters } = cast(1, { timeout: 10 });
     await rig.server.start();
     await rig.ask(waiters[0]!, 'wpop k 60');
@@ -281,7 +281,7 @@ describe('a deadline', () => {
 });
 
 describe('CLIENT UNBLOCK', () => {
-  test('answers as the deadline would, or with an error', async () => {
+  test('replies as a timeout would, or with an error', async () => {
     const { rig, writer, waiters } = cast(1);
     const [a] = waiters;
     const id = (await rig.ask(a!, 'client id')).slice(1);
@@ -300,12 +300,12 @@ describe('CLIENT UNBLOCK', () => {
 });
 
 describe('CLIENT PAUSE', () => {
-  test('of writes has those who wait for keys wait on, until it ends or their deadline passes', async () => {
+  test('WRITE keeps blocked clients unserved until the pause ends or they time out', async () => {
     const { rig, writer, waiters } = cast(2);
     await rig.ask(waiters[0]!, 'wpop k 0');
     await rig.ask(waiters[1]!, 'wpop k 1');
     await rig.ask(writer, 'select 1', 'wpush k xy', 'client pause 2000 write');
-    // A write that nobody sent: the keys of another database come.
+    // Make the key appear without a write command, by swapping in another database.
     rig.server.keyspace.swap(0, 1);
     for (const client of rig.server.clients.all()) client.db = rig.server.keyspace.databases[0]!;
     await rig.settle();
@@ -318,14 +318,14 @@ describe('CLIENT PAUSE', () => {
 });
 
 describe('CLIENT REPLY', () => {
-  test('OFF keeps the late reply back', async () => {
+  test('OFF suppresses the reply of a blocking command', async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.ask(waiters[0]!, 'client reply off', 'wpop k 0');
     expect(await rig.ask(writer, 'wpush k x', 'exists k')).toBe(':1 :0');
     expect(await rig.ask(waiters[0]!, 'client reply on', 'ping')).toBe('+OK +PONG');
   });
 
-  test('SKIP skips the late reply, and none after it', async () => {
+  test('SKIP suppresses the reply of a blocking command, and no later reply', async () => {
     const { rig, writer, waiters } = cast(1);
     await rig.ask(waiters[0]!, 'client reply skip', 'wpop k 0', 'echo 1');
     await rig.ask(writer, 'wpush k x');
@@ -336,8 +336,8 @@ describe('CLIENT REPLY', () => {
   });
 });
 
-describe('what is told of those who wait', () => {
-  test('INFO and CLIENT LIST', async () => {
+describe('statistics of blocked clients', () => {
+  test('appear in INFO and CLIENT LIST', async () => {
     const { rig, writer, waiters } = cast(2);
     await rig.ask(waiters[0]!, 'wpop a b 0');
     await rig.ask(waiters[1]!, 'select 1', 'wpop a 10');
@@ -349,7 +349,7 @@ describe('what is told of those who wait', () => {
     expect(list.match(/ flags=b [^\n]* argv-mem=7 [^\n]* cmd=wpop /g)).toHaveLength(2);
   });
 
-  test('a command counts once, when it is answered', async () => {
+  test('count a blocking command once, when it gets its reply', async () => {
     const { rig, writer, waiters } = cast(1);
     const [a] = waiters;
     const id = (await rig.ask(a!, 'client id')).slice(1);
@@ -371,7 +371,7 @@ describe('what is told of those who wait', () => {
     expect(rig.info('latencystats', 'latency_percentiles_usec_wpop')).toMatch(/^p50=/);
   });
 
-  test('nothing is left when all have gone', async () => {
+  test('return to zero, with no state left, once all clients are served', async () => {
     const { rig, writer, waiters } = cast(3);
     for (const waiter of waiters) await rig.ask(waiter, 'wpop a b c 0');
     await rig.ask(writer, 'wpush b xyz');

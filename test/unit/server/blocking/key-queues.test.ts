@@ -3,7 +3,7 @@ import type { SipHasher } from '../../../../src/datastructs/hashing/siphash.js';
 import { Database } from '../../../../src/keyspace/database.js';
 import { KeyQueues } from '../../../../src/server/blocking/key-queues.js';
 
-/** Few hashes, so that keys share them. */
+/** Yields only two hash values, to force collisions. */
 const hasher = { hash: (_: Uint8Array, __: number, len: number) => (len % 2) + 1 } as SipHasher;
 
 interface Waiter {
@@ -29,8 +29,8 @@ function setup() {
   return { db, queues, enter, told };
 }
 
-describe('queues of keys', () => {
-  test('with the same hash are not taken for one another, whichever goes first', () => {
+describe('per-key queues of blocked clients', () => {
+  test('stay distinct when hashes collide, in any order of removal', () => {
     const keys = ['a', 'bb', 'ccc', 'dddd', 'eeeee', 'a2b'];
     for (const order of [keys, [...keys].reverse(), ['ccc', 'a', 'eeeee', 'bb', 'a2b', 'dddd']]) {
       const { db, queues, enter, told } = setup();
@@ -48,7 +48,7 @@ describe('queues of keys', () => {
     }
   });
 
-  test('keep the order of arrival, and count nobody twice', () => {
+  test('keep the order of arrival, and hold a client only once', () => {
     const { enter, told } = setup();
     const [a, b] = ['a', 'b'].map((name) => ({ name, onDeletion: false }));
     enter(a!, 'k');
@@ -60,7 +60,7 @@ describe('queues of keys', () => {
     expect(told('k')).toEqual(['k: b a']);
   });
 
-  test('tell of a deletion only while it matters to somebody', () => {
+  test('signal a deletion only while a client asks to be woken by one', () => {
     const { queues, enter, told } = setup();
     const watcher = { name: 'watcher', onDeletion: true };
     enter({ name: 'other', onDeletion: false }, 'k');

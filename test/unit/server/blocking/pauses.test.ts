@@ -1,4 +1,4 @@
-/** Pauses: several at once, and what holds then. */
+/** Pauses: what each kind suspends, and how overlapping pauses combine. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.js';
 import type { BlockReason, ClientApi } from '../../../../src/server/api/client.js';
@@ -22,7 +22,7 @@ beforeEach(() => {
 const READ = CommandBit.Readonly;
 const { Write } = CommandBit;
 
-/** What waits, in words. */
+/** Lists what is currently paused. */
 function held(): string {
   const asked = ['expiry', 'eviction', 'writes', 'replicas'] as const;
   const words: string[] = asked.filter((what) => pauses.isPaused(what));
@@ -33,7 +33,7 @@ function held(): string {
   return words.join(' ');
 }
 
-/** Until so many ms from now. */
+/** A pause that ends `ms` from now. */
 function lasting(waits: Pause['waits'], ms: number): Pause {
   return { waits, untilMs: clock.monotonicNow() + ms };
 }
@@ -43,14 +43,14 @@ test.each([
   ['eviction', 'expiry eviction'],
   ['writes', 'expiry eviction writes replicas'],
   ['all', 'expiry eviction writes replicas reads'],
-] as const)('who has %s wait holds %s', (waits, all) => {
+] as const)('a pause of %s suspends: %s', (waits, all) => {
   pauses.set('failover', { waits });
   expect(held()).toBe(all);
   pauses.end('failover');
   expect(held()).toBe('');
 });
 
-test('the strongest pause holds, and each ends by itself', () => {
+test('the strongest pause applies, and each pause ends independently', () => {
   pauses.set('replica', { waits: 'expiry' });
   pauses.set('client', lasting('all', 100));
   pauses.set('migration', { waits: 'writes' });
@@ -61,7 +61,7 @@ test('the strongest pause holds, and each ends by itself', () => {
   expect(held()).toBe('expiry');
 });
 
-test('of two pauses for one purpose the later end and the stronger kind hold', () => {
+test('two pauses with one purpose merge into the later end time and the stronger kind', () => {
   pauses.set('client', lasting('all', 100));
   pauses.set('client', lasting('writes', 200));
   clock.advance(199);
@@ -72,8 +72,8 @@ test('of two pauses for one purpose the later end and the stronger kind hold', (
   expect(held()).toBe('');
 });
 
-describe('a client whose command has to wait', () => {
-  /** Keeps why it waits. */
+describe('a client postponed by a pause', () => {
+  /** A stub client that records why it is blocked. */
   function makeClient(): ClientApi & { blockedBy: BlockReason | undefined } {
     const client = {
       blockedBy: undefined as BlockReason | undefined,
@@ -89,7 +89,7 @@ describe('a client whose command has to wait', () => {
     return client as unknown as ReturnType<typeof makeClient>;
   }
 
-  test('goes on when any pause has ended, or is released', () => {
+  test('stays blocked after lift() and is unblocked by release()', () => {
     const client = makeClient();
     pauses.set('client', { waits: 'all' });
     pauses.hold(client);
@@ -99,7 +99,7 @@ describe('a client whose command has to wait', () => {
     expect(client.blockedBy).toBeUndefined();
   });
 
-  test('is forgotten when it is gone', () => {
+  test('is forgotten when it disconnects', () => {
     const client = makeClient();
     pauses.hold(client);
     const reason = client.blockedBy!;
@@ -108,7 +108,7 @@ describe('a client whose command has to wait', () => {
     expect(client.blockedBy).toBe(reason);
   });
 
-  test('and ends its side is answered only if Redis would not have seen it go', () => {
+  test('is still answered after a half-close during a slot migration pause, but not during CLIENT PAUSE', () => {
     const client = makeClient();
     pauses.set('client', { waits: 'all' });
     pauses.hold(client);

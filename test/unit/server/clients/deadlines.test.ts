@@ -11,8 +11,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ advance: fc.nat(30) }),
 );
 
-describe('deadlines', () => {
-  test('pass at their moment, in order of moment and arrival, unless they are taken back', () => {
+describe('client timeouts', () => {
+  test('fire on time, ordered by time and then by insertion, unless they are removed', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const clock = new ManualClock(1000);
@@ -33,7 +33,7 @@ describe('deadlines', () => {
             const [gone] = waiting.splice(one.remove % (waiting.length || 1), 1);
             if (gone !== undefined) deadlines.remove(gone.deadline);
           } else {
-            // What is late already passes at once.
+            // A timeout that is already in the past fires at once.
             const end = clock.ms + one.advance;
             const due = waiting.filter(({ deadline }) => deadline.atMs <= end);
             due.sort((a, b) => a.deadline.atMs - b.deadline.atMs);
@@ -51,7 +51,7 @@ describe('deadlines', () => {
     );
   });
 
-  test('a deadline that has passed may be taken back again, to no effect', () => {
+  test('can be removed after they have fired, to no effect', () => {
     const clock = new ManualClock(0);
     const deadlines = new Deadlines(clock);
     const first = new Deadline(5, () => {});
@@ -62,7 +62,7 @@ describe('deadlines', () => {
     expect(deadlines.size).toBe(1);
   });
 
-  test('may be added while others pass', () => {
+  test('may be added from the callback of another', () => {
     const clock = new ManualClock(0);
     const deadlines = new Deadlines(clock);
     const passed: number[] = [];
@@ -75,7 +75,7 @@ describe('deadlines', () => {
     expect(passed).toEqual([10, 20, 30, 40, 50]);
   });
 
-  test('need one timer, also when clients come and go', () => {
+  test('share one timer, even when many are added and removed', () => {
     const clock = new ManualClock(0);
     const deadlines = new Deadlines(clock);
     let timers = 0;

@@ -11,7 +11,7 @@ async function connected(count: number) {
   rigs.push(rig);
   const clients = Array.from({ length: count }, () => rig.connect());
   await rig.settle();
-  /** Each client sends one of them, all in one turn. @returns what each was answered */
+  /** Sends one request per client, all in the same turn. @returns each client's reply */
   const together = async (...requests: string[]) => {
     for (const [i, request] of requests.entries()) clients[i]!.send(request);
     await rig.settle();
@@ -20,8 +20,8 @@ async function connected(count: number) {
   return { rig, clients, together };
 }
 
-describe('Short reads of one turn', () => {
-  it('are parsed together, run in their order, and are counted each', async () => {
+describe('Short reads of one event-loop iteration', () => {
+  it('are parsed together, run in order, and are counted individually', async () => {
     const { rig, together } = await connected(70);
     const parse = vi.spyOn(rig.server.execution.batch.reader, 'parse');
     const replies = await together(...Array<string>(70).fill('INCR n'));
@@ -41,7 +41,7 @@ describe('Short reads of one turn', () => {
     expect(await together('PING', 'mine', 'PING')).toEqual(['+PONG', '$4 mine', '+PONG']);
   });
 
-  it('end only the client that breaks the protocol', async () => {
+  it('give a protocol error only to the client that caused it', async () => {
     const { together } = await connected(4);
     const replies = await together('PING', 'PING', '*x', 'PING');
     expect(replies).toEqual(['+PONG', '+PONG', expect.stringContaining('Protocol error'), '+PONG']);
@@ -53,7 +53,7 @@ describe('Short reads of one turn', () => {
     expect(replies).toEqual(['+PONG', ':1', '', ':0']);
   });
 
-  it('are run for a client that has left meanwhile', async () => {
+  it('are run for a client that has disconnected meanwhile', async () => {
     const { clients, together } = await connected(2);
     const sent = together('PING', 'SET k v');
     clients[1]!.hangUp();
@@ -61,7 +61,7 @@ describe('Short reads of one turn', () => {
     expect((await together('GET k'))[0]).toBe('$1 v');
   });
 
-  it('are answered as if each had a turn of its own', async () => {
+  it('get the same replies as when they are handled one by one', async () => {
     const requests = [
       ...['INCR n', 'GET n', 'INCR n\r\nGET n', 'SELECT 1', 'SELECT 0', 'ECHO "a b"', '', 'NOSUCH'],
       ...['MULTI', 'EXEC', '*2\r\n$4\r\nINCR\r\n$1\r\nn', `APPEND n ${'x'.repeat(300)}`, 'DEL n'],

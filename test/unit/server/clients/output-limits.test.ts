@@ -10,8 +10,8 @@ import {
 const NONE: OutputLimit = { hardBytes: 0, softBytes: 0, softSeconds: 0 };
 const NOW = 1_700_000_000_000;
 
-describe('output limits', () => {
-  test('are those of the class: a client that monitors is a normal one, and so is a master', () => {
+describe('client-output-buffer-limit', () => {
+  test('depends on the client class; a MONITOR client and a master count as normal', () => {
     const normal = { ...NONE };
     const replica = { ...NONE };
     const pubsub = { ...NONE };
@@ -25,14 +25,14 @@ describe('output limits', () => {
     expect(outputLimitOf(values, Master)).toBe(normal);
   });
 
-  test('a hard limit ends at once', () => {
+  test('is exceeded as soon as the hard limit is reached', () => {
     const watch = new OutputWatch();
     const limit = { ...NONE, hardBytes: 1000 };
     expect(watch.isExceeded(limit, 999, NOW)).toBe(false);
     expect(watch.isExceeded(limit, 1000, NOW)).toBe(true);
   });
 
-  test('a soft limit ends after its time, which begins anew whenever less waits', () => {
+  test("is exceeded after the soft limit's seconds, which restart when the output drops below it", () => {
     const watch = new OutputWatch();
     const limit = { ...NONE, softBytes: 1000, softSeconds: 3 };
     expect(watch.isExceeded(limit, 1000, NOW)).toBe(false);
@@ -42,14 +42,14 @@ describe('output limits', () => {
     expect(watch.isExceeded(limit, 5000, NOW + 7001)).toBe(true);
   });
 
-  test('a replica may always have as much waiting as the backlog holds', () => {
+  test('is never lower than the replication backlog size for a replica', () => {
     const watch = new OutputWatch();
     const limit = { ...NONE, hardBytes: 1000 };
     expect(watch.isExceeded(limit, 1500, NOW, 2000)).toBe(false);
     expect(watch.isExceeded(limit, 2000, NOW, 2000)).toBe(true);
   });
 
-  test('0 is no limit', () => {
+  test('of 0 means no limit', () => {
     expect(new OutputWatch().isExceeded(NONE, 1e12, NOW)).toBe(false);
   });
 });

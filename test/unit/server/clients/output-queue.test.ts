@@ -1,11 +1,11 @@
-/** What waits to be sent to one client: in order, to the byte, however the connection takes it. */
+/** A client's output queue: every byte is sent in order, however the writes are split. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { OutputBudget } from '../../../../src/server/clients/output-budget.js';
 import { OutputQueue } from '../../../../src/server/clients/output-queue.js';
 import type { Transport } from '../../../../src/server/clients/transport.js';
 
-/** A connection that takes so many bytes in all, until it is given more room. */
+/** A connection that accepts only `room` more bytes. */
 class Taker {
   room = 0;
   readonly got: Buffer[] = [];
@@ -29,7 +29,7 @@ function rig() {
 }
 
 describe('an output queue', () => {
-  test('sends every byte once and in order, whatever room the connection has', () => {
+  test('sends every byte once and in order, even with partial writes', () => {
     const step = fc.oneof(
       fc.record({ add: fc.integer({ min: 0, max: 200 }) }),
       fc.record({ add: fc.integer({ min: 3000, max: 70_000 }) }),
@@ -62,14 +62,14 @@ describe('an output queue', () => {
     );
   });
 
-  test('keeps small messages of a client that is behind in a few blocks', () => {
+  test('packs small messages for a slow client into a few blocks', () => {
     const { queue } = rig();
     for (let i = 0; i < 10_000; i++) queue.add(Buffer.from('message'));
     expect(queue.bytes).toBe(70_000);
     expect(queue.count).toBeLessThan(20);
   });
 
-  test('that is cleared gives back its part of the budget', () => {
+  test('releases its share of the budget when it is cleared', () => {
     const { budget, queue } = rig();
     queue.add(Buffer.alloc(500));
     queue.clear();
@@ -77,8 +77,8 @@ describe('an output queue', () => {
   });
 });
 
-describe('the budget of all clients', () => {
-  test('lets one client have all of it, and each a fair part beyond', () => {
+describe('the output budget of all clients', () => {
+  test('lets one client use all of it, and allows each client 64 KiB once it is exhausted', () => {
     const budget = new OutputBudget(1000);
     budget.used = 1000;
     expect(budget.isExceededBy(1000, 0)).toBe(false);
@@ -87,7 +87,7 @@ describe('the budget of all clients', () => {
     expect(budget.isExceededBy(64 * 1024, 1)).toBe(true);
   });
 
-  test('is a share of the memory', () => {
+  test('is at least 256 MiB by default', () => {
     expect(new OutputBudget().limitBytes).toBeGreaterThanOrEqual(256 * 1024 * 1024);
   });
 });

@@ -1,4 +1,7 @@
-/** Both ways of a connection's bytes: straight to the descriptor, and by the public events. */
+/**
+ * Both transports of a connection: direct I/O on the file descriptor, and the socket's public
+ * events.
+ */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import {
@@ -35,8 +38,8 @@ function pair(make: (socket: Socket) => Transport): Promise<[Transport, Socket]>
   });
 }
 
-describe.each(WAYS)('by %s', (_name, make) => {
-  test('bytes come in, and its end is told', async () => {
+describe.each(WAYS)('a transport over %s', (_name, make) => {
+  test('delivers incoming bytes and reports the close', async () => {
     const [transport, peer] = await pair(make);
     let text = '';
     const closed = new Promise<void>((resolve) => {
@@ -54,7 +57,7 @@ describe.each(WAYS)('by %s', (_name, make) => {
     expect(text).toBe('hello');
   });
 
-  test('who listens later is told of what comes later, once', async () => {
+  test('delivers later bytes only to the listener that replaced the first', async () => {
     const [transport, peer] = await pair(make);
     const told: string[] = [];
     const events = (name: string, onText: () => void) => ({
@@ -78,7 +81,7 @@ describe.each(WAYS)('by %s', (_name, make) => {
     expect(told).toEqual(['first a', 'second b']);
   });
 
-  test('it takes what there is room for, and tells when there is room for the rest', async () => {
+  test('accepts a partial write under backpressure, and signals drain for the rest', async () => {
     const [transport, peer] = await pair(make);
     const rounds = 400;
     const chunk = Buffer.alloc(64 * 1024);
@@ -86,7 +89,7 @@ describe.each(WAYS)('by %s', (_name, make) => {
     let refusals = 0;
     const offer = () => {
       while (at < rounds * chunk.length) {
-        // The same buffer each time: what was taken must not change with it.
+        // The buffer is reused, so bytes that were already accepted must not change with it.
         chunk.fill(Math.floor(at / chunk.length) & 0xff);
         const start = at % chunk.length;
         const end = transport.write(chunk, start, chunk.length);
@@ -112,7 +115,7 @@ describe.each(WAYS)('by %s', (_name, make) => {
     expect(refusals).toBeGreaterThan(0);
   });
 
-  test('while it does not read, bytes wait in the kernel and nothing is lost', async () => {
+  test('delivers nothing while reading is paused, and loses nothing', async () => {
     const [transport, peer] = await pair(make);
     let got = 0;
     const told = new Promise<void>((resolve) => {
@@ -136,7 +139,7 @@ describe.each(WAYS)('by %s', (_name, make) => {
     await told;
   });
 
-  test('nothing is written once it is destroyed', async () => {
+  test('writes nothing once it is destroyed', async () => {
     const [transport, peer] = await pair(make);
     transport.listen({ onData() {}, onEnd() {}, onDrain() {}, onClose() {} });
     transport.destroy();

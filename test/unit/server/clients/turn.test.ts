@@ -7,7 +7,7 @@ import { Turn } from '../../../../src/server/clients/turn.js';
 import { ManualClock } from '../../../../src/server/clock.js';
 import { Stats } from '../../../../src/server/stats.js';
 
-/** Each sending takes this long, in microseconds. */
+/** Duration of each flush, in microseconds. */
 const SENDING_USEC = 100;
 
 function rig() {
@@ -31,8 +31,8 @@ function rig() {
   return { turn, order, client };
 }
 
-describe("the end of a turn's sending", () => {
-  it('has replies first, then messages', () => {
+describe('the flush at the end of an event-loop iteration', () => {
+  it('sends replies before Pub/Sub messages', () => {
     const { turn, order, client } = rig();
     turn.addListener(client('listener'));
     turn.add(client('publisher'));
@@ -40,7 +40,7 @@ describe("the end of a turn's sending", () => {
     expect(order).toEqual(['publisher', 'listener']);
   });
 
-  it('sends messages to very many for some milliseconds, then hears what others want', () => {
+  it('spends only a few milliseconds on a large fan-out before it serves other clients', () => {
     const { turn, order, client } = rig();
     for (let i = 0; i < 1000; i++) turn.addListener(client(`listener ${i}`));
     turn.end();
@@ -55,7 +55,7 @@ describe("the end of a turn's sending", () => {
     expect(listeners).toEqual(Array.from({ length: 1000 }, (_, i) => `listener ${i}`));
   });
 
-  it('sends all of them when the server stops', () => {
+  it('sends all pending messages when the server stops', () => {
     const { turn, order, client } = rig();
     for (let i = 0; i < 1000; i++) turn.addListener(client(`listener ${i}`));
     turn.finish();
@@ -63,8 +63,8 @@ describe("the end of a turn's sending", () => {
   });
 });
 
-describe('Turns of one read each', () => {
-  it('end without a callback, until more reads come together', () => {
+describe('Event-loop iterations with a single read', () => {
+  it('mostly end without a deferred callback, until several reads arrive together', () => {
     const clock = new ManualClock(0);
     const deferred: (() => void)[] = [];
     clock.defer = (callback) => deferred.push(callback);

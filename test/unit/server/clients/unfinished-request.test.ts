@@ -1,4 +1,4 @@
-/** What CLIENT LIST tells of a request that has not come whole. */
+/** The sizes that CLIENT LIST reports for an incomplete request. */
 import { describe, expect, test } from 'vitest';
 import { unfinishedRequest } from '../../../../src/server/clients/unfinished-request.js';
 
@@ -15,10 +15,13 @@ const CASES: [text: string, argumentBytes: number, restBytes: number][] = [
   ['SET k v', 0, 7],
 ];
 
-describe('an unfinished request', () => {
-  test.each(CASES)('%j', (text, argumentBytes, restBytes) => {
-    const buf = Buffer.from(`xx${text}yy`);
-    const found = unfinishedRequest(buf, 2, 2 + text.length);
-    expect(found).toEqual({ argumentBytes, restBytes });
-  });
+describe('an incomplete request', () => {
+  test.each(CASES)(
+    '%j is split into argument bytes and remaining bytes',
+    (text, argumentBytes, restBytes) => {
+      const buf = Buffer.from(`xx${text}yy`);
+      const found = unfinishedRequest(buf, 2, 2 + text.length);
+      expect(found).toEqual({ argumentBytes, restBytes });
+    },
+  );
 });

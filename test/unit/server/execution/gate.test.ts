@@ -1,4 +1,6 @@
-/** In which order a command is checked: of several reasons to refuse it, the client is told the first. */
+/**
+ * The order of the checks before a command runs: if several would reject it, the first one replies.
+ */
 import { expect, test } from 'vitest';
 import { Args } from '../../../../src/resp/args.js';
 import { ReplyWriter } from '../../../../src/resp/reply-writer.js';
@@ -8,7 +10,7 @@ import { Transaction } from '../../../../src/server/clients/transaction.js';
 import { CommandTable } from '../../../../src/server/command-table/command-table.js';
 import { type GateParts, passGate, ServerGate } from '../../../../src/server/execution/gate.js';
 
-/** A write that may stand in no transaction, so that every check has a reason to refuse it. */
+/** A write command that is not allowed in MULTI, so that every check has a reason to reject it. */
 const [command] = new CommandTable([
   {
     name: 'add',
@@ -23,7 +25,7 @@ const [command] = new CommandTable([
   },
 ]).all;
 
-/** A server and a client that nothing is wrong with. */
+/** A server and a client that pass every check. */
 function makeScene() {
   const client = { flags: 0, gate: 0, resp: 2, transaction: undefined as Transaction | undefined };
   const parts = {
@@ -40,7 +42,7 @@ function makeScene() {
 
 type Scene = ReturnType<typeof makeScene>;
 
-/** What may be wrong, in the order in which clients are told, and what they are told. */
+/** Each reason to stop a command, in order of precedence, with its outcome. */
 const hurdles: readonly [string, string, (scene: Scene) => void][] = [
   [
     'a script that may soon be done',
@@ -77,7 +79,7 @@ const hurdles: readonly [string, string, (scene: Scene) => void][] = [
   ['a pause', 'postponed', (scene) => void (scene.bits |= ServerGate.Paused)],
 ];
 
-/** What comes of the command: 'run', 'postponed', or the error. */
+/** Returns the outcome: 'run', 'postponed' or the error. */
 function pass({ bits, client, parts }: Scene): string {
   const reply = new ReplyWriter();
   reply.open(false);
@@ -87,15 +89,15 @@ function pass({ bits, client, parts }: Scene): string {
   return Buffer.concat(reply.take()).toString().slice(1);
 }
 
-test('runs what nothing speaks against', () => {
+test('a command that passes every check runs', () => {
   expect(pass(makeScene())).toBe('run');
 });
 
 test.each(hurdles.map(([name, told], i) => [name, told, i] as const))(
-  'tells of %s before all that comes later',
+  'the check for %s takes precedence over all later checks',
   (_name, told, i) => {
     const scene = makeScene();
-    // The first is last: what it sets, others have set otherwise.
+    // Apply the first condition last, so that it overrides what the others set.
     for (const [, , put] of hurdles.slice(i).reverse()) put(scene);
     expect(pass(scene)).toMatch(new RegExp(`^${told.replace('(', '\\(')}`));
   },

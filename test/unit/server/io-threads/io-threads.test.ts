@@ -1,4 +1,4 @@
-/** Threads at work are in test/threads: they need a newer Node.js. */
+/** Tests of running I/O threads are in test/threads, because they need a newer Node.js. */
 import { expect, test } from 'vitest';
 import { handsOverSockets } from '../../../../src/server/io-threads/io-threads.js';
 import { Opened } from '../../../support/opened.js';
@@ -7,7 +7,7 @@ import { ServerProcess } from '../../../support/server-process.js';
 
 const opened = new Opened();
 
-test('which versions of Node.js can hand over a socket', () => {
+test('only Node.js 24.20+ and 26.6+ can transfer a socket to a thread', () => {
   const versions = [
     '20.20.2',
     '22.22.0',
@@ -21,7 +21,7 @@ test('which versions of Node.js can hand over a socket', () => {
   expect(versions.filter(handsOverSockets)).toEqual(['24.20.0', '26.6.0', '27.0.0']);
 });
 
-test('a server has its threads, or says which Node.js it needs', async () => {
+test('io-threads starts the threads, or logs which Node.js version it needs', async () => {
   const can = handsOverSockets(process.versions.node);
   const [client, server] = await opened.process(
     ServerProcess.respd(opened.folder(), '--io-threads', '2'),

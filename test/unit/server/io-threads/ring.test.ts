@@ -9,7 +9,7 @@ function ends(sizeBytes: number): [producer: Ring, consumer: Ring] {
   return [new Ring(memory), new Ring(memory)];
 }
 
-test('records come out as they went in, once they are published, also where the counters overflow', () => {
+test('published records are read back unchanged and in order, even when the counters overflow', () => {
   const record = fc.tuple(fc.nat(), fc.nat(15), fc.uint8Array({ maxLength: 120, size: 'max' }));
   const steps = fc.array(fc.oneof(record, fc.constantFrom('publish' as const, 'drain' as const)), {
     size: 'large',
@@ -17,7 +17,7 @@ test('records come out as they went in, once they are published, also where the 
   fc.assert(
     fc.property(steps, fc.constantFrom(0, 2 ** 31 - 256, -256), (steps, count) => {
       const memory = newRingMemory(512);
-      // As after so many bytes.
+      // Start the counters as if `count` bytes had already passed through.
       new Int32Array(memory).fill(count, 0, 32);
       const end = () =>
         Object.assign(new Ring(memory), { head: count, tail: count, published: count } as object);
@@ -46,7 +46,7 @@ test('records come out as they went in, once they are published, also where the 
   );
 });
 
-test('a consumer is woken once, and does not fall asleep over a record', () => {
+test('a consumer is woken once, and does not sleep while a record is pending', () => {
   const [producer, consumer] = ends(512);
   const send = () => producer.put(1, 0, BYTES, 0, 1) && producer.publish();
   expect(consumer.sleep()).toBe(true);
@@ -54,7 +54,7 @@ test('a consumer is woken once, and does not fall asleep over a record', () => {
   expect(consumer.sleep()).toBe(false);
 });
 
-test('a producer that has found no room is told when there is some', () => {
+test('a producer that found the ring full is notified when it is drained', () => {
   const [producer, consumer] = ends(512);
   while (producer.put(1, 0, BYTES, 0, BYTES.length)) producer.publish();
   expect(producer.isFull).toBe(true);

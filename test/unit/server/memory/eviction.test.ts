@@ -1,4 +1,4 @@
-/** When the memory limit is looked at: as soon as there is too much in memory, and not before. */
+/** When maxmemory is checked: as soon as usage exceeds it, and not before. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ServerGate } from '../../../../src/server/execution/gate.js';
 import { type RigClient, WaitingRig } from '../../../support/waiting-rig.js';
@@ -13,19 +13,19 @@ beforeEach(async () => {
 });
 afterEach(() => rig.close());
 
-/** Whether commands have to ask whether there is room. */
+/** Whether commands go through the maxmemory check. */
 function asks(): boolean {
   return rig.server.gate.has(ServerGate.MemoryLimited);
 }
 
-/** Sets the limit to what is in use and so many bytes more. */
+/** Sets maxmemory to the current usage plus `room` bytes. */
 async function limit(room: number): Promise<void> {
   const bytes = rig.server.memory.used() + room;
   await rig.ask(client, `CONFIG SET maxmemory ${bytes}`);
 }
 
-describe('the limit on memory', () => {
-  it('costs commands nothing while there is room', async () => {
+describe('maxmemory', () => {
+  it('adds no check to commands while usage is below it', async () => {
     await limit(100_000);
     expect(asks()).toBe(false);
     await rig.ask(client, `SET a ${'x'.repeat(1000)}`);
@@ -33,7 +33,7 @@ describe('the limit on memory', () => {
     expect(rig.server.keyspace.evicted).toBe(0);
   });
 
-  it('is looked at by the command after the one that exceeded it, which evicts until there is room', async () => {
+  it('is enforced by the command after the one that exceeded it, which evicts until usage is below it', async () => {
     await limit(500);
     await rig.ask(client, `SET a ${'x'.repeat(1000)}`);
     expect(asks()).toBe(true);
@@ -46,7 +46,7 @@ describe('the limit on memory', () => {
     expect(rig.server.keyspace.evicted).toBe(evicted);
   });
 
-  it('is looked at within a pipeline, too', async () => {
+  it('is enforced within a pipeline', async () => {
     await limit(5000);
     const sets = Array.from({ length: 50 }, (_, i) => `SET key:${i} ${'x'.repeat(1000)}`);
     await rig.ask(client, ...sets);
@@ -54,7 +54,7 @@ describe('the limit on memory', () => {
     expect(rig.server.keyspace.databases[0]!.size).toBe(51 - rig.server.keyspace.evicted);
   });
 
-  it('refuses what needs memory until something was deleted, under noeviction', async () => {
+  it('under noeviction refuses writes with -OOM until a key is deleted', async () => {
     await rig.ask(client, 'CONFIG SET maxmemory-policy noeviction');
     await rig.ask(client, `SET a ${'x'.repeat(1000)}`);
     await limit(500);
@@ -67,7 +67,7 @@ describe('the limit on memory', () => {
     expect(rig.server.databasesCron.eviction.isOutOfMemory).toBe(false);
   });
 
-  it('holds from the moment it is set, and no more when it is taken away', async () => {
+  it('applies as soon as it is set, and no longer once it is 0', async () => {
     await rig.ask(client, `SET a ${'x'.repeat(1000)}`);
     await limit(-500);
     await rig.settle();
@@ -80,16 +80,16 @@ describe('the limit on memory', () => {
     expect(asks()).toBe(false);
   });
 
-  it('takes what clients have sent that is no whole request yet into account at once', async () => {
+  it('counts an incomplete request in a query buffer at once', async () => {
     await limit(100_000);
     const other = rig.connect();
-    other.send(`*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$200000\r\n${'x'.repeat(150_000)}`); // more is to come
+    other.send(`*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$200000\r\n${'x'.repeat(150_000)}`); // the request stays incomplete
     await rig.settle();
     expect(asks()).toBe(true);
     expect(await rig.ask(client, 'GET first')).toBe('$-1');
   });
 
-  it('is not exceeded by the messages about what was evicted for it', async () => {
+  it('does not evict further keys because of the invalidation messages for evicted keys', async () => {
     const tracking = rig.connect();
     await rig.ask(tracking, 'HELLO 3', 'CLIENT TRACKING ON');
     for (let i = 0; i < 50; i++) {
@@ -103,7 +103,7 @@ describe('the limit on memory', () => {
     expect(rig.server.keyspace.evicted).toBeLessThan(25);
   });
 
-  it('counts the table of tracked keys', async () => {
+  it('counts the tracking table', async () => {
     const { keyspace } = rig.server;
     await rig.ask(client, 'HELLO 3', 'CLIENT TRACKING ON', 'GET warm-up');
     const before = keyspace.meter.usedBytes;

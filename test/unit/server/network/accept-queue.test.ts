@@ -6,7 +6,7 @@ import { Opened } from '../../../support/opened.js';
 
 const opened = new Opened();
 
-test('more clients than tcp-backlog connect to a server that has no time to accept them', async () => {
+test('more clients than tcp-backlog can connect while the server is too busy to accept them', async () => {
   const { port } = await opened.server({ 'tcp-backlog': 1 });
   const program = `Promise.all(Array.from({ length: 100 }, () => events.once(net.connect(${port}, '127.0.0.1'), 'connect')))
     .then((all) => process.stdout.write(String(all.length), () => process.exit()))`;
@@ -15,7 +15,7 @@ test('more clients than tcp-backlog connect to a server that has no time to acce
   ).toBe('100');
 });
 
-test("the log tells once of the system's limit, and not of overflows of other programs", () => {
+test('a somaxconn overflow is logged once, and overflows of other programs are ignored', () => {
   const lines: string[] = [];
   let overflows = 7;
   const watch = new AcceptQueueWatch(

@@ -1,4 +1,4 @@
-/** What the names in `bind` and `http-bind` stand for. */
+/** How the names in `bind` and `http-bind` resolve to addresses. */
 import { expect, it } from 'vitest';
 import { addressOf } from '../../../../src/server/network/listeners.js';
 
@@ -11,6 +11,6 @@ it.each([
   ['a star', '*', [], '0.0.0.0'],
   ['a star of IPv6', '::*', [], '::'],
   ['an address', '::1', [], '::1'],
-])('%s is listened on where clients look for it', async (_, name, known, address) => {
+])('bind resolves %s to the address that clients use', async (_, name, known, address) => {
   expect(await addressOf(name, async () => known)).toBe(address);
 });

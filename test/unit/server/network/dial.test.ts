@@ -1,4 +1,4 @@
-/** Connections that the server opens: from which address they come. */
+/** The source address of outgoing connections. */
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Config } from '../../../../src/server/config/config.js';
@@ -18,7 +18,7 @@ beforeEach(async () => {
 
 afterEach(() => listener.close());
 
-/** Connects, and gives the address that the other side sees, or what has gone wrong. */
+/** Connects, and returns the source address that the peer sees, or the error. */
 function seenFrom(from: string | undefined): Promise<string> {
   return new Promise((resolve) => {
     let isReady = false;
@@ -30,12 +30,15 @@ function seenFrom(from: string | undefined): Promise<string> {
   });
 }
 
-test.runIf(process.platform === 'linux')('the own address may be chosen', async () => {
-  expect(await seenFrom('127.0.0.2')).toBe('127.0.0.2');
-  expect(await seenFrom('')).toBe('127.0.0.1');
-});
+test.runIf(process.platform === 'linux')(
+  'an outgoing connection can bind a source address',
+  async () => {
+    expect(await seenFrom('127.0.0.2')).toBe('127.0.0.2');
+    expect(await seenFrom('')).toBe('127.0.0.1');
+  },
+);
 
-test('an own address that can not be used costs one attempt', async () => {
+test('an unusable source address fails one attempt at most, and the default is used after that', async () => {
   expect(await seenFrom('::1')).toBe('can not bind');
   expect(await seenFrom('::1')).toBe('127.0.0.1');
   expect(await seenFrom('no address')).toBe('127.0.0.1');

@@ -26,16 +26,16 @@ function sums(found: readonly { name: Buffer; sum: number }[]): string[] {
 }
 
 describe('hot keys', () => {
-  it('have equal shares of a command with several keys', () => {
+  it('share the cost of a multi-key command equally', () => {
     const hotKeys = session();
     const args = Args.from(['mset', 'a', '12345', 'b', '1']);
     hotKeys.note(commands.byName('mset')!, args, 10, 5);
-    // 5 arguments of 12 bytes in all, 6 bytes of frame each, and the reply.
+    // 5 arguments of 12 bytes in all, 6 bytes of RESP framing each, and the reply.
     expect(sums(hotKeys.report()!.byNet)).toEqual(['a 23.5', 'b 23.5']);
     expect(sums(hotKeys.report()!.byCpu)).toEqual(['a 5', 'b 5']);
   });
 
-  it('share the time of a run of commands, more of it for more bytes', () => {
+  it('share the time of a run of commands, weighted by bytes', () => {
     const hotKeys = session();
     const get = commands.byName('get')!;
     const args = Args.from(['get', 'a', 'get', 'b', 'get', 'c']);
@@ -49,11 +49,11 @@ describe('hot keys', () => {
       hotKeys.noteLater(get, args, replyBytes, base !== 4);
     }
     hotKeys.noteRun(args, 16);
-    // Weights of 2, 4 and 2; the last command was none of those to be looked at.
+    // The weights are 2, 4 and 2; the last command was not sampled.
     expect(sums(hotKeys.report()!.byCpu)).toEqual(['b 8', 'a 4']);
     expect(sums(hotKeys.report()!.byNet)).toEqual(['b 3072', 'a 1024']);
     expect([args.base, args.count]).toEqual([4, 2]);
-    hotKeys.noteRun(args, 100); // all of it has been told
+    hotKeys.noteRun(args, 100); // nothing is pending any more
     expect(sums(hotKeys.report()!.byCpu)).toEqual(['b 8', 'a 4']);
   });
 });

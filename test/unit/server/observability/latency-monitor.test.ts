@@ -1,4 +1,4 @@
-/** Latency monitoring: what is remembered of events that took long, and how it is drawn and told. */
+/** The latency monitor: its samples, LATENCY GRAPH, LATENCY DOCTOR and LATENCY HISTOGRAM. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { diagnoseLatency } from '../../../../src/commands/server/latency-doctor.js';
 import { latencyGraph } from '../../../../src/commands/server/latency-graph.js';
@@ -26,7 +26,7 @@ function samples(of: LatencyMonitor, event: string): [number, number][] {
 }
 
 describe('latency monitoring', () => {
-  test('takes note of what takes as long as the threshold, in whole milliseconds', () => {
+  test('records events that reach the threshold, in whole milliseconds', () => {
     const it = monitor(10);
     it.add('command', 9.99);
     expect(it.series('command')).toBeUndefined();
@@ -36,7 +36,7 @@ describe('latency monitoring', () => {
     expect(samples(it, 'expire-cycle')).toEqual([[0, 12]]);
   });
 
-  test('notes nothing while it is off, and keeps what it knows', () => {
+  test('records nothing while it is off, and keeps its samples', () => {
     const it = monitor(1);
     it.add('command', 5);
     it.setThreshold(0);
@@ -58,7 +58,7 @@ describe('latency monitoring', () => {
     expect(it.series('command')!.maxMs).toBe(9);
   });
 
-  test('remembers the last 160 seconds in which something happened', () => {
+  test('keeps the last 160 samples and the all-time maximum', () => {
     const it = monitor(1);
     for (let i = 0; i < 170; i++, now++) it.add('gc', i === 0 ? 99 : 2);
     const all = samples(it, 'gc');
@@ -68,7 +68,7 @@ describe('latency monitoring', () => {
     expect(it.series('gc')!.maxMs).toBe(99);
   });
 
-  test('forgets the events that are named, in any case, or all', () => {
+  test('resets the named events, ignoring case, or all events', () => {
     const it = monitor(1);
     for (const event of ['command', 'gc', 'aof-write'] as const) it.add(event, 5);
     expect(it.reset(['GC', 'nosuch'])).toBe(1);
@@ -78,7 +78,7 @@ describe('latency monitoring', () => {
   });
 });
 
-describe('the graph of an event', () => {
+describe('LATENCY GRAPH', () => {
   function graphOf(...values: [ageSec: number, ms: number][]): string[] {
     const it = monitor(1);
     const end = START + 200_000;
@@ -108,7 +108,7 @@ describe('the graph of an event', () => {
     expect(graphOf([2, 7], [1, 7]).slice(2, 6)).toEqual(['  ', '  ', '  ', '__']);
   });
 
-  test('goes on below after 80 columns', () => {
+  test('wraps after 80 columns', () => {
     const many = Array.from({ length: 100 }, (_, i): [number, number] => [100 - i, 5]);
     const lines = graphOf(...many);
     expect(lines[5]).toBe('_'.repeat(80));
@@ -116,7 +116,7 @@ describe('the graph of an event', () => {
   });
 });
 
-describe('the doctor', () => {
+describe('LATENCY DOCTOR', () => {
   const settings = { thresholdMs: 10, slowLogUsec: 10_000, hz: 10 };
   const ask = (it: LatencyMonitor, changes = {}) =>
     diagnoseLatency([...it.all()], { ...settings, ...changes }, now);
@@ -129,7 +129,7 @@ describe('the doctor', () => {
     expect(ask(monitor(10))).toContain('Nothing has taken 10 ms');
   });
 
-  test('adds the samples up', () => {
+  test('summarizes the samples', () => {
     const it = monitor(10);
     it.add('command', 20);
     now += 4;
@@ -141,7 +141,7 @@ describe('the doctor', () => {
     );
   });
 
-  test('has the slow log switched on, or lowered, where that would tell more', () => {
+  test('advises enabling the slow log or lowering its threshold, where that would help', () => {
     const it = monitor(10);
     it.add('command', 20);
     const lower = 'CONFIG SET slowlog-log-slower-than 10000';
@@ -150,7 +150,7 @@ describe('the doctor', () => {
     expect(ask(it, { slowLogUsec: 50_000 })).toContain(lower);
   });
 
-  test('has advice for every event', () => {
+  test('advises a higher hz and an intrinsic latency check for the matching events', () => {
     const it = monitor(1);
     for (const event of ['fast-command', 'expire-cycle', 'aof-write', 'gc', 'event-loop'] as const)
       it.add(event, 5);
@@ -161,14 +161,14 @@ describe('the doctor', () => {
   });
 });
 
-describe("a histogram's cumulative form", () => {
+describe('a cumulative latency histogram', () => {
   const cumulative = (...usecs: number[]) => {
     const histogram = new LatencyHistogram();
     for (const usec of usecs) histogram.record(usec, 1);
     return histogram.cumulative().map(({ usec, count }) => [usec, count]);
   };
 
-  test('has a step at each power of two where there are more calls', () => {
+  test('has a bucket at each power of two where the count grows', () => {
     expect(cumulative(0.5, 3, 3.5, 20, 40_000)).toEqual([
       [1, 1],
       [4, 3],
@@ -177,7 +177,7 @@ describe("a histogram's cumulative form", () => {
     ]);
   });
 
-  test('ends at a second, whatever took longer', () => {
+  test('counts longer calls in the one-second bucket', () => {
     expect(cumulative(5_000_000)).toEqual([[1_073_741, 1]]);
     expect(cumulative()).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** Which of the commands that run together are told to have been slow. */
+/** Which commands reach the slow log when several are timed together. */
 import { tmpdir } from 'node:os';
 import { afterEach, describe, expect, test } from 'vitest';
 import { Server } from '../../../../src/app/server.js';
@@ -11,7 +11,7 @@ import { silentLog } from '../../../../src/server/silent-log.js';
 import { pair } from '../../../fuzz/connection.js';
 import { RigClient } from '../../../support/waiting-rig.js';
 
-/** A command that calls itself constant-time and takes so many milliseconds. */
+/** `NAP ms`: a command that is flagged `fast` but takes that many milliseconds. */
 const nap: CommandSpec = {
   name: 'nap',
   summary: '',
@@ -32,7 +32,7 @@ let server: Server;
 
 afterEach(() => server.stop());
 
-/** Sends requests in one piece. @returns those in the slow log, oldest first */
+/** Sends requests in one write. @returns those in the slow log, oldest first */
 async function slowOf(thresholdUsec: number, ...requests: string[]): Promise<string[]> {
   const config = new Config({ workingDirectory: tmpdir(), directories: nodeFiles() });
   config.initialize('slowlog-log-slower-than', thresholdUsec);
@@ -48,29 +48,29 @@ async function slowOf(thresholdUsec: number, ...requests: string[]): Promise<str
     .reverse();
 }
 
-describe('slow commands of constant time', () => {
-  test('are known when they run alone', async () => {
+describe('slow commands with the fast flag', () => {
+  test('reach the slow log when they run alone', async () => {
     expect(await slowOf(20_000, 'nap 30')).toEqual(['nap 30']);
   });
 
-  test('are known by themselves between commands that are timed alone', async () => {
+  test('reach the slow log alone between commands that are timed individually', async () => {
     expect(await slowOf(20_000, 'dbsize', 'keys *', 'nap 30', 'keys *', 'dbsize')).toEqual([
       'nap 30',
     ]);
   });
 
-  test('are not told apart from those that run together with them', async () => {
+  test('share their duration with the commands that are timed together with them', async () => {
     const pings = Array<string>(9).fill('ping');
     expect(await slowOf(20_000, ...pings, 'nap 30')).toEqual([]);
     await server.stop();
     expect(await slowOf(20_000, 'ping', 'nap 70')).toEqual(['ping', 'nap 70']);
   });
 
-  test('are told apart where the threshold is below a millisecond', async () => {
+  test('are timed individually if the threshold is below a millisecond', async () => {
     expect(await slowOf(900, 'nap 0', 'nap 3', 'nap 0')).toContain('nap 3');
   });
 
-  test('leave out what was refused', async () => {
+  test('do not pull a rejected command into the slow log', async () => {
     expect(await slowOf(20_000, 'get', 'nap 70')).toEqual(['nap 70']);
   });
 });

@@ -1,4 +1,4 @@
-/** The slow log as a list: what it keeps of a request, and how many. */
+/** The slow log: what an entry keeps of a request, and how many entries are kept. */
 import { describe, expect, test } from 'vitest';
 import { Args } from '../../../../src/resp/args.js';
 import type { ClientApi } from '../../../../src/server/api/client.js';
@@ -31,13 +31,13 @@ function slowLog(maxLength = 3): SlowLog {
   );
 }
 
-/** The arguments of the newest entry, as texts. */
+/** The arguments of the newest entry, as strings. */
 function kept(log: SlowLog): string[] {
   return log.newest(1)[0]!.args.map((arg) => Buffer.from(arg).toString('latin1'));
 }
 
 describe('the slow log', () => {
-  test('tells when, how long, what, and by whom', () => {
+  test('records the time, duration, arguments and client', () => {
     const log = slowLog();
     log.add(CLIENT, SADD, Args.from(['sadd', 'k', 'v']), 1234.9);
     expect(log.newest(10)).toEqual([
@@ -60,7 +60,7 @@ describe('the slow log', () => {
     expect(log.newest(2).map(({ cost }) => cost)).toEqual([4, 3]);
   });
 
-  test('goes on counting its entries after a reset', () => {
+  test('keeps incrementing entry IDs after a reset', () => {
     const log = slowLog();
     log.add(CLIENT, SADD, Args.from(['sadd']), 1);
     log.reset();
@@ -75,7 +75,7 @@ describe('the slow log', () => {
     expect(log.newest(-1 >>> 1)).toEqual([]);
   });
 
-  test('keeps 32 arguments whole, and of more the first 31', () => {
+  test('keeps up to 32 arguments, and only the first 31 of a longer command', () => {
     const log = slowLog();
     const words = Array.from({ length: 33 }, (_, i) => `a${i}`);
     log.add(CLIENT, SADD, Args.from(words.slice(0, 32)), 1);
@@ -98,7 +98,7 @@ describe('the slow log', () => {
     expect(kept(log)).toEqual(['sadd', 'key']);
   });
 
-  test('hides what is secret', () => {
+  test('redacts secret arguments', () => {
     const log = slowLog();
     log.add(CLIENT, AUTH, Args.from(['auth', 'me', 'secret']), 1);
     expect(kept(log)).toEqual(['auth', '(redacted)', '(redacted)']);

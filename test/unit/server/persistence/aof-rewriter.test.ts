@@ -1,4 +1,4 @@
-/** Rewrites of the append-only file: when they begin, and what is on disk at each step. */
+/** AOF rewrites: when they start, and what is on disk at each step. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { Manifest } from '../../../../src/persistence/aof/manifest.js';
 import { Args } from '../../../../src/resp/args.js';
@@ -16,7 +16,7 @@ const DIR = process.cwd();
 const FOLDER = `${DIR}/appendonlydir`;
 const TEMP = `${DIR}/temp-rewriteaof-bg-7.aof`;
 
-/** Somebody who writes bases, and says so when the test does. */
+/** A stub writer of base files that finishes when the test tells it to. */
 class StubBase implements BaseWriter {
   isBusy = false;
   canStart = true;
@@ -34,7 +34,7 @@ class StubBase implements BaseWriter {
     disk.finishSyncs();
   }
 
-  /** … and the syncs that this leads to take their time. */
+  /** Like `end`, but leaves the resulting fsyncs pending. */
   ends(outcome?: BaseOutcome): void {
     const { onEnd } = this;
     this.isBusy = false;
@@ -129,13 +129,13 @@ function files(): string[] {
 const LOCAL = { isLocal: true };
 const WRITTEN: BaseOutcome = { kind: 'written', path: TEMP };
 
-describe('a rewrite', () => {
+describe('an AOF rewrite', () => {
   beforeEach(() => {
     make({ appendonly: true });
     begin();
   });
 
-  it('has the log begin with what is there, and another file for what comes', async () => {
+  it('opens a new incr file, and replaces the older files with a new base', async () => {
     append('before');
     expect(await rewrite()).toBe('started');
     expect(manifest()).toEqual([
@@ -169,7 +169,7 @@ describe('a rewrite', () => {
     ]);
   });
 
-  it('that fails leaves a log that is whole', async () => {
+  it('that fails leaves the AOF complete', async () => {
     append('before');
     await rewrite();
     append('meanwhile');
@@ -186,7 +186,7 @@ describe('a rewrite', () => {
   });
 
   it.each(['rename', 'open', 'sync', 'syncFolder'])(
-    'whose %s fails leaves a log that is whole',
+    'whose %s fails leaves the AOF complete',
     async (operation) => {
       append('before');
       await rewrite();
@@ -204,7 +204,7 @@ describe('a rewrite', () => {
     },
   );
 
-  it('goes on with the old file until the manifest that names the new one is on the disk', async () => {
+  it('appends to the old incr file until the manifest that names the new one is synced', async () => {
     append('before');
     const answer = appendOnly.rewrite();
     expect(appendOnly.rewrite()).toBe('in progress');
@@ -218,7 +218,7 @@ describe('a rewrite', () => {
     expect(manifest()).toHaveLength(2);
   });
 
-  it('has the base in its place once the manifest is on the disk, and not before', async () => {
+  it('switches to the new base only once the manifest is synced', async () => {
     append('before');
     await rewrite();
     base.ends(WRITTEN);
@@ -230,7 +230,7 @@ describe('a rewrite', () => {
     expect(manifest()).toHaveLength(2);
   });
 
-  it('whose manifest is on its way is done with at once when the log is switched off', async () => {
+  it("that is waiting for the manifest's fsync completes at once on appendonly no", async () => {
     append('before');
     await rewrite();
     base.ends(WRITTEN);
@@ -240,12 +240,12 @@ describe('a rewrite', () => {
       'file appendonly.aof.2.base.rdb seq 2 type b',
       'file appendonly.aof.2.incr.aof seq 2 type i',
     ]);
-    // The threads' own end comes too late to change anything.
+    // The background fsyncs finish too late to change anything.
     disk.finishSyncs();
     expect(manifest()).toHaveLength(2);
   });
 
-  it('waits for a snapshot that was begun while the log turned to another file', async () => {
+  it('is scheduled if a snapshot starts while the AOF is switching incr files', async () => {
     const answer = appendOnly.rewrite();
     base.isBusy = true;
     disk.finishSyncs();
@@ -261,7 +261,7 @@ describe('a rewrite', () => {
     ]);
   });
 
-  it('that can no longer be begun once the manifest names its file takes that back', async () => {
+  it('that fails to start after the manifest names the new incr file rolls the manifest back', async () => {
     const answer = appendOnly.rewrite();
     disk.nextWrites.push('ENOSPC', 'ENOSPC');
     append('waits');
@@ -273,7 +273,7 @@ describe('a rewrite', () => {
     expect(disk.text(`${FOLDER}/appendonly.aof.1.incr.aof`)).toContain('waits');
   });
 
-  it('is not begun while what was appended is not in the file: it would be in the base as well', async () => {
+  it('does not start while the AOF buffer cannot be flushed, as the base would duplicate its commands', async () => {
     disk.nextWrites.push('ENOSPC');
     append('waits');
     disk.nextWrites.push('ENOSPC');
@@ -283,7 +283,7 @@ describe('a rewrite', () => {
     expect(disk.text(`${FOLDER}/appendonly.aof.1.incr.aof`)).toContain('waits');
   });
 
-  it('is not begun twice, and waits for a snapshot that is under way', async () => {
+  it('does not start twice, and is scheduled while a snapshot is running', async () => {
     await rewrite();
     expect(await rewrite()).toBe('in progress');
     base.end(WRITTEN);
@@ -306,7 +306,7 @@ describe('a rewrite', () => {
     expect(appendOnly.rewriter.isRunning).toBe(true);
   });
 
-  it('keeps what it has replaced while aof-disable-auto-gc says so', async () => {
+  it('keeps the history files while aof-disable-auto-gc is on', async () => {
     await config.set([['aof-disable-auto-gc', 'yes']], LOCAL);
     await rewrite();
     base.end(WRITTEN);
@@ -319,8 +319,8 @@ describe('a rewrite', () => {
   });
 });
 
-describe('a log that grows', async () => {
-  it('is rewritten when it has doubled and is no small one', () => {
+describe('an automatic AOF rewrite', async () => {
+  it('starts when the AOF has doubled and reached auto-aof-rewrite-min-size', () => {
     make({ appendonly: true, 'auto-aof-rewrite-min-size': 240 });
     begin();
     for (let i = 0; i < 4; i++) append('x'.repeat(20));
@@ -332,7 +332,7 @@ describe('a log that grows', async () => {
     expect(log[0]).toMatch(/^Starting automatic rewriting of AOF on \d+% growth$/);
   });
 
-  it('is tried again only after some minutes when that has failed three times', async () => {
+  it('backs off for 1, 2 and 4 minutes after three failures', async () => {
     make({ appendonly: true, 'auto-aof-rewrite-min-size': 1 });
     begin();
     append('x'.repeat(2000));
@@ -365,7 +365,7 @@ describe('appendonly at run time', () => {
 
   const set = (value: string) => config.set([['appendonly', value]], LOCAL);
 
-  it('begins with a rewrite; until that is done nothing is promised', () => {
+  it('starts with a rewrite, and reports nothing as fsynced until that is done', () => {
     set('yes');
     expect(appendOnly.file.state).toBe('waiting');
     append('meanwhile');
@@ -383,7 +383,7 @@ describe('appendonly at run time', () => {
     expect(text).toContain('later');
   });
 
-  it('tries again when that rewrite fails, and forgets what was written meanwhile', () => {
+  it('retries a failed initial rewrite, and discards its temporary incr file', () => {
     set('yes');
     append('lost');
     base.end({ kind: 'killed', signal: 9 });
@@ -402,7 +402,7 @@ describe('appendonly at run time', () => {
     );
   });
 
-  it('is refused if no rewrite can be begun', async () => {
+  it('is refused if the rewrite cannot start', async () => {
     base.canStart = false;
     expect(await set('yes')).toMatchObject({
       error: expect.stringContaining('Unable to turn on AOF'),
@@ -411,7 +411,7 @@ describe('appendonly at run time', () => {
     expect(unit.isFed).toBe(false);
   });
 
-  it('waits for a snapshot that is under way', () => {
+  it('waits for a running snapshot', () => {
     base.isBusy = true;
     set('yes');
     expect(appendOnly.file.state).toBe('waiting');
@@ -421,7 +421,7 @@ describe('appendonly at run time', () => {
     expect(unit.isFed).toBe(true);
   });
 
-  it('starts anew when a rewrite is under way that it can not use', async () => {
+  it('restarts a rewrite that began while the AOF was off', async () => {
     await rewrite();
     set('yes');
     expect(appendOnly.rewriter.isRunning).toBe(false);
@@ -431,7 +431,7 @@ describe('appendonly at run time', () => {
     expect(appendOnly.file.state).toBe('on');
   });
 
-  it('ends with the file on the disk, and goes on with another number', () => {
+  it('fsyncs the AOF when turned off, and uses the next sequence number when turned on again', () => {
     set('yes');
     base.end(WRITTEN);
     append('x');
@@ -446,7 +446,7 @@ describe('appendonly at run time', () => {
     ]);
   });
 
-  it('makes a base alone when BGREWRITEAOF is asked for while it is off', async () => {
+  it('stays off after BGREWRITEAOF, which writes only a base file', async () => {
     expect(await rewrite()).toBe('started');
     base.end(WRITTEN);
     expect(manifest()).toEqual(['file appendonly.aof.1.base.rdb seq 1 type b']);

@@ -1,4 +1,4 @@
-/** A server's append-only file on a disk that tests hold in their hands: what replies wait for. */
+/** The AOF on a fake disk that the test controls: what replies wait for. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Server } from '../../../../src/app/server.js';
 import { ManualClock } from '../../../../src/server/clock.js';
@@ -14,7 +14,7 @@ const DIR = process.cwd();
 const FOLDER = `${DIR}/appendonlydir`;
 const INCR = `${FOLDER}/appendonly.aof.1.incr.aof`;
 const BEGINNING = '*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n';
-/** Turns of the event loop in which a request and its reply have gone through memory. */
+/** Event-loop iterations that a request and its reply need to cross the in-memory connection. */
 const TURNS = 6;
 
 let disk: FakeDisk;
@@ -84,7 +84,7 @@ describe('a reply to a client that has written', () => {
     one = connect();
   });
 
-  it('comes when what was written is in the file', async () => {
+  it('is sent after the write has reached the AOF', async () => {
     disk.before = (operation) => {
       if (operation === 'write') expect(one.taken()).toBe('');
     };
@@ -93,7 +93,7 @@ describe('a reply to a client that has written', () => {
     expect(disk.log.filter((line) => line.startsWith('write'))).toHaveLength(1);
   });
 
-  it('waits while the file is being synced, but the replies to others do not', async () => {
+  it('waits during an fsync, but replies to other clients do not', async () => {
     await ask(one, 'SET a 1');
     await advance(1100);
     expect(disk.laterSyncs).toHaveLength(1);
@@ -109,14 +109,14 @@ describe('a reply to a client that has written', () => {
     expect(appended()).toContain('\r\n2\r\n');
   });
 
-  it('has the file synced a second later, though the date was set back', async () => {
+  it('is followed by an fsync a second later, even if the system clock was set back', async () => {
     clock.ms -= 3_600_000;
     await ask(one, 'SET a 1');
     await advance(1100);
     expect(disk.laterSyncs).toHaveLength(1);
   });
 
-  it('comes after two seconds of a sync that does not end: the file is written then', async () => {
+  it('is sent after two seconds of a stalled fsync, which counts as a delayed fsync', async () => {
     await ask(one, 'SET a 1');
     await advance(1100);
     expect(await ask(one, 'SET a 2')).toBe('');
@@ -125,14 +125,14 @@ describe('a reply to a client that has written', () => {
     expect(server.appendOnly.file.writer.delayedSyncs).toBe(1);
   });
 
-  it('comes though a sync goes on, if the client has written nothing since', async () => {
+  it('is sent during an fsync if the client has written nothing since it began', async () => {
     await ask(one, 'SET a 1');
     await advance(1100);
     expect(await ask(one, 'GET a')).toBe('$1 1');
   });
 });
 
-describe('a disk that is full', () => {
+describe('a full disk under the AOF', () => {
   let one: RigClient;
 
   beforeEach(async () => {
@@ -144,14 +144,14 @@ describe('a disk that is full', () => {
     await ask(one, 'SET a 1');
   });
 
-  it('has writes refused, and PING, while reads are answered', async () => {
+  it('makes writes and PING fail with -MISCONF, while reads are served', async () => {
     const refusal = '-MISCONF Errors writing to the AOF file: No space left on device';
     expect(await ask(one, 'SET a 2', 'PING', 'GET a')).toBe(`${refusal} ${refusal} $1 1`);
     expect(await ask(one, 'MULTI', 'SET a 2', 'EXEC')).toContain('-EXECABORT');
     expect(server.info.render(['persistence'])).toContain('aof_last_write_status:err');
   });
 
-  it('takes what waited as soon as it can', async () => {
+  it('gets the buffered commands once it has space again', async () => {
     disk.before = () => {};
     await advance(1100);
     disk.laterSyncs.shift()!();
@@ -160,13 +160,13 @@ describe('a disk that is full', () => {
     expect(server.info.render(['persistence'])).toContain('aof_last_write_status:ok');
   });
 
-  it('is no concern any more once appendonly is off', async () => {
+  it('no longer blocks writes once appendonly is off', async () => {
     expect(await ask(one, 'CONFIG SET appendonly no', 'SET a 2')).toBe('+OK +OK');
   });
 });
 
-describe('a sync that fails', () => {
-  it('has writes refused until one goes well', async () => {
+describe('a failed AOF fsync', () => {
+  it('makes writes fail with -MISCONF until an fsync succeeds', async () => {
     await begin({});
     const one = connect();
     await ask(one, 'SET a 1');
@@ -181,7 +181,7 @@ describe('a sync that fails', () => {
     expect(await ask(one, 'SET a 2')).toBe('+OK');
   });
 
-  it('ends the server with appendfsync always, before anybody is told that it went well', async () => {
+  it('with appendfsync always exits the server before the write is acknowledged', async () => {
     await begin({ appendfsync: 'always' });
     const one = connect();
     expect(await ask(one, 'SET a 1')).toBe('+OK');
@@ -194,7 +194,7 @@ describe('a sync that fails', () => {
 });
 
 describe('WAITAOF', () => {
-  it('waits until what the client has written is on the disk', async () => {
+  it("blocks until the client's writes are fsynced", async () => {
     await begin({});
     const one = connect();
     expect(await ask(one, 'WAITAOF 1 0 0')).toBe('*2 :1 :0');
@@ -207,7 +207,7 @@ describe('WAITAOF', () => {
     expect(await ask(one, 'SET a 1', 'MULTI', 'WAITAOF 1 0 0', 'EXEC')).toContain('*1 *2 :0 :0');
   });
 
-  it('answers how far it has come when its time is up', async () => {
+  it('replies with the current counts when it times out', async () => {
     await begin({});
     const one = connect();
     expect(await ask(one, 'SET a 1', 'WAITAOF 0 1 50')).toBe('+OK');
@@ -220,7 +220,7 @@ describe('WAITAOF', () => {
     expect(await ask(connect(), 'SET a 1', 'WAITAOF 1 0 0')).toBe('+OK *2 :1 :0');
   });
 
-  it('is refused where nothing is written to disk, then or meanwhile', async () => {
+  it('with numlocal fails if appendonly is off, or is turned off while it blocks', async () => {
     await begin({});
     const one = connect();
     await ask(one, 'SET a 1', 'WAITAOF 1 0 0');
@@ -234,8 +234,8 @@ describe('WAITAOF', () => {
   });
 });
 
-describe('the end of the server', () => {
-  it('has everything on the disk', async () => {
+describe('stopping the server', () => {
+  it('fsyncs and closes the AOF', async () => {
     await begin({ appendfsync: 'no' });
     await ask(connect(), 'SET a 1');
     await server.stop();

@@ -42,7 +42,7 @@ async function payloadOf(type: string): Promise<Buffer> {
   return Buffer.from(rig.server.payloads.serialize(db, db.find(Buffer.from('from'), 0, 4, 0)));
 }
 
-/** Restores the key `to`, and has the other client send requests while that is under way. */
+/** Restores the key `to`, while the other client sends these requests. */
 async function restoreDuring(payload: Buffer, ...requests: string[]): Promise<string> {
   const answer = ask(['RESTORE', 'to', '0', payload]);
   const [waiting] = rig.server.clients.all();
@@ -53,7 +53,7 @@ async function restoreDuring(payload: Buffer, ...requests: string[]): Promise<st
 
 describe('RESTORE of a long payload', () => {
   it.each(Object.keys(FILLINGS))(
-    'makes the same %s, though all keys go meanwhile',
+    'recreates the same %s, even if FLUSHALL runs meanwhile',
     async (type) => {
       const payload = await payloadOf(type);
       const before = await ask(['DEBUG', 'DIGEST-VALUE', 'from'], ['OBJECT', 'ENCODING', 'from']);
@@ -68,13 +68,16 @@ describe('RESTORE of a long payload', () => {
   it.each([
     ['SET to 1', '-BUSYKEY', 'DEL to'],
     ['CONFIG SET maxmemory 1', '-OOM', 'CONFIG SET maxmemory 0'],
-  ])('is refused after %s, and leaves nothing to the next', async (request, error, undo) => {
-    expect(await restoreDuring(await payloadOf('set'), request)).toContain(error);
-    await rig.ask(other, undo, 'DEL from');
-    expect(await ask(['RESTORE', 'to', '0', await payloadOf('list')], ['LLEN', 'to'])).toBe(
-      '+OK :5000',
-    );
-  });
+  ])(
+    'is refused after %s, and leaves no state for the next RESTORE',
+    async (request, error, undo) => {
+      expect(await restoreDuring(await payloadOf('set'), request)).toContain(error);
+      await rig.ask(other, undo, 'DEL from');
+      expect(await ask(['RESTORE', 'to', '0', await payloadOf('list')], ['LLEN', 'to'])).toBe(
+        '+OK :5000',
+      );
+    },
+  );
 
   it('waits for a pause that begins meanwhile', async () => {
     const answer = restoreDuring(await payloadOf('set'), 'CLIENT PAUSE 1000 WRITE');
@@ -83,7 +86,7 @@ describe('RESTORE of a long payload', () => {
     expect(await answer).toBe('+OK');
   });
 
-  it('runs at once in a transaction and in a script', async () => {
+  it('runs synchronously in a transaction and in a script', async () => {
     const payload = await payloadOf('set');
     expect(await ask(['MULTI'], ['RESTORE', 'a', '0', payload], ['EXEC'])).toBe(
       '+OK +QUEUED *1 +OK',
@@ -93,7 +96,7 @@ describe('RESTORE of a long payload', () => {
     );
   });
 
-  it.each(Object.keys(FILLINGS))('refuses a %s that is cut short', async (type) => {
+  it.each(Object.keys(FILLINGS))('rejects a truncated %s', async (type) => {
     const whole = await payloadOf(type);
     const request = [
       'RESTORE',

@@ -1,4 +1,4 @@
-/** Servers that find a dump, an append-only log, or both: what they load, go on with, and say. */
+/** Startup with an RDB file, an AOF or both: which one is loaded, and what is logged. */
 import { existsSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -21,7 +21,7 @@ function make(dir: string, directives: DirectiveOptions, disk: Disk = nodeDisk) 
   return opened.keep(new WaitingRig({ dir, save: [], ...directives }, { disk, log }));
 }
 
-/** Starts a server, sends it requests, and ends it. @returns the replies */
+/** Starts a server, sends it requests, and stops it. @returns the replies */
 async function once(
   dir: string,
   directives: DirectiveOptions,
@@ -38,7 +38,7 @@ async function once(
   return answer;
 }
 
-/** A folder with a dump of a thousand keys in it. */
+/** Creates a directory with an RDB file of a thousand keys. */
 async function withDump(): Promise<string> {
   const dir = opened.folder();
   const keys = Array.from({ length: 1000 }, (_, i) => `key:${i} value:${i}`).join(' ');
@@ -46,8 +46,8 @@ async function withDump(): Promise<string> {
   return dir;
 }
 
-describe('with appendonly yes, a dump and no log', () => {
-  it('the log begins with the dump, and says so', async () => {
+describe('with appendonly yes, an RDB file and no AOF', () => {
+  it('the RDB file becomes the base of the AOF, and that is logged', async () => {
     const dir = await withDump();
     expect(await once(dir, AOF, ['GET key:7', 'DEL key:8', 'SET new 1'])).toBe('$7 value:7 :1 +OK');
     expect(lines).toContain(
@@ -60,14 +60,14 @@ describe('with appendonly yes, a dump and no log', () => {
     );
   });
 
-  it('keys that are due are in the log until it deletes them', async () => {
+  it('an expired key of the RDB file gets a DEL in the AOF, so that later writes replay cleanly', async () => {
     const dir = await withDump();
     expect(await once(dir, AOF, ['HSET brief field value'], undefined, HOUR_MS)).toBe(':1');
     expect(await once(dir, AOF, ['HGET brief field'], undefined, HOUR_MS)).toBe('$5 value');
     expect(lines.filter((line) => line.includes('CRITICAL'))).toEqual([]);
   });
 
-  it('a power failure at any moment leaves all keys: without a log, or with all of it', async () => {
+  it('a power failure at any moment keeps all keys, with either no AOF or a complete one', async () => {
     const dir = await withDump();
     const dump = join(dir, 'dump.rdb');
     const ends = new Set<string>();
@@ -90,7 +90,7 @@ describe('with appendonly yes, a dump and no log', () => {
     expect([...ends].sort()).toEqual(['dump', 'log']);
   });
 
-  it('a damaged dump stops the start, and leaves nothing behind', async () => {
+  it('a corrupt RDB file aborts startup, and no manifest is created', async () => {
     const dir = await withDump();
     truncateSync(join(dir, 'dump.rdb'), 5000);
     await expect(make(dir, AOF).server.load()).rejects.toThrow(/dump.rdb is damaged/);
@@ -98,15 +98,15 @@ describe('with appendonly yes, a dump and no log', () => {
   });
 });
 
-describe('where a dump and a log are', () => {
-  /** The disk, on which files with this in their name were changed an hour later. */
+describe('with both an RDB file and an AOF', () => {
+  /** A disk on which files with `part` in their name appear an hour newer. */
   const laterFor = (part: string): Disk => ({
     ...nodeDisk,
     changedMs: (path) => nodeDisk.changedMs(path) + (path.includes(part) ? HOUR_MS : 0),
   });
   const told = () => lines.filter((line) => line.includes('SHUTDOWN NOSAVE'));
 
-  it('a newer one that is not loaded is told of, and how to load it', async () => {
+  it('the server logs that the file it did not load is newer, and how to load it', async () => {
     const dir = await withDump();
     await once(dir, AOF, ['SET new 1']);
     expect(await once(dir, AOF, ['GET new'], laterFor('dump.rdb'))).toBe('$1 1');
@@ -126,7 +126,7 @@ describe('where a dump and a log are', () => {
     expect(told()).toEqual([expect.stringContaining('but appendonly is off: nothing was loaded.')]);
   });
 
-  it('nothing is said of a dump that the server has saved itself', async () => {
+  it('an RDB file that the server saved itself causes no warning', async () => {
     const dir = opened.folder();
     const touched: string[] = [];
     const files = { ...nodeDisk, touch: (path: string) => void touched.push(path) };

@@ -39,12 +39,12 @@ afterEach(async () => {
 const ask = (...requests: string[]) => rig.ask(client, ...requests);
 const field = (name: string) => rig.info('persistence', name);
 
-/** A request too long for a line. */
+/** Encodes a request that is too long to send inline. */
 function asBulks(...args: string[]): string {
   return `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
 }
 
-/** Lets what is under way come to its end. */
+/** Waits until the running snapshot has finished. */
 async function finish(): Promise<void> {
   for (let i = 0; i < 500 && rig.server.persistence.snapshots.active !== undefined; i++)
     await rig.settle();
@@ -66,7 +66,7 @@ function stringOf(keyspace: Keyspace, key: string): string | undefined {
 }
 
 describe('BGSAVE', () => {
-  it('saves what was there when it was asked, and says so', async () => {
+  it('saves the dataset as of the command, and logs its start and end', async () => {
     start();
     await ask('SET a 1', 'SET b 2');
     expect(await ask('BGSAVE', 'SET a changed', 'DEL b', 'SET c 3')).toBe(
@@ -83,7 +83,7 @@ describe('BGSAVE', () => {
     ]);
   });
 
-  it('leaves the changes since its cut to be saved yet', async () => {
+  it('leaves later changes counted in rdb_changes_since_last_save', async () => {
     start();
     await ask('SET a 1', 'SET b 2');
     expect(field('rdb_changes_since_last_save')).toBe('2');
@@ -115,7 +115,7 @@ describe('BGSAVE', () => {
     expect(stringOf(load(), 'a')).toBe('1');
   });
 
-  it('fails alone when no process can be started', async () => {
+  it('fails without affecting the server when no process can be started', async () => {
     start();
     workers.failure = 'Resource temporarily unavailable';
     expect(await ask('BGSAVE', 'PING')).toBe('-ERR +PONG');
@@ -123,7 +123,7 @@ describe('BGSAVE', () => {
     expect(logged).toContain("Can't save in background: fork: Resource temporarily unavailable");
   });
 
-  it('fails alone when the file cannot be written, and says why as Redis does', async () => {
+  it("fails without affecting the server when the file cannot be written, and logs Redis's message", async () => {
     start();
     writeFileSync(join(directory, 'file'), '');
     await ask('SET a 1');
@@ -139,7 +139,7 @@ describe('BGSAVE', () => {
     expect(await ask('SET a 2')).toBe('+OK');
   });
 
-  it('that is killed leaves nothing behind', async () => {
+  it('that is killed removes its temporary file', async () => {
     start();
     workers.startsStuck = true;
     await ask('SET a 1', 'BGSAVE');
@@ -151,20 +151,20 @@ describe('BGSAVE', () => {
     expect(field('rdb_last_bgsave_status')).toBe('err');
   });
 
-  it('goes on while the worker is slow, and keeps little waiting for it', async () => {
+  it('serializes no key while the worker is stalled, and completes afterwards', async () => {
     start({ 'enable-debug-command': 'yes' });
     await ask('DEBUG POPULATE 100000 key 100');
     workers.startsStuck = true;
     await ask('BGSAVE');
     const worker = workers.last;
-    // The job itself is stuck as well, so the walk has not begun.
+    // The worker has not read the job yet, so the keyspace walk has not begun.
     expect(rig.server.persistence.snapshots.processed).toBe(0);
     worker.release();
     await finish();
     expect(load().databases[0]!.size).toBe(100_000);
   });
 
-  it('tells how far it is', async () => {
+  it('reports its progress in INFO', async () => {
     start({ 'rdb-key-save-delay': 1000 });
     await ask('MSET a 1 b 2 c 3 d 4', 'BGSAVE');
     await rig.advance(1);
@@ -226,7 +226,7 @@ describe('A database', () => {
     ]);
   });
 
-  it('that is flushed during a save is saved as it was, and its memory given back', async () => {
+  it('that is flushed during a save is saved as it was', async () => {
     start({ 'rdb-key-save-delay': 1000 });
     await ask('MSET a 1 b 2 c 3', 'SELECT 3', 'SET d 4', 'BGSAVE', 'FLUSHDB', 'SET e 5');
     for (let i = 0; i < 10; i++) await rig.advance(1);
@@ -243,7 +243,7 @@ describe('A database', () => {
 describe('Save points', () => {
   const save = [{ seconds: 60, changes: 2 }];
 
-  it('save when enough has changed for long enough', async () => {
+  it('trigger a save after enough changes and seconds', async () => {
     start({ save });
     await ask('SET a 1', 'SET b 2');
     await rig.advance(60_000);
@@ -255,7 +255,7 @@ describe('Save points', () => {
     expect(stringOf(load(), 'b')).toBe('2');
   });
 
-  it('save after that long, though the date was set back', async () => {
+  it('trigger on time even if the system clock was set back', async () => {
     start({ save });
     await ask('SET a 1', 'SET b 2');
     rig.clock.ms -= 3_600_000;
@@ -264,7 +264,7 @@ describe('Save points', () => {
     expect(field('rdb_saves')).toBe('1');
   });
 
-  it('try again five seconds after a save has failed', async () => {
+  it('retry five seconds after a failed save', async () => {
     start({ save });
     workers.failure = 'Resource temporarily unavailable';
     await ask('SET a 1', 'SET b 2');
@@ -279,7 +279,7 @@ describe('Save points', () => {
     expect(field('rdb_last_bgsave_status')).toBe('ok');
   });
 
-  it('refuse writes while the last save has failed, and let them through after the next', async () => {
+  it('make writes fail with -MISCONF after a failed save, until a save succeeds', async () => {
     start({ save });
     workers.startsStuck = true;
     await ask('SET a 1', 'BGSAVE');
@@ -298,7 +298,7 @@ describe('Save points', () => {
     expect(await ask('SET a 3')).toBe('+OK');
   });
 
-  it('try again by themselves while writes are refused, though nothing can change', async () => {
+  it('retry while writes are refused, even without changes', async () => {
     start({ save });
     workers.failure = 'No space left on device';
     await ask('BGSAVE');
@@ -310,7 +310,7 @@ describe('Save points', () => {
     expect(await ask('SET a 1')).toBe('+OK');
   });
 
-  it('have FLUSHALL end what is under way, and save that there is nothing', async () => {
+  it('make FLUSHALL kill a running BGSAVE and save an empty dataset', async () => {
     start({ save });
     workers.startsStuck = true;
     await ask('SET a 1', 'BGSAVE', 'FLUSHALL');
@@ -322,7 +322,7 @@ describe('Save points', () => {
 });
 
 describe('SAVE', () => {
-  it('counts as a save, and is told of by LASTSAVE', async () => {
+  it('resets the change counter and updates LASTSAVE', async () => {
     start();
     await rig.advance(5_000);
     expect(await ask('SET a 1', 'SAVE', 'LASTSAVE')).toBe(
@@ -332,7 +332,7 @@ describe('SAVE', () => {
     expect(stringOf(load(), 'a')).toBe('1');
   });
 
-  it('says in the log what has kept it from saving', async () => {
+  it('logs why it failed', async () => {
     start();
     rig.server.config.force('dir', join(directory, 'nowhere'));
     expect(await ask('SET a 1', 'SAVE')).toBe('+OK -ERR');
@@ -344,7 +344,7 @@ describe('SAVE', () => {
 });
 
 describe('A server without save points', () => {
-  it('saves nothing by itself, not even when it ends', async () => {
+  it('never saves by itself, not even when it stops', async () => {
     start();
     await ask('SET a 1');
     await rig.advance(10_000_000);

@@ -1,4 +1,4 @@
-/** What RDB files say of themselves. */
+/** The auxiliary fields of an RDB file. */
 import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../../../src/server/clock.js';
@@ -20,7 +20,7 @@ function replicationNotes(isAofBase: boolean, at?: typeof position) {
   return Object.fromEntries(auxFields.filter(([name]) => name.startsWith('repl-')));
 }
 
-test('A file says where its data are in the history that replicas share', () => {
+test('An RDB file records the replication ID, offset and selected database', () => {
   expect(replicationNotes(false, position)).toEqual({
     'repl-stream-db': '3',
     'repl-id': position.id,
@@ -28,7 +28,7 @@ test('A file says where its data are in the history that replicas share', () => 
   });
 });
 
-test('It says nothing where there is none, nor as the begin of an append-only file', () => {
+test('The replication fields are omitted without a replication history, and in an AOF base', () => {
   expect(replicationNotes(false)).toEqual({});
   expect(replicationNotes(true, position)).toEqual({});
 });

@@ -1,7 +1,7 @@
 /**
- * All the files that a server replaces while it runs: who may read them, and what becomes of them on file
- * systems that can't do everything. What those can't is played by Node's own functions, which fail as they
- * do there; all else is the real disk.
+ * All files that a running server replaces: their permissions, and how they fare on file systems
+ * with limited features. Those limits are simulated by making Node's fs functions fail; everything
+ * else uses the real disk.
  */
 import {
   chmodSync,
@@ -23,7 +23,7 @@ import { InProcessLauncher } from '../../../support/in-process-worker.js';
 import { Opened } from '../../../support/opened.js';
 import { WaitingRig } from '../../../support/waiting-rig.js';
 
-/** What a folder answers that is to be synced; undefined: it is synced. */
+/** The error code of an fsync on a directory; undefined lets it succeed. */
 const sync = vi.hoisted(() => ({ code: undefined as string | undefined, refused: 0 }));
 
 vi.mock('node:fs', async (original) => {
@@ -53,7 +53,7 @@ afterEach(() => {
   sync.code = undefined;
 });
 
-/** A server with all kinds of files in one folder. */
+/** Starts a server with every kind of file in one directory. */
 async function begin(): Promise<{ dir: string; rig: WaitingRig }> {
   const dir = opened.folder();
   const aclfile = join(dir, 'users.acl');
@@ -70,7 +70,7 @@ async function begin(): Promise<{ dir: string; rig: WaitingRig }> {
   return { dir, rig };
 }
 
-/** Has every file replaced, and waits until it is. */
+/** Makes the server replace every file, and waits until it has. */
 async function replaceAll(rig: WaitingRig): Promise<void> {
   const client = rig.connect();
   const soon = (check: () => void) => vi.waitFor(check, { timeout: 30_000 });
@@ -87,9 +87,9 @@ async function replaceAll(rig: WaitingRig): Promise<void> {
   expect(await rig.ask(client, 'SET k w')).toBe('+OK');
 }
 
-describe('on a file system that can not sync folders', () => {
+describe('on a file system that cannot fsync directories', () => {
   it.each(['EINVAL', 'EBADF', 'ENOTSUP', 'EPERM'])(
-    'all is saved nevertheless (%s)',
+    'every file is still saved (%s)',
     async (code) => {
       sync.code = code;
       const { rig } = await begin();
@@ -100,7 +100,7 @@ describe('on a file system that can not sync folders', () => {
     },
   );
 
-  it('a folder that can not be synced for another reason is an error', async () => {
+  it('any other error from a directory fsync fails SAVE', async () => {
     const { rig } = await begin();
     sync.code = 'EIO';
     expect(await rig.ask(rig.connect(), 'SAVE')).toBe('-ERR');
@@ -108,7 +108,7 @@ describe('on a file system that can not sync folders', () => {
 });
 
 describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
-  /** Modes of all files in a folder, and in those within it. */
+  /** Modes of all files in a directory, recursively. */
   const modes = (dir: string) => {
     const entries = readdirSync(dir, { withFileTypes: true, recursive: true });
     const files = entries.filter((entry) => entry.isFile());
@@ -123,7 +123,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
     await replaceAll(rig);
     for (const [path] of modes(dir)) chmodSync(path, 0o600);
     await replaceAll(rig);
-    // Configuration, users, dump; manifest, base and incr file of the log.
+    // The config, ACL and RDB files, and the AOF's manifest, base and incr files.
     expect(modes(dir).map(([, mode]) => mode)).toEqual(Array(6).fill(0o600));
   });
 
@@ -140,7 +140,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
   });
 });
 
-it('a file that is removed does not take with it the next of its name', async () => {
+it('removing a file in the background does not remove a new file of the same name', async () => {
   const path = join(opened.folder(), 'log');
   writeFileSync(path, 'old');
   await new Promise<void>((resolve, reject) => {
@@ -151,7 +151,7 @@ it('a file that is removed does not take with it the next of its name', async ()
 });
 
 describe('on Windows', () => {
-  it('a log can be cut back and gone on with', () => {
+  it('an AOF can be truncated and then appended to', () => {
     const files = diskWith(appendingOn('win32'));
     const path = join(opened.folder(), 'log');
     const write = (fd: number, text: string) => files.write(fd, Buffer.from(text), 0, text.length);

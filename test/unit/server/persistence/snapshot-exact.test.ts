@@ -1,9 +1,10 @@
 /**
- * What is saved is what was there at the cut, to the byte, whatever happens meanwhile: random commands
- * run between the entries of a walk, and between the steps of big collections: those of a list made for that,
- * and all commands that write, so that a new one with wrong flags of its keys is found.
+ * A snapshot holds exactly the dataset at its cut, whatever happens meanwhile. Random commands run
+ * between the entries of the keyspace walk and between the steps of large collections. They come
+ * from a handwritten list and from all write commands, so that a new command with wrong key flags
+ * is caught.
  *
- * Each run has a seed of its own, which names it when it fails; SNAPSHOT_SEED runs that one again.
+ * Each run has its own seed, shown on failure; SNAPSHOT_SEED repeats that run.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +19,7 @@ import { seeded } from '../../../support/seeded.js';
 import { type RigClient, WaitingRig } from '../../../support/waiting-rig.js';
 
 const RUNS = 40;
-/** Commands that set the stage, and those that run while it is saved. */
+/** Number of commands before the save, and during it. */
 const BEFORE = 120;
 const DURING = 160;
 const DATABASES = 4;
@@ -34,7 +35,7 @@ function loaded(path: string): string[] {
   return keyspaceFacts(keyspace);
 }
 
-/** A random command: all types, all ways for a key to change, to go and to come. */
+/** A random command, covering all types and all ways to create, change and delete a key. */
 function command(random: Random): string {
   const key = (type: string) => `${type}${random(6)}`;
   const any = () => key(['s', 'l', 'h', 'z', 't', 'x', 'hll'][random(7)]!);
@@ -123,16 +124,16 @@ async function run(seed: number): Promise<void> {
   const random = seeded(seed);
   const workers = new InProcessLauncher();
   const rig = new WaitingRig(
-    // Each entry of the walk takes a millisecond of the clock that stands.
+    // Each entry of the walk takes a millisecond of the manual clock.
     { dir: directory, save: [], databases: DATABASES, 'rdb-key-save-delay': 1000, ...SHORT },
     { workers },
   );
   rig.server.cron.start();
   const clients = [rig.connect(), rig.connect()];
   const some = (): RigClient => clients[random(clients.length)]!;
-  // Never waits, as the others may.
+  // This client never blocks, unlike the others.
   const writer = rig.connect();
-  // FLUSHALL would end the save, as it does in Redis.
+  // FLUSHALL would abort the save, as it does in Redis.
   const writes = new RandomWrites({ seed, sends: ({ name }) => name !== 'flushall' });
   const change = () =>
     random(2) === 0 ? rig.ask(some(), command(random)) : writer.askBytes(writes.next());
@@ -146,7 +147,7 @@ async function run(seed: number): Promise<void> {
   for (let i = 0; i < DURING && rig.server.persistence.snapshots.active !== undefined; i++) {
     if (random(3) === 0) await rig.advance(1 + random(4));
     await change();
-    // What only the snapshot needs is not counted.
+    // Memory that only the snapshot needs is not counted.
     expect(keyspace.meter.usedBytes).toBe(keyspace.usedBytes);
   }
   for (let i = 0; i < 5000 && rig.server.persistence.snapshots.active !== undefined; i++)

@@ -64,7 +64,7 @@ async function expectOthersServed(server: RespdServer, reply: () => Promise<unkn
   const done = reply().finally(() => {
     isDone = true;
   });
-  // Without slices there would be two: before and after.
+  // Without time slices there would be two sizes: before and after.
   expect(await sizesSeenUntil(reader, () => isDone)).toBeGreaterThan(2);
   return done;
 }
@@ -75,7 +75,7 @@ test.each([
   ['zset', ['RENAME zset other']],
   ['zset', ['SELECT 1', 'MULTI', 'SELECT 0', 'ZPOPMIN zset', 'EXEC']],
   ['hash', ["EVAL redis.call('HSET',KEYS[1],1,2) 1 hash"]],
-])('a writer of a large %s waits alone: %j', async (key, requests) => {
+])('a write to a large %s blocks only its own client: %j', async (key, requests) => {
   const { dir, server, client } = await start();
   fill(server, key);
   const digest = await ask(client, 'DEBUG DIGEST');

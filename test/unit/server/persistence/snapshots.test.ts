@@ -11,17 +11,17 @@ import { HandlerRig, RIG_START_MS } from '../../../support/handler-rig.js';
 const KEYS = 64;
 const VALUE = Buffer.alloc(100_000, 'x');
 
-describe('The walk', () => {
-  it('has one slice per turn, however fast the worker reads', async () => {
+describe('The keyspace walk of a snapshot', () => {
+  it('runs one time slice per event-loop iteration, however fast the worker reads', async () => {
     const rig = new HandlerRig(coreCommands);
     for (let i = 0; i < KEYS; i++) rig.run(['SET', `key:${i}`, VALUE]);
     const { keyspace } = rig;
     const { config } = rig.call.server;
-    // No slice ends for lack of time: only when the pipe has enough.
+    // The clock stands still, so a slice ends only when the pipe is full.
     const clock = Object.assign(new ManualClock(RIG_START_MS), { micros: () => 0 });
     const slices: (() => void)[] = [];
     let ready = () => {};
-    // It takes each frame at once, as a pipe does whose other end keeps up.
+    // Accepts each frame at once, like a pipe whose reader keeps up.
     const input = new Writable({ write: (_chunk, _encoding, done) => done() });
     const snapshots = new Snapshots({
       clock,

@@ -1,6 +1,6 @@
 /**
- * What is told can be read by Redis 6.2 as well, and so by each newer one: random commands of all that write
- * are sent, and what is told of them is held against what 6.2 knows.
+ * Propagated commands are readable by Redis 6.2, and so by every later version. Random write
+ * commands run, and what they propagate is checked against the syntax of 6.2.
  */
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../../src/commands/index.js';
@@ -12,7 +12,7 @@ import { Recorder } from '../../../support/recorder.js';
 import { WaitingRig } from '../../../support/waiting-rig.js';
 import { KNOWN_TO_62 } from './redis-6.2.js';
 
-/** What can't be said in older words, and why. */
+/** What cannot be expressed in the syntax of 6.2, and why. */
 const EXCEPTIONS = new Map([
   ['hpexpireat', 'Redis has had deadlines of fields since 7.4'],
   ['hpersist', 'likewise'],
@@ -26,7 +26,7 @@ const EXCEPTIONS = new Map([
   ),
 ]);
 
-/** Has each of them told once, whatever chance has. */
+/** Commands that propagate each exception at least once, regardless of the seed. */
 const EXCEPTIONAL = [
   'HSET h f 1',
   'HPEXPIRE h 9999 FIELDS 1 f',
@@ -52,7 +52,7 @@ const AROUND = new Set(['multi', 'exec', 'select']);
 const forms = new Map(formsOf(coreCommands).map((form) => [form.name, form.spec]));
 const opened = new Opened();
 
-/** What of a command 6.2 doesn't know. */
+/** Returns the parts of a command that Redis 6.2 does not know. */
 function newWords(command: readonly Buffer[]): string[] {
   const words = command.map((word) => word.toString('latin1'));
   const first = words[0]!.toLowerCase();
@@ -85,8 +85,8 @@ function wordsOf(args: readonly ArgSpec[]): string[] {
   ]);
 }
 
-describe('What is told of commands', () => {
-  it('is in words that Redis 6.2 knows, but for what it can not know', async () => {
+describe('Propagated commands', () => {
+  it('use only the syntax of Redis 6.2, except for features that it lacks', async () => {
     const rig = opened.keep(new WaitingRig({ save: [], 'proto-max-bulk-len': 2 ** 20 }));
     const client = rig.connect();
     const log = new Recorder();

@@ -1,4 +1,4 @@
-/** What commands have others told: in which form, in which order, and what belongs together. */
+/** Command propagation: the rewritten form, the order, and wrapping in MULTI/EXEC. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { PropagateTo } from '../../../../src/server/api/propagation.js';
 import { Recorder } from '../../../support/recorder.js';
@@ -24,14 +24,14 @@ async function told(...requests: string[]): Promise<string[]> {
 }
 
 describe('a command', () => {
-  it('is passed on as it was sent, if it has changed something', async () => {
+  it('is propagated verbatim if it changed the dataset', async () => {
     expect(await told('SET k v', 'GET k', 'Append k w', 'DEL none', 'INCR k')).toEqual([
       'SET k v',
       'Append k w',
     ]);
   });
 
-  it('goes with the number of its database, where that is another than before', async () => {
+  it('is preceded by SELECT when the database differs from the last one', async () => {
     expect(await told('SELECT 3', 'SET k v', 'MOVE k 4', 'SELECT 0', 'SET k v')).toEqual([
       'SELECT 3',
       'SET k v',
@@ -41,7 +41,7 @@ describe('a command', () => {
     ]);
   });
 
-  it('is told in the form that means the same at any other time', async () => {
+  it('is propagated in a deterministic form, with absolute expiry times', async () => {
     expect(await told('SET k v EX 10', 'EXPIRE k 20', 'INCRBYFLOAT k2 1.5')).toEqual([
       'SET k v PXAT 1700000010000',
       'PEXPIREAT k 1700000020000',
@@ -49,7 +49,7 @@ describe('a command', () => {
     ]);
   });
 
-  it('is told in words that older servers know', async () => {
+  it('is propagated in a syntax that older servers know', async () => {
     await told('GEOADD g 1 1 m', 'SET k v', 'XADD s 1-1 a b', 'XADD s 2-1 a b');
     expect(await told('GEOSEARCHSTORE d g FROMMEMBER m BYRADIUS 1 KM', 'PEXPIRE k 9 NX')).toEqual([
       'GEOSEARCHSTORE d g FROMMEMBER m BYRADIUS 1 km',
@@ -64,7 +64,7 @@ describe('a command', () => {
     ]);
   });
 
-  it('tells of a consumer that it has made, also if that gets no entry', async () => {
+  it('propagates a consumer that it creates, even if the consumer gets no entry', async () => {
     await told('XGROUP CREATE s g $ MKSTREAM');
     const created = (name: string) => [
       'MULTI',
@@ -81,7 +81,7 @@ describe('a command', () => {
     expect(log.taken()).toEqual(created('e'));
   });
 
-  it('that polls a stream in vain is propagated once a minute', async () => {
+  it('that polls a stream without result is propagated once a minute', async () => {
     await told('XGROUP CREATE s g $ MKSTREAM', 'XGROUP CREATECONSUMER s g c');
     const counts = [];
     for (let i = 0; i < 4; i++) {
@@ -91,7 +91,7 @@ describe('a command', () => {
     expect(counts).toEqual([0, 1, 0, 1]);
   });
 
-  it('with several effects has them carried out together', async () => {
+  it('with several effects is propagated in MULTI/EXEC', async () => {
     await told('XGROUP CREATE s g $ MKSTREAM', 'XADD s 1-1 a b', 'XADD s 2-1 a b');
     expect(await told('XREADGROUP GROUP g me STREAMS s >')).toEqual([
       'MULTI',
@@ -102,17 +102,17 @@ describe('a command', () => {
     ]);
   });
 
-  it('is passed on even if it has nothing to remove, when it is a flush', async () => {
+  it('that flushes is propagated even if the database is empty', async () => {
     expect(await told('FLUSHDB', 'FLUSHALL ASYNC')).toEqual(['FLUSHDB', 'FLUSHALL ASYNC']);
   });
 
-  it('that has changed something and failed then is passed on too', async () => {
+  it('that fails or changes nothing is not propagated', async () => {
     expect(await told('SET k v', 'SET k v NX', 'LPUSH k x')).toEqual(['SET k v']);
   });
 });
 
-describe('a key that was due', () => {
-  it('is deleted in front of the command that has met it', async () => {
+describe('an expired key', () => {
+  it('is propagated as DEL when a read finds it', async () => {
     await told('SET k v PX 1');
     await rig.server.clock.now();
     rig.server.debug.activeExpire = false;
@@ -120,21 +120,21 @@ describe('a key that was due', () => {
     expect(await told('GET k')).toEqual(['DEL k']);
   });
 
-  it('is deleted together with what the command then does', async () => {
+  it('is propagated as DEL in one MULTI/EXEC with the write that finds it', async () => {
     await told('SET k v PX 1');
     rig.server.debug.activeExpire = false;
     await rig.advance(5);
     expect(await told('INCR k')).toEqual(['MULTI', 'DEL k', 'INCR k', 'EXEC']);
   });
 
-  it('is unlinked with lazyfree-lazy-expire', async () => {
+  it('is propagated as UNLINK with lazyfree-lazy-expire', async () => {
     await told('CONFIG SET lazyfree-lazy-expire yes', 'SET k v PX 1');
     rig.server.debug.activeExpire = false;
     await rig.advance(5);
     expect(await told('EXISTS k')).toEqual(['UNLINK k']);
   });
 
-  it('is deleted by itself when SCAN meets several, or the expire cycle does', async () => {
+  it('is propagated without MULTI when SCAN or the expire cycle finds several', async () => {
     await told('SET a v PX 1', 'SET b v PX 1', 'SET c v');
     rig.server.debug.activeExpire = false;
     await rig.advance(5);
@@ -146,7 +146,7 @@ describe('a key that was due', () => {
     expect(log.taken().sort()).toEqual(['DEL a', 'DEL b']);
   });
 
-  it('has its field of a hash deleted alone', async () => {
+  it('is propagated as HDEL if it is a hash field', async () => {
     await told('HSET h a 1 b 2', 'HPEXPIRE h 1 FIELDS 1 a');
     rig.server.debug.activeExpire = false;
     await rig.advance(5);
@@ -160,7 +160,7 @@ describe('a key that was due', () => {
 });
 
 describe('a transaction', () => {
-  it('is passed on as one, if it has changed more than one thing', async () => {
+  it('is propagated in MULTI/EXEC if it has several writes', async () => {
     expect(await told('MULTI', 'SET a 1', 'GET a', 'SELECT 2', 'INCR b', 'EXEC')).toEqual([
       'MULTI',
       'SET a 1',
@@ -170,12 +170,12 @@ describe('a transaction', () => {
     ]);
   });
 
-  it('that has changed one thing is passed on without MULTI and EXEC', async () => {
+  it('with a single write is propagated without MULTI and EXEC', async () => {
     expect(await told('MULTI', 'SET a 1', 'GET a', 'EXEC')).toEqual(['SET a 1']);
     expect(await told('MULTI', 'GET a', 'EXEC')).toEqual([]);
   });
 
-  it('holds what its commands were told as', async () => {
+  it('contains the rewritten form of its commands', async () => {
     expect(await told('MULTI', 'SET a 1 EX 1', 'SPOP none', 'EXPIRE a 9', 'EXEC')).toEqual([
       'MULTI',
       'SET a 1 PXAT 1700000001000',
@@ -185,14 +185,14 @@ describe('a transaction', () => {
   });
 });
 
-describe('a client that is served', () => {
-  it('has its own command passed on, behind the one that served it', async () => {
+describe('the command of a blocked client', () => {
+  it('is propagated after the write that unblocked it', async () => {
     const waiting = rig.connect();
     await rig.ask(waiting, 'BLPOP list 0');
     expect(await told('RPUSH list a b')).toEqual(['RPUSH list a b', 'LPOP list']);
   });
 
-  it('comes behind the whole transaction', async () => {
+  it('is propagated after the whole transaction that unblocked it', async () => {
     const waiting = rig.connect();
     await rig.ask(waiting, 'BLMOVE list other LEFT RIGHT 0');
     expect(await told('MULTI', 'RPUSH list a', 'SET k v', 'EXEC')).toEqual([
@@ -205,15 +205,15 @@ describe('a client that is served', () => {
   });
 });
 
-describe('sinks', () => {
-  it('get nothing of what was changed before', async () => {
+describe('propagation sinks', () => {
+  it('get nothing that was written while they were detached', async () => {
     rig.server.propagation.feed(log, false);
     expect(await told('SET k v', 'SPOP none')).toEqual([]);
     rig.server.propagation.feed(log, true);
     expect(await told('GET k', 'SET k w')).toEqual(['SET k w']);
   });
 
-  it('are not told of commands while the targets leave them out', async () => {
+  it('get no commands while the propagation targets exclude them', async () => {
     rig.server.propagation.begin();
     rig.server.propagation.targets = PropagateTo.None;
     await told('SET a 1');
@@ -225,7 +225,7 @@ describe('sinks', () => {
     expect(await told('SET d 1')).toEqual(['MULTI', 'SET c 1', 'SET d 1', 'EXEC']);
   });
 
-  it('make the offset rise by one with each command', async () => {
+  it('see the sequence number rise by one per propagated command', async () => {
     const { propagation } = rig.server;
     const before = propagation.sequence;
     await told('SET a 1', 'GET a', 'MULTI', 'SET a 2', 'SET a 3', 'EXEC');
@@ -234,15 +234,15 @@ describe('sinks', () => {
 });
 
 describe('CONFIG SET and the like', () => {
-  it('are never passed on', async () => {
+  it('are never propagated to the AOF', async () => {
     expect(
       await told('CONFIG SET hz 20', 'CLIENT SETNAME x', 'PUBLISH c m', 'SELECT 1', 'SCAN 0'),
     ).toEqual([]);
   });
 });
 
-describe('a key that has to make room', () => {
-  it('is deleted by itself, in front of the command that needs the room', async () => {
+describe('an evicted key', () => {
+  it('is propagated as a DEL of its own', async () => {
     await told('SET a 1', 'SET b 1');
     await told('CONFIG SET maxmemory-policy allkeys-random maxmemory 1');
     log.taken();

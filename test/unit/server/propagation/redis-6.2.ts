@@ -1,6 +1,6 @@
 /**
- * What Redis 6.2 knows of commands that write: the arity that its COMMAND tells, and the words that stand for
- * themselves among the arguments, of which COMMAND DOCS of 7.2 says that they are not newer.
+ * The write commands of Redis 6.2: the arity that its COMMAND reports, and the keywords that
+ * COMMAND DOCS of 7.2 does not mark as newer than 6.2.
  */
 export const KNOWN_TO_62: Readonly<Record<string, readonly [arity: number, words?: string]>> = {
   append: [3],

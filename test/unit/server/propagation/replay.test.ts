@@ -1,8 +1,8 @@
 /**
- * Who carries out what a server tells has the same data: random commands of all that write, and what was
- * told of them loaded by another server.
+ * Replaying the propagated commands reproduces the dataset: random write commands run on one
+ * server, and another server loads its AOF.
  *
- * Each run has a seed, which names it when it fails; REPLAY_SEED runs that one again.
+ * Each run has a seed, shown on failure; REPLAY_SEED repeats that run.
  */
 import { describe, expect, it } from 'vitest';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.js';
@@ -21,8 +21,8 @@ const BATCH = 25;
 const LONGEST_STEP_MS = 4000;
 const LONGEST_STRING = 2 ** 20;
 
-describe('What is told of random commands', () => {
-  it.each(SEEDS)('makes the same data elsewhere: seed %i', async (seed) => {
+describe('The AOF of random write commands', () => {
+  it.each(SEEDS)('reproduces the dataset on another server: seed %i', async (seed) => {
     const dir = opened.folder();
     const settings = { dir, appendonly: true, save: [], 'proto-max-bulk-len': LONGEST_STRING };
     const first = opened.keep(new WaitingRig(settings));

@@ -1,4 +1,4 @@
-/** What the append-only file and replicas are told of: the same for most commands, with these exceptions. */
+/** Propagation to the AOF and to replicas: the same for most commands, with a few exceptions. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { PropagateTo } from '../../../../src/server/api/propagation.js';
 import { Recorder } from '../../../support/recorder.js';
@@ -21,21 +21,21 @@ beforeEach(async () => {
 
 afterEach(() => rig.close());
 
-/** @returns what the log and what replicas are told of these requests */
+/** @returns what these requests propagate to the AOF and to replicas */
 async function told(...requests: string[]): Promise<[string[], string[]]> {
   await rig.ask(client, ...requests);
   return [log.taken(), replica.taken()];
 }
 
-/** What both are told. */
+/** Returns what is propagated, and checks that the AOF and replicas get the same. */
 async function toldBoth(...requests: string[]): Promise<string[]> {
   const [ours, theirs] = await told(...requests);
   expect(theirs).toEqual(ours);
   return ours;
 }
 
-describe('Replicas alone', () => {
-  it('are told of messages, for who listens there', async () => {
+describe('Replicas, independently of the AOF,', () => {
+  it('receive PUBLISH and SPUBLISH', async () => {
     expect(await told('PUBLISH c m', 'SPUBLISH s m')).toEqual([
       [],
       ['PUBLISH c m', 'SPUBLISH s m'],
@@ -46,7 +46,7 @@ describe('Replicas alone', () => {
     ]);
   });
 
-  it('are told what a script says', async () => {
+  it("receive a script's writes as redis.set_repl selects", async () => {
     const script = (targets: string, more = '') =>
       `EVAL "redis.set_repl(redis.${targets}) redis.call('SET','k','v') ${more}" 0`;
     expect(await told(script('REPL_REPLICA'))).toEqual([[], ['SET k v']]);
@@ -59,7 +59,7 @@ describe('Replicas alone', () => {
     expect(await told('SET k w')).toEqual([['SET k w'], ['SET k w']]);
   });
 
-  it('are not what WAITAOF waits for', async () => {
+  it('receive commands that WAITAOF does not wait for', async () => {
     const { propagation } = rig.server;
     const { sequence } = propagation;
     await told('PUBLISH c m');
@@ -67,8 +67,8 @@ describe('Replicas alone', () => {
   });
 });
 
-describe('Both are told', () => {
-  it('of a unit in this order: MULTI, the database, the commands, EXEC', async () => {
+describe('The AOF and replicas both receive', () => {
+  it('a transaction in this order: MULTI, SELECT, the commands, EXEC', async () => {
     expect(await toldBoth('MULTI', 'SELECT 3', 'SET a 1', 'SET b 2', 'EXEC')).toEqual([
       'MULTI',
       'SELECT 3',
@@ -78,7 +78,7 @@ describe('Both are told', () => {
     ]);
   });
 
-  it('of one command alone without MULTI', async () => {
+  it('a single write without MULTI', async () => {
     const script = `EVAL "redis.call('GET','a') redis.call('SET','b','2')" 0`;
     expect(await toldBoth('MULTI', 'GET a', 'SET a 1', 'EXEC', script)).toEqual([
       'SET a 1',
@@ -86,14 +86,14 @@ describe('Both are told', () => {
     ]);
   });
 
-  it('of what RANDOMKEY has come across one by one', async () => {
+  it('a separate DEL for each expired key that RANDOMKEY finds', async () => {
     await told('MSET a 1 b 1', 'PEXPIRE a 1', 'PEXPIRE b 1');
     rig.server.debug.activeExpire = false;
     await rig.advance(5);
     expect((await toldBoth('RANDOMKEY')).sort()).toEqual(['DEL a', 'DEL b']);
   });
 
-  it('of keys that made room one by one, in front of the command that needed it', async () => {
+  it('a DEL for an evicted key before the command that caused the eviction', async () => {
     const value = 'x'.repeat(1000);
     await told(...Array.from({ length: 200 }, (_, i) => `SET key:${i} ${value}`));
     const used = Number(rig.info('memory', 'used_memory'));
@@ -105,11 +105,11 @@ describe('Both are told', () => {
     expect(lines.map((line) => line.slice(0, 7))).toEqual(['SET one', 'DEL key', 'SET two']);
   });
 
-  it('of flushes, even if there was nothing', async () => {
+  it('FLUSHDB and FLUSHALL, even on an empty dataset', async () => {
     expect(await toldBoth('FLUSHDB', 'FLUSHALL SYNC')).toEqual(['FLUSHDB', 'FLUSHALL SYNC']);
   });
 
-  it('of libraries as they came', async () => {
+  it('FUNCTION LOAD, DELETE and FLUSH', async () => {
     const library = '"#!lua name=lib\\nredis.register_function(\'f\', function() return 1 end)"';
     const lines = await toldBoth(
       `FUNCTION LOAD ${library}`,
@@ -124,7 +124,7 @@ describe('Both are told', () => {
     ]);
   });
 
-  it('of no script, no transaction and no command that has changed nothing', async () => {
+  it('nothing for a script, transaction or command that changes nothing', async () => {
     const requests = [
       'SCRIPT LOAD "return 1"',
       "EVAL \"return redis.call('GET','a')\" 0",

@@ -1,4 +1,6 @@
-/** SCRIPT DEBUG YES: a script line by line on a copy of the data, as redis-cli --ldb has it. */
+/**
+ * SCRIPT DEBUG YES: stepping through a script on a copy of the dataset, as redis-cli --ldb does.
+ */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { encodeRequest } from '../../../../src/resp/encode-request.js';
 import { type RigClient, WaitingRig } from '../../../support/waiting-rig.js';
@@ -8,7 +10,7 @@ const FIRST_STOP = [
   '+* Stopped at 1, stop reason = step over',
   "+-> 1   local a = redis.call('INCR', KEYS[1])",
 ];
-/** Turns of the event loop in which anything has happened that will. */
+/** Enough event-loop iterations for all pending work to finish. */
 const TURNS = 25;
 
 let rig: WaitingRig;
@@ -26,7 +28,7 @@ async function settle(): Promise<void> {
   for (let i = 0; i < TURNS; i++) await rig.settle();
 }
 
-/** Sends a request, or a command for the debugger. @returns the lines that come, but those of arrays */
+/** Sends a request or a debugger command. @returns the reply lines, without array headers */
 async function say(...words: string[]): Promise<string[]> {
   client.send(
     encodeRequest(...words)
@@ -37,8 +39,8 @@ async function say(...words: string[]): Promise<string[]> {
   return client.takenLines().filter((line) => !line.startsWith('*'));
 }
 
-describe('a script that is debugged on a copy', () => {
-  test('finds the data as they were when it began, while others are served', async () => {
+describe('a script under SCRIPT DEBUG YES', () => {
+  test('sees the dataset as of its start, while other clients are served', async () => {
     await rig.ask(other, 'SET k 10', 'RPUSH list a b', 'SET soon v PX 5000');
     expect(await say('EVAL', COUNTS, '1', 'k')).toEqual(FIRST_STOP);
     expect(await rig.ask(other, 'SET k 100', 'DEL list')).toBe('+OK :1');
@@ -50,7 +52,7 @@ describe('a script that is debugged on a copy', () => {
     expect(await say('continue')).toEqual(['+<endsession>', ':12']);
   });
 
-  test('finds them so though they change while they are copied', async () => {
+  test('sees the dataset as of its start, even if keys change during the copy', async () => {
     const pairs = Array.from({ length: 3000 }, (_, i) => `k${i} before`).join(' ');
     await rig.ask(other, `MSET ${pairs}`);
     client.send(`EVAL "return {redis.call('DBSIZE'), redis.call('MGET', 'k0', 'k2999')}" 0`);
@@ -61,7 +63,7 @@ describe('a script that is debugged on a copy', () => {
     expect((await say('continue')).slice(1)).toEqual([':3000', '$6', 'before', '$6', 'before']);
   });
 
-  test('leaves nothing behind, and its connection ends', async () => {
+  test('has its writes discarded, and its connection closed', async () => {
     await say('EVAL', COUNTS, '1', 'k');
     await say('step');
     expect(await say('print', 'a')).toEqual(['+<value> 1']);
@@ -71,7 +73,7 @@ describe('a script that is debugged on a copy', () => {
     expect(rig.info('persistence', 'rdb_changes_since_last_save')).toBe('0');
   });
 
-  test('is of the same user, database and protocol', async () => {
+  test("runs with the client's user, database and protocol", async () => {
     await rig.ask(other, 'SELECT 3', 'SET k here', 'ACL SETUSER bob on nopass ~* +@all -get');
     client.send('HELLO 3 AUTH bob x', 'SELECT 3');
     await settle();
@@ -87,7 +89,7 @@ describe('a script that is debugged on a copy', () => {
     expect(lines[4]).toBe(',0.5');
   });
 
-  test('tells of errors as it would in place', async () => {
+  test('reports a compile error and ends the session', async () => {
     expect(await say('EVAL', 'return (', '0')).toEqual([
       '+<endsession>',
       "-ERR Error compiling script (new function): user_script:1: unexpected symbol near '<eof>'",
@@ -95,7 +97,7 @@ describe('a script that is debugged on a copy', () => {
     expect(client.isEnded).toBe(true);
   });
 
-  test('is refused while the copy of another one is made', async () => {
+  test('is refused while the dataset is being copied for another session', async () => {
     const second = rig.connect();
     await rig.ask(second, 'SCRIPT DEBUG YES');
     client.send('EVAL "return 1" 0');
@@ -104,17 +106,17 @@ describe('a script that is debugged on a copy', () => {
     expect(second.taken()).toBe(
       "-ERR Fork() failed: can't run EVAL in debugging mode: Resource temporarily unavailable",
     );
-    // And its scripts run for real from then on.
+    // Debugging is off for that client from then on.
     expect(await rig.ask(second, 'EVAL "return 2" 0')).toBe(':2');
     expect(client.takenLines()[1]).toBe('+* Stopped at 1, stop reason = step over');
   });
 
-  test('is over when its client leaves, or the server ends', async () => {
+  test('ends when its client disconnects or the server stops', async () => {
     client.send('EVAL "return 1" 0');
     client.hangUp();
     await settle();
     expect(rig.info('clients', 'connected_clients')).toBe('1');
-    // Nothing is under way any more that would forbid another one.
+    // No copy is in progress any more, so a new session can start.
     client = rig.connect();
     await rig.ask(client, 'SCRIPT DEBUG YES');
     expect(await say('EVAL', COUNTS, '1', 'k')).toEqual(FIRST_STOP);

@@ -1,4 +1,4 @@
-/** SCRIPT DEBUG SYNC: a script line by line, as redis-cli --ldb-sync-mode has it. */
+/** SCRIPT DEBUG SYNC: stepping through a script, as redis-cli --ldb-sync-mode does. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type RigClient, WaitingRig } from '../../../support/waiting-rig.js';
 
@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => rig.close());
 
-/** Sends a request, or a command for the debugger. @returns the lines that come, but those of arrays */
+/** Sends a request or a debugger command. @returns the reply lines, without array headers */
 async function say(...words: string[]): Promise<string[]> {
   client.send(
     `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}`).join('\r\n')}`,
@@ -27,7 +27,7 @@ function stop(line: number, source: string, reason = 'step over', mark = ' '): s
 
 const COUNTS = "local a = redis.call('INCR', KEYS[1])\na = a + 1\nreturn a";
 
-describe('a script that is debugged', () => {
+describe('a script under SCRIPT DEBUG SYNC', () => {
   test('stops before each line, and shows its commands with their replies', async () => {
     expect(await say('EVAL', COUNTS, '1', 'k')).toEqual(
       stop(1, "local a = redis.call('INCR', KEYS[1])"),
@@ -41,7 +41,7 @@ describe('a script that is debugged', () => {
     expect(client.isEnded).toBe(true);
   });
 
-  test('has all others wait until it is over', async () => {
+  test('blocks all other clients until it ends', async () => {
     const other = rig.connect();
     await say('EVAL', COUNTS, '1', 'k');
     expect(await rig.ask(other, 'GET k')).toBe('');
@@ -50,7 +50,7 @@ describe('a script that is debugged', () => {
     expect(other.taken()).toBe('$1 1');
   });
 
-  test('stops at breakpoints, and where it asks for it', async () => {
+  test('stops at breakpoints and at redis.breakpoint()', async () => {
     const source = 'local n = 0\nfor i = 1, 2 do\n  n = n + i\nend\nredis.breakpoint()\nreturn n';
     await say('EVAL', source, '0');
     expect(await say('break', '3', '9')).toEqual([
@@ -82,7 +82,7 @@ describe('a script that is debugged', () => {
     expect(await say('continue')).toContain('+<endsession>');
   });
 
-  test('tells who has called whom', async () => {
+  test('prints a backtrace on trace', async () => {
     const source = 'local function f(x)\n  return x\nend\nlocal y = f(7)\nreturn y';
     await say('EVAL', source, '0');
     await say('break', '2');
@@ -109,7 +109,7 @@ describe('a script that is debugged', () => {
     expect(await say('continue')).toEqual(['+<endsession>', ':7']);
   });
 
-  test('tells what it likes, and cuts what is long', async () => {
+  test('prints redis.debug() output, and trims long replies to maxlen', async () => {
     await say('EVAL', "redis.debug('at', {1, {x = 2}})\nreturn 1", '0');
     expect(await say('eval', "('x'):rep(400)")).toEqual([
       `+${`<retval> "${'x'.repeat(400)}`.slice(0, 256)} ...`,
@@ -122,7 +122,7 @@ describe('a script that is debugged', () => {
     ]);
   });
 
-  test('ends where its client wants it to, and keeps what it has changed', async () => {
+  test('ends on abort, and keeps its writes', async () => {
     const other = rig.connect();
     await say('EVAL', COUNTS, '1', 'k');
     await say('step');
@@ -134,7 +134,7 @@ describe('a script that is debugged', () => {
     expect(await rig.ask(other, 'GET k')).toBe('$1 1');
   });
 
-  test('ends with what is no request', async () => {
+  test('ends with a protocol error on input that is not RESP', async () => {
     await say('EVAL', 'return 1', '0');
     expect(await say('hello\0world')).toEqual([
       '+<error> Unknown Redis Lua debugger command or wrong number of arguments.',
@@ -144,7 +144,7 @@ describe('a script that is debugged', () => {
     expect(client.takenLines()[2]).toMatch(/^-ERR protocol error script: /);
   });
 
-  test('runs on without a client that has gone', async () => {
+  test('runs to the end if its client disconnects', async () => {
     const other = rig.connect();
     await say('EVAL', COUNTS, '1', 'k');
     client.hangUp();
@@ -159,7 +159,7 @@ describe('a script that is debugged', () => {
     expect(client.takenLines()[2]).toMatch(/^-ERR Script killed by user with SCRIPT KILL/);
   });
 
-  test('is one that EVAL brings', async () => {
+  test('must be sent with EVAL, and must compile', async () => {
     expect(await say('EVALSHA', '0'.repeat(40), '0')).toEqual([
       '-ERR Please use EVAL instead of EVALSHA for debugging',
     ]);
@@ -170,7 +170,7 @@ describe('a script that is debugged', () => {
   });
 });
 
-test('a save point waits until a script is done that was left', async () => {
+test('a save point waits until a suspended script has finished', async () => {
   const refusing = { launch: () => undefined, prepare() {}, stop() {} };
   await rig.close();
   rig = new WaitingRig({ save: [{ seconds: 1, changes: 1 }] }, { workers: refusing });

@@ -1,4 +1,6 @@
-/** Scripts that are run as plain functions: they give what they would give otherwise. */
+/**
+ * Scripts that run as plain functions, the fast path: the results are the same as with generators.
+ */
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type RigClient, WaitingRig } from '../../../support/waiting-rig.js';
@@ -14,13 +16,13 @@ afterEach(() => rig.close());
 const ask = (...requests: string[]) => rig.ask(client, ...requests);
 const run = (source: string, args = '0') => ask(`EVAL "${source}" ${args}`);
 
-describe('a command that a script has run is not run again', () => {
+describe("a script's commands are not run twice", () => {
   test.each([
     ['setmetatable', 'setmetatable({}, {})'],
     ['a function of its own', "(loadstring('return 1'))()"],
     ['pcall', 'pcall(redis.call, KEYS[1])'],
     ['a library', "(cjson.decode('[]'))[1]"],
-  ])('when %s takes a generator', async (_what, expression) => {
+  ])('when %s forces the switch to a generator', async (_what, expression) => {
     const two = "redis.call('INCR', KEYS[1]) local b = redis.pcall('INCR', KEYS[1])";
     const source = `local a = ${two} local x = ${expression} return {a, b, redis.call('INCR', KEYS[1])}`;
     expect(await run(source, '1 n')).toBe('*3 :1 :2 :3');
@@ -28,14 +30,14 @@ describe('a command that a script has run is not run again', () => {
     expect(await run(source, '1 n')).toBe('*3 :4 :5 :6');
   });
 
-  test('when it is time to pause', async () => {
+  test('when its time slice runs out', async () => {
     const source =
       "local a = redis.call('INCR', KEYS[1]) local b = redis.call('INCR', KEYS[1]) return a + b";
     for (let i = 0; i < 1500; i++) await rig.ask(client, `EVAL "${source}" 1 n`);
     expect(await ask('GET n')).toBe('$4 3000');
   });
 
-  test('when it has failed, and nothing of it comes back in the next script', async () => {
+  test('when it fails, and no reply leaks into the next script', async () => {
     expect(await run("local a = redis.pcall('INCR') return setmetatable(a, nil)")).toBe(
       '-ERR Wrong number of args calling Redis command from script',
     );
@@ -46,8 +48,8 @@ describe('a command that a script has run is not run again', () => {
   });
 });
 
-describe('a reply that a script returns at once', () => {
-  test('is the same as if it were a value of Lua in between', async () => {
+describe('a reply that a script returns directly from redis.call', () => {
+  test('is the same as after conversion to a Lua value and back', async () => {
     await ask(
       'SET s text',
       'SET n 12',
@@ -82,7 +84,7 @@ describe('a reply that a script returns at once', () => {
     expect((await run("return redis.call('GET', 'k')")).length).toBe('$300001 '.length + 300_001);
   });
 
-  test('is the right one when the script is left and gone on with', async () => {
+  test('is correct when the script is suspended and resumed', async () => {
     const source =
       "for i = 1, 3000000 do end redis.call('SET', 'k', 'v') return redis.call('GET', 'k')";
     client.send(`EVAL "${source}" 0`);
@@ -95,7 +97,7 @@ describe('a reply that a script returns at once', () => {
   });
 });
 
-test('sha1hex takes a long text in pieces', async () => {
+test('redis.sha1hex hashes long strings correctly across chunk boundaries', async () => {
   const digest = (length: number) => run(`return redis.sha1hex(string.rep('x', ${length}))`);
   for (const length of [0, 10, 65_536, 65_537, 1_000_000]) {
     const expected = createHash('sha1').update('x'.repeat(length)).digest('hex');
@@ -110,7 +112,7 @@ function withoutDigest(reply: string): string {
   return reply.replace(/script: \w+/, '');
 }
 
-test('an error within a library says where the library was called', async () => {
+test('an error in a library function reports the line of the call', async () => {
   for (const [source, message] of [
     ['table.sort({true, false})', 'attempt to compare two boolean values'],
     [

@@ -1,4 +1,4 @@
-/** How scripts run, are left and gone on with, and are ended: whatever their language. */
+/** How scripts run, are suspended and resumed, and are killed, independently of their language. */
 import { afterEach, describe, expect, test } from 'vitest';
 import type { DirectiveOptions } from '../../../../src/server/config/directives/index.js';
 import { ToyEngine } from '../../../support/toy-engine.js';
@@ -22,7 +22,7 @@ function ask(...requests: string[]): Promise<string> {
   return rig.ask(client, ...requests);
 }
 
-/** Waits until others are told that the server is busy. */
+/** Waits until other clients get -BUSY. */
 async function untilBusy(other: RigClient): Promise<void> {
   for (let i = 0; i < 1000; i++) {
     if (rig.server.scripting.isAnswering) return;
@@ -37,7 +37,7 @@ describe('a script', () => {
     expect(await ask(`EVAL ${toy('call SET $1 $2', 'call GET $1')} 1 k v`)).toBe('$1 v');
   });
 
-  test('is known by the SHA-1 of its source from then on', async () => {
+  test('can be called by its SHA-1 from SCRIPT LOAD until SCRIPT FLUSH', async () => {
     start();
     const sha = await ask(`SCRIPT LOAD ${toy('call INCR n')}`);
     const digest = sha.split(' ')[1];
@@ -48,7 +48,7 @@ describe('a script', () => {
     );
   });
 
-  test('that only EVAL brought makes way when there are 500 others, one that was loaded never', async () => {
+  test('cached by EVAL is evicted after 500 others, but one from SCRIPT LOAD never is', async () => {
     start();
     const loaded = (await ask(`SCRIPT LOAD ${toy('call GET loaded')}`)).split(' ')[1];
     await ask(`EVAL ${toy('call GET first')} 0`);
@@ -57,7 +57,7 @@ describe('a script', () => {
     expect(await ask(`SCRIPT EXISTS ${loaded}`)).toBe('*1 :1');
   });
 
-  test('may not write if it says so, or is run by EVAL_RO', async () => {
+  test('may not write with the no-writes flag or under EVAL_RO', async () => {
     start();
     const refused =
       '-ERR Write commands are not allowed from read-only scripts. script: SHA, on @toy:1.';
@@ -68,7 +68,7 @@ describe('a script', () => {
     );
   });
 
-  test('says what is wrong with its first line', async () => {
+  test('with an invalid shebang or body gets a specific error', async () => {
     start();
     expect(await ask(`EVAL "#!toy" 0`)).toBe('-ERR Invalid script shebang');
     expect(await ask(`EVAL "#!not\\nx" 0`)).toBe('-ERR Unexpected engine in script shebang: #!not');
@@ -81,7 +81,7 @@ describe('a script', () => {
     );
   });
 
-  test('wants its number of keys to be one', async () => {
+  test('needs a valid numkeys', async () => {
     start();
     expect(await ask(`EVAL ${toy('call PING')} 2 a`)).toBe(
       "-ERR Number of keys can't be greater than number of args",
@@ -92,7 +92,7 @@ describe('a script', () => {
     );
   });
 
-  test('leaves the client in the database that it was in', async () => {
+  test("does not change the client's selected database", async () => {
     start();
     expect(await ask(`EVAL ${toy('call SELECT 5', 'call SET k v')} 0`, 'GET k', 'SELECT 5')).toBe(
       '+OK $-1 +OK',
@@ -100,7 +100,7 @@ describe('a script', () => {
     expect(await ask('GET k')).toBe('$1 v');
   });
 
-  test('has its commands counted, and their refusals', async () => {
+  test('has its commands counted in commandstats, including rejected ones', async () => {
     start();
     await ask(`EVAL ${toy('call GET k', 'call GET k', 'call GET')} 0`, 'CONFIG GET maxmemory');
     expect(rig.info('commandstats', 'cmdstat_get')).toMatch(/^calls=2,.*rejected_calls=1,/);
@@ -109,8 +109,8 @@ describe('a script', () => {
   });
 });
 
-describe('a script that runs long', () => {
-  test('has others wait until it is done, and then they run in their order', async () => {
+describe('a long-running script', () => {
+  test("postpones other clients' commands, which then run in order", async () => {
     start();
     const other = rig.connect();
     client.send(`EVAL ${toy('call SET k before', 'pause 20', 'call SET k after')} 0`);
@@ -121,7 +121,7 @@ describe('a script that runs long', () => {
     expect(client.taken()).toBe('+OK');
   });
 
-  test('has others told that the server is busy once the threshold has passed', async () => {
+  test('makes other clients get -BUSY after busy-reply-threshold', async () => {
     start({ 'busy-reply-threshold': 1 });
     const other = rig.connect();
     client.send(`EVAL ${toy('loop')} 0`);
@@ -148,7 +148,7 @@ describe('a script that runs long', () => {
     expect(client.taken()).toMatch(/^-ERR Script killed/);
   });
 
-  test('can not be killed once it has written, nor does its client come out of it', async () => {
+  test('cannot be killed once it has written, and runs to the end', async () => {
     start({ 'busy-reply-threshold': 1 });
     const other = rig.connect();
     client.send(`EVAL ${toy('call SET k v', 'pause 5000')} 0`, 'GET k');
@@ -162,7 +162,7 @@ describe('a script that runs long', () => {
     expect(answer).toBe('+OK $1 v');
   });
 
-  test('within a transaction has the rest of the transaction wait', async () => {
+  test('in a transaction delays the rest of the transaction', async () => {
     start();
     const other = rig.connect();
     client.send('MULTI', 'INCR n', `EVAL ${toy('call INCR n', 'pause 9', 'call INCR n')} 0`);
@@ -171,11 +171,11 @@ describe('a script that runs long', () => {
     other.send('GET n');
     for (let i = 0; i < 20; i++) await rig.settle();
     expect(client.taken()).toBe('+OK +QUEUED +QUEUED +QUEUED +QUEUED +QUEUED *5 :1 :3 :4 :5 :6 :7');
-    // What the client has sent behind it goes first.
+    // The command that the client pipelined after EXEC runs first.
     expect(other.taken()).toBe('$1 7');
   });
 
-  test('goes on when its client has gone', async () => {
+  test('runs to the end if its client disconnects', async () => {
     start();
     const other = rig.connect();
     client.send(`EVAL ${toy('pause 20', 'call SET k v')} 0`);
@@ -186,7 +186,7 @@ describe('a script that runs long', () => {
     expect(rig.info('clients', 'blocked_clients')).toBe('0');
   });
 
-  test('sees no key expire, and the time stand still', async () => {
+  test('sees no key expire while it runs', async () => {
     start();
     const script = toy('call TIME', 'pause 20', 'call EXISTS k');
     client.send('SET k v PX 50', `EVAL ${script} 0`);
@@ -197,7 +197,7 @@ describe('a script that runs long', () => {
     expect(await ask('EXISTS k')).toBe(':0');
   });
 
-  test('has clients that wait for a key served when it is done', async () => {
+  test('has blocked clients served only when it is done', async () => {
     start();
     const other = rig.connect();
     other.send('BLPOP l 0');
@@ -228,7 +228,7 @@ describe('functions', () => {
     expect(await ask('FUNCTION DELETE lib', 'FCALL f 0')).toBe('+OK -ERR Function not found');
   });
 
-  test('are replaced all or none', async () => {
+  test('are replaced atomically', async () => {
     start();
     await ask(`FUNCTION LOAD ${code}`);
     expect(await ask(`FUNCTION LOAD ${code}`)).toBe("-ERR Library 'lib' already exists");
@@ -243,7 +243,7 @@ describe('functions', () => {
     expect(await ask('FCALL f 1 k v', 'FCALL i 0')).toBe('-ERR Function not found +PONG');
   });
 
-  test('survive FUNCTION DUMP and RESTORE, as the policy has it', async () => {
+  test('survive FUNCTION DUMP and RESTORE, according to the restore policy', async () => {
     start();
     await ask(`FUNCTION LOAD ${code}`);
     const { functions } = rig.server.scripting;

@@ -65,14 +65,14 @@ describe('the tracking table', () => {
     );
   });
 
-  it('gives out every key in turn, round and round, to be removed', () => {
+  it('offers keys for eviction in round-robin order', () => {
     const table = new TrackingTable(new MemoryMeter());
     for (const name of ['c', 'a', 'b']) table.add(bytes(name), 0, 1, 1);
     const turns = Array.from({ length: 4 }, () => table.next()!.toString());
     expect(turns).toEqual(['a', 'b', 'c', 'a']);
   });
 
-  it('takes no memory for keys that it has forgotten', () => {
+  it('uses no memory after it is cleared', () => {
     const table = new TrackingTable(new MemoryMeter());
     for (let i = 0; i < 1000; i++) {
       const name = bytes(`key:${i}`);

@@ -3,10 +3,10 @@ import { ManualClock } from '../../../../../src/server/clock.js';
 import { SessionCache } from '../../../../../src/server/network/tls/session-cache.js';
 
 const id = (n: number) => Buffer.from([n]);
-/** The beginning of a session of TLS 1.2. */
+/** The first bytes of a TLS 1.2 session. */
 const session = Buffer.from([0x30, 0x81, 0x90, 2, 1, 1, 2, 2, 3, 3, 4, 2]);
 
-test('a session is found until its time is over', () => {
+test('a TLS session is cached until it times out', () => {
   const clock = new ManualClock(1000);
   const cache = new SessionCache(clock, 10, 5000);
   cache.add(id(1), session);
@@ -16,7 +16,7 @@ test('a session is found until its time is over', () => {
   expect(cache.find(id(1))).toBeUndefined();
 });
 
-test('the oldest goes when there are too many, those whose time is over go first', () => {
+test('a full TLS session cache evicts the oldest session, and drops expired ones', () => {
   const clock = new ManualClock(1000);
   const cache = new SessionCache(clock, 3, 5000);
   for (let i = 0; i < 5; i++) cache.add(id(i), session);
@@ -27,7 +27,7 @@ test('the oldest goes when there are too many, those whose time is over go first
   expect(cache.size).toBe(1);
 });
 
-test('0 is no limit, and sessions of TLS 1.3 are passed by', () => {
+test('a cache size of 0 means no limit, and TLS 1.3 sessions are not cached', () => {
   const cache = new SessionCache(new ManualClock(1000), 0, 5000);
   for (let i = 0; i < 200; i++) cache.add(id(i), session);
   expect(cache.size).toBe(200);

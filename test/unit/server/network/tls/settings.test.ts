@@ -1,4 +1,7 @@
-/** Outgoing links, and what OpenSSL says. (Servers: test/library/tls.test.ts) */
+/**
+ * TLS options of outgoing links, and OpenSSL error messages. TLS listeners are tested in
+ * test/library/tls.test.ts.
+ */
 import { readFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer } from 'node:tls';
@@ -24,7 +27,7 @@ function configured(options: DirectiveOptions) {
   return config.values;
 }
 
-/** Connects to a server with this certificate. @returns the name it has seen, or the error */
+/** Connects to a server with this certificate. @returns the client CN that it saw, or the error */
 async function link(server: string, options: DirectiveOptions): Promise<string> {
   const read = (name: string) => readFileSync(files.path(name));
   const listener = createServer({
@@ -53,22 +56,22 @@ async function link(server: string, options: DirectiveOptions): Promise<string> 
   }
 }
 
-describe('options for outgoing links', () => {
+describe('TLS options for outgoing links', () => {
   const own = { 'tls-cert-file': 'server.crt', 'tls-key-file': 'server.key' };
 
-  test("show the server's certificate, or the one for clients", async () => {
+  test('present the server certificate, or tls-client-cert-file if it is set', async () => {
     const base = { ...own, 'tls-ca-cert-file': 'ca.crt' };
     expect(await link('second', base)).toBe('server');
     const client = { 'tls-client-cert-file': 'client.crt', 'tls-client-key-file': 'client.key' };
     expect(await link('second', { ...base, ...client })).toBe('client');
   });
 
-  test('trust the authorities that are configured and no others', async () => {
+  test('trust only the configured CAs', async () => {
     expect(await link('stranger', { ...own, 'tls-ca-cert-file': 'ca.crt' })).toMatch(/verify/);
     expect(await link('second', own)).toMatch(/verify|self.signed/);
   });
 
-  test('name a host, but no address, to the other side', () => {
+  test('send a host name as SNI, but not an IP address', () => {
     const values = configured({ ...own, 'tls-ca-cert-file': 'ca.crt' });
     expect(clientOptions(values, 'db.example').servername).toBe('db.example');
     expect(clientOptions(values, '::1').servername).toBeUndefined();
@@ -76,7 +79,7 @@ describe('options for outgoing links', () => {
   });
 });
 
-test("OpenSSL's words are found in Node's", () => {
+test('the OpenSSL error is extracted from a Node.js error message', () => {
   expect(
     openSslWords(
       '80DB9A:error:0A00010B:SSL routines:ssl3_get_record:wrong version number:../x.c:354:\n',
