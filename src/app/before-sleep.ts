@@ -21,7 +21,7 @@ import type { ExpireCycle } from '../keyspace/expire-cycle.js';
 import type { Replication } from '../replication/replication.js';
 import type { Blocking } from '../server/blocking/blocking.js';
 import type { Clients } from '../server/clients/clients.js';
-import { NOBODY, type Turn } from '../server/clients/turn.js';
+import { NONE_HELD, type Turn } from '../server/clients/turn.js';
 import type { AppendOnly } from '../server/persistence/aof/append-only.js';
 import type { Propagation } from '../server/propagation/propagation.js';
 import type { Scripting } from '../server/scripting/scripting.js';
@@ -52,7 +52,7 @@ export function beforeSleep(parts: BeforeSleepParts): () => void {
     // A suspended script may still change its keys again.
     if (!scripting.isSuspended) tracking.broadcast();
     propagation.propagatePending();
-    const heldFrom = appendOnly.isFed ? appendOnly.flush() : NOBODY;
+    const heldFrom = appendOnly.isFed ? appendOnly.flush() : NONE_HELD;
     if (replication.hasReplicas) replication.send(heldFrom);
     if (replication.waits.count > 0) replication.waits.answer();
     turn.send(heldFrom);

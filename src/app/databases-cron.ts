@@ -176,7 +176,7 @@ export class DatabasesCron {
       effort: () => config.values['active-expire-effort'],
       isActive: () => isActiveExpireOn() && !keyspace.expiryHeld,
       defer: (go) => clock.defer(go),
-      onGo: (micros) => {
+      onSlice: (micros) => {
         latency.add('expire-cycle', micros / 1000);
         propagation.propagatePending();
       },

@@ -68,7 +68,7 @@ export async function filesOfParent(): Promise<FilesRead> {
 }
 
 /** In the child: reports `ready`, or the reason for the failure, to the parent. */
-export function tellParent(message: string): void {
+export function notifyParent(message: string): void {
   if (process.send === undefined || !isDaemonChild()) return;
   process.send(message, () => {
     if (process.connected) process.disconnect();

@@ -36,7 +36,7 @@ import { collectAlone } from './collector.js';
 import { forgetFlushedCode, inlineMore } from './compiler.js';
 import { ConfigInput } from './config-input.js';
 import { endBySignal, Failures } from './crash.js';
-import { daemonize, filesOfParent, isDaemonChild, tellParent } from './daemon.js';
+import { daemonize, filesOfParent, isDaemonChild, notifyParent } from './daemon.js';
 import { checkDebugger, keepDebuggerClosed } from './debugger.js';
 import { enlargeHeap } from './heap-size.js';
 import { isLaunched, joinLauncher } from './launched.js';
@@ -187,7 +187,7 @@ async function serve(server: Server, request: RunRequest, parts: ProcessParts): 
   for (const warning of await checkDebugger()) log.warning(warning);
   if (isLaunched()) await joinLauncher(server);
   pidFile.write();
-  tellParent('ready');
+  notifyParent('ready');
   log.notice('Server initialized');
   failures.isServing = true;
   if (!request.isSentinel && !(await loadData(server, log, failures))) return;
@@ -337,19 +337,19 @@ function loadUsers(server: Server, { users }: FileExtras): void {
   } catch (error) {
     // It has been logged.
     if (!(error instanceof AclStartError)) throw error;
-    tellParent(`${error.message}\n`);
+    notifyParent(`${error.message}\n`);
     process.exit(1);
   }
 }
 
 function fail(log: ServerLog, message: string): never {
   log.warning(message);
-  tellParent(`${message}\n`);
+  notifyParent(`${message}\n`);
   process.exit(1);
 }
 
 function failWithoutLog(text: string): never {
   process.stderr.write(text);
-  tellParent(text);
+  notifyParent(text);
   process.exit(1);
 }

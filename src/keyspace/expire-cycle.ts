@@ -49,7 +49,7 @@ export interface ExpireCycleOptions {
   /** Schedules a callback to run after the event loop has served pending I/O. */
   defer: (callback: () => void) => void;
   /** Called with the duration of each time slice, in microseconds. */
-  onGo?: (micros: number) => void;
+  onSlice?: (micros: number) => void;
 }
 
 export class ExpireCycle {
@@ -140,7 +140,7 @@ export class ExpireCycle {
     this.lastSliceEnd = micros();
     const took = this.lastSliceEnd - start;
     this.microsUsed += took;
-    this.options.onGo?.(took);
+    this.options.onSlice?.(took);
     if (took > this.longestSliceMicros) this.longestSliceMicros = took;
     return took;
   }

@@ -43,7 +43,7 @@ export class Keyspace {
   observed = false;
   readonly observers = new Observers();
   /** Whether an observer wants the events `overwritten` and `type_changed`. */
-  tellsReplaced = false;
+  notifiesReplaced = false;
   fieldListener: FieldListener | undefined = undefined;
   /** Propagates removals that no command caused. */
   removals: RemovalListener | undefined = undefined;

@@ -21,7 +21,7 @@ import type { Pauses } from '../server/blocking/pauses.js';
 import type { Client } from '../server/clients/client.js';
 import type { Clients } from '../server/clients/clients.js';
 import type { TimeSlices } from '../server/clients/time-slices.js';
-import { NOBODY, type Turn } from '../server/clients/turn.js';
+import { NONE_HELD, type Turn } from '../server/clients/turn.js';
 import type { ServerClock } from '../server/clock.js';
 import type { CommandTable } from '../server/command-table/command-table.js';
 import type { Config } from '../server/config/config.js';
@@ -353,7 +353,7 @@ export class Replication implements ReplicationApi, ServerPart {
    *   `appendfsync always`, replicas must not get a write that a crash of this server could undo.
    */
   send(heldFrom: number): void {
-    if (heldFrom !== NOBODY && this.parts.config.values.appendfsync === 'always') return;
+    if (heldFrom !== NONE_HELD && this.parts.config.values.appendfsync === 'always') return;
     this.replicas.send();
     // Only a master has writers to throttle.
     if (!this.isReplica) this.pace.check();

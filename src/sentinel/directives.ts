@@ -5,7 +5,7 @@
  */
 import { upperAscii } from '../text/ascii-case.js';
 import { type Address, parseAddress } from './state/addresses.js';
-import { type Group, NOBODY } from './state/group.js';
+import { type Group, NO_LEADER } from './state/group.js';
 import type { SentinelState } from './state/sentinel-state.js';
 import {
   ALIASES,
@@ -96,7 +96,7 @@ function readOfGroup(
       group.configEpoch = readEpoch(view, first);
       return;
     case 'leader-epoch':
-      group.vote = { leader: NOBODY, epoch: readEpoch(view, first) };
+      group.vote = { leader: NO_LEADER, epoch: readEpoch(view, first) };
       return;
     case 'known-replica': {
       const address = readAddress(view, first, second);

@@ -24,7 +24,7 @@ import { setTimeout } from '../platform/timers.js';
 import { descriptorOf } from '../server/clients/transport.js';
 import { LogThrottle } from '../server/log-throttle.js';
 import { CommandError } from '../server/network/link.js';
-import { addressOf, tellAcceptErrors } from '../server/network/listeners.js';
+import { addressOf, logAcceptErrors } from '../server/network/listeners.js';
 import { ENDPOINTS } from './api.js';
 import { History } from './history.js';
 import {
@@ -158,7 +158,7 @@ export class WebServer {
         listener.once('error', reject);
         listener.listen({ host, ...options }, () => {
           listener.off('error', reject);
-          tellAcceptErrors(listener, log);
+          logAcceptErrors(listener, log);
           resolve();
         });
       });

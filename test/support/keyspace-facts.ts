@@ -20,8 +20,8 @@ export function keyspaceFacts(keyspace: Keyspace): string[] {
         fields.open(db, e);
         for (fields.rewind(); fields.next(); ) {
           const name = fields.field.subarray(fields.fieldOff, fields.fieldOff + fields.fieldLen);
-          if (fields.deadline !== 0)
-            more.push(`${Buffer.from(name).toString('latin1')}:${fields.deadline}`);
+          if (fields.expiresAt !== 0)
+            more.push(`${Buffer.from(name).toString('latin1')}:${fields.expiresAt}`);
         }
         more.sort();
       }

@@ -63,7 +63,7 @@ export interface InfoContext {
 export interface LoadProgress {
   readonly isActive: boolean;
   /** Whether clients are served from the old data meanwhile (async loading). */
-  readonly isBeside: boolean;
+  readonly isAsync: boolean;
   /** The start of the load, in Unix ms. */
   readonly startedMs: number;
   /** Its duration so far, in whole seconds. */

@@ -8,8 +8,8 @@ export const persistenceSection: InfoSection = {
   *lines({ appendOnly, config, isBackingUp, loading, rdbSaves, snapshots }): Generator<InfoLine> {
     const { file, rewriter } = appendOnly;
     const { copiedBytes, processed, total } = snapshots;
-    yield ['loading', loading.isActive && !loading.isBeside ? 1 : 0];
-    yield ['async_loading', loading.isBeside ? 1 : 0];
+    yield ['loading', loading.isActive && !loading.isAsync ? 1 : 0];
+    yield ['async_loading', loading.isAsync ? 1 : 0];
     // There is no fork and no copy-on-write. These report the entries that were encoded early
     // because a write was about to change them.
     yield ['current_cow_peak', copiedBytes];

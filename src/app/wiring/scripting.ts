@@ -50,7 +50,8 @@ export function makeScripting(
     }),
     stats: server.stats,
     defer: (go) => clock.defer(go),
-    onMonitored: (client, args) => server.monitors.tellOfScript(client, server.call.command, args),
+    onMonitored: (client, args) =>
+      server.monitors.feedFromScript(client, server.call.command, args),
     onDone: (client) => server.transactions.resume(client),
   });
 }

@@ -6,7 +6,7 @@
  * one up deletes it, and deletes the hash if it was the last field.
  */
 import { scratch } from '../../datastructs/memory/scratch.js';
-import { dropExpiredField, tellExpired } from '../../keyspace/hash/expire-fields.js';
+import { dropExpiredField, notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { HashFields } from '../../keyspace/hash/hash-fields.js';
 import { KindSet } from '../../keyspace/kinds.js';
 import type { Call } from '../../server/api/call.js';
@@ -63,12 +63,12 @@ export const Met = { None: 0, Live: 1, Dropped: 2 } as const;
 /** Looks up the field of argument `i`, deleting it if it has expired. @returns whether it exists */
 export function findLive(call: Call, i: number): boolean {
   const met = meet(call, i);
-  if (met === Met.Dropped) tellExpired(call.keyspace, FIELDS);
+  if (met === Met.Dropped) notifyExpired(call.keyspace, FIELDS);
   return met === Met.Live;
 }
 
 /**
- * Like `findLive`, for one of several fields. If any is dropped, call `tellExpired` afterwards.
+ * Like `findLive`, for one of several fields. If any is dropped, call `notifyExpired` afterwards.
  * @returns one of Met
  */
 export function meet(call: Call, i: number): number {

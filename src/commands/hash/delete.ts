@@ -40,13 +40,13 @@ export const hdel: CommandSpec = {
       noteField(call, i);
       removed++;
     }
-    if (removed > 0) tellRemoved(call, removed);
+    if (removed > 0) notifyRemoved(call, removed);
     reply.int(removed);
   },
 };
 
 /** Signals the removal of fields, and deletes the hash if it is now empty. */
-export function tellRemoved(call: Call, removed: number): void {
+export function notifyRemoved(call: Call, removed: number): void {
   call.changed(1, EventClass.Hash, 'hdel');
   call.dirty += removed - 1;
   if (FIELDS.count === 0) call.emptied(1, FIELDS.entry);

@@ -6,14 +6,14 @@
  * (HPEXPIREAT), and only for the fields that got it. A time in the past is propagated as HDEL.
  */
 import { EventClass } from '../../keyspace/events.js';
-import { tellExpired } from '../../keyspace/hash/expire-fields.js';
+import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { EXPIRE_CONDITION } from '../expire-condition.js';
 import { oneKey } from '../key-specs.js';
 import { FIELDS, find, KEY, Met, meet, noteField, openForWrite } from './access.js';
-import { FIELDS_ARG, MILLISECOND, parseDeadline, parseFieldList, SECOND } from './field-list.js';
+import { FIELDS_ARG, MILLISECOND, parseFieldExpiry, parseFieldList, SECOND } from './field-list.js';
 
 /** Declaration fields shared by the commands. */
 const FORM = {
@@ -108,8 +108,8 @@ export const hpersist: CommandSpec = {
 
 function persistField(call: Call, i: number): number {
   if (!find(call, i) || (FIELDS.isExpired(call.now) && !call.isReplayed)) return NO_FIELD;
-  if (FIELDS.deadline === 0) return NO_DEADLINE;
-  FIELDS.setDeadline(0);
+  if (FIELDS.expiresAt === 0) return NO_DEADLINE;
+  FIELDS.setFieldExpiry(0);
   noteField(call, i);
   return DONE;
 }
@@ -118,7 +118,7 @@ function persistField(call: Call, i: number): number {
 function expireFields(call: Call, unitMs: number, fromMs: number): void {
   const { args, reply } = call;
   const found = openForWrite(call);
-  const atMs = parseDeadline(call, 2, unitMs, fromMs);
+  const atMs = parseFieldExpiry(call, 2, unitMs, fromMs);
   const condition = CONDITIONS.find((word) => args.is(3, word));
   const first = parseFieldList(call, condition === undefined ? 3 : 4, NOT_ABOVE_ZERO);
   reply.array(args.count - first);
@@ -126,7 +126,7 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
     for (let i = first; i < args.count; i++) reply.int(NO_FIELD);
     return;
   }
-  FIELDS.allowDeadlines();
+  FIELDS.allowFieldTtls();
   const changed: number[] = [];
   let dropped = 0;
   for (let i = first; i < args.count; i++) {
@@ -136,25 +136,25 @@ function expireFields(call: Call, unitMs: number, fromMs: number): void {
     if (met === Met.Dropped) dropped++;
     reply.int(result);
   }
-  if (dropped > 0) tellDropped(call, changed);
+  if (dropped > 0) notifyDropped(call, changed);
   if (changed.length === 0) return;
   if (call.isPast(atMs)) {
     removedFields(call, changed);
   } else {
     FIELDS.commitChanges();
     changedFields(call, changed, 'hexpire');
-    propagateDeadlines(call, atMs, changed);
+    propagateFieldExpiries(call, atMs, changed);
   }
 }
 
 /** Sets the expiry time of the current field. @returns the reply for that field */
 function expireField(call: Call, atMs: number, condition: Condition | undefined): number {
-  if (condition !== undefined && !isMet(condition, FIELDS.deadline, atMs)) return UNMET;
+  if (condition !== undefined && !isMet(condition, FIELDS.expiresAt, atMs)) return UNMET;
   if (call.isPast(atMs)) {
     FIELDS.remove();
     return REMOVED;
   }
-  FIELDS.setDeadline(atMs);
+  FIELDS.setFieldExpiry(atMs);
   return DONE;
 }
 
@@ -170,9 +170,9 @@ function isMet(condition: Condition, current: number, atMs: number): boolean {
  * Signals that expired fields were deleted. Call it before signalling the changes to other fields.
  * If there are such changes, deleting an empty hash is left to the caller.
  */
-export function tellDropped(call: Call, changed: readonly number[]): void {
+export function notifyDropped(call: Call, changed: readonly number[]): void {
   const { args, db, keyspace } = call;
-  if (changed.length === 0) tellExpired(keyspace, FIELDS);
+  if (changed.length === 0) notifyExpired(keyspace, FIELDS);
   else {
     call.notify(1, EventClass.Hash, 'hexpired');
     if (keyspace.observed) keyspace.observers.keyChanged(db, args.view(1), 'server');
@@ -197,7 +197,7 @@ export function changedFields(call: Call, fields: readonly number[], event: stri
 }
 
 /** Propagates the expiry time of the given fields as HPEXPIREAT. */
-export function propagateDeadlines(call: Call, atMs: number, fields: readonly number[]): void {
+export function propagateFieldExpiries(call: Call, atMs: number, fields: readonly number[]): void {
   if (!call.propagating) return;
   const { args } = call;
   const names = fields.map((i) => args.view(i));

@@ -77,7 +77,7 @@ export function parseFieldList(call: Call, i: number, notPositive = NOT_POSITIVE
  * @returns Unix ms
  * @throws ReplyError
  */
-export function parseDeadline(call: Call, i: number, unitMs: number, fromMs: number): number {
+export function parseFieldExpiry(call: Call, i: number, unitMs: number, fromMs: number): number {
   const time = call.args.int(i);
   if (time < 0) throw NEGATIVE_TIME;
   if (time > Math.floor(MAX_DEADLINE / unitMs) || time * unitMs > MAX_DEADLINE - fromMs) {

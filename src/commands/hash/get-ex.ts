@@ -8,9 +8,15 @@ import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import { FIELDS, KEY, Met, meet, noteField, openForWrite, replyValue } from './access.js';
-import { tellRemoved } from './delete.js';
-import { changedFields, propagateDeadlines, removedFields, tellDropped } from './expire.js';
-import { FIELDS_ARG, parseDeadline, parseFieldList, TIME_ARGS, TIME_FORMS } from './field-list.js';
+import { notifyRemoved } from './delete.js';
+import { changedFields, notifyDropped, propagateFieldExpiries, removedFields } from './expire.js';
+import {
+  FIELDS_ARG,
+  parseFieldExpiry,
+  parseFieldList,
+  TIME_ARGS,
+  TIME_FORMS,
+} from './field-list.js';
 
 const KEEP = -1;
 /** The expiry time that removes a TTL. */
@@ -47,7 +53,7 @@ export const hgetex: CommandSpec = {
     const form = TIME_FORMS.find(({ word }) => args.is(2, word));
     let atMs = args.is(2, 'PERSIST') ? PERSIST : KEEP;
     if (form !== undefined) {
-      atMs = parseDeadline(call, 3, form.unitMs, form.relative ? call.now : 0);
+      atMs = parseFieldExpiry(call, 3, form.unitMs, form.relative ? call.now : 0);
     }
     const first = parseFieldList(call, form !== undefined ? 4 : atMs === PERSIST ? 3 : 2);
     if (!found) replyNone(call, first);
@@ -79,7 +85,7 @@ export const hgetdel: CommandSpec = {
     if (removed.length === 0) return;
     const { args } = call;
     for (const i of removed) noteField(call, i);
-    tellRemoved(call, removed.length);
+    notifyRemoved(call, removed.length);
     call.propagateRequest(['HDEL', args.view(1), ...removed.map((i) => args.view(i))]);
   },
 };
@@ -110,7 +116,7 @@ function replyAll(call: Call, first: number, change: () => boolean): number[] {
     if (met === Met.Dropped) dropped++;
     reply.nil();
   }
-  if (dropped > 0) tellDropped(call, changed);
+  if (dropped > 0) notifyDropped(call, changed);
   return changed;
 }
 
@@ -124,8 +130,8 @@ function removeField(): boolean {
 }
 
 function persistField(): boolean {
-  if (FIELDS.deadline === 0) return false;
-  FIELDS.setDeadline(PERSIST);
+  if (FIELDS.expiresAt === 0) return false;
+  FIELDS.setFieldExpiry(PERSIST);
   return true;
 }
 
@@ -145,13 +151,13 @@ function expireAll(call: Call, first: number, atMs: number): void {
     if (removed.length > 0) removedFields(call, removed);
     return;
   }
-  FIELDS.allowDeadlines();
+  FIELDS.allowFieldTtls();
   const changed = replyAll(call, first, () => {
-    FIELDS.setDeadline(atMs);
+    FIELDS.setFieldExpiry(atMs);
     return true;
   });
   if (changed.length === 0) return;
   FIELDS.commitChanges();
   changedFields(call, changed, 'hexpire');
-  propagateDeadlines(call, atMs, changed);
+  propagateFieldExpiries(call, atMs, changed);
 }

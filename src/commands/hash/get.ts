@@ -1,5 +1,5 @@
 /** HGET, HMGET, HEXISTS, HSTRLEN, HLEN: single fields, and how many there are. */
-import { tellExpired } from '../../keyspace/hash/expire-fields.js';
+import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
@@ -61,7 +61,7 @@ export const hmget: CommandSpec = {
       reply.nil();
       if (met === Met.Dropped) dropped++;
     }
-    if (dropped > 0) tellExpired(call.keyspace, FIELDS);
+    if (dropped > 0) notifyExpired(call.keyspace, FIELDS);
   },
 };
 

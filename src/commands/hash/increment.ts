@@ -27,7 +27,7 @@ import {
 } from '../../text/longdouble.js';
 import { oneKey } from '../key-specs.js';
 import { FIELD, FIELDS, findLive, KEY, keep, noteField, ONE_FIELD, openOrBegin } from './access.js';
-import { propagateDeadlines } from './expire.js';
+import { propagateFieldExpiries } from './expire.js';
 
 const VALUE_NOT_AN_INTEGER = new ReplyError('ERR hash value is not an integer');
 const VALUE_NOT_A_FLOAT = new ReplyError('ERR hash value is not a float');
@@ -122,7 +122,7 @@ function propagateResult(call: Call, text: Uint8Array): void {
   if (!call.propagating) return;
   const { args } = call;
   call.propagateAs('HSET', args.view(1), args.view(2), text);
-  if (FIELDS.deadline !== 0) propagateDeadlines(call, FIELDS.deadline, [2]);
+  if (FIELDS.expiresAt !== 0) propagateFieldExpiries(call, FIELDS.expiresAt, [2]);
 }
 
 /** @throws ReplyError if the bytes are not a number */

@@ -6,7 +6,7 @@
  * TTL. With a time in the past, the fields are set and deleted again, which is propagated as HDEL.
  */
 import { EventClass } from '../../keyspace/events.js';
-import { tellExpired } from '../../keyspace/hash/expire-fields.js';
+import { notifyExpired } from '../../keyspace/hash/expire-fields.js';
 import { wrongArity } from '../../resp/errors.js';
 import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
@@ -14,8 +14,8 @@ import type { CommandSpec } from '../../server/api/command.js';
 import { untilNul } from '../../text/c-string.js';
 import { oneKey } from '../key-specs.js';
 import { DATA, FIELDS, find, KEY, keep, Met, meet, notePairs, openOrBegin } from './access.js';
-import { propagateDeadlines, removedFields } from './expire.js';
-import { NUM_FIELDS, parseDeadline, TIME_ARGS, TIME_FORMS } from './field-list.js';
+import { propagateFieldExpiries, removedFields } from './expire.js';
+import { NUM_FIELDS, parseFieldExpiry, TIME_ARGS, TIME_FORMS } from './field-list.js';
 
 const BAD_COUNT = new ReplyError('ERR invalid number of fields');
 const NO_TIME = new ReplyError('ERR missing expire time');
@@ -119,7 +119,7 @@ function parseOption(call: Call, i: number, options: Options): number {
   if (form === undefined) return i;
   if (i + 1 === args.count) throw NO_TIME;
   options.hasTime = true;
-  options.atMs = parseDeadline(call, i + 1, form.unitMs, form.relative ? call.now : 0);
+  options.atMs = parseFieldExpiry(call, i + 1, form.unitMs, form.relative ? call.now : 0);
   // 0 means "no time given" here, so use another time in the past.
   if (options.atMs === 0) options.atMs = 1;
   return i + 1;
@@ -143,7 +143,7 @@ function isMet(call: Call, { condition, first }: Options): boolean {
     if (met === Met.Live) live++;
     else if (met === Met.Dropped) dropped++;
   }
-  if (dropped > 0) tellExpired(call.keyspace, FIELDS);
+  if (dropped > 0) notifyExpired(call.keyspace, FIELDS);
   if (condition === 'FNX') return live === 0;
   return condition !== 'FXX' || live === (args.count - first) / 2;
 }
@@ -153,11 +153,11 @@ function setAll(call: Call, { first, keepsTtl, atMs }: Options): void {
   const { buf } = args;
   FIELDS.expect((args.count - first) / 2);
   // A TTL that is about to be replaced need not be removed first.
-  const keepsDeadline = keepsTtl || atMs !== 0;
+  const leavesTtl = keepsTtl || atMs !== 0;
   for (let i = first; i < args.count; i += 2) {
     const f = args.off(i);
     const v = args.off(i + 1);
-    if (keepsDeadline) FIELDS.update(buf, f, args.len(i), buf, v, args.len(i + 1));
+    if (leavesTtl) FIELDS.update(buf, f, args.len(i), buf, v, args.len(i + 1));
     else FIELDS.set(buf, f, args.len(i), buf, v, args.len(i + 1));
   }
   keep(call);
@@ -168,13 +168,13 @@ function expireAll(call: Call, options: Options): void {
   const { first, atMs } = options;
   const expired = call.isPast(atMs);
   FIELDS.open(call.db, FIELDS.entry);
-  if (!expired) FIELDS.allowDeadlines();
+  if (!expired) FIELDS.allowFieldTtls();
   const removed: number[] = [];
   for (let i = first; i < args.count; i += 2) {
     if (expired) removed.push(i);
     if (!find(call, i)) continue; // a repeated field that is already deleted
     if (expired) FIELDS.remove();
-    else FIELDS.setDeadline(atMs);
+    else FIELDS.setFieldExpiry(atMs);
   }
   if (expired) {
     removedFields(call, removed);
@@ -195,12 +195,12 @@ function propagate(call: Call, { first, keepsTtl, atMs }: Options): void {
   if (keepsTtl) FIELDS.open(call.db, FIELDS.entry);
   for (let i = first; i < args.count; i += 2) {
     pairs.push(args.view(i), args.view(i + 1));
-    const deadline = keepsTtl && find(call, i) ? FIELDS.deadline : atMs;
-    if (deadline === 0) continue;
-    const fields = timed.get(deadline);
-    if (fields === undefined) timed.set(deadline, [i]);
+    const expiresAt = keepsTtl && find(call, i) ? FIELDS.expiresAt : atMs;
+    if (expiresAt === 0) continue;
+    const fields = timed.get(expiresAt);
+    if (fields === undefined) timed.set(expiresAt, [i]);
     else fields.push(i);
   }
   call.propagateRequest(['HSET', args.view(1), ...pairs]);
-  for (const [deadline, fields] of timed) propagateDeadlines(call, deadline, fields);
+  for (const [expiresAt, fields] of timed) propagateFieldExpiries(call, expiresAt, fields);
 }

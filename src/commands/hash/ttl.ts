@@ -67,7 +67,7 @@ function replyTimes(call: Call, unitMs: number, fromMs: number): void {
   reply.array(args.count - first);
   for (let i = first; i < args.count; i++) {
     if (!found || !find(call, i) || FIELDS.isExpired(call.now)) reply.int(NO_FIELD);
-    else if (FIELDS.deadline === 0) reply.int(NO_DEADLINE);
-    else reply.int(Math.ceil((FIELDS.deadline - fromMs) / unitMs));
+    else if (FIELDS.expiresAt === 0) reply.int(NO_DEADLINE);
+    else reply.int(Math.ceil((FIELDS.expiresAt - fromMs) / unitMs));
   }
 }

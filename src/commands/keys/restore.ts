@@ -106,7 +106,7 @@ function restoreKey(call: Call): void {
   const expiry = ttl === 0n || options.isAbsolute ? ttl : sum(ttl, BigInt(call.now));
   if (expiry !== 0n && call.isPast(expiry)) {
     VALUE.drop(db);
-    if (oldType !== undefined) tellDeleted(call);
+    if (oldType !== undefined) notifyDeleted(call);
     reply.ok();
     return;
   }
@@ -142,7 +142,7 @@ function removeOld(call: Call): string | undefined {
   return type;
 }
 
-function tellDeleted(call: Call): void {
+function notifyDeleted(call: Call): void {
   const lazy = call.server.config.values['lazyfree-lazy-server-del'];
   call.propagateAs(lazy ? 'UNLINK' : 'DEL', call.args.view(1));
   call.changed(1, EventClass.Generic, 'del');

@@ -11,7 +11,7 @@ export function moveEntry(call: Call, e: number, target: Database, i: number): v
   const { args } = call;
   const moved = call.db.moveTo(e, target, args.buf, args.off(i), args.len(i));
   if (target.isVolatile(moved)) call.noteExpiry(target, moved);
-  tellNew(call, target, i);
+  notifyNew(call, target, i);
 }
 
 /** Copies an entry's value and TTL to the key of argument `i` in `target`. */
@@ -19,7 +19,7 @@ export function copyEntry(call: Call, e: number, target: Database, i: number): v
   const { args } = call;
   const copied = call.db.copyTo(e, target, args.buf, args.off(i), args.len(i));
   if (target.isVolatile(copied)) call.noteExpiry(target, copied);
-  tellNew(call, target, i);
+  notifyNew(call, target, i);
 }
 
 /** The database whose number is argument `i`. @throws ReplyError */
@@ -29,7 +29,7 @@ export function databaseArgument(call: Call, i: number): Database {
   return db;
 }
 
-function tellNew(call: Call, db: Database, i: number): void {
+function notifyNew(call: Call, db: Database, i: number): void {
   const { keyspace } = call;
   if (keyspace.observed) keyspace.observers.keyEvent(db, EventClass.New, 'new', call.args.view(i));
 }

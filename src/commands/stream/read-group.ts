@@ -12,7 +12,7 @@
 import { scratch } from '../../datastructs/memory/scratch.js';
 import { RaxIterator } from '../../datastructs/rax/iterator.js';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/consumer-group.js';
-import { hasEntry, hasEntryBehind } from '../../keyspace/stream/edges.js';
+import { hasEntry, hasEntryAfter } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import { passEntry } from '../../keyspace/stream/lag.js';
 import { countDelivery, deliveries, deliveryTime } from '../../keyspace/stream/pending.js';
@@ -161,7 +161,7 @@ function prepare(
   readStream(call, key); // Redis looks a second time, and counts it
   const stream = streamAt(call, key);
   const group = groupOf(call, stream, options.groupAt)!;
-  const hasNews = behind === undefined && hasEntryBehind(stream, group.lastId);
+  const hasNews = behind === undefined && hasEntryAfter(stream, group.lastId);
   let consumer = consumerOf(call, group, options.groupAt + 1);
   if (consumer === undefined) {
     consumer = createConsumer(call, key, group, options.groupAt + 1);

@@ -3,7 +3,7 @@
  *
  * The reply maps streams to entries and omits streams that have nothing new.
  */
-import { hasEntryBehind, lastEntryId } from '../../keyspace/stream/edges.js';
+import { hasEntryAfter, lastEntryId } from '../../keyspace/stream/edges.js';
 import { EntryCursor } from '../../keyspace/stream/entry-cursor.js';
 import { StreamId } from '../../keyspace/stream/stream-id.js';
 import { ReplyError } from '../../resp/reply-error.js';
@@ -56,7 +56,7 @@ export const xread: CommandSpec = {
     const served: number[] = [];
     for (let k = 0; k < options.keys; k++) {
       const stream = readStream(call, options.keysAt + k);
-      if (stream !== undefined && hasEntryBehind(stream, ids[k]!)) served.push(k);
+      if (stream !== undefined && hasEntryAfter(stream, ids[k]!)) served.push(k);
     }
     if (served.length > 0 && (options.maxCount !== 0 || options.maxBytes !== 0)) {
       serveCapped(call, options, served, ids);

@@ -9,8 +9,8 @@ import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { oneKey } from '../key-specs.js';
 import {
-  deadline,
   expirationArgument,
+  expiresAt,
   GETEX_OPTIONS,
   optionBits,
   parseOptions,
@@ -60,7 +60,7 @@ export const getex: CommandSpec = {
     const e = call.readString(1);
     // As in Redis, the time is not validated if the key is missing.
     const timeAt = e !== 0 ? timeArgument(found) : 0;
-    const atMs = timeAt !== 0 ? deadline(call, timeAt, bits) : 0;
+    const atMs = timeAt !== 0 ? expiresAt(call, timeAt, bits) : 0;
     replyString(call, e);
     if (e === 0) return;
     if (atMs !== 0) {

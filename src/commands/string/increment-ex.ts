@@ -14,7 +14,7 @@ import type { CommandSpec } from '../../server/api/command.js';
 import type { LongDouble } from '../../text/longdouble.js';
 import { oneKey } from '../key-specs.js';
 import { type Arithmetic, FLOATS, INTEGERS } from './arithmetic.js';
-import { deadline, expirationArgument, GETEX_OPTIONS, optionAt, SetOption } from './options.js';
+import { expirationArgument, expiresAt, GETEX_OPTIONS, optionAt, SetOption } from './options.js';
 import { deleteKey, expireKey, propagateSet } from './store.js';
 
 const INFINITE_STEP = new ReplyError('ERR BYFLOAT increment cannot be Infinity');
@@ -106,7 +106,7 @@ function increment<T>(call: Call, numbers: Arithmetic<T>, step: T, options: Incr
   const upper = upperAt === 0 ? numbers.max : argument(numbers, args, upperAt, 'UBOUND');
   if (numbers.isLess(upper, lower)) throw CROSSED_BOUNDS;
   if (keepsTtl && timeAt === 0) throw ENX_ALONE;
-  const wantedMs = timeAt === 0 ? 0 : deadline(call, timeAt, lifetime);
+  const wantedMs = timeAt === 0 ? 0 : expiresAt(call, timeAt, lifetime);
   const e = call.writeString(1);
   const before = storedNumber(call, numbers, e);
 

@@ -13,8 +13,8 @@ import type { Call } from '../../server/api/call.js';
 import type { ArgSpec, CommandSpec } from '../../server/api/command.js';
 import { allKeys } from '../key-specs.js';
 import {
-  deadline,
   expirationArgument,
+  expiresAt,
   MSETEX_OPTIONS,
   optionBits,
   parseOptions,
@@ -137,7 +137,7 @@ export const msetex: CommandSpec = {
     if (end > args.count) throw TOO_FEW_PAIRS;
     const found = parseOptions(args, end, MSETEX_OPTIONS);
     const bits = optionBits(found);
-    const atMs = timeArgument(found) === 0 ? 0 : deadline(call, timeArgument(found), bits);
+    const atMs = timeArgument(found) === 0 ? 0 : expiresAt(call, timeArgument(found), bits);
     if (!allMeet(call, end, bits)) {
       reply.int(0);
       return;

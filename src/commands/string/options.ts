@@ -127,15 +127,15 @@ export function expirationArgument(token: 'KEEPTTL' | 'PERSIST'): ArgSpec {
  * @returns Unix ms; a bigint if a number would not be exact
  * @throws ReplyError if it is not a positive integer or overflows 64 bits
  */
-export function deadline(call: Call, i: number, bits: number): number | bigint {
+export function expiresAt(call: Call, i: number, bits: number): number | bigint {
   const time = call.args.int(i);
   if (time <= 0) throw invalidExpire(call.command.fullName);
-  if (time > EXACT_TIME) return exactDeadline(call, i, bits);
+  if (time > EXACT_TIME) return exactExpiry(call, i, bits);
   const ms = (bits & (Ex | ExAt)) !== 0 ? time * 1000 : time;
   return (bits & (Ex | Px)) !== 0 ? ms + call.now : ms;
 }
 
-function exactDeadline(call: Call, i: number, bits: number): bigint {
+function exactExpiry(call: Call, i: number, bits: number): bigint {
   let ms = call.args.int64(i);
   if ((bits & (Ex | ExAt)) !== 0) ms *= 1000n;
   if ((bits & (Ex | Px)) !== 0) ms += BigInt(call.now);

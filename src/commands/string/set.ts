@@ -18,7 +18,7 @@ import { COMPARISON_ARGS, isComparisonMet } from './compare.js';
 import {
   COMPARISONS,
   comparedArgument,
-  deadline,
+  expiresAt,
   optionBits,
   parseOptions,
   SET_OPTIONS,
@@ -186,7 +186,7 @@ function setWithOptions(call: Call): void {
   const found = parseOptions(args, 3, SET_OPTIONS);
   const bits = optionBits(found);
   const timeAt = timeArgument(found);
-  const atMs = timeAt !== 0 ? deadline(call, timeAt, bits) : 0;
+  const atMs = timeAt !== 0 ? expiresAt(call, timeAt, bits) : 0;
   if ((bits & COMPARISONS) !== 0) {
     setOnComparison(call, bits, atMs);
     return;
@@ -234,7 +234,7 @@ function setOnComparison(call: Call, bits: number, atMs: number | bigint): void 
 
 /** SETEX and PSETEX. @param unit SetOption.Ex or Px */
 function setForTime(call: Call, unit: number): void {
-  const atMs = deadline(call, 2, unit);
+  const atMs = expiresAt(call, 2, unit);
   storeUntil(call, call.overwrite(1), 3, atMs);
   propagateUntil(call, 3, atMs);
   call.reply.ok();

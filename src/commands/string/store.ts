@@ -30,7 +30,7 @@ export function storeArgument(
     return storeWithoutCopy(call, key, e, value, keepTtl);
   }
   if (e === 0) return call.addString(key, args.buf, args.offs[at]!, len);
-  if (call.keyspace.tellsReplaced) tellReplaced(call, key, e);
+  if (call.keyspace.notifiesReplaced) notifyReplaced(call, key, e);
   call.db.setString(e, args.buf, args.offs[at]!, len, keepTtl);
   return e;
 }
@@ -47,12 +47,12 @@ function storeWithoutCopy(
   const off = args.off(value);
   const large = new LargeString(args.buf.subarray(off, off + args.len(value)), args.len(value));
   if (e === 0) return call.addObject(key, Kind.StringLarge, large);
-  if (call.keyspace.tellsReplaced) tellReplaced(call, key, e);
+  if (call.keyspace.notifiesReplaced) notifyReplaced(call, key, e);
   call.db.setObject(e, Kind.StringLarge, large, keepTtl);
   return e;
 }
 
-function tellReplaced(call: Call, key: number, e: number): void {
+function notifyReplaced(call: Call, key: number, e: number): void {
   call.replaced(call.db, key, typeOf(call.db, e), 'string');
 }
 

@@ -17,7 +17,7 @@ const FIELDS_PER_BATCH = 64;
 /** Hashes taken from the expiry table per batch. */
 const HASHES_PER_BATCH = 64;
 
-/** Removes the current field, which has expired. The caller must then call `tellExpired`. */
+/** Removes the current field, which has expired. The caller must then call `notifyExpired`. */
 export function dropExpiredField(keyspace: Keyspace, fields: HashFields): void {
   keyspace.expiredFields++;
   if (fields.db.cut !== undefined) {
@@ -44,7 +44,7 @@ function notifyFieldExpired({ fieldListener, removals }: Keyspace, fields: HashF
  * Notifies observers that fields have expired, and removes the hash if it is empty. In that case
  * `fields` is left as an empty hash without a key.
  */
-export function tellExpired(keyspace: Keyspace, fields: HashFields): void {
+export function notifyExpired(keyspace: Keyspace, fields: HashFields): void {
   const { db, entry } = fields;
   const key = keyspace.observed ? db.keyName(entry) : undefined;
   if (key !== undefined) keyspace.observers.keyEvent(db, EventClass.Hash, 'hexpired', key);
@@ -60,7 +60,7 @@ export function tellExpired(keyspace: Keyspace, fields: HashFields): void {
 
 /** Removes all expired fields of a hash that a command has opened. */
 export function removeExpiredFields(keyspace: Keyspace, fields: HashFields, now: number): void {
-  if (!fields.hasDeadlines) return;
+  if (!fields.hasFieldTtls) return;
   let removed = 0;
   let more: boolean;
   do {
@@ -68,7 +68,7 @@ export function removeExpiredFields(keyspace: Keyspace, fields: HashFields, now:
     removed += count;
     more = count === EXPIRED.length;
   } while (more);
-  if (removed > 0) tellExpired(keyspace, fields);
+  if (removed > 0) notifyExpired(keyspace, fields);
 }
 
 /**
@@ -126,7 +126,7 @@ function collectHashes(db: Database, block: number, now: number): number {
 function expireSome(keyspace: Keyspace, db: Database, e: number, now: number): number {
   const fields = FIELDS.open(db, e);
   const removed = dropSome(keyspace, fields, now);
-  if (removed > 0) tellExpired(keyspace, fields);
+  if (removed > 0) notifyExpired(keyspace, fields);
   // No expired field is left, so schedule the hash for its next field expiry.
   if (removed < EXPIRED.length && fields.entry !== 0) fields.reschedule();
   return removed;

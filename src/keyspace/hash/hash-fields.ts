@@ -63,7 +63,7 @@ export class HashFields {
   valueOff = 0;
   valueLen = 0;
   /** The current field's expiry time in Unix ms; 0 if it has no TTL. */
-  deadline = DOUBLE_FIELD;
+  expiresAt = DOUBLE_FIELD;
 
   /** The hash table; undefined while the hash is a listpack. */
   table: HashTable | undefined = undefined;
@@ -89,7 +89,7 @@ export class HashFields {
   private readonly digits = new Uint8Array(TIME_DIGITS);
 
   constructor() {
-    this.deadline = 0;
+    this.expiresAt = 0;
   }
 
   /** Opens the hash stored in entry `e`. */
@@ -135,7 +135,7 @@ export class HashFields {
   }
 
   /** Whether the encoding supports field TTLs. */
-  get hasDeadlines(): boolean {
+  get hasFieldTtls(): boolean {
     return this.kind >= Kind.HashListpackEx;
   }
 
@@ -150,7 +150,7 @@ export class HashFields {
 
   /** Whether the current field has expired. */
   isExpired(now: number): boolean {
-    return this.deadline !== 0 && this.deadline < now;
+    return this.expiresAt !== 0 && this.expiresAt < now;
   }
 
   // ---- lookup and iteration
@@ -253,7 +253,7 @@ export class HashFields {
     hash = 0,
   ): boolean {
     if (this.update(field, fieldOff, fieldLen, value, off, len, hash)) return true;
-    if (this.deadline !== 0) this.setDeadline(0);
+    if (this.expiresAt !== 0) this.setFieldExpiry(0);
     return false;
   }
 
@@ -273,11 +273,11 @@ export class HashFields {
       this.at = table.find(field, fieldOff, fieldLen, hash);
       if (this.at !== 0) {
         if (table.setValue(this.at, value, off, len)) this.hasChanged = true;
-        this.deadline = this.kind === Kind.HashDictEx ? table.deadline(this.at) : 0;
+        this.expiresAt = this.kind === Kind.HashDictEx ? table.expiresAt(this.at) : 0;
         return false;
       }
       this.at = table.add(field, fieldOff, fieldLen, value, off, len);
-      this.deadline = 0;
+      this.expiresAt = 0;
       this.hasChanged = true;
       return true;
     }
@@ -298,7 +298,7 @@ export class HashFields {
       table.remove(this.at);
       this.hasChanged = true;
     }
-    if (this.deadline !== 0) this.deadlineGone();
+    if (this.expiresAt !== 0) this.fieldExpiryRemoved();
   }
 
   /** Updates the memory accounting and invalidates positions. Must be called after changes. */
@@ -314,7 +314,7 @@ export class HashFields {
   // ---- field TTLs: only for a hash that has a key
 
   /** Converts the hash to an encoding that supports field TTLs. */
-  allowDeadlines(): void {
+  allowFieldTtls(): void {
     if (this.kind >= Kind.HashListpackEx) return;
     const { db, entry } = this;
     if (this.kind === Kind.HashWide) this.becomeTable(0);
@@ -330,23 +330,23 @@ export class HashFields {
   }
 
   /**
-   * Sets the current field's expiry time (Unix ms; 0 clears the TTL). Requires `allowDeadlines`,
+   * Sets the current field's expiry time (Unix ms; 0 clears the TTL). Requires `allowFieldTtls`,
    * and invalidates the current field.
    */
-  setDeadline(atMs: number): void {
+  setFieldExpiry(atMs: number): void {
     const { db, entry, table } = this;
     if (table === undefined) this.moveTriplet(atMs);
-    else if (atMs === 0) table.clearDeadline(this.at);
-    else table.setDeadline(this.at, atMs);
+    else if (atMs === 0) table.clearFieldExpiry(this.at);
+    else table.setFieldExpiry(this.at, atMs);
     this.hasChanged = true;
-    if (atMs === 0 || table === undefined) this.deadlineGone();
+    if (atMs === 0 || table === undefined) this.fieldExpiryRemoved();
     else if (atMs < db.fieldExpiry(entry)) db.setFieldExpiry(entry, atMs);
   }
 
   /** Records the earliest field expiry time in the database's `fieldExpires`. */
   reschedule(): void {
     const { db, entry, table } = this;
-    db.setFieldExpiry(entry, table === undefined ? this.firstTime() : table.earliestDeadline());
+    db.setFieldExpiry(entry, table === undefined ? this.firstTime() : table.earliestExpiry());
   }
 
   /**
@@ -377,11 +377,11 @@ export class HashFields {
       const v = pack.next(p);
       pack.replace(v, value, off, len);
       this.at = p;
-      this.deadline = isTimed ? pack.integer(pack.next(v)) : 0;
+      this.expiresAt = isTimed ? pack.integer(pack.next(v)) : 0;
       return false;
     }
     this.at = pack.byteLength - 1;
-    this.deadline = 0;
+    this.expiresAt = 0;
     pack.appendPair(field, fieldOff, fieldLen, value, off, len);
     if (isTimed) pack.appendInteger(0);
     return true;
@@ -406,9 +406,9 @@ export class HashFields {
     let last = v;
     if (this.stride === TRIPLET) {
       last = pack.next(v);
-      this.deadline = pack.integer(last);
+      this.expiresAt = pack.integer(last);
     } else {
-      this.deadline = 0;
+      this.expiresAt = 0;
     }
     this.upcoming = pack.next(last);
   }
@@ -419,7 +419,7 @@ export class HashFields {
     this.value = dict.buf;
     this.valueOff = dict.valOff;
     this.valueLen = dict.valLen;
-    this.deadline = this.kind === Kind.HashDictEx ? table.deadline(this.at) : 0;
+    this.expiresAt = this.kind === Kind.HashDictEx ? table.expiresAt(this.at) : 0;
   }
 
   /**
@@ -464,14 +464,14 @@ export class HashFields {
       const { field, fieldOff, fieldLen, value, valueOff, valueLen } = this;
       table.find(field, fieldOff, fieldLen, 0);
       const f = table.add(field, fieldOff, fieldLen, value, valueOff, valueLen);
-      if (this.deadline !== 0) table.setDeadline(f, this.deadline);
+      if (this.expiresAt !== 0) table.setFieldExpiry(f, this.expiresAt);
     }
-    const hadDeadlines = this.kind === Kind.HashListpackEx;
-    this.kind = hadDeadlines ? Kind.HashDictEx : Kind.HashDict;
+    const hadFieldTtls = this.kind === Kind.HashListpackEx;
+    this.kind = hadFieldTtls ? Kind.HashDictEx : Kind.HashDict;
     this.table = table;
     if (entry === 0) return;
     db.setObject(entry, this.kind, table, true);
-    if (hadDeadlines) this.reschedule();
+    if (hadFieldTtls) this.reschedule();
   }
 
   /** Re-encodes this listpack as the value bytes of a HashListpackEx. */
@@ -531,10 +531,10 @@ export class HashFields {
   }
 
   /** Reschedules the hash after a TTL was cleared or the listpack's first triplet changed. */
-  private deadlineGone(): void {
+  private fieldExpiryRemoved(): void {
     const { table } = this;
     // A table's bound may stay too early; the expire cycle corrects it on its next visit.
-    if (table === undefined || !table.hasDeadlines) this.reschedule();
+    if (table === undefined || !table.hasFieldTtls) this.reschedule();
   }
 }
 

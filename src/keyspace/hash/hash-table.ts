@@ -36,7 +36,7 @@ export class HashTable implements FieldOwner, TableOwner {
   /** The hash code of the field last passed to `find`. */
   private hash = 0;
   ownArena: Arena | undefined = undefined;
-  private deadlines: ExpiryTable | undefined = undefined;
+  private expiries: ExpiryTable | undefined = undefined;
 
   /** @param dict an empty dict, or a copy whose `meta` has the same meaning */
   private constructor(
@@ -56,8 +56,8 @@ export class HashTable implements FieldOwner, TableOwner {
 
   get memoryBytes(): number {
     const blocks = this.ownArena === undefined ? 0 : this.ownArena.usedBytes;
-    const deadlines = this.deadlines === undefined ? 0 : DEADLINES_BYTES + this.deadlines.bytes;
-    return OBJECT_BYTES + this.dict.tableBytes + blocks + deadlines;
+    const expiries = this.expiries === undefined ? 0 : DEADLINES_BYTES + this.expiries.bytes;
+    return OBJECT_BYTES + this.dict.tableBytes + blocks + expiries;
   }
 
   tablesChanged(): void {
@@ -106,7 +106,7 @@ export class HashTable implements FieldOwner, TableOwner {
   }
 
   remove(f: number): void {
-    this.clearDeadline(f);
+    this.clearFieldExpiry(f);
     this.dict.remove(f);
     this.dict.shrinkIfSparse();
   }
@@ -114,46 +114,46 @@ export class HashTable implements FieldOwner, TableOwner {
   // ---- field TTLs
 
   /** A field's expiry time in Unix ms; 0 if it has no TTL. */
-  deadline(f: number): number {
+  expiresAt(f: number): number {
     const slot = this.dict.meta(f) - 1;
-    return slot < 0 ? 0 : this.deadlines!.get(slot);
+    return slot < 0 ? 0 : this.expiries!.get(slot);
   }
 
-  setDeadline(f: number, atMs: number): void {
+  setFieldExpiry(f: number, atMs: number): void {
     const slot = this.dict.meta(f) - 1;
-    this.deadlines ??= this.newDeadlines();
-    if (slot >= 0) this.deadlines.set(slot, atMs);
-    else this.dict.setMeta(f, this.deadlines.add(f, atMs) + 1);
+    this.expiries ??= this.newExpiries();
+    if (slot >= 0) this.expiries.set(slot, atMs);
+    else this.dict.setMeta(f, this.expiries.add(f, atMs) + 1);
   }
 
-  clearDeadline(f: number): void {
+  clearFieldExpiry(f: number): void {
     const slot = this.dict.meta(f) - 1;
     if (slot < 0) return;
-    const moved = this.deadlines!.remove(slot);
+    const moved = this.expiries!.remove(slot);
     if (moved !== 0) this.dict.setMeta(moved, slot + 1);
     this.dict.setMeta(f, 0);
   }
 
   /** Whether any field has a TTL. */
-  get hasDeadlines(): boolean {
-    return this.deadlines !== undefined && this.deadlines.size > 0;
+  get hasFieldTtls(): boolean {
+    return this.expiries !== undefined && this.expiries.size > 0;
   }
 
   /** A lower bound on the fields' expiry times; Infinity if no field has a TTL. */
-  earliestDeadline(): number {
-    return this.deadlines === undefined ? Number.POSITIVE_INFINITY : this.deadlines.earliest();
+  earliestExpiry(): number {
+    return this.expiries === undefined ? Number.POSITIVE_INFINITY : this.expiries.earliest();
   }
 
   /** The number of expired fields. */
   countExpired(now: number): number {
-    const { deadlines } = this;
-    if (deadlines === undefined) return 0;
+    const { expiries } = this;
+    if (expiries === undefined) return 0;
     let count = 0;
-    let block = deadlines.expiredBlockBelow(deadlines.blocks, now);
-    for (; block >= 0; block = deadlines.expiredBlockBelow(block, now)) {
-      const end = Math.min((block + 1) * BLOCK_SLOTS, deadlines.size);
+    let block = expiries.expiredBlockBelow(expiries.blocks, now);
+    for (; block >= 0; block = expiries.expiredBlockBelow(block, now)) {
+      const end = Math.min((block + 1) * BLOCK_SLOTS, expiries.size);
       for (let slot = block * BLOCK_SLOTS; slot < end; slot++) {
-        if (deadlines.get(slot) < now) count++;
+        if (expiries.get(slot) < now) count++;
       }
     }
     return count;
@@ -164,22 +164,22 @@ export class HashTable implements FieldOwner, TableOwner {
    * @returns how many; less than `expired.length` means that there are no more
    */
   collectExpired(now: number, expired: Int32Array): number {
-    const { deadlines } = this;
-    if (deadlines === undefined) return 0;
+    const { expiries } = this;
+    if (expiries === undefined) return 0;
     let count = 0;
-    let block = deadlines.expiredBlockBelow(deadlines.blocks, now);
-    for (; block >= 0; block = deadlines.expiredBlockBelow(block, now)) {
+    let block = expiries.expiredBlockBelow(expiries.blocks, now);
+    for (; block >= 0; block = expiries.expiredBlockBelow(block, now)) {
       let earliest = Number.POSITIVE_INFINITY;
-      const end = Math.min((block + 1) * BLOCK_SLOTS, deadlines.size);
+      const end = Math.min((block + 1) * BLOCK_SLOTS, expiries.size);
       for (let slot = block * BLOCK_SLOTS; slot < end; slot++) {
-        const at = deadlines.get(slot);
+        const at = expiries.get(slot);
         if (at < now) {
           if (count === expired.length) return count;
-          expired[count++] = deadlines.entryOf(slot);
+          expired[count++] = expiries.entryOf(slot);
         }
         if (at < earliest) earliest = at;
       }
-      deadlines.setBound(block, earliest);
+      expiries.setBound(block, earliest);
     }
     return count;
   }
@@ -193,27 +193,27 @@ export class HashTable implements FieldOwner, TableOwner {
 
   /** Rebuilds the dict, without holes, in the database's arena. @returns the old memory */
   moveBack(arena: Arena): readonly BigArray[] {
-    const { dict: from, deadlines, ownArena } = this;
+    const { dict: from, expiries, ownArena } = this;
     const dict = new Dict(arena);
     dict.expand(from.size);
     dict.owner = this;
     this.dict = dict;
     this.ownArena = undefined;
-    this.deadlines = undefined;
+    this.expiries = undefined;
     const move = (f: number) => {
       from.locate(f);
       const { buf, keyOff, keyLen, valOff, valLen } = from;
       this.hash = from.hashOf(f);
       const moved = this.add(buf, keyOff, keyLen, buf, valOff, valLen);
       const slot = from.meta(f) - 1;
-      if (slot >= 0) this.setDeadline(moved, deadlines!.get(slot));
+      if (slot >= 0) this.setFieldExpiry(moved, expiries!.get(slot));
     };
     // Scan by bucket: there may be a thousand unused entry numbers for each used one.
     let cursor = 0;
     do cursor = from.scan(cursor, move);
     while (cursor !== 0);
     const memory: BigArray[] = [...from.takeMemory(), ...ownArena!.takeMemory()];
-    if (deadlines !== undefined) memory.push(...deadlines.clear());
+    if (expiries !== undefined) memory.push(...expiries.clear());
     return memory;
   }
 
@@ -221,12 +221,12 @@ export class HashTable implements FieldOwner, TableOwner {
     const own = this.ownArena === undefined ? undefined : arena.sibling();
     const copy = new HashTable(this.dict.copy(own ?? arena), this.hasher);
     copy.ownArena = own;
-    const { deadlines } = this;
-    if (deadlines === undefined) return copy;
+    const { expiries } = this;
+    if (expiries === undefined) return copy;
     // In the same order, so that every slot keeps its number.
-    copy.deadlines = copy.newDeadlines();
-    for (let slot = 0; slot < deadlines.size; slot++) {
-      copy.deadlines.add(deadlines.entryOf(slot), deadlines.get(slot));
+    copy.expiries = copy.newExpiries();
+    for (let slot = 0; slot < expiries.size; slot++) {
+      copy.expiries.add(expiries.entryOf(slot), expiries.get(slot));
     }
     return copy;
   }
@@ -242,12 +242,12 @@ export class HashTable implements FieldOwner, TableOwner {
   dispose(): readonly BigArray[] {
     if (this.ownArena === undefined) this.dict.freeBlocks();
     const tables: BigArray[] = this.dict.takeMemory();
-    if (this.deadlines !== undefined) tables.push(...this.deadlines.clear());
+    if (this.expiries !== undefined) tables.push(...this.expiries.clear());
     if (this.ownArena !== undefined) tables.push(...this.ownArena.takeMemory());
     return tables;
   }
 
-  private newDeadlines(): ExpiryTable {
+  private newExpiries(): ExpiryTable {
     return new ExpiryTable((array) => this.dict.arena.discard(array));
   }
 

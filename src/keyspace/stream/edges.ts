@@ -30,7 +30,7 @@ export function updateFirstId(stream: Stream): void {
 }
 
 /** Whether the stream has an entry with an ID greater than `id`. */
-export function hasEntryBehind(stream: Stream, id: StreamId): boolean {
+export function hasEntryAfter(stream: Stream, id: StreamId): boolean {
   if (stream.length === 0 || stream.lastId.compare(id) <= 0) return false;
   return stream.lastIdIsThere || lastEntryId(stream, lastEntry).compare(id) > 0;
 }

@@ -161,10 +161,10 @@ export function hashSets(target: CommandTarget, hash: HashFields): void {
     writer.bulk(hash.field, hash.fieldOff, hash.fieldLen);
     writer.bulk(hash.value, hash.valueOff, hash.valueLen);
   }
-  if (!hash.hasDeadlines) return;
+  if (!hash.hasFieldTtls) return;
   for (hash.rewind(); hash.next(); ) {
-    if (hash.deadline === 0) continue;
-    fieldDeadline(target, hash.deadline, hash.field, hash.fieldOff, hash.fieldLen);
+    if (hash.expiresAt === 0) continue;
+    fieldExpiryCommand(target, hash.expiresAt, hash.field, hash.fieldOff, hash.fieldLen);
   }
 }
 
@@ -181,18 +181,18 @@ export function* hashTableSets(target: CommandTarget, table: HashTable): Work {
     writer.bulk(dict.buf, dict.valOff, dict.valLen);
     if (writer.out.length >= limit.at) yield;
   }
-  if (!table.hasDeadlines) return;
+  if (!table.hasFieldTtls) return;
   for (let e = 1; e < top; e++) {
     if (!dict.isUsed(e)) continue;
-    const deadline = table.deadline(e);
-    if (deadline === 0) continue;
+    const expiresAt = table.expiresAt(e);
+    if (expiresAt === 0) continue;
     dict.locate(e);
-    fieldDeadline(target, deadline, dict.buf, dict.keyOff, dict.keyLen);
+    fieldExpiryCommand(target, expiresAt, dict.buf, dict.keyOff, dict.keyLen);
     if (writer.out.length >= limit.at) yield;
   }
 }
 
-function fieldDeadline(
+function fieldExpiryCommand(
   target: CommandTarget,
   atMs: number,
   field: Uint8Array,

@@ -220,7 +220,7 @@ export class EntryEncoder {
         if (db.fieldExpiry(e) !== Number.POSITIVE_INFINITY) return RdbType.HashListpackEx;
         return hasListpacks ? RdbType.HashListpack : RdbType.Hash;
       case Kind.HashDictEx:
-        return (db.objectOf(e) as HashTable).hasDeadlines ? RdbType.HashMetadata : RdbType.Hash;
+        return (db.objectOf(e) as HashTable).hasFieldTtls ? RdbType.HashMetadata : RdbType.Hash;
       case Kind.HashDict:
       case Kind.HashWide:
         return RdbType.Hash;

@@ -279,7 +279,7 @@ function timedTable(
     const f = table.add(field, 0, fieldLen, lp.buf, lp.off, lp.len);
     p = lp.next(p);
     const time = lp.integer(p);
-    if (time !== 0) table.setDeadline(f, time);
+    if (time !== 0) table.setFieldExpiry(f, time);
   }
   return table;
 }

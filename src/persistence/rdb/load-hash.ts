@@ -85,12 +85,12 @@ export class TimedHashLoader implements ValueLoader {
     const table = this.table!;
     for (; this.left > 0; this.left--) {
       input.mark();
-      const deadline = this.context.isValkey ? this.readValkeyField(input) : this.readField(input);
+      const expiresAt = this.context.isValkey ? this.readValkeyField(input) : this.readField(input);
       if (table.find(first.buf, first.off, first.len, 0) !== 0) {
         throw input.fault('Duplicate hash fields detected');
       }
       const f = table.add(first.buf, first.off, first.len, second.buf, second.off, second.len);
-      if (deadline !== 0) table.setDeadline(f, deadline);
+      if (expiresAt !== 0) table.setFieldExpiry(f, expiresAt);
     }
   }
 
@@ -102,7 +102,7 @@ export class TimedHashLoader implements ValueLoader {
       return;
     }
     value.setObject(Kind.HashDictEx, table);
-    if (table.hasDeadlines) value.fieldExpiryMs = table.earliestDeadline();
+    if (table.hasFieldTtls) value.fieldExpiryMs = table.earliestExpiry();
   }
 
   drop(): void {
@@ -114,13 +114,13 @@ export class TimedHashLoader implements ValueLoader {
    */
   private readField(input: RdbInput): number {
     const told = input.count();
-    const deadline = told === 0 ? 0 : told + this.base;
-    if (!(deadline >= 0 && deadline <= FIELD_DEADLINE_MAX)) {
-      throw input.fault(`invalid expireAt time: ${deadline}`);
+    const expiresAt = told === 0 ? 0 : told + this.base;
+    if (!(expiresAt >= 0 && expiresAt <= FIELD_DEADLINE_MAX)) {
+      throw input.fault(`invalid expireAt time: ${expiresAt}`);
     }
     input.string(this.context.first);
     input.string(this.context.second);
-    return deadline;
+    return expiresAt;
   }
 
   /** Valkey allows expiry times beyond the year 10,000. They are clamped to FIELD_DEADLINE_MAX. */

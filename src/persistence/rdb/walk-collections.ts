@@ -75,15 +75,15 @@ export function* writeHash(
   const { dict } = table;
   const isTimed = type === RdbType.HashMetadata;
   // Expiry times are stored relative to the earliest one, plus 1. 0 means no TTL.
-  const earliest = isTimed ? table.earliestDeadline() : 0;
+  const earliest = isTimed ? table.earliestExpiry() : 0;
   if (isTimed) out.int64(earliest);
   out.count(dict.size);
   const top = dict.entryTop;
   for (let e = 1; e < top; e++) {
     if (!dict.isUsed(e)) continue;
     if (isTimed) {
-      const deadline = table.deadline(e);
-      out.count(deadline === 0 ? 0 : deadline - earliest + 1);
+      const expiresAt = table.expiresAt(e);
+      out.count(expiresAt === 0 ? 0 : expiresAt - earliest + 1);
     }
     dict.locate(e);
     out.string(dict.buf, dict.keyOff, dict.keyLen);

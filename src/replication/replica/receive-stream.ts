@@ -13,7 +13,7 @@ export interface StreamedSnapshotOptions {
   /** Snapshot size, or 0 if unknown. */
   readonly totalBytes: number;
   /** Whether clients are served from the old data set meanwhile. */
-  readonly isBeside: boolean;
+  readonly isAsync: boolean;
   /** Backpressure: called with false when the buffer is full, and with true when it has drained. */
   onRoom(hasRoom: boolean): void;
 }
@@ -23,7 +23,7 @@ const WAITING_MAX = 1024 * 1024;
 
 export class StreamedSnapshot implements LoadSource {
   readonly totalBytes: number;
-  readonly isBeside: boolean;
+  readonly isAsync: boolean;
   onBytes: () => void = () => {};
   readonly intake: RdbIntake;
   private readonly chunks: Buffer[] = [];
@@ -36,7 +36,7 @@ export class StreamedSnapshot implements LoadSource {
     private readonly options: StreamedSnapshotOptions,
   ) {
     this.totalBytes = options.totalBytes;
-    this.isBeside = options.isBeside;
+    this.isAsync = options.isAsync;
     this.intake = new RdbIntake(parts, {
       totalBytes: options.totalBytes || undefined,
       keepsExpired: true,

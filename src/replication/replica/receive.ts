@@ -181,7 +181,7 @@ export class FullSync {
       way,
       {
         totalBytes,
-        isBeside: way === 'beside' && this.hasSameHistory,
+        isAsync: way === 'beside' && this.hasSameHistory,
         onRoom: (hasRoom) => {
           if (!this.isLoading) this.host.setReading(hasRoom);
         },

@@ -8,7 +8,7 @@ import { ReplyError } from '../../resp/reply-error.js';
 import type { Call } from '../../server/api/call.js';
 import type { CommandSpec } from '../../server/api/command.js';
 import { instanceFields } from '../instance-fields.js';
-import { type Instance, NOBODY } from '../state/group.js';
+import { type Instance, NO_LEADER } from '../state/group.js';
 import { isSentinelId, parseCount } from '../state/settings.js';
 import type { Opinion } from '../state/votes.js';
 import { ADDRESS, COMMON, groupOf, MASTER_NAME, sentinelOf, wordsFrom } from './subcommand.js';
@@ -99,7 +99,7 @@ const isMasterDown: CommandSpec = {
     const address = { host: args.text(2), port: args.int(3) };
     const wanted = { epoch: args.int(4), leader: args.text(5) };
     const isRequest = isSentinelId(wanted.leader) && parseCount(args.text(4)) !== undefined;
-    if (wanted.leader !== NOBODY && !isRequest) throw BAD_REQUEST;
+    if (wanted.leader !== NO_LEADER && !isRequest) throw BAD_REQUEST;
     const opinion = new Promise<Opinion>((done) => votes.answer(address, wanted, done));
     answerWith(call, opinion, (reply, { epoch, isSdown, leader }) => {
       reply.array(3);

@@ -21,7 +21,7 @@
  * Source: "SDOWN and ODOWN failure state" and "Configuration epochs" in the Redis Sentinel
  * documentation.
  */
-import { type Failover, type Group, NOBODY, type Peer, type Vote } from './group.js';
+import { type Failover, type Group, NO_LEADER, type Peer, type Vote } from './group.js';
 import type { Links } from './links.js';
 import type { Answer } from './outside.js';
 import { isSentinelId, parseCount } from './settings.js';
@@ -135,7 +135,11 @@ export class Election {
     const { failover, master } = peer.group;
     const wantsVote = failover?.state === 'wait_start' && failover.cause !== 'forced';
     const epoch = wantsVote ? failover.epoch : view.currentEpoch;
-    const question = [...view.words(master.address), String(epoch), wantsVote ? view.myId : NOBODY];
+    const question = [
+      ...view.words(master.address),
+      String(epoch),
+      wantsVote ? view.myId : NO_LEADER,
+    ];
     peer.askedMs = view.nowMs;
     links.send(peer, ['SENTINEL', 'is-master-down-by-addr', ...question], (answer) => {
       if (master.isDropped || peer.isDropped || !Array.isArray(answer)) return;

@@ -122,7 +122,7 @@ export interface Vote {
   readonly epoch: number;
 }
 
-export const NOBODY = '*';
+export const NO_LEADER = '*';
 
 export class Peer extends Instance {
   readonly kind = 'sentinel';
@@ -160,7 +160,7 @@ export class Group {
   /** The epoch of the failover that promoted `currentMaster`. */
   configEpoch = 0;
   /** This Sentinel's last vote. It is neither counted nor sent until it is also `savedVote`. */
-  vote: Vote = { leader: NOBODY, epoch: 0 };
+  vote: Vote = { leader: NO_LEADER, epoch: 0 };
   savedVote: Vote = this.vote;
   /** Since when the master has been ODOWN; 0 if it is not. */
   odownSinceMs = 0;

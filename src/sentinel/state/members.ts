@@ -3,7 +3,7 @@
  * master.
  */
 import type { Address } from './addresses.js';
-import { DataServer, Group, type Instance, InstanceLink, NOBODY, Peer } from './group.js';
+import { DataServer, Group, type Instance, InstanceLink, NO_LEADER, Peer } from './group.js';
 import type { Links } from './links.js';
 import { DEFAULT_OPTIONS } from './settings.js';
 import type { SentinelView } from './view.js';
@@ -25,7 +25,7 @@ export class Members {
     const group = new Group(name, address, options, nowMs);
     // This Sentinel may have monitored the master before, and voted in any epoch up to the current
     // one.
-    group.vote = { leader: NOBODY, epoch: currentEpoch };
+    group.vote = { leader: NO_LEADER, epoch: currentEpoch };
     groups.set(name, group);
     return group;
   }

@@ -8,7 +8,7 @@
  * of that master, or if it cannot save the vote.
  */
 import type { Address } from './addresses.js';
-import { type Group, NOBODY, type Vote } from './group.js';
+import { type Group, NO_LEADER, type Vote } from './group.js';
 import type { SentinelView } from './view.js';
 
 /** The reply to SENTINEL IS-MASTER-DOWN-BY-ADDR. */
@@ -18,13 +18,13 @@ export interface Opinion extends Vote {
 
 /** Jitter, so that the voters do not all start a failover at once if their leader fails. */
 const SPREAD_MS = 1000;
-const NO_VOTE: Vote = { leader: NOBODY, epoch: 0 };
+const NO_VOTE: Vote = { leader: NO_LEADER, epoch: 0 };
 
 export class Votes {
   constructor(private readonly view: SentinelView) {}
 
   /**
-   * Handles IS-MASTER-DOWN-BY-ADDR. @param wanted the requested vote; its leader is NOBODY for a
+   * Handles IS-MASTER-DOWN-BY-ADDR. @param wanted the requested vote; its leader is NO_LEADER for a
    * plain SDOWN query
    */
   answer(master: Address, wanted: Vote, reply: (opinion: Opinion) => void): void {
@@ -33,7 +33,7 @@ export class Votes {
       view.addresses.areSame(each.master.address, master),
     );
     const isSdown = group?.master.isSdown === true && !view.tilt.isOn;
-    if (group === undefined || wanted.leader === NOBODY) {
+    if (group === undefined || wanted.leader === NO_LEADER) {
       reply({ isSdown, ...NO_VOTE });
       return;
     }

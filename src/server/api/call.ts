@@ -192,7 +192,7 @@ export class Call {
       len,
       kind,
     );
-    if (this.keyspace.observed) this.tellNew(i);
+    if (this.keyspace.observed) this.notifyNew(i);
     return e;
   }
 
@@ -207,7 +207,7 @@ export class Call {
     const key = args.buf;
     const hash = args.hashes[at]!;
     const e = db.addRaw(key, args.offs[at]!, args.lens[at]!, hash, kind, value, off, len);
-    if (this.keyspace.observed) this.tellNew(i);
+    if (this.keyspace.observed) this.notifyNew(i);
     return e;
   }
 
@@ -217,7 +217,7 @@ export class Call {
     const at = args.base + i;
     const hash = args.hashes[at]!;
     const e = db.addObjectKey(args.buf, args.offs[at]!, args.lens[at]!, hash, kind, object);
-    if (this.keyspace.observed) this.tellNew(i);
+    if (this.keyspace.observed) this.notifyNew(i);
     return e;
   }
 
@@ -297,8 +297,8 @@ export class Call {
    * @param before its previous type; undefined if it did not exist
    */
   replaced(db: Database, i: number, before: string | undefined, after: string): void {
-    const { observers, tellsReplaced } = this.keyspace;
-    if (!tellsReplaced || before === undefined) return;
+    const { observers, notifiesReplaced } = this.keyspace;
+    if (!notifiesReplaced || before === undefined) return;
     const key = this.args.view(i);
     observers.keyEvent(db, EventClass.Overwritten, 'overwritten', key);
     if (before !== after) observers.keyEvent(db, EventClass.TypeChanged, 'type_changed', key);
@@ -403,7 +403,7 @@ export class Call {
     return !this.keyspace.expiryHeld || (this.command.bits & CommandBit.Write) !== 0;
   }
 
-  private tellNew(i: number): void {
+  private notifyNew(i: number): void {
     this.keyspace.observers.keyEvent(this.db, EventClass.New, 'new', this.args.view(i));
   }
 }

@@ -40,7 +40,7 @@ const LONE_TURNS = 64;
 const UNCHECKED_TURNS = 16;
 
 /** The `heldFrom` value that holds back no client's replies. */
-export const NOBODY = Number.POSITIVE_INFINITY;
+export const NONE_HELD = Number.POSITIVE_INFINITY;
 
 export class Turn {
   /**
@@ -68,7 +68,7 @@ export class Turn {
   /** Called when the turn's reads are done, before its end. */
   afterReads: () => void = () => {};
   /** The end-of-turn steps, including `send`. Set to the function from app/before-sleep.ts. */
-  beforeSleep: () => void = () => this.send(NOBODY);
+  beforeSleep: () => void = () => this.send(NONE_HELD);
   /** Optional listener, called for each flushed client. */
   onSent: ((client: Client) => void) | undefined = undefined;
   /** The number of clients whose replies the last `send` held back. */
@@ -158,7 +158,7 @@ export class Turn {
     for (let i = 0; i < dueCount; i++) {
       const client = due[i]!;
       due[i] = undefined;
-      if (heldFrom !== NOBODY && client.lastWrite > heldFrom) {
+      if (heldFrom !== NONE_HELD && client.lastWrite > heldFrom) {
         this.holdOutput(client);
         kept++;
         continue;

@@ -42,7 +42,7 @@ export const ServerGate = {
   /** There are fewer good replicas than `min-replicas-to-write`. */
   FewReplicas: 1 << 10,
   /** Async loading: the old dataset is served while its replacement loads. */
-  LoadingBeside: 1 << 11,
+  AsyncLoading: 1 << 11,
   /** The server is a replica with stale data or none yet; most commands may be rejected. */
   Stale: 1 << 12,
   /** A test records requests, or makes them fail or hang (`CommandProcessor.interceptor`). */
@@ -246,7 +246,7 @@ export function passGate(
   if ((gate & ServerGate.Loading) !== 0) {
     if (!checkLoaded(client, command, reply)) return 'rejected';
   }
-  if ((gate & ServerGate.LoadingBeside) !== 0) {
+  if ((gate & ServerGate.AsyncLoading) !== 0) {
     if (!checkAsyncLoading(client, command, reply)) return 'rejected';
   }
   if (isScripting && !checkNotBusy(parts, command, reply)) return 'rejected';

@@ -201,14 +201,14 @@ function listen(server: Server, log: Log, options: object): Promise<void> {
     server.once('error', reject);
     server.listen({ ...options, backlog: LONGEST_BACKLOG }, () => {
       server.off('error', reject);
-      tellAcceptErrors(server, log);
+      logAcceptErrors(server, log);
       resolve();
     });
   });
 }
 
 /** Logs a listening server's errors, which would otherwise be uncaught. */
-export function tellAcceptErrors(server: Server, log: Log): void {
+export function logAcceptErrors(server: Server, log: Log): void {
   const throttle = new LogThrottle();
   server.on('error', (error) => {
     const text = `Accepting client connection: accept: ${systemErrorText(error)}`;

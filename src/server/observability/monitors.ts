@@ -64,7 +64,7 @@ export class Monitors implements MonitorsApi {
   }
 
   /** Reports a command that is about to run a script. */
-  tellOfScript(client: ClientApi, command: Command, args: Args): void {
+  feedFromScript(client: ClientApi, command: Command, args: Args): void {
     this.send(client, origin(client), command, args);
   }
 

@@ -233,8 +233,8 @@ export class Persistence implements PersistenceApi {
    * being loaded.
    */
   get isWhole(): boolean {
-    const { isActive, isBeside } = this.dataLoading;
-    return !this.isScripting && (!isActive || isBeside);
+    const { isActive, isAsync } = this.dataLoading;
+    return !this.isScripting && (!isActive || isAsync);
   }
 
   /** Stops all background work at shutdown. `finish` flushes the AOF afterwards. */
@@ -302,8 +302,8 @@ export class Persistence implements PersistenceApi {
     return new Loading({
       clock,
       config,
-      onActive: (isActive, isBeside) => {
-        gate.set(isBeside ? ServerGate.LoadingBeside : ServerGate.Loading, isActive);
+      onActive: (isActive, isAsync) => {
+        gate.set(isAsync ? ServerGate.AsyncLoading : ServerGate.Loading, isActive);
         if (!isActive) {
           pauses.lift('loading');
           return;

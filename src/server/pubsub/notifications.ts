@@ -85,7 +85,7 @@ export class Notifications implements KeyspaceObserver, FieldListener {
     const byField = this.fieldForms !== '' && (this.classes & EventClass.Hash) !== 0;
     const isWanted = this.classes !== 0 && (this.byKey || this.byEvent || byField);
     this.keyspace.fieldListener = byField ? this : undefined;
-    this.keyspace.tellsReplaced = isWanted && /[oc]/.test(letters);
+    this.keyspace.notifiesReplaced = isWanted && /[oc]/.test(letters);
     if (isWanted) this.keyspace.addObserver(this);
     else this.keyspace.removeObserver(this);
   }

@@ -12,7 +12,7 @@ const NOW = 1_700_000_000_000;
 
 interface Expected {
   value: string;
-  deadline: number;
+  expiresAt: number;
 }
 
 function bytes(text: string): Buffer {
@@ -59,7 +59,7 @@ class Model {
     return hash;
   }
 
-  set(key: string, field: string, value: string, keepsDeadline = false): void {
+  set(key: string, field: string, value: string, keepsTtl = false): void {
     const db = this.db(key);
     const { fields, first } = this;
     if (this.entry(key) === 0 && first !== '' && field !== 'first') this.set(key, 'first', first);
@@ -68,15 +68,15 @@ class Model {
     else fields.open(db, e);
     const f = bytes(field);
     const v = bytes(value);
-    const isNew = keepsDeadline
+    const isNew = keepsTtl
       ? fields.update(f, 0, f.length, v, 0, v.length)
       : fields.set(f, 0, f.length, v, 0, v.length);
     if (e === 0) this.keep(key);
     else fields.commitChanges();
     const hash = this.hash(key);
     expect(isNew).toBe(!hash.has(field));
-    const deadline = keepsDeadline ? (hash.get(field)?.deadline ?? 0) : 0;
-    hash.set(field, { value, deadline });
+    const expiresAt = keepsTtl ? (hash.get(field)?.expiresAt ?? 0) : 0;
+    hash.set(field, { value, expiresAt });
   }
 
   remove(key: string, field: string): void {
@@ -90,15 +90,15 @@ class Model {
     else fields.commitChanges();
   }
 
-  setDeadline(key: string, field: string, deadline: number): void {
+  setFieldExpiry(key: string, field: string, expiresAt: number): void {
     if (this.entry(key) === 0) return;
     const { fields } = this;
     this.open(key);
-    fields.allowDeadlines();
+    fields.allowFieldTtls();
     if (!this.find(field)) return;
-    fields.setDeadline(deadline);
+    fields.setFieldExpiry(expiresAt);
     fields.commitChanges();
-    this.hash(key).get(field)!.deadline = deadline;
+    this.hash(key).get(field)!.expiresAt = expiresAt;
   }
 
   copy(key: string, to: string): void {
@@ -131,14 +131,14 @@ class Model {
       const fields = this.open(key);
       expect(this.walked()).toEqual(new Map(hash));
       expect(fields.count).toBe(hash.size);
-      const deadlines = [...hash.values()].map(({ deadline }) => deadline).filter((at) => at > 0);
+      const deadlines = [...hash.values()].map(({ expiresAt }) => expiresAt).filter((at) => at > 0);
       expect(fields.countExpired(NOW)).toBe(deadlines.filter((at) => at < NOW).length);
       for (const [field, { value }] of hash) {
         expect(this.find(field)).toBe(true);
         expect(textOf(fields.value, fields.valueOff, fields.valueLen)).toBe(value);
       }
       expect(this.find('no such field')).toBe(false);
-      if (fields.hasDeadlines) {
+      if (fields.hasFieldTtls) {
         const earliest = Math.min(...deadlines, Number.POSITIVE_INFINITY);
         expect(this.db(key).fieldExpiry(this.entry(key))).toBeLessThanOrEqual(earliest);
       }
@@ -159,9 +159,9 @@ class Model {
     const { fields } = this;
     const found = new Map<string, Expected>();
     for (fields.rewind(); fields.next(); ) {
-      const { value, valueOff, valueLen, deadline } = fields;
+      const { value, valueOff, valueLen, expiresAt } = fields;
       const name = textOf(fields.field, fields.fieldOff, fields.fieldLen);
-      found.set(name, { value: textOf(value, valueOff, valueLen), deadline });
+      found.set(name, { value: textOf(value, valueOff, valueLen), expiresAt });
     }
     return found;
   }
@@ -171,7 +171,7 @@ class Model {
     let count = 0;
     for (const [key, hash] of this.expected) {
       if (this.db(key) !== db) continue;
-      if ([...hash.values()].some(({ deadline }) => deadline > 0)) count++;
+      if ([...hash.values()].some(({ expiresAt }) => expiresAt > 0)) count++;
     }
     return count;
   }
@@ -203,7 +203,7 @@ const value = fc.oneof(
   fc.integer().map(String),
   fc.constantFrom('x'.repeat(20), 'y'.repeat(200)),
 );
-const deadline = fc.oneof(
+const expiresAt = fc.oneof(
   fc.constant(0),
   fc.integer({ min: -5, max: 5 }).map((delta) => NOW + delta),
   fc.constant(2 ** 46 - 1),
@@ -229,8 +229,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 6,
-    arbitrary: fc.tuple(key, field, deadline).map(([k, f, at]) => (m: Model) => {
-      m.setDeadline(k, f, at);
+    arbitrary: fc.tuple(key, field, expiresAt).map(([k, f, at]) => (m: Model) => {
+      m.setFieldExpiry(k, f, at);
     }),
   },
   {
@@ -276,9 +276,9 @@ describe('a hash', () => {
     const encoding = (k: string) => encodingName(model.db(k).kind(model.entry(k)));
     model.set('a', 'f', '1');
     expect(encoding('a')).toBe('listpack');
-    model.setDeadline('a', 'f', NOW + 5);
+    model.setFieldExpiry('a', 'f', NOW + 5);
     expect(encoding('a')).toBe('listpackex');
-    model.setDeadline('a', 'f', 0);
+    model.setFieldExpiry('a', 'f', 0);
     expect(encoding('a')).toBe('listpackex');
     model.set('a', 'g', 'longer than ten bytes');
     expect(encoding('a')).toBe('hashtable');
@@ -295,7 +295,7 @@ describe('a hash', () => {
     const model = new Model(16, 64);
     for (let i = 0; i < 20_000; i++) model.set('a', `f${i}`, `v${i}`);
     for (let i = 0; i < 20_000; i++) if (i % 1000 !== 0) model.remove('a', `f${i}`);
-    for (let i = 0; i < 5; i++) model.setDeadline('a', `f${i * 1000}`, NOW + i);
+    for (let i = 0; i < 5; i++) model.setFieldExpiry('a', `f${i * 1000}`, NOW + i);
     const { dict } = model.open('a').table!;
     expect(dict.entryTop).toBeLessThan(OWN_ARENA_MEMBERS);
     model.check();
@@ -305,7 +305,7 @@ describe('a hash', () => {
   it('of many fields has an arena of its own, also as a copy or in another database', () => {
     const model = new Model(16, 64);
     for (let i = 0; i < OWN_ARENA_MEMBERS + 10; i++) model.set('a', `f${i}`, `v${i}`);
-    for (let i = 0; i < 3000; i++) model.setDeadline('a', `f${i}`, NOW - 1500 + i);
+    for (let i = 0; i < 3000; i++) model.setFieldExpiry('a', `f${i}`, NOW - 1500 + i);
     expect(model.db('a').arena.usedBytes).toBeLessThan(100);
     model.copy('a', 'b');
     model.move('a', 'A');
@@ -340,15 +340,15 @@ describe('fields that are due', () => {
     for (let k = 0; k < 200; k++) {
       for (let f = 0; f < 5; f++) {
         model.set(`key${k}`, `f${f}`, 'v');
-        model.setDeadline(`key${k}`, `f${f}`, f < k % 6 ? NOW - k : f === 4 ? 0 : NOW + k);
+        model.setFieldExpiry(`key${k}`, `f${f}`, f < k % 6 ? NOW - k : f === 4 ? 0 : NOW + k);
       }
     }
     const { keyspace } = model;
     const db = keyspace.databases[0]!;
     expect(expireFieldsIn(keyspace, db, NOW, () => 0, 1)).toBe(true);
     for (const hash of model.expected.values()) {
-      for (const [field, { deadline }] of hash) {
-        if (deadline !== 0 && deadline < NOW) hash.delete(field);
+      for (const [field, { expiresAt }] of hash) {
+        if (expiresAt !== 0 && expiresAt < NOW) hash.delete(field);
       }
     }
     model.check();
@@ -360,7 +360,7 @@ describe('fields that are due', () => {
     const model = new Model(0, 64);
     for (let f = 0; f < 5000; f++) {
       model.set('a', `f${f}`, 'v');
-      model.setDeadline('a', `f${f}`, NOW - 1 - (f % 7));
+      model.setFieldExpiry('a', `f${f}`, NOW - 1 - (f % 7));
     }
     const { keyspace } = model;
     const db = keyspace.databases[0]!;
@@ -390,7 +390,7 @@ describe('a hash that Redis would keep as a table', () => {
   it('becomes one with its first deadline', () => {
     const model = new Model(512, 64);
     model.set('a', 'f', big);
-    model.setDeadline('a', 'f', NOW + 1);
+    model.setFieldExpiry('a', 'f', NOW + 1);
     expect(model.db('a').kind(model.entry('a'))).toBe(Kind.HashDictEx);
     model.check();
     model.clear();

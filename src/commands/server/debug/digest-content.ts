@@ -74,7 +74,7 @@ function addHash(digest: Digest, db: Database, e: number): void {
     const field = new Digest();
     field.mix(hash.field.subarray(hash.fieldOff, hash.fieldOff + hash.fieldLen));
     field.mix(hash.value.subarray(hash.valueOff, hash.valueOff + hash.valueLen));
-    if (hash.deadline !== 0) field.add(FIELD_EXPIRES);
+    if (hash.expiresAt !== 0) field.add(FIELD_EXPIRES);
     digest.add(field);
   }
 }

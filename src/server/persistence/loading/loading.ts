@@ -43,7 +43,7 @@ export interface LoadSource {
   /** Memory use of the server that saved the data (AUX field `used-mem`), or 0 if unknown. */
   readonly usedMemory: number;
   /** Whether it loads into spare databases while clients are served from the old ones. */
-  readonly isBeside?: boolean;
+  readonly isAsync?: boolean;
   /** For a source that is fed from a socket: whether it has no bytes at the moment. */
   readonly isWaiting?: boolean;
   /** Set by the loader; the source calls it when more bytes arrive. */
@@ -63,9 +63,9 @@ export interface LoadingParts {
   readonly config: Config;
   /**
    * Called when a load starts or ends, to refuse or allow commands.
-   * @param isBeside whether the old data is served meanwhile
+   * @param isAsync whether the old data is served meanwhile
    */
-  onActive(isActive: boolean, isBeside: boolean): void;
+  onActive(isActive: boolean, isAsync: boolean): void;
   /** Called between slices, to send pending replies. */
   sendPending(): void;
   /** Called periodically, to update memory statistics. */
@@ -165,8 +165,8 @@ export class Loading {
   // ---- for INFO
 
   /** Whether clients are served from the old data meanwhile. */
-  get isBeside(): boolean {
-    return this.source?.isBeside ?? false;
+  get isAsync(): boolean {
+    return this.source?.isAsync ?? false;
   }
 
   get seconds(): number {
@@ -206,17 +206,17 @@ export class Loading {
     this.beganMs = clock.monotonicNow();
     this.owed = 0;
     this.isActive = true;
-    this.parts.onActive(true, this.isBeside);
+    this.parts.onActive(true, this.isAsync);
   }
 
   private end(source: LoadSource): void {
-    const { isBeside } = this;
+    const { isAsync } = this;
     this.counts = { loaded: source.keysLoaded, expired: source.keysExpired };
     this.source = undefined;
     source.close();
     this.isActive = false;
     this.parts.sample();
-    this.parts.onActive(false, isBeside);
+    this.parts.onActive(false, isAsync);
     this.onProgress?.(1);
   }
 

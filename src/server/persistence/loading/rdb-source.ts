@@ -86,7 +86,7 @@ export class RdbIntake {
       countsUses: isLfuPolicy(values['maxmemory-policy']),
       onAux: (name, value) => this.handleAux(name, value),
       onEmpty: (key) => this.skipped(key),
-      onExpired: options.history && ((db, key) => this.tellExpired(db, key)),
+      onExpired: options.history && ((db, key) => this.notifyExpired(db, key)),
       onLeftOut: (what) =>
         parts.log.warning(`Left out of the data, for respd can't use it: ${what}`),
       onUnread: (key, type, version) => this.unread(key, `'${type}' (version ${version})`),
@@ -135,7 +135,7 @@ export class RdbIntake {
   }
 
   /** AUX fields precede the keys, so the replication position is already known here. */
-  private tellExpired(db: number, key: Buffer): void {
+  private notifyExpired(db: number, key: Buffer): void {
     this.reportPosition();
     this.options.history?.lacks(db, key);
   }
