@@ -38,7 +38,7 @@ async function namesIn(client: RespClient, ...request: string[]): Promise<string
   return [...shown.matchAll(/"([^"]+)"/g)].map(([, name]) => name!.toLowerCase());
 }
 
-describe.each(['REDIS_8_SERVER', 'VALKEY_SERVER'])('ACL beside %s', (variable) => {
+describe.each(['REDIS_8_SERVER', 'VALKEY_SERVER'])('ACL compared with %s', (variable) => {
   const program = process.env[variable];
 
   it.skipIf(!program && !process.env.CI)('is at least as strict', async () => {

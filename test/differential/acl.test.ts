@@ -1,13 +1,13 @@
 /**
- * Access control beside a real redis-server: the same seeded users on both, and both must say the
- * same of them and allow them the same.
+ * Compares ACLs with redis-server. Both get the same seeded users, and must describe them
+ * identically and grant them the same permissions.
  *
- *     random rules -> ACL SETUSER on both: the same answer
- *                  -> ACL LIST, GETUSER: the same user      (how 7.0 shows commands differs: 7.2 alone)
- *                  -> ACL DRYRUN of every command: the same answer
- *                  -> some commands sent as that user: refused on both or on neither
+ *     random rules -> ACL SETUSER: the same reply
+ *                  -> ACL LIST, GETUSER: the same user   (command rules only from 7.2 on)
+ *                  -> ACL DRYRUN of every command: the same reply
+ *                  -> commands sent as that user: denied by both or by neither
  *
- * DIFF_SEED chooses other users; REDIS_SERVER names another redis-server.
+ * DIFF_SEED selects other users; REDIS_SERVER names another redis-server.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
@@ -27,7 +27,7 @@ import { Values } from './values.js';
 
 const SEED = Number(process.env.DIFF_SEED || 20_180_614);
 const USERS = 60;
-/** Of the groups whose commands do nothing but to data. */
+/** Command groups that only affect data. */
 const DATA_GROUPS = new Set(
   'bitmap geo hash hyperloglog list set sorted-set stream string'.split(' '),
 );
@@ -52,7 +52,7 @@ const COMMON_WORDS = [
   `!${'0f'.repeat(32)}`,
 ];
 
-describeWithRedis('users of respd and of a real redis-server', () => {
+describeWithRedis('ACL users of respd and redis-server', () => {
   const version = redisVersion() ?? '';
   const isNew = isSince(version, '7.2');
   let respd: RespdServer;
@@ -61,7 +61,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
   let theirs: RespClient;
   /** Commands that both have. */
   let forms: Form[];
-  /** Words for rules on commands and categories. */
+  /** Command and category names for rules. */
   let commandWords: string[];
 
   beforeAll(async () => {
@@ -105,7 +105,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
     }
   });
 
-  it(`answers alike to rules, shows users alike and allows them the same (seed ${SEED})`, async () => {
+  it(`gives the same ACL SETUSER, GETUSER and DRYRUN replies (seed ${SEED})`, async () => {
     const random = new Random(SEED);
     const groups = [...DATA_GROUPS] as ConstructorParameters<typeof Values>[1];
     const generator = new RequestGenerator(random, new Values(random, groups, 5, 20), version);
@@ -115,7 +115,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
       for (let round = 0; round < 4; round++) {
         const rules = randomRules(random, commandWords);
         const [mine, other] = await both('ACL', 'SETUSER', name, ...rules);
-        // 7.0 names the last selector that was begun, not the first.
+        // Redis 7.0 reports the last unclosed selector, not the first.
         const told = (reply: Reply) =>
           isNew ? showReply(reply) : showReply(reply).replace(/(selector starting at ').*/, '$1');
         expect(told(mine), rules.join(' | ')).toBe(told(other));
@@ -179,7 +179,7 @@ describeWithRedis('users of respd and of a real redis-server', () => {
   }, 30_000);
 });
 
-/** Of a form of the command that 7.0 doesn't know. */
+/** The error for a form of a command that 7.0 lacks. */
 const ARITY = /wrong number of arguments/;
 
 /** They are in `@blocking` since Redis 8. */
@@ -200,7 +200,7 @@ function randomRules(random: Random, commandWords: readonly string[]): string[] 
   return rules;
 }
 
-/** A rule that is right, if it is not too late for it. */
+/** A well-formed rule. An earlier rule can still make it invalid. */
 function workingRule(random: Random, commandWords: readonly string[]): string {
   if (random.chance(0.75)) {
     const word = random.pick(commandWords);
@@ -220,14 +220,14 @@ function textsOf(reply: Reply): string[] {
   );
 }
 
-/** A user as GETUSER shows it, but for what 7.0 shows otherwise. */
+/** A GETUSER reply, without the parts that 7.0 formats differently. */
 function shown(reply: Reply, isNew: boolean): string {
   const text = showReply(reply);
   if (isNew) return text;
   return text.replaceAll(/[+-]@all[^"]*/g, 'commands').replace(/ ?"sanitize-payload"/, '');
 }
 
-/** DRYRUN's answer; 7.0 begins its sentences otherwise, and shows no NUL bytes. */
+/** A normalized DRYRUN reply: 7.0 words its start differently and omits NUL bytes. */
 function verdict(reply: Reply): string {
   const text = showReply(reply).replace(/(This user|User \S+) has no/, 'no');
   return text.replace(/\\u0000.*'/, "'");

@@ -1,4 +1,4 @@
-/** Ways of comparing what collections answer where it cannot be equal to the byte. */
+/** Comparators for collection replies that cannot match byte for byte. */
 
 import { type Reply, showReply } from '../support/resp-client.js';
 import { UNUSED_STREAM_FACTS } from '../support/stream-facts.js';
@@ -8,12 +8,15 @@ import { type Agreement, elementsOf, sameBytes } from './exchange.js';
 export const samePairs: Agreement = ({ ours, theirs }) =>
   ours.reply.kind === theirs.reply.kind && pairs(ours.reply) === pairs(theirs.reply);
 
-/** As many elements: which ones is up to chance. */
+/** The same number of elements, for commands that pick at random. */
 export const sameSize: Agreement = ({ ours, theirs }) =>
   ours.reply.kind === theirs.reply.kind &&
   elementsOf(ours.reply).length === elementsOf(theirs.reply).length;
 
-/** SSCAN, HSCAN, ZSCAN: where one call has found all on both sides, the same in any order. */
+/**
+ * SSCAN, HSCAN, ZSCAN: the same elements in any order, if one call completed the scan on both
+ * servers.
+ */
 export const sameWholeScan: Agreement = ({ ours, theirs, request, form }) => {
   const [our, their] = [scanned(ours.reply), scanned(theirs.reply)];
   if (our === undefined || their === undefined) return false;
@@ -24,26 +27,26 @@ export const sameWholeScan: Agreement = ({ ours, theirs, request, form }) => {
     : pairsOf(our.items) === pairsOf(their.items);
 };
 
-/** XPENDING: all but how long entries have been idle. */
+/** XPENDING: the same except for idle times. */
 export const samePending: Agreement = (exchange) => {
   const [ours, theirs] = [exchange.ours.reply, exchange.theirs.reply].map(withoutIdleTimes);
   return sameBytes(exchange) || ours === theirs;
 };
 
-/** Numbers that two clocks or two trees give. */
+/** Fields that depend on a server's clock or radix tree. */
 const OWN_FACTS = new Set([
   ...['radix-tree-keys', 'radix-tree-nodes', 'idle', 'inactive', 'seen-time', 'active-time'],
   ...['pel', 'pending'],
 ]);
 
-/** XINFO STREAM and CONSUMERS: the same facts by name, but for those of clocks and trees. */
+/** XINFO STREAM and CONSUMERS: the same fields, except those in OWN_FACTS. */
 export const sameStreamFacts: Agreement = ({ ours, theirs }) =>
   withoutOwnFacts(ours.reply) === withoutOwnFacts(theirs.reply) &&
   Object.keys(UNUSED_STREAM_FACTS).every(
     (name) => theirs.raw.includes(name) || !ours.raw.includes(name),
   );
 
-/** XINFO GROUPS and STREAM: the same but for how far groups have come. */
+/** XINFO GROUPS and STREAM: the same except for entries-read and lag. */
 export const sameButProgress: Agreement = ({ ours, theirs }) => {
   const [our, their] = [ours, theirs].map(({ reply }) =>
     withoutOwnFacts(reply).replace(/\b(entries-read|lag)=[^;]*/g, ''),
@@ -51,7 +54,7 @@ export const sameButProgress: Agreement = ({ ours, theirs }) => {
   return our === their;
 };
 
-/** Equal but for the texts of doubles, which mean the same. */
+/** Equal except for the formatting of doubles. */
 export const sameButDoubles: Agreement = ({ ours, theirs }) =>
   areSameButDoubles(ours.reply, theirs.reply);
 

@@ -1,9 +1,8 @@
 /**
- * The rules for lists, hashes, sets, sorted sets, streams and geo: what has no order, what chance
- * decides, and what arguments are made of. See rules.ts for what a rule is.
- *
- * Members of tables come in each server's own order; those of listpacks and intsets in Redis's, but
- * which of them a set is differs by version. So members are compared in any order.
+ * The rules for lists, hashes, sets, sorted sets, streams and GEO: which replies are unordered or
+ * random, and which argument values are used. rules.ts defines `Rule`.
+ * Hash tables return members in a server-specific order. Listpacks and intsets use Redis's order,
+ * but a set's encoding depends on the version, so members are compared in any order.
  */
 import {
   samePairs,
@@ -18,9 +17,9 @@ import type { Rule } from './rules.js';
 
 const NO_ORDER = 'tables have no order';
 const CHANCE = 'chance decides';
-/** A count that takes all there is. */
+/** A count that covers all elements. */
 const ALL = '1000000';
-/** How long a command may wait for a key, in seconds. */
+/** Timeouts for blocking commands, in seconds. */
 const SHORT_TIMEOUTS = ['0.001', '0.002', '-1', 'x', '1e400'];
 const LONGEST_WAIT_MS = 20;
 
@@ -58,14 +57,14 @@ const BY_CHANCE: Rule = {
   because: CHANCE,
   avoid: (request) => Number(request[2]?.toString('latin1')) < -LONGEST_DRAW,
 };
-/** A negative count draws so many members, again and again the same ones: for ever, if it is huge. */
+/** A negative count returns that many members, with repeats, so a huge one never finishes. */
 const LONGEST_DRAW = 1000;
 const SCAN: Rule = {
   agree: sameWholeScan,
   because: 'cursors are of each server alone; a call that ends at once has found all',
   values: { cursor: ['0', '0', '0', '17'], count: ['1', ALL, ALL] },
 };
-/** May wait, on both sides, until a short time is over. */
+/** A blocking command whose last argument is a short timeout. */
 const WAITS_BEHIND: Rule = {
   values: { timeout: SHORT_TIMEOUTS },
   weight: 0.3,
@@ -73,10 +72,10 @@ const WAITS_BEHIND: Rule = {
 };
 const WAITS_FIRST: Rule = { ...WAITS_BEHIND, avoid: (request) => waitsLong(request[1]) };
 const SCORES: Rule = { values: { min: RANGES, max: RANGES, start: RANGES, stop: RANGES } };
-/** Redis's SORT takes a score this small, when it reads it, for an element out of range. */
+/** Redis's SORT rejects a score this small as out of range. */
 const SCORED: Rule = { avoid: (request) => hasWord(request, '4.9E-324') };
 const LEX_KEYS = ['lex:1', 'lex:2'];
-/** Ranges by members: among members of different scores they mean nothing, so keys of their own. */
+/** Lexicographic ranges are undefined when scores differ, so they get their own keys. */
 const LEX: Rule = {
   values: { ...SCORES.values, key: LEX_KEYS },
   before: (request) => ['ZADD', String(request[1]), ...LEX_MEMBERS],
@@ -134,7 +133,7 @@ function asksForTooMuch(request: Request): boolean {
   return request.some((word) => Number(word.toString('latin1')) > 0x7fffffff);
 }
 
-/** From 7.2 on a consumer is made by the claim, whether there is anything to claim or not. */
+/** From 7.2 on a claim creates the consumer even if there is nothing to claim. */
 const CLAIMS: Rule = {
   before: (request) => [
     'XGROUP',
@@ -156,7 +155,7 @@ const GEO: Rule = { values: GEO_VALUES };
 const SORT: Rule = {
   agree: sameElements,
   because: 'without an order to sort by, a table gives its own',
-  // Redis takes an ERANGE that another command has left for one of its own: this one clears it.
+  // Redis's SORT mistakes an ERANGE left in errno by another command for its own. SSCAN clears it.
   before: () => ['SSCAN', 'nosuch', '0'],
   values: { 'by-pattern': PATTERNS, 'get-pattern': PATTERNS },
   avoid: (request) => hasWord(request, 'LIMIT') && hasWord(request, 'BY'),
@@ -222,7 +221,7 @@ export const COLLECTION_RULES: Readonly<Record<string, Rule>> = {
   bzpopmax: WAITS_BEHIND,
   bzmpop: WAITS_FIRST,
 
-  // Arrays. The errors of regular expressions have other words.
+  // Arrays. Regular expression errors are worded differently.
   argrep: {
     values: { start: ['-', '0', '3'], end: ['+', '1', '99'] },
     avoid: (request) => hasWord(request, 'RE'),
@@ -288,14 +287,14 @@ export const LOW_THRESHOLDS = [
 
 const STAR = Buffer.from('*');
 
-/** Whether a timeout, in seconds, is one that would hold up the stream. */
+/** Whether a timeout, in seconds, would stall the test. */
 function waitsLong(timeout: Buffer | undefined): boolean {
   const ms = Math.ceil(Number(timeout?.toString('latin1')) * 1000);
   if (Number.isNaN(ms) || timeout!.length === 0) return false;
   return ms === 0 || (ms > LONGEST_WAIT_MS && ms < Infinity);
 }
 
-/** Whether XREAD may wait for long, by BLOCK's milliseconds. */
+/** Whether XREAD's BLOCK timeout would stall the test. */
 function blocksLong(request: Request): boolean {
   return request.some((word, i) => {
     if (!isWord(word, 'BLOCK')) return false;
@@ -304,7 +303,7 @@ function blocksLong(request: Request): boolean {
   });
 }
 
-/** Whether a count may leave something, by chance. */
+/** Whether SPOP with this count may leave a random subset behind. */
 function isPartCount(count: Buffer): boolean {
   const n = Number(count.toString('latin1'));
   return n > 0 && n < Number(ALL);

@@ -1,9 +1,8 @@
 /**
- * The command table beside that of a real redis-server: what COMMAND INFO tells of each command and
- * subcommand, and COMMAND DOCS of its arguments and versions. Words of explanation are our own.
- *
- * What is younger than the other server is left out, as specs say since when it is there. What
- * Redis 7.0 tells otherwise of commands that it has stands in OLD_FACTS.
+ * Compares the command table with redis-server's: COMMAND INFO for each command and subcommand, and
+ * the arguments and versions in COMMAND DOCS. Descriptions are respd's own and are not compared.
+ * Anything newer than the other server is skipped, going by the specs' `since`. OLD_FACTS lists the
+ * differences in Redis 7.0.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
@@ -23,7 +22,7 @@ type Plain = string | Plain[] | { [name: string]: Plain };
 type Facts = Record<string, Plain>;
 
 const FIELDS = ['name', 'arity', 'flags', 'first', 'last', 'step', 'categories', 'tips', 'keys'];
-/** What is told in words of one's own. */
+/** Free-text fields, which are not compared. */
 const OWN_WORDS = new Set(['summary', 'complexity', 'notes']);
 
 const OLD_FACTS = [
@@ -41,7 +40,7 @@ const LATER_FACTS = ['wait categories', 'waitaof categories'];
 describeWithRedis('The command table', () => {
   const version = redisVersion() ?? '';
   const isOld = !isSince(version, '7.2');
-  /** Names of commands that the other server is old enough to have. */
+  /** The commands that exist in the other server's version. */
   const shared = formsOf(coreCommands)
     .filter(({ spec }) => isSince(version, spec.since))
     .map(({ name }) => name)
@@ -152,7 +151,7 @@ function docFacts(docs: Facts, version: string): Record<string, Facts> {
   return found;
 }
 
-/** The words among a command's arguments. */
+/** The keyword tokens among a command's arguments. */
 function tokensOf(described: Facts): string[] {
   const args = (described.arguments ?? []) as Facts[];
   return args.flatMap((arg) => [...(arg.token ? [arg.token as string] : []), ...tokensOf(arg)]);

@@ -1,6 +1,7 @@
 /**
- * entries-read and lag after every command of short seeded histories, beside a real Redis. Redis 8.8
- * (REDIS_8_SERVER) gets all commands. Redis 7 gets no trims, deletions or ENTRIESREAD, where it is wrong.
+ * Compares entries-read and lag with Redis after every command of short seeded histories. Redis 8.8
+ * (REDIS_8_SERVER) gets all commands. Redis 7 gets no trims, deletions or ENTRIESREAD, which it
+ * miscounts.
  */
 import { describe, expect, it, vi } from 'vitest';
 import { Opened } from '../support/opened.js';
@@ -50,7 +51,7 @@ async function compare(kinds: number): Promise<void> {
     const lines = history(below, kinds);
     const [our, their] = await Promise.all([progress(ours, lines), progress(theirs, lines)]);
     expect(our.join()).not.toContain(':-');
-    // Redis counts on from an ENTRIESREAD that is too high, into a negative lag.
+    // After an ENTRIESREAD that is too high, Redis keeps counting and reports a negative lag.
     const isComparable = (_: string, at: number) =>
       !their
         .slice(0, at + 1)
@@ -60,14 +61,17 @@ async function compare(kinds: number): Promise<void> {
   }
 }
 
-describeWithRedis('the progress of a group beside Redis 7', () => {
+describeWithRedis('consumer group lag compared with Redis 7', () => {
   it('is the same while no entry is removed', () => compare(6));
 });
 
-describe.skipIf(!PROGRAM)('the progress of a group beside Redis 8.8 (needs REDIS_8_SERVER)', () => {
-  it.each([8, 10])('is the same with %i kinds of commands', async (kinds) => {
-    vi.stubEnv('REDIS_SERVER', PROGRAM);
-    opened.keep({ close: () => vi.unstubAllEnvs() });
-    await compare(kinds);
-  });
-});
+describe.skipIf(!PROGRAM)(
+  'consumer group lag compared with Redis 8.8 (needs REDIS_8_SERVER)',
+  () => {
+    it.each([8, 10])('is the same with %i kinds of commands', async (kinds) => {
+      vi.stubEnv('REDIS_SERVER', PROGRAM);
+      opened.keep({ close: () => vi.unstubAllEnvs() });
+      await compare(kinds);
+    });
+  },
+);

@@ -1,8 +1,7 @@
 /**
- * Compares all that two servers hold, key by key: what is there, its type, encoding, time to live,
- * content and digest.
- *
- * The content of a key is read with commands, so a type needs a line in READERS, and nothing else.
+ * Compares the datasets of two servers key by key: existence, type, encoding, TTL, value and
+ * digest.
+ * Values are read with commands, so a new type only needs a line in READERS.
  */
 import type { RespClient } from '../support/resp-client.js';
 import { showReply } from '../support/resp-client.js';
@@ -13,7 +12,7 @@ import type { Request } from './requests.js';
 
 const samePexpiretime = sameInstant(1);
 
-/** What reads a key of this type whole; `*` stands for the key. */
+/** The command that reads a whole value of each type; `*` stands for the key. */
 const READERS: Readonly<Record<string, { words: readonly string[]; inAnyOrder?: boolean }>> = {
   string: { words: ['GET', '*'] },
   list: { words: ['LRANGE', '*', '0', '-1'] },
@@ -24,12 +23,12 @@ const READERS: Readonly<Record<string, { words: readonly string[]; inAnyOrder?: 
   stream: { words: ['XRANGE', '*', '-', '+'] },
 };
 
-/** Whether two answers to such a request agree, by the stream's own rules. */
+/** Compares two replies under the stream's rules. Returns the difference, if any. */
 export type Judge = (exchange: Exchange) => string | undefined;
 
 export interface DatasetDifference {
   readonly database: number;
-  /** Undefined where it is about no single key. */
+  /** Undefined if the difference is not about one key. */
   readonly key: Buffer | undefined;
   readonly what: string;
 }
@@ -40,7 +39,7 @@ export interface DatasetReaders {
   readonly databases: number;
   readonly formOf: (request: Request) => Form | undefined;
   readonly judge: Judge;
-  /** Types whose digests the other server makes otherwise. */
+  /** Types whose digest the other server computes differently. */
   readonly ownDigests: readonly string[];
 }
 

@@ -1,36 +1,35 @@
 /**
- * The differential test: a seeded stream of commands goes to respd and to a real redis-server alike,
- * and replies, encodings, times to live and the final data sets must be equal.
+ * The differential test: respd and redis-server get the same seeded stream of commands, and their
+ * replies, encodings, TTLs and final datasets must be equal.
  *
- *     values.ts, requests.ts   arguments and requests from commands' specs, wrong ones included
- *     rules.ts                 what is not sent, and what is compared loosely;
- *     collection-rules.ts       … of lists, hashes, sets, sorted sets, streams
- *     versions.ts              what Redis 7.2 answers otherwise than 7.0
- *     duel.ts, stream.ts       both servers, batch by batch; exchange.ts compares
- *     transaction.ts           what EXEC's answer is the answer to
- *     reply-schema.ts          replies against what the spec declares
- *     dataset.ts, scan.ts      all data of both; whole SCAN iterations
- *     event-tap.ts              keyspace notifications of both
- *     sides.ts                 several clients, by all bytes that each is sent: pubsub.test.ts,
- *                              tracking.test.ts
- *     report.ts                the report of a difference, shrunk
+ *     values.ts, requests.ts   valid and invalid requests, generated from the command specs
+ *     rules.ts                 what is not sent, and what is compared loosely
+ *     collection-rules.ts      the same for lists, hashes, sets, sorted sets and streams
+ *     versions.ts              differences between Redis versions
+ *     duel.ts, stream.ts       send batches to both servers; exchange.ts compares
+ *     transaction.ts           matches EXEC's replies to the queued commands
+ *     reply-schema.ts          validates replies against the spec
+ *     dataset.ts, scan.ts      compare whole datasets and full SCAN iterations
+ *     event-tap.ts             compares keyspace notifications
+ *     sides.ts                 compares all bytes sent to several clients (pubsub.test.ts,
+ *                              tracking.test.ts)
+ *     report.ts                shrinks and reports a difference
  *
- * A new command needs nothing here, if its spec declares its arguments well: it is sent from the
- * day it is in `coreCommands`. Only these want a line elsewhere:
+ * A command is sent as soon as it is in `coreCommands`, and needs nothing here if its spec declares
+ * its arguments well. The exceptions:
  *
- *     a reply that cannot be equal to the byte (an order, a clock, chance)    RULES in rules.ts
- *     a command that must not be sent, or not often                          RULES in rules.ts
- *     an answer that 7.2 gives otherwise than 7.0             VERSION_DIFFERENCES in versions.ts
- *     a string argument that wants values of a special sort     RULES' values, or values.ts
- *     a new type: how a key of it is read whole                       READERS in dataset.ts
+ *     a reply that depends on order, the clock or randomness    RULES in rules.ts
+ *     a command that must be sent rarely or never               RULES in rules.ts
+ *     a reply that differs between 7.0 and 7.2                  VERSION_DIFFERENCES in versions.ts
+ *     a string argument that needs special values               RULES' values, or values.ts
+ *     a new type, which needs a command to read it whole        READERS in dataset.ts
  *
- * A test below fails for a command that never succeeds, whose arguments are then no good.
- *
- * A group of commands whose specs name keys gets keys of its own (`hash:3`) by itself. Not compared
- * yet: what is propagated, as nobody listens before persistence and replication are there.
- *
- * DIFF_SEED, DIFF_COUNT and DIFF_LOW=1 (low thresholds) choose another stream, DIFF_TALLIES=1 shows what was sent. REDIS_SERVER
- * names another redis-server; beside a 7.2 nothing is excused by version.
+ * A test below fails if a command never succeeds, which means its generated arguments are useless.
+ * A command group whose specs declare keys automatically gets its own keys (`hash:3`). Propagation
+ * is compared in propagation.test.ts.
+ * DIFF_SEED, DIFF_COUNT and DIFF_LOW=1 (low encoding thresholds) select another stream, and
+ * DIFF_TALLIES=1 prints what was sent. REDIS_SERVER names another redis-server; against 7.2 the
+ * differences of 7.0 are not excused.
  */
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
@@ -53,23 +52,25 @@ const SEEDS = process.env.DIFF_SEED
   : [1, 2, 3, 4711, 20_090_510, 6379, 99, 1_000_003];
 /** Commands over all seeds; the long suite sends ten times as many. */
 const COUNT = Number(process.env.DIFF_COUNT || 50_000);
-/** From so many on, every command must have been sent and succeeded. */
+/** From this count on, every command must have succeeded at least once. */
 const COUNT_FOR_ALL = 400_000;
-/** Of the seeds and commands, so many are sent again and their keyspace notifications compared. */
+/** How many seeds, and what share of the commands, are rerun to compare keyspace notifications. */
 const EVENTS_SEEDS = 4;
 const EVENTS_SHARE = 0.05;
 const TIMEOUT_MS = 600_000;
-/** Keeps strings, and LCS's tables, small. */
-/** What a server within a process has otherwise, so that its replicas are quick and leave no files. */
+/**
+ * Restores the standalone defaults that an embedded server changes for fast, diskless replication.
+ */
 const AS_A_PROCESS = { 'repl-diskless-load': 'disabled', 'repl-diskless-sync-delay': 5 } as const;
+/** Keeps strings, and LCS's tables, small. */
 const LIMITS = { 'proto-max-bulk-len': '2mb', 'enable-debug-command': 'yes' } as const;
 
-describeWithRedis('respd beside a real redis-server', () => {
+describeWithRedis('respd compared with redis-server', () => {
   const forms = formsOf(coreCommands);
   const version = redisVersion() ?? '';
   const tallies = new Map<string, Tally>();
 
-  describe('with a pair of servers of its own', () => {
+  describe('on a fresh pair of servers', () => {
     let respd: RespdServer;
     let redis: RealRedis;
     let warnings: string[];
@@ -103,7 +104,7 @@ describeWithRedis('respd beside a real redis-server', () => {
         thresholds: i % 2 === 1 || process.env.DIFF_LOW ? 'low' : 'usual',
       })),
     )(
-      'answers a stream of commands as Redis does (seed $seed, $thresholds thresholds)',
+      'replies to random commands as Redis does (seed $seed, $thresholds encoding thresholds)',
       async ({ seed, thresholds }) => {
         const count = Math.ceil(COUNT / SEEDS.length);
         const ports = { oursPort: respd.port, theirsPort: redis.port };
@@ -125,7 +126,7 @@ describeWithRedis('respd beside a real redis-server', () => {
     );
 
     it(
-      'notifies of the same events as Redis, in the same order',
+      'sends the same keyspace notifications as Redis, in the same order',
       async () => {
         const ports = { oursPort: respd.port, theirsPort: redis.port };
         for (const seed of SEEDS.slice(0, EVENTS_SEEDS)) {
@@ -155,13 +156,13 @@ describeWithRedis('respd beside a real redis-server', () => {
 });
 
 describe('the tables of the differential test', () => {
-  it('name commands that there are', () => {
+  it('name only commands that exist', () => {
     const known = new Set(formsOf(coreCommands).map((form) => form.name));
     const named = [...Object.keys(RULES), ...VERSION_DIFFERENCES.map((one) => one.command)];
     expect(named.filter((name) => name !== '*' && !known.has(name))).toEqual([]);
   });
 
-  it('give a reason wherever answers are not compared to the byte', () => {
+  it('give a reason wherever replies are not compared byte for byte', () => {
     const silent = Object.entries(RULES).filter(([, rule]) => rule.agree && !rule.because);
     expect(silent.map(([name]) => name)).toEqual([]);
   });

@@ -1,9 +1,8 @@
 /**
- * Two servers side by side: the same requests over the same number of connections, which keep their
- * state (protocol, database, name) alike as long as the servers do.
- *
- * Connection 0 begins in RESP2, connection 1 in RESP3, connection 2 in RESP3 and database 1. Beside
- * them, one that nothing is sent over listens to a few channels.
+ * Sends the same requests to two servers over matching connections, whose state (protocol,
+ * database, name) stays equal as long as the servers agree.
+ * Connection 0 starts in RESP2, connection 1 in RESP3, and connection 2 in RESP3 on database 1. An
+ * extra connection only subscribes to a few channels.
  */
 import { type Received, RespClient, showReply } from '../support/resp-client.js';
 import type { Exchange } from './exchange.js';
@@ -15,13 +14,13 @@ import { Transaction } from './transaction.js';
 export const CONNECTIONS = 3;
 /** How long both servers may take for a batch. */
 const BATCH_TIMEOUT_MS = 15_000;
-/** So that commands publish to somebody, and PUBSUB has something to tell. */
+/** Subscriptions that give PUBLISH a receiver and PUBSUB something to report. */
 const LISTENED_TO = [
   ['SUBSCRIBE', 'a', 'b', '', 'channel:1'],
   ['PSUBSCRIBE', 'a*', 'channel:*', '?'],
   ['SSUBSCRIBE', 'a', 'channel:2'],
 ];
-/** What each server knows of its own past, which is not the other's. */
+/** Resets the statistics that differ between the servers. */
 export const FORGET_THE_PAST = [
   ['CONFIG', 'RESETSTAT'],
   ['SLOWLOG', 'RESET'],
@@ -48,8 +47,8 @@ export class Duel {
   private config: string[] | undefined;
 
   /**
-   * @param formOf what a request will be taken for
-   * @param ownConfig directives and values that both servers begin with
+   * @param formOf resolves a request to its command
+   * @param ownConfig initial directives and values for both servers
    */
   private constructor(
     private readonly oursPort: number,
@@ -118,9 +117,9 @@ export class Duel {
   }
 
   /**
-   * Sends the steps to both servers, those of one connection in a row in one write, but for those
-   * that go alone.
-   * @param onExchange called for each pair of answers, in order, with the protocol of respd's
+   * Sends the steps to both servers. Consecutive steps on one connection are pipelined, unless
+   * their rule says `alone`.
+   * @param onExchange called for each pair of replies, in order, with the protocol of respd's reply
    */
   async exchange(
     steps: readonly Step[],
@@ -154,7 +153,7 @@ export class Duel {
     for (const listener of this.listeners) listener.outOfBand.length = 0;
   }
 
-  /** Up to which step one write to one connection can take them. */
+  /** The end of the run of steps that can be pipelined in one write. */
   private endOfWrite(steps: readonly Step[], from: number): number {
     const { connection } = steps[from]!;
     let to = from;
@@ -171,7 +170,7 @@ export class Duel {
   }
 }
 
-/** A connection that listens to some of what the stream publishes, and does nothing else. */
+/** A connection that only subscribes to some of the channels that the stream publishes to. */
 async function listen(port: number): Promise<RespClient> {
   const listener = await RespClient.connect(port);
   for (const words of LISTENED_TO) {
@@ -222,7 +221,7 @@ async function allAnswers(
   return answers;
 }
 
-/** A server closed the connection or fell silent. */
+/** A server closed the connection or timed out. */
 export class NoAnswerError extends Error {
   override readonly name = 'NoAnswerError';
 

@@ -1,15 +1,14 @@
 /**
- * Listens to the keyspace notifications of two servers beside a stream of commands, and compares
- * which events there were, of which keys, in which order.
- *
- * Events come over connections of their own. A message that is published behind a batch of commands
- * says that all of their events are there.
+ * Subscribes to the keyspace notifications of two servers during a stream of commands, and compares
+ * the events, their keys and their order.
+ * Events arrive on dedicated connections. A marker published after each batch shows that all its
+ * events have arrived.
  */
 
 import { type Received, RespClient } from '../support/resp-client.js';
 import { isSince } from './forms.js';
 
-/** The directive and value that has every event published, by its name. */
+/** The directive and value that enable all keyevent notifications. */
 export function allEvents(version: string): string[] {
   return ['notify-keyspace-events', isSince(version, '8.8') ? 'EAmnocT' : 'EAmn'];
 }
@@ -102,7 +101,7 @@ function eventOf({ reply }: Received): Event {
 
 const NONE = Buffer.alloc(0);
 
-/** KEYS comes upon keys that are due, and SORT BY asks for keys, in the order of a server's table. */
+/** KEYS finds expired keys, and SORT BY looks keys up, in the order of the server's hash table. */
 function withUnorderedSorted(events: Event[]): Event[] {
   for (let from = 0; from < events.length; from++) {
     let to = from;

@@ -1,13 +1,14 @@
 /**
- * Eviction beside a real redis-server: which keys go, in which order, where chance has no part in it.
+ * Compares eviction with redis-server: which keys are evicted and in which order, with the
+ * randomness removed.
  *
- *     RESTORE … IDLETIME n / FREQ n, EXPIRE      what a policy looks at, given to each key
- *     maxmemory-samples 64, a dozen keys         all are looked at each time
- *     maxmemory = used - half a value            one key must go
- *     __keyevent@0__:evicted                     which one it was
+ *     RESTORE … IDLETIME n / FREQ n, EXPIRE      sets what the policy ranks each key by
+ *     maxmemory-samples 64, a dozen keys         every key is sampled each time
+ *     maxmemory = used - half a value            forces one eviction
+ *     __keyevent@0__:evicted                     reports which key
  *
- * Bytes differ, so each server's limit is set by its own `used_memory`. What goes by chance is compared
- * as a set.
+ * Memory use differs, so each server's limit comes from its own `used_memory`. Random policies are
+ * compared as sets.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,7 +48,7 @@ const BIG_SET = `
   for i = 1, 300 do members[i] = string.rep('x', 3500) .. i end
   return redis.call('sadd', KEYS[1], unpack(members))`;
 
-/** One of the two servers, with a client and one that is told what was evicted. */
+/** One of the two servers, with a client and a subscriber to `evicted` events. */
 interface Side {
   readonly client: RespClient;
   readonly listener: RespClient;
@@ -80,7 +81,7 @@ async function info({ client }: Side, field: string): Promise<number> {
   return Number(new RegExp(`${field}:(\\d+)`).exec(await run(client, 'INFO everything'))![1]);
 }
 
-/** Takes the limit so far below what is used that one value must go. @returns its key */
+/** Lowers maxmemory enough to evict one value. @returns its key */
 async function evictOne(side: Side): Promise<string> {
   const before = await info(side, 'evicted_keys');
   do {
@@ -89,13 +90,13 @@ async function evictOne(side: Side): Promise<string> {
     await side.client.send('CONFIG', 'SET', 'maxmemory', String(limit));
     await side.client.send('GET', 'nothing');
     await side.client.send('CONFIG', 'SET', 'maxmemory', '0');
-    // Not yet, if a buffer was given back meanwhile.
+    // Retry if a buffer was freed in the meantime.
   } while ((await info(side, 'evicted_keys')) === before);
   const { reply } = await side.listener.nextOutOfBand();
   return reply.kind === 'array' ? showReply(reply.items[2]!) : showReply(reply);
 }
 
-/** Evicts so many keys, one by one, on both. */
+/** Evicts `count` keys, one by one, on both servers. */
 async function evict(count: number): Promise<[string[], string[]]> {
   const orders: [string[], string[]] = [[], []];
   for (let i = 0; i < count; i++) {
@@ -122,18 +123,18 @@ function shuffledNumbers(random: Random, step: number): number[] {
   return random.shuffled(Array.from({ length: KEYS }, (_, i) => (i + 1) * step));
 }
 
-/** The removals that a server's append-only file holds. */
+/** The DEL and UNLINK commands in a server's AOF. */
 function removals(folder: string): string[] {
   const log = join(folder, 'appendonlydir');
   const names = readdirSync(log).filter((name) => name.endsWith('.incr.aof'));
   const commands = names.flatMap((name) => readCommands(readFileSync(join(log, name))).commands);
   const words = commands.map((command) => command.map((word) => word.toString('latin1')));
-  // The model of the values goes, too.
+  // Ignore the deletion of the template key.
   const found = words.filter(([name, key]) => /^(del|unlink)$/i.test(name!) && key !== 'model');
   return found.map((command) => command.join(' '));
 }
 
-describeWithRedis('eviction beside a real redis-server', () => {
+describeWithRedis('eviction compared with redis-server', () => {
   beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'respd-eviction-'));
     respd = await createServer({ ...THREADS, port: 0, dir, ...LOG });
@@ -153,8 +154,8 @@ describeWithRedis('eviction beside a real redis-server', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  describe.each(['allkeys', 'volatile'])('of %s', (which) => {
-    // Of all keys, every other one expires; only those may go under a volatile policy.
+  describe.each(['allkeys', 'volatile'])('under %s', (which) => {
+    // Every other key has a TTL, and a volatile policy may evict only those.
     const mayGo = (i: number) => which === 'allkeys' || i % 2 === 0;
     const ttl = (i: number) => (i % 2 === 0 ? '10000000' : '0');
     const expected = (ranks: readonly number[]) =>
@@ -165,7 +166,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
         .map(({ key }) => key);
 
     it(
-      'by lru takes what was idle for longest, and accesses count',
+      'LRU evicts the longest idle key first, and a read resets the idle time',
       async () => {
         const random = new Random(SEED);
         const idle = shuffledNumbers(random, MINUTE_S);
@@ -191,7 +192,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
     );
 
     it(
-      'by lfu takes what was used least, and accesses count',
+      'LFU evicts the least frequently used key first, and reads are counted',
       async () => {
         const random = new Random(SEED + 1);
         const freq = shuffledNumbers(random, 7);
@@ -216,7 +217,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
     );
 
     it(
-      'by chance takes all that may go, and then refuses',
+      'random evicts every eligible key, then rejects writes with OOM',
       async () => {
         await both('CONFIG', 'SET', 'maxmemory-policy', `${which}-random`);
         await fill(Array.from({ length: KEYS }, (_, i) => [ttl(i)]));
@@ -235,7 +236,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
   });
 
   it(
-    'by ttl takes what expires next',
+    'under volatile-ttl evicts the key that expires soonest',
     async () => {
       const ttls = shuffledNumbers(new Random(SEED + 2), 1_000_000);
       await both('CONFIG', 'SET', 'maxmemory-policy', 'volatile-ttl');
@@ -252,7 +253,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
     TIMEOUT_MS,
   );
 
-  it('is propagated as DEL, or as UNLINK where it is lazy, and counted alike', async () => {
+  it('is propagated as DEL, or as UNLINK with lazyfree-lazy-eviction, with the same lazyfreed_objects', async () => {
     await both('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lfu');
     await fill(Array.from({ length: 6 }, (_, i) => ['0', 'FREQ', String(10 * (i + 1))]));
     for (const lazy of ['no', 'yes']) {
@@ -271,7 +272,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
   });
 
   it(
-    'refuses the same commands, before and behind the same other errors, where nothing may go',
+    'under noeviction rejects the same commands, with the same error precedence',
     async () => {
       const sends = ({ name, spec }: Form) =>
         spec.group !== 'scripting' && !/^config\||^(flush|client\||function)/.test(name);
@@ -290,7 +291,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
     TIMEOUT_MS,
   );
 
-  it('refuses scripts and what they call in the same words', async () => {
+  it('rejects scripts, their commands and transactions with the same OOM errors', async () => {
     await both('SET', 'k', 'v');
     await both('CONFIG', 'SET', 'maxmemory', '1');
     for (const script of [
@@ -318,7 +319,7 @@ describeWithRedis('eviction beside a real redis-server', () => {
     await both('EXEC');
   });
 
-  it('has its directives checked alike', async () => {
+  it('validates its directives as Redis does', async () => {
     for (const [name, values] of [
       ['maxmemory-eviction-tenacity', '0 10 100 101 -1 x 1.5'],
       ['maxmemory-samples', '1 64 0 -1 65 x'],

@@ -1,6 +1,6 @@
 /**
- * One request and what both servers answered, and the ways of comparing two answers that cannot be
- * equal to the byte: sets in any order, times that two clocks measured, lists of clients.
+ * A request with both servers' replies, and comparators for replies that cannot match byte for
+ * byte: unordered sets, clock readings and client lists.
  */
 import { type Received, type Reply, showReply } from '../support/resp-client.js';
 import type { Form } from './forms.js';
@@ -9,14 +9,14 @@ import { LATER_S, MUCH_LATER_S } from './values.js';
 
 export interface Exchange {
   readonly request: Request;
-  /** What the request was taken for; undefined for a command that does not exist. */
+  /** The request's command; undefined for an unknown command. */
   readonly form: Form | undefined;
   /** respd's answer, and Redis's. */
   readonly ours: Received;
   readonly theirs: Received;
   /** The exchange before it on the same connection. */
   readonly previous: Exchange | undefined;
-  /** Whether a transaction keeps it for EXEC: it has not run yet. */
+  /** Whether it was queued in a transaction and has not run yet. */
   readonly isQueued?: boolean;
   /** What EXEC ran, each request with its own answers. */
   readonly ran?: readonly Exchange[];
@@ -25,13 +25,13 @@ export interface Exchange {
 /** Whether two answers, neither of them an error, agree. */
 export type Agreement = (exchange: Exchange) => boolean;
 
-/** How far apart two servers may be about an instant, in ms: one may have been held up. */
+/** The clock difference allowed between two servers, in ms, as one may have been delayed. */
 const CLOCK_TOLERANCE_MS = 5000;
 
-/** Equal to the byte. */
+/** Equal byte for byte. */
 export const sameBytes: Agreement = ({ ours, theirs }) => ours.raw.equals(theirs.raw);
 
-/** Of one type: what they say is each server's own affair. */
+/** The same reply type; the content is server-specific. */
 export const sameType: Agreement = ({ ours, theirs }) => ours.reply.kind === theirs.reply.kind;
 
 /** The same elements in whatever order. */
@@ -39,14 +39,14 @@ export const sameElements: Agreement = ({ ours, theirs }) =>
   ours.reply.kind === theirs.reply.kind &&
   sorted(elementsOf(ours.reply)).join() === sorted(elementsOf(theirs.reply)).join();
 
-/** Times that remain, in units of so many ms; negative ones (`no such key`) exactly. */
+/** TTLs in units of `unitMs`: approximately equal, or exactly if negative (no such key). */
 export function sameRemaining(unitMs: number): Agreement {
   return ({ ours, theirs }) => isNear(ours.reply, theirs.reply, unitMs);
 }
 
 /**
- * Unix times in units of so many ms: exactly where a command gave an absolute one, and about the
- * same where it was counted from two servers' clocks.
+ * Unix times in units of `unitMs`: exactly equal if a command set an absolute time, approximately
+ * if each server derived it from its clock.
  */
 export function sameInstant(unitMs: number): Agreement {
   return (exchange) => {
@@ -62,7 +62,7 @@ export function sameInstant(unitMs: number): Agreement {
 export const sameIdleTime: Agreement = ({ ours, theirs }) =>
   isNear(ours.reply, theirs.reply, 1000) || sameTypes(ours.reply, theirs.reply, 'integer');
 
-/** RANDOMKEY: keys that a whole SCAN, sent right before it, has found; or none on either side. */
+/** RANDOMKEY: both keys were returned by the preceding full SCAN, or both replies are null. */
 export const anyScannedKey: Agreement = (exchange) => {
   const { ours, theirs, previous } = exchange;
   if (ours.reply.kind !== 'bulk' || theirs.reply.kind !== 'bulk') return sameBytes(exchange);
@@ -72,8 +72,8 @@ export const anyScannedKey: Agreement = (exchange) => {
 };
 
 /**
- * SCAN: all keys, if one call has found them all; otherwise a cursor and an array, for an iteration
- * of several calls is compared elsewhere.
+ * SCAN: the same keys if one call completed the iteration; otherwise any cursor and array. scan.ts
+ * compares longer iterations.
  */
 export const sameScan: Agreement = (exchange) => {
   const { ours, theirs } = exchange;
@@ -99,13 +99,13 @@ function scannedKeys(reply: Reply): string[] | undefined {
   return reply.items[1]!.kind === 'array' ? elementsOf(reply.items[1]!) : undefined;
 }
 
-/** OBJECT REFCOUNT: as it is, but that a small integer which COPY has made is one of its own. */
+/** OBJECT REFCOUNT: equal, except that Redis does not share a small integer created by COPY. */
 export const sameRefcount: Agreement = (exchange) => {
   const [our, their] = [exchange.ours.reply, exchange.theirs.reply].map(showReply);
   return our === their || (our === ':2147483647' && their === ':1');
 };
 
-/** Maps that agree wherever both have a name, but for these. */
+/** Maps that agree on every field they share, except these. */
 export function sameWhereShared(exceptions: readonly (string | RegExp)[]): Agreement {
   return ({ ours, theirs }) => {
     if (ours.reply.kind !== theirs.reply.kind) return false;
@@ -120,7 +120,7 @@ export function sameWhereShared(exceptions: readonly (string | RegExp)[]): Agree
   };
 }
 
-/** SLOWLOG GET: all but the numbers of entries, how long they took, and whose they were. */
+/** SLOWLOG GET: the same except for entry IDs, durations and client addresses. */
 export const sameSlowCommands: Agreement = ({ ours, theirs }) => {
   const [our, their] = [ours, theirs].map(({ reply }) => itemsOf(reply).map(itemsOf));
   return our!.length === their!.length && our!.every((entry, i) => isSameEntry(entry, their![i]!));
@@ -130,7 +130,7 @@ export const sameSlowCommands: Agreement = ({ ours, theirs }) => {
 function isSameEntry(ours: readonly Reply[], theirs: readonly Reply[]): boolean {
   if (ours.length !== 6 || theirs.length !== 6 || !isNear(ours[1]!, theirs[1]!, 1000)) return false;
   const [our, their] = [itemsOf(ours[3]!), itemsOf(theirs[3]!)].map((args) => args.map(showReply));
-  // Redis shows the words of a wrong AUTH.
+  // Redis does not redact the arguments of a malformed AUTH.
   const isSameArg = (arg: string, i: number) => arg === '"(redacted)"' || arg === their![i];
   return (
     our!.length === their!.length &&
@@ -139,7 +139,7 @@ function isSameEntry(ours: readonly Reply[], theirs: readonly Reply[]): boolean 
   );
 }
 
-/** LATENCY HISTOGRAM: the same commands, in any order, called as often, but for these. */
+/** LATENCY HISTOGRAM: the same commands and call counts in any order, except for these commands. */
 export function sameCalls(exceptions: readonly string[]): Agreement {
   return ({ ours, theirs }) => {
     const [our, their] = [ours, theirs].map(({ reply }) => callsOf(reply, exceptions));
@@ -147,7 +147,7 @@ export function sameCalls(exceptions: readonly string[]): Agreement {
   };
 }
 
-/** Of each command, its name and `calls`, which is the first pair of what is said of it. */
+/** Each command's name and `calls`, the first field of its entry. */
 function callsOf(reply: Reply, exceptions: readonly string[]): string[] {
   return flat(reply).flatMap((name, i, all) =>
     i % 2 === 0 && !exceptions.includes(textOf(name))
@@ -165,7 +165,9 @@ function itemsOf(reply: Reply): readonly Reply[] {
   return reply.kind === 'array' ? reply.items : [];
 }
 
-/** CLIENT INFO and LIST: the fields of Redis's first line, in their order, respd's besides. */
+/**
+ * CLIENT INFO and LIST: respd has every field of Redis's first line, in order, and may have more.
+ */
 export function sameClientFields(comparedByValue: readonly string[]): Agreement {
   return ({ ours, theirs }) => {
     if (ours.reply.kind !== theirs.reply.kind) return false;

@@ -1,6 +1,6 @@
 /**
- * The forms of commands: each command that can be sent by itself, a container's subcommands among
- * them (`client|id`), with what the generator has to know of its arguments.
+ * A form is a command or a subcommand (`client|id`), with what the generator needs to know about
+ * its arguments.
  */
 import type { ArgSpec, CommandDeclaration } from '../../src/server/api/declaration.js';
 import { isTtl } from './values.js';
@@ -11,14 +11,14 @@ export interface Form {
   /** What a request begins with: `['GET']`, `['CLIENT', 'ID']`. */
   readonly words: readonly string[];
   readonly spec: CommandDeclaration;
-  /** Where a time to live may stand. */
+  /** The positions where a TTL can appear. */
   readonly ttl: TtlPlaces;
 }
 
 export interface TtlPlaces {
-  /** Arguments' numbers, the command's name being 0. */
+  /** Argument indexes; the command name is 0. */
   readonly indexes: ReadonlySet<number>;
-  /** Words after which it stands, in capitals. */
+  /** Uppercase keywords that precede a TTL. */
   readonly tokens: ReadonlySet<string>;
 }
 
@@ -32,7 +32,7 @@ export function formsOf(specs: readonly CommandDeclaration[]): Form[] {
   ]);
 }
 
-/** Forms by the requests that are taken for them. */
+/** Looks up the form of a request. */
 export class FormTable {
   private readonly byName: ReadonlyMap<string, Form>;
 
@@ -40,7 +40,9 @@ export class FormTable {
     this.byName = new Map(forms.map((form) => [form.name, form]));
   }
 
-  /** What a server takes a request for: a container itself, if it has no such subcommand. */
+  /**
+   * The form that a server resolves a request to; the container itself for an unknown subcommand.
+   */
   of(request: readonly Buffer[]): Form | undefined {
     const name = request[0]?.toString('latin1').toLowerCase() ?? '';
     const form = name.includes('|') ? undefined : this.byName.get(name);
@@ -49,7 +51,7 @@ export class FormTable {
   }
 }
 
-/** Whether a version such as `7.0.15` has what is there since `since`. */
+/** Whether a version such as `7.0.15` is at least `since`. */
 export function isSince(version: string, since: string): boolean {
   const has = version.split('.').map(Number);
   const needs = since.split('.').map(Number);
@@ -70,7 +72,7 @@ function formOf(words: readonly string[], spec: CommandDeclaration): Form {
   };
 }
 
-/** Times to live among the leading arguments, whose places are fixed. */
+/** The indexes of TTLs among the leading fixed-position arguments. */
 function fixedTtls(args: readonly ArgSpec[], from: number): Set<number> {
   const found = new Set<number>();
   let index = from;

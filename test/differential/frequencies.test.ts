@@ -1,8 +1,7 @@
 /**
- * Which commands use a key, and how often: the stream of the differential test, and after every batch
- * OBJECT FREQ of all keys beside a real redis-server, where every use counts and none is forgotten.
- *
- * FREQ_SEED and FREQ_COUNT choose another stream.
+ * Compares LFU counters with redis-server: runs the differential stream and checks OBJECT FREQ of
+ * every key after each batch, with every access counted and no decay.
+ * FREQ_SEED and FREQ_COUNT select another stream.
  */
 import { afterEach, beforeEach, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
@@ -19,12 +18,15 @@ import { runStream } from './stream.js';
 
 const SEEDS = process.env.FREQ_SEED ? [Number(process.env.FREQ_SEED)] : [1, 2, 3];
 const COUNT = Number(process.env.FREQ_COUNT || 6000);
-/** Since 7.2, a key that moves begins anew, and so on; WITHSCORE 7.0 doesn't know. */
+/**
+ * These update LFU counters differently before 7.2 (a moved key now starts afresh), and 7.0 lacks
+ * WITHSCORE.
+ */
 const OTHERWISE_IN_70 = new Set('move msetnx rename renamenx zrank zrevrank'.split(' '));
 const TIMEOUT_MS = 300_000;
 const LIMITS = { 'proto-max-bulk-len': '2mb', 'enable-debug-command': 'yes' } as const;
 
-describeWithRedis('how often keys are used, beside a real redis-server', () => {
+describeWithRedis('OBJECT FREQ compared with redis-server', () => {
   const isOld = !isSince(redisVersion() ?? '', '7.2');
   const sends = ({ name, spec }: Form) =>
     spec.keys !== undefined && spec.group !== 'scripting' && !(isOld && OTHERWISE_IN_70.has(name));
@@ -42,7 +44,7 @@ describeWithRedis('how often keys are used, beside a real redis-server', () => {
   });
 
   it.each(SEEDS)(
-    'is the same after any commands (seed %i)',
+    'is the same after random commands (seed %i)',
     async (seed) => {
       const ports = { oursPort: respd.port, theirsPort: redis.port };
       const version = redisVersion()!;

@@ -1,11 +1,12 @@
 /**
- * How often keys were used, as OBJECT FREQ tells it, of all keys of two servers. It is the same where
- * chance has no part in it: with `lfu-log-factor 0` every use counts, with `lfu-decay-time 0` none is
- * forgotten.
+ * Compares OBJECT FREQ of all keys on two servers. The counters are deterministic with
+ * `lfu-log-factor 0`, which counts every access, and `lfu-decay-time 0`, which disables decay.
  */
 import { type Reply, type RespClient, showReply } from '../support/resp-client.js';
 
-/** What both servers are to be set to. With a limit, so that Redis has no integers that keys share. */
+/**
+ * The configuration for both servers. Setting maxmemory stops Redis from sharing integer objects.
+ */
 export const COUNTS_EVERY_USE = [
   ...['maxmemory', '4gb', 'maxmemory-policy', 'allkeys-lfu'],
   ...['lfu-log-factor', '0', 'lfu-decay-time', '0'],
@@ -16,7 +17,7 @@ export interface FrequencyDifference {
   readonly what: string;
 }
 
-/** The first key that was not used as often here as there. Looking at them is no use. */
+/** The first key whose LFU counter differs. Reading a counter does not count as an access. */
 export async function frequencyDifference(
   ours: RespClient,
   theirs: RespClient,

@@ -1,4 +1,4 @@
-/** What counts as freed lazily (lazyfreed_objects), command by command, beside a real redis-server. */
+/** Compares lazyfreed_objects with redis-server, command by command. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
 import { describeWithRedis, type RealRedis, startRealRedis } from '../support/real-redis.js';
@@ -10,10 +10,10 @@ const HASH = `local t = {} for i = 1, 800 do t[i] = string.rep('f', 70) .. i end
 const ZSET = `local t = {} for i = 1, 300 do t[2 * i - 1] = i t[2 * i] = 'm' .. i end redis.call('zadd', KEYS[1], unpack(t))`;
 const LIST = `local t = {} for i = 1, 3000 do t[i] = string.rep('e', 300) end redis.call('rpush', KEYS[1], unpack(t))`;
 const STREAM = `for i = 1, 300 do redis.call('xadd', KEYS[1], i, 'field', string.rep('v', 1000)) end`;
-/** What may be written for a big value under a key. */
+/** Scripts that create a large value of each type. */
 const BIG: Readonly<Record<string, string>> = { SET, HASH, ZSET, LIST, STREAM };
 
-/** Requests behind each other; `BIG <kind> <key>` makes a big value. */
+/** Sequences of requests; `BIG <kind> <key>` creates a large value. */
 const CASES = [
   ...['SET', 'HASH', 'ZSET', 'LIST', 'STREAM'].map((kind) => `BIG ${kind} k|UNLINK k`),
   'SADD k a b|UNLINK k',
@@ -42,7 +42,7 @@ const CASES = [
 ];
 const DIRECTIVES = ['user-del', 'server-del', 'expire', 'user-flush', 'eviction'];
 
-describeWithRedis('lazy freeing beside a real redis-server', () => {
+describeWithRedis('lazy freeing compared with redis-server', () => {
   let respd: RespdServer;
   let redis: RealRedis;
   let clients: RespClient[];
@@ -66,7 +66,7 @@ describeWithRedis('lazy freeing beside a real redis-server', () => {
     else await client.send(...words);
   }
 
-  /** What was freed lazily, once all of it is. */
+  /** Returns lazyfreed_objects once no objects are pending. */
   async function freed(client: RespClient): Promise<string> {
     for (;;) {
       const info = await run(client, 'INFO memory');
@@ -92,7 +92,7 @@ describeWithRedis('lazy freeing beside a real redis-server', () => {
     }
   });
 
-  it('counts scripts that are forgotten by the way', async () => {
+  it('counts the scripts freed by SCRIPT FLUSH ASYNC', async () => {
     const counts: string[] = [];
     for (const client of clients) {
       for (let i = 0; i < 80; i++) await client.send('SCRIPT', 'LOAD', `return ${i}`);

@@ -1,14 +1,13 @@
 /**
- * cjson, cmsgpack, struct and bit beside those of a real redis-server: the same calls, made up from
- * a seed, must have the same results and the same errors, word for word.
+ * Compares cjson, cmsgpack, struct and bit with redis-server: the same seeded calls must give
+ * identical results and error messages.
  *
- *     lua-values.ts           values of Lua: described, built here and there, compared
- *     lua-library-cases.ts    calls
+ *     lua-values.ts           describes Lua values, builds them on both sides, compares them
+ *     lua-library-cases.ts    generates the calls
  *
- * Most calls are made without the interpreter (fake-lua.ts); on every other one time is up at each
- * chance, so that stopping and going on is tested as well. Some are made by scripts on either side.
- *
- * LUA_SEED and LUA_COUNT choose other calls.
+ * Most calls bypass the interpreter (fake-lua.ts), and every second one pauses at each opportunity,
+ * to test suspending and resuming. Some are made by scripts on both servers.
+ * LUA_SEED and LUA_COUNT select other calls.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServer } from '../../src/index.js';
@@ -58,7 +57,7 @@ class Libraries {
   }
 }
 
-/** What a server's scripts make of the calls. */
+/** Runs the calls in a script on a server. */
 async function resultsOf(client: RespClient, calls: readonly LibraryCall[]): Promise<Dump[]> {
   const script = `${DUMP_SOURCE} return {${calls.map(callSource).join(',')}}`;
   const reply = await client.send('EVAL', Buffer.from(script, 'latin1'), '0');
@@ -67,7 +66,7 @@ async function resultsOf(client: RespClient, calls: readonly LibraryCall[]): Pro
   return all;
 }
 
-describeWithRedis("the libraries of scripts beside a real redis-server's", () => {
+describeWithRedis('the script libraries compared with redis-server', () => {
   let redis: RealRedis;
   let client: RespClient;
 
@@ -100,7 +99,7 @@ describeWithRedis("the libraries of scripts beside a real redis-server's", () =>
         });
       }
       expect(differences.slice(0, MAX_REPORTED)).toEqual([]);
-      // Both kinds of calls are there.
+      // Both successful and failing calls must be common.
       expect(failures / COUNT).toBeGreaterThan(0.1);
       expect(failures / COUNT).toBeLessThan(0.6);
     },

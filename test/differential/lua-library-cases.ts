@@ -1,4 +1,4 @@
-/** Calls of cjson, cmsgpack, struct and bit, made up: most of them sensible, many broken. */
+/** Generates calls to cjson, cmsgpack, struct and bit: most valid, many malformed. */
 import { type Described, DescribedValues, toSource } from './lua-values.js';
 import type { Random } from './random.js';
 
@@ -167,7 +167,7 @@ export class LibraryCalls {
     return `"${text}"`;
   }
 
-  /** A byte more, less or other, or the end cut off. */
+  /** Inserts, deletes or replaces a byte, or truncates the text. */
   private mutated(text: string, bytes: string): string {
     const { random } = this;
     const at = random.below(text.length + 1);
@@ -206,7 +206,7 @@ export class LibraryCalls {
     );
   }
 
-  /** MessagePack of something, in whatever form of those it has. */
+  /** A random value in any of its MessagePack encodings. */
   private packed(depth: number): string {
     const { random } = this;
     const bytes = (n: number) => this.values.bytes(n);

@@ -32,7 +32,7 @@ export function toSource(value: Described): string {
 function numberSource(n: number): string {
   if (Number.isNaN(n)) return '(0/0)';
   if (!Number.isFinite(n)) return n < 0 ? '(-1/0)' : '(1/0)';
-  // As a constant it would be taken for 0, where that was used before.
+  // As a constant, -0 would be merged with an earlier 0.
   return Object.is(n, -0) ? '(-Z)' : `(${formatG(n, 17)})`;
 }
 
@@ -118,7 +118,7 @@ function sorted(items: Dump[]): Dump[] {
 
 const NAMES = ['id', 'name', 'tags', 'x', 'y', 'list', '\xe9', '\xf0\x9f\x98\x80'];
 
-/** Makes up values. */
+/** Generates random values. */
 export class DescribedValues {
   constructor(readonly random: Random) {}
 
@@ -164,7 +164,7 @@ export class DescribedValues {
     }
   }
 
-  /** One that has no digits, once in a while. */
+  /** A number that is occasionally NaN or infinite. */
   anyNumber(): number {
     const { random } = this;
     return random.chance(0.03) ? random.pick([Number.NaN, Infinity, -Infinity]) : this.number();

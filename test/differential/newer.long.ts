@@ -1,6 +1,6 @@
 /**
- * The commands and options that came after Redis 7.2, in a seeded stream beside a real Redis 8.8: replies, events
- * and data. REDIS_8_SERVER names the program; without it the test is skipped.
+ * Compares the commands and options added after Redis 7.2 with Redis 8.8 in a seeded stream:
+ * replies, keyspace notifications and data. Skipped unless REDIS_8_SERVER names the program.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
@@ -19,7 +19,7 @@ const SEEDS = process.env.DIFF_SEED ? [Number(process.env.DIFF_SEED)] : [1, 2, 3
 const COUNT = 3000;
 const LIMITS = { 'proto-max-bulk-len': '2mb', 'enable-debug-command': 'yes' } as const;
 
-/** Each with older commands that bring data, or that have new events. */
+/** Each family includes older commands that create data or have new events. */
 const FAMILIES = {
   'arrays by index': 'arset armset arget armget ardel ardelrange arscan arlen arcount arop argrep',
   'arrays as rings': 'arinsert arring arseek arnext arlastitems',
@@ -31,13 +31,13 @@ const FAMILIES = {
   hashes: 'hset hsetnx hdel hincrby hgetdel hpersist hexpireat hgetex hsetex',
 };
 
-describe.skipIf(!PROGRAM)('respd beside a real Redis 8.8 (needs REDIS_8_SERVER)', () => {
+describe.skipIf(!PROGRAM)('respd compared with Redis 8.8 (needs REDIS_8_SERVER)', () => {
   const opened = new Opened();
   beforeAll(() => void vi.stubEnv('REDIS_SERVER', PROGRAM));
   afterAll(() => void vi.unstubAllEnvs());
 
   describe.each(Object.entries(FAMILIES))('%s', (_, commands) => {
-    it.each(SEEDS)('answers and notifies alike (seed %i)', async (seed) => {
+    it.each(SEEDS)('gives the same replies and keyspace notifications (seed %i)', async (seed) => {
       const names = commands.split(' ');
       const respd = await opened.server({ ...LIMITS, debugArena: true });
       const redis = await startRealRedis(Object.entries(LIMITS).flatMap(([k, v]) => [`--${k}`, v]));
@@ -63,21 +63,22 @@ describe.skipIf(!PROGRAM)('respd beside a real Redis 8.8 (needs REDIS_8_SERVER)'
 function avoids(request: Request): boolean {
   const [name, ...args] = request.map((word) => word.toString('latin1', 0, 30).toUpperCase());
   if (name === 'SET') return isOddSet(args.slice(2));
-  // Redis 8.8 takes the options of these in any order, and has other words for their errors.
+  // Redis 8.8 accepts these commands' options in any order, and words their errors differently.
   return /^H(EXPIREAT|GETEX|SETEX)$/.test(name!) && !isPlainFieldRequest(name!, args);
 }
 
 function isOddSet(options: readonly string[]): boolean {
   const has = (word: RegExp, next: (value: string) => boolean = () => true) =>
     options.some((option, i) => word.test(option) && next(options[i + 1] ?? ''));
-  // Without a comparison respd follows 7.2, where a key whose time has passed is set, and expires later.
+  // Without a comparison respd follows 7.2, which sets a key with a past expiry time and expires it
+  // later.
   if (!has(/^IFD?(EQ|NE)$/)) {
     return (
       has(/^EXAT$/, (s) => Number(s) < LATER_S) ||
       has(/^PXAT$/, (ms) => Number(ms) < LATER_S * 1000)
     );
   }
-  // Redis lets NX and XX pass behind a comparison, and answers twice to GET with a bad digest.
+  // Redis accepts NX and XX after a comparison, and replies twice to GET with a bad digest.
   return has(/^[NX]X$/) || (has(/^GET$/) && has(/^IFD/, (digest) => digest.length !== 16));
 }
 
@@ -105,7 +106,8 @@ function isPlainFieldRequest(name: string, args: readonly string[]): boolean {
 /** Where respd stays with Redis 7.2. */
 function excuses({ form, ours, theirs }: Exchange): boolean {
   if (form?.name === 'object|encoding') {
-    // Redis 8.8 counts the key into an embstr, and makes room for deadlines even where it sets none.
+    // Redis 8.8 counts the key towards the embstr limit, and uses listpackex even when it sets no
+    // field TTL.
     const both = `${showReply(ours.reply)} ${showReply(theirs.reply)}`;
     return both === '"embstr" "raw"' || both === '"listpack" "listpackex"';
   }

@@ -1,8 +1,7 @@
 /**
- * The values on which servers trip, by sort: what values.ts draws from beside random ones.
- *
- * All are plain data. Integers stand around 2^31, 2^53, 2^63 and other limits; what is almost a
- * number differs from one in a single way; lengths stand around the limits of encodings.
+ * Edge-case values that values.ts mixes with random ones.
+ * Integers cluster around 2^31, 2^53, 2^63 and other limits, malformed numbers have exactly one
+ * defect, and lengths cluster around the limits of encodings.
  */
 
 export const ODD_KEYS: readonly Buffer[] = [

@@ -1,22 +1,22 @@
 /**
- * What is propagated: the same stream of commands goes to respd and to a real redis-server, and then
- * the commands in the append-only files of both must be the same, one for one.
+ * Compares propagation: respd and redis-server get the same stream of commands, and their AOFs must
+ * then contain the same commands.
  *
  *     stream -> respd        -> appendonly.aof.1.incr.aof -> *3 SET k v … -> the same?
  *            -> redis-server -> appendonly.aof.1.incr.aof -> *3 SET k v … ---^
  *
  * Compared loosely:
  *
- *     instants (numbers of 13 digits on)   may be some seconds apart: each server has its clock
- *     keys that were due                  a DEL more or less of a key that both agree is gone: which
- *                                         command met it first hangs on the millisecond
- *     consumers without entries           respd tells of them, too
- *     counters and times of groups        respd propagates entries-read as Redis 8 does, and consumers' times
+ *     timestamps (13 digits or more)   may differ by some seconds, as each server has its clock
+ *     expired keys                     an extra DEL is allowed: which command finds a key expired
+ *                                      depends on the millisecond
+ *     consumers without entries        respd also propagates these
+ *     group counters and times         respd propagates entries-read as Redis 8 does, and
+ *                                      consumers' times
  *
- * Beside a Redis 7.0, whose digests have other digits of doubles, our data are compared with themselves,
- * before and after the log was loaded.
- *
- * PROP_SEED and PROP_COUNT choose another stream.
+ * Redis 7.0 formats doubles differently in digests, so with it respd's data is only compared with
+ * itself, before and after loading the AOF.
+ * PROP_SEED and PROP_COUNT select another stream.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,18 +47,18 @@ const LOG = {
   'auto-aof-rewrite-percentage': 0,
   save: '',
 } as const;
-/** What is sent beside commands that write. */
+/** Commands sent in addition to writes. */
 const OTHERS = new Set(
   'multi exec discard watch unwatch select scan get exists pfcount publish'.split(' '),
 );
-/** How far two clocks and two turns may be apart, in ms. */
+/** The difference allowed between two timestamps, in ms. */
 const CLOCKS_APART_MS = 60_000;
 const DATABASES = 16;
 const INSTANT = /^\d{13,19}$/;
-/** … and IDs of stream entries that the server gives. */
+/** An auto-generated stream entry ID. */
 const GIVEN_ID = /^\d{13}-\d+$/;
 
-describeWithRedis('the append-only file beside that of a real redis-server', () => {
+describeWithRedis('the AOF compared with redis-server', () => {
   const forms = formsOf(coreCommands);
   const sends = ({ name, spec }: Form) =>
     OTHERS.has(name) || (spec.flags.includes('write') && spec.group !== 'scripting');
@@ -81,7 +81,7 @@ describeWithRedis('the append-only file beside that of a real redis-server', () 
   });
 
   it.each(SEEDS)(
-    'holds the same commands (seed %i)',
+    'contains the same commands (seed %i)',
     async (seed) => {
       const ports = { oursPort: respd.port, theirsPort: redis.port };
       const version = redisVersion()!;
@@ -107,7 +107,7 @@ describeWithRedis('the append-only file beside that of a real redis-server', () 
     TIMEOUT_MS,
   );
 
-  it('holds the same commands of those that are sent seldom, or that wait', async () => {
+  it('contains the same commands for rarely generated and blocking commands', async () => {
     const isOld = !isSince(redisVersion()!, '7.2');
     const both = [await RespClient.connect(respd.port), await RespClient.connect(redis.port)];
     const waiting = [await RespClient.connect(respd.port), await RespClient.connect(redis.port)];
@@ -186,10 +186,10 @@ const SELDOM = `
   FLUSHDB|FLUSHDB SYNC|FLUSHALL ASYNC|SET end 1
 `;
 
-/** … and what Redis 7.0 does otherwise with them: it has this consumer created by no command. */
+/** Skipped with Redis 7.0, which does not propagate the creation of this consumer. */
 const TOLD_SINCE_72 = new Set(['XREADGROUP GROUP g c NOACK STREAMS s2 >']);
 
-/** The digest of each key that is not due. */
+/** The digest of each unexpired key. */
 async function digests(port: number): Promise<ReadonlyMap<string, string>> {
   const client = await RespClient.connect(port);
   const found = new Map<string, string>();
@@ -206,14 +206,14 @@ async function digests(port: number): Promise<ReadonlyMap<string, string>> {
   return found;
 }
 
-/** Has keys that are due removed when a command comes across them, and not before. */
+/** Disables active expiry, so that keys expire only on access. */
 async function keepDueKeys(port: number): Promise<void> {
   const client = await RespClient.connect(port);
   expect(showReply(await client.send('DEBUG', 'SET-ACTIVE-EXPIRE', 0))).toBe('+OK');
   client.close();
 }
 
-/** Has a server's data replaced by what its log brings. */
+/** Reloads a server's data from its AOF. */
 async function reload(port: number): Promise<void> {
   const client = await RespClient.connect(port);
   expect(showReply(await client.send('DEBUG', 'LOADAOF'))).toBe('+OK');
@@ -238,9 +238,9 @@ function commandsOf(workingDir: string): Command[] {
 }
 
 /**
- * What both mean. respd leaves out what older servers don't know and what has been settled: conditions that
- * were met, how a stream was to be trimmed (it says to which length), units in capitals. Redis 7.0 has LMOVE's ends in small
- * letters.
+ * Normalizes a command. respd omits what older servers lack and what is already resolved:
+ * conditions that were met, the trimming strategy (it gives the resulting length) and uppercase
+ * units. Redis 7.0 writes LMOVE's directions in lowercase.
  */
 function plain(command: Command): Command {
   const name = command[0]!.toUpperCase();
@@ -273,8 +273,8 @@ function idOf(command: Command): number {
 }
 
 /**
- * Leaves out what respd tells beside Redis: newer servers how many entries a group has passed, when all know
- * where it stands; and all of consumers that came for entries and got none. What then is alone needs no MULTI.
+ * Removes what only respd propagates: the extra SETID with entries-read for newer servers, and the
+ * commands for consumers that read no entries. A command that is then alone loses its MULTI.
  */
 function toldOnce(commands: readonly Command[]): Command[] {
   const all: Command[] = [];
@@ -311,8 +311,8 @@ function movesAgain(before: Command | undefined, [name, action, ...group]: Comma
 }
 
 /**
- * Each command with its database behind it, and no SELECT: which command one stands before depends on
- * the moment when a key that was due is removed.
+ * Appends its database to each command and drops SELECT, whose position depends on when an expired
+ * key is deleted.
  */
 function located(commands: readonly Command[]): Command[] {
   let db = '0';
@@ -324,7 +324,7 @@ function located(commands: readonly Command[]): Command[] {
   return all;
 }
 
-/** Where the two part, with what is around it. */
+/** The first difference, with context. */
 function firstDifference(
   told: readonly Command[],
   toldThere: readonly Command[],
@@ -348,7 +348,7 @@ function firstDifference(
   return undefined;
 }
 
-/** What may come of a key that was due. */
+/** Whether the command could be the deletion of an expired key. */
 function isRemoval(command: Command | undefined): boolean {
   return command !== undefined && /^(DEL|UNLINK)$/.test(command[0]!) && command.length === 3;
 }

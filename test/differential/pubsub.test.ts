@@ -1,18 +1,17 @@
 /**
- * Pub/sub, keyspace notifications and MONITOR against a real server: the same requests of some
- * clients, in the same order, and each client must be sent the same.
+ * Compares Pub/Sub, keyspace notifications and MONITOR with redis-server: several clients send the
+ * same requests in the same order, and each must receive the same data.
  *
- *     client 0        RESP2: publishes, writes, never listens
- *     client 1        RESP2: listens, and is in the restricted mode while it does
- *     clients 2, 3    RESP3: listen, and change protocol now and then
- *     clients 4, 5    monitors, in either protocol
+ *     client 0        RESP2: publishes and writes, never subscribes
+ *     client 1        RESP2: subscribes, and is then in subscriber mode
+ *     clients 2, 3    RESP3: subscribe, and sometimes switch protocol
+ *     clients 4, 5    monitors, one per protocol
  *
- * Who listens comes from a seed. Compared is what is sent to each, in order, but for three orders
- * that are those of a server's tables: of the messages that one event brings to several patterns, of
- * the names that UNSUBSCRIBE without names tells, and of what PUBSUB lists.
- *
- * Before 7.2, a client that publishes to itself gets the message before the reply: beside such a
- * server those that listen don't publish, nor write.
+ * Subscriptions come from a seed. Order is compared, except where it depends on a hash table: one
+ * event's messages to several patterns, the channels reported by a bare UNSUBSCRIBE, and PUBSUB's
+ * lists.
+ * Before 7.2, a client that publishes to itself gets the message before the reply, so with such a
+ * server subscribers neither publish nor write.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
@@ -130,7 +129,10 @@ class Requests {
   }
 }
 
-/** EXEC's answer is not told apart from several that UNSUBSCRIBE has: in a transaction it has names. */
+/**
+ * Gives UNSUBSCRIBE a channel inside a transaction, where its multiple replies could not be
+ * separated from EXEC's.
+ */
 function named(words: string[]): string[] {
   return words.length === 1 && /UNSUBSCRIBE/.test(words[0]!) ? [...words, 'a'] : words;
 }
@@ -161,7 +163,7 @@ class Listener {
   }
 }
 
-/** Of messages whose order among themselves is the server's own: what they have in common. */
+/** A grouping key for messages whose relative order is server-specific. */
 function kindOf(items: readonly Reply[]): string | undefined {
   const [word, , ...rest] = items.map(showReply);
   if (word === '"pmessage"') return [word, ...rest].join();
@@ -204,7 +206,7 @@ function itemsOf(reply: Reply): Reply[] | undefined {
   return reply.kind === 'array' || reply.kind === 'push' ? reply.items : undefined;
 }
 
-describeWithRedis('pub/sub, as a real server has it', () => {
+describeWithRedis('pub/sub compared with redis-server', () => {
   const isOld = !isSince(redisVersion() ?? '', '7.2');
   let real: RealRedis;
   let server: RespdServer;
@@ -219,7 +221,7 @@ describeWithRedis('pub/sub, as a real server has it', () => {
     await server.close();
   });
 
-  it.each(SEEDS)('sends every client the same (seed %i)', async (seed) => {
+  it.each(SEEDS)('sends the same data to every client (seed %i)', async (seed) => {
     const sides: Side[] = [];
     for (const { port } of [real, server]) sides.push(await connectSide(port, PROTOCOLS));
     const listeners = sides.map(() => PROTOCOLS.map(() => new Listener()));

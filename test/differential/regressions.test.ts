@@ -1,10 +1,8 @@
 /**
- * Single sequences of requests, each for a bug that was found and mended or for a command that the
- * stream cannot send, held against a real redis-server like the stream itself: to the byte, but for what the
- * table of version differences excuses.
- *
- * A sequence is text, one request to a line; words with odd bytes stand in quotes, as in redis-cli
- * ("\xff", "\0"). Before each, both servers are empty.
+ * Fixed request sequences for past bugs and for commands that the stream cannot send. Replies are
+ * compared with redis-server byte for byte, except for known version differences.
+ * A sequence has one request per line, with binary arguments quoted as in redis-cli ("\xff", "\0").
+ * Both servers start empty.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -52,7 +50,7 @@ describeWithRedis('respd answers as Redis does', () => {
     };
   });
 
-  /** Sends the requests in one write to each server, and holds their answers against each other. */
+  /** Pipelines the requests to each server and compares the replies. */
   async function expectSameAnswers(text: string): Promise<void> {
     const requests = parse(text);
     const [our, their] = await Promise.all([ours.pipeline(requests), theirs.pipeline(requests)]);
@@ -66,7 +64,7 @@ describeWithRedis('respd answers as Redis does', () => {
     );
   }
 
-  /** As above, where requests and answers are not as many. */
+  /** As above, for when the number of replies differs from the number of requests. */
   async function expectSameReplies(text: string, count: number): Promise<void> {
     const requests = parse(text);
     const bytes = Buffer.concat(requests.map((words) => encodeCommand(words)));
@@ -89,7 +87,7 @@ describeWithRedis('respd answers as Redis does', () => {
     `);
   });
 
-  it('when GETRANGE gets ends that a double cannot tell apart', async () => {
+  it('when GETRANGE gets offsets that are equal as doubles', async () => {
     await expectSameAnswers(`
       SET k hello
       GETRANGE k -9223372036854775807 -9223372036854775808
@@ -99,11 +97,11 @@ describeWithRedis('respd answers as Redis does', () => {
     `);
   });
 
-  it('when a key is empty, and KEYS asks for all', async () => {
+  it('when KEYS and SCAN match against an empty key name', async () => {
     await expectSameAnswers('SET "" v\nKEYS *\nKEYS **\nKEYS ""\nSCAN 0 MATCH *\nSCAN 0 MATCH **');
   });
 
-  it('when an expiry is the last instant there is', async () => {
+  it('when an expiry time is the largest 64-bit integer', async () => {
     await expectSameAnswers(`
       SET k v
       PEXPIREAT k 9223372036854775807
@@ -115,7 +113,7 @@ describeWithRedis('respd answers as Redis does', () => {
     `);
   });
 
-  it('when words of CONFIG hold a NUL', async () => {
+  it('when CONFIG SET arguments contain a NUL', async () => {
     await expectSameAnswers(String.raw`
       CONFIG SET "nosuch\x00directive" 1
       CONFIG SET notify-keyspace-events "KEA\x00junk"
@@ -126,7 +124,7 @@ describeWithRedis('respd answers as Redis does', () => {
     `);
   });
 
-  it('when keys expire by themselves', async () => {
+  it('when keys have expired', async () => {
     await expectSameAnswers('MSET a 1 b 2 c 3\nSET d 4 PX 40\nPEXPIRE a 40\nGETEX b PX 40');
     await sleep(120);
     await expectSameAnswers(`
@@ -144,18 +142,18 @@ describeWithRedis('respd answers as Redis does', () => {
     `);
   });
 
-  it('when a request that is no part of a transaction is refused inside of it', async () => {
+  it('when MULTI or DISCARD is rejected inside a transaction', async () => {
     await expectSameAnswers('MULTI\nMULTI x\nSET k 1\nEXEC\nGET k');
     await expectSameAnswers('MULTI\nMULTI\nSET k 1\nEXEC\nGET k');
     await expectSameAnswers('MULTI\nSET k 2\nDISCARD x\nEXEC\nGET k');
   });
 
-  it('when EXEC is refused, which ends the transaction and the watching', async () => {
+  it('when EXEC is rejected, which discards the transaction and unwatches keys', async () => {
     await expectSameAnswers('WATCH k\nSET k 1\nEXEC x\nMULTI\nGET k\nEXEC');
     await expectSameAnswers('MULTI\nSET k 2\nEXEC x\nGET k\nEXEC');
   });
 
-  it('to CLIENT REPLY, which leaves requests without answers', async () => {
+  it('to CLIENT REPLY OFF and SKIP, which suppress replies', async () => {
     await expectSameReplies('CLIENT REPLY OFF\nSET k 1\nCLIENT REPLY ON\nGET k', 2);
     await expectSameReplies('CLIENT REPLY SKIP\nSET k 2\nGET k', 1);
     await expectSameReplies('CLIENT REPLY SKIP\nCLIENT REPLY SKIP\nSET k 3\nGET k', 1);
@@ -166,7 +164,7 @@ describeWithRedis('respd answers as Redis does', () => {
     await expectSameAnswers('CLIENT REPLY MAYBE\nCLIENT REPLY\nPING');
   });
 
-  it('to wrong forms of CLIENT KILL', async () => {
+  it('to malformed CLIENT KILL commands', async () => {
     await expectSameAnswers(`
       CLIENT KILL
       CLIENT KILL 000.123.321.567:0000
@@ -187,7 +185,7 @@ describeWithRedis('respd answers as Redis does', () => {
     `);
   });
 
-  it('to wrong forms of CLIENT PAUSE', async () => {
+  it('to malformed CLIENT PAUSE commands', async () => {
     await expectSameAnswers(`
       CLIENT PAUSE
       CLIENT PAUSE abc
@@ -201,7 +199,7 @@ describeWithRedis('respd answers as Redis does', () => {
   });
 });
 
-it('A lone minus sign is no integer, whatever byte stands behind it', () => {
+it('parseInteger rejects a lone minus sign, whatever byte follows it in the buffer', () => {
   expect(parseInteger(latin1('-0'), 0, 1)).toBeNaN();
   expect(parseInteger(latin1('-5'), 0, 1)).toBeNaN();
 });

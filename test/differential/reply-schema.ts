@@ -1,9 +1,7 @@
 /**
- * Holds replies against the shapes that commands declare.
- *
- * A schema names RESP3's types. A RESP2 reply is held against their RESP2 forms: a map or a set is
- * an array there, a boolean an integer, a double a bulk string. The protocol matters: a boolean
- * that a RESP3 client gets as an integer is a mistake.
+ * Validates replies against the schemas that commands declare.
+ * A schema names RESP3 types. In RESP2 a map or set is an array, a boolean an integer and a double
+ * a bulk string. The protocol matters: sending a RESP3 client an integer for a boolean is an error.
  */
 import type { ReplySchema } from '../../src/server/api/declaration.js';
 import { type Reply, showReply } from '../support/resp-client.js';

@@ -1,6 +1,6 @@
 /**
- * What is told of a difference: where it was, what went before, both answers as they came, and the
- * shortest sequence of requests found that still shows it.
+ * Reports a difference: its position, the preceding requests, both raw replies, and the shortest
+ * sequence found that reproduces it.
  */
 import type { Step } from './duel.js';
 import type { Exchange } from './exchange.js';
@@ -32,7 +32,7 @@ export interface DifferenceReport {
   readonly involved: readonly Buffer[];
   /** Undefined where it was no single exchange. */
   readonly exchange: Exchange | undefined;
-  /** Undefined where the difference did not come again. */
+  /** Undefined if the difference did not reproduce. */
   readonly shrunk: readonly Step[] | undefined;
 }
 
@@ -62,10 +62,10 @@ export function describeDifference(report: DifferenceReport): string {
 }
 
 /**
- * A short sequence that still shows a difference: first what has to do with the words involved,
- * or else all of it; then without any part that isn't needed, parts being halves, quarters and so
- * on down to single requests.
- * @returns undefined when the difference doesn't come again
+ * Shrinks a history to a short sequence that still differs. It starts from the requests related to
+ * `involved`, or else from all, and then removes halves, quarters and so on down to single
+ * requests.
+ * @returns undefined if the difference does not reproduce
  */
 export async function shrink(
   history: readonly Step[],
@@ -90,7 +90,10 @@ export async function shrink(
   return steps;
 }
 
-/** Whether a request shares a word with these, or matters to all; with none, all do. */
+/**
+ * Whether a request shares an argument with `involved` or changes global state. An empty list
+ * matches all.
+ */
 function relatesTo(involved: readonly Buffer[]): (step: Step) => boolean {
   const words = new Set(involved.map(latin1Of));
   return ({ request }) =>

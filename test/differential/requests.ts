@@ -1,11 +1,11 @@
 /**
- * Requests made from commands' specs: most as the spec says, in all the orders, repetitions and
- * cases that clients think of, and the rest broken on purpose.
+ * Generates requests from command specs. Most are valid, with varied option order, repetition and
+ * case; the rest are deliberately malformed.
  *
  *     spec.args  --walk-->  parts  --shuffle options-->  words  --mutate (1 in 6)-->  request
  *
- * A part is what one argument of the spec became: none, one or several words. Parts of optional
- * arguments that begin with a word of their own may change places among themselves.
+ * A part is the zero or more arguments generated for one argument of the spec. Optional parts that
+ * start with a keyword may be reordered.
  */
 import type { ArgSpec, CommandGroup } from '../../src/server/api/declaration.js';
 import { type Form, isSince } from './forms.js';
@@ -25,7 +25,7 @@ const ODD_CASE = 0.15;
 const MUTATED = 1 / 6;
 const RULES_VALUE = 0.9;
 const MANY = 40;
-/** Arguments that say how often the next one comes. */
+/** Arguments that give the number of repetitions of the next one. */
 const COUNTS = new Set(['numkeys', 'numfields', 'numids', 'num-vertices']);
 
 interface Part {
@@ -39,7 +39,10 @@ export class RequestGenerator {
   private rule: Rule = {};
   private optionDensity = 0;
 
-  /** @param version of the older of the two servers: what it doesn't know is not sent, and draws no random number */
+  /**
+   * @param version of the older server; arguments that it lacks are not sent and consume no random
+   *   numbers
+   */
   constructor(
     private readonly random: Random,
     private readonly values: Values,
@@ -229,7 +232,7 @@ export class RequestGenerator {
       ]);
   }
 
-  /** The request, whose times to live have become long ones wherever chance has put them. */
+  /** Replaces every TTL in the request with a long one, wherever a mutation has moved it. */
   private withSafeTtls(words: Buffer[], form: Form): Buffer[] {
     const { indexes, tokens } = form.ttl;
     if (indexes.size === 0 && tokens.size === 0) return words;

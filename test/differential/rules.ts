@@ -1,10 +1,8 @@
 /**
- * What the stream does with which command, where its spec alone would not say: commands that are
- * not sent at all, or compared more loosely than to the byte, each with its reason; how often one
- * is sent, and what its arguments are.
- *
- * A command that is not in the table is sent with arguments from its spec, and must answer to the
- * byte as Redis does. Errors are always compared to the byte, but for what versions.ts excuses.
+ * Per-command rules for the stream, beyond what the spec says: which commands are excluded or
+ * compared loosely and why, how often each is sent, and which argument values it gets.
+ * A command without a rule gets arguments from its spec and must reply as Redis does, byte for
+ * byte. Errors are always compared byte for byte, except as versions.ts allows.
  */
 
 import type { CommandGroup } from '../../src/server/api/declaration.js';
@@ -30,7 +28,7 @@ import type { Request } from './requests.js';
 export interface Rule {
   /** Why it is not sent. */
   readonly excluded?: string;
-  /** How answers are compared that are no errors, and why not to the byte. */
+  /** How non-error replies are compared, and why not byte for byte. */
   readonly agree?: Agreement;
   readonly because?: string;
   /** How often it is sent, relative to the others; 1 by default. */
@@ -41,11 +39,11 @@ export interface Rule {
   readonly values?: Readonly<Record<string, readonly string[]>>;
   /** Its arguments are another request. */
   readonly takesRequest?: boolean;
-  /** Why it is sent when all requests before it are answered, and awaited before the next. */
+  /** Why it must not be pipelined with other requests. */
   readonly alone?: string;
-  /** Which requests are not sent: they would wait for long, or leave the servers different. */
+  /** Requests that are not sent, because they would block for long or make the servers diverge. */
   readonly avoid?: (request: Request) => boolean;
-  /** It cannot succeed here, so that errors alone prove nothing wrong. */
+  /** Why it cannot succeed in this test. */
   readonly alwaysFails?: string;
 }
 
@@ -64,11 +62,11 @@ const COMMANDS = [
   ...words('get SET zadd lpush xadd hset client config client|id config|get latency slowlog'),
   ...words('multi exec watch publish geoadd sort nosuch latency|histogram CLIENT|ID'),
 ];
-/** Finds all keys, and removes those that are due: chance then has no say in which are left. */
+/** A COUNT that visits every key and so deletes all expired ones, leaving a deterministic set. */
 const EVERYTHING = '1000000';
 const WHOLE_SCAN = ['SCAN', '0', 'COUNT', EVERYTHING];
 
-/** Directives that the stream changes; it puts them back when it begins anew. */
+/** Directives that the stream changes, and restores on restart. */
 export const CHANGED_DIRECTIVES = [
   'maxmemory-samples',
   'maxmemory-policy',
@@ -114,7 +112,7 @@ const OWN_DIRECTIVES = [
 ];
 
 const COMPARED = ['0', '1', ''];
-/** Of `0` and `1`. */
+/** The digests of `0` and `1`. */
 const DIGESTS = ['1982e3a7bb241055', '65CD25028F98F158'];
 const COMPARES: Rule = {
   values: {
@@ -311,13 +309,13 @@ export const RULES: Readonly<Record<string, Rule>> = {
   ...COLLECTION_RULES,
 };
 
-/** Words of help are each version's own. */
+/** HELP texts differ between versions. */
 const HELP: Rule = { agree: sameType, because: "each version's own words", weight: 0.2 };
 
 /** A cluster's commands are refused, its HELP too. */
 const CLUSTER: Rule = { alwaysFails: 'neither server is part of a cluster', weight: 0.05 };
 
-/** What comes less often than commands that work on data; containers by themselves too. */
+/** Groups that are sent less often than data commands, as are bare container commands. */
 const SIDE_GROUPS: readonly CommandGroup[] = ['server', 'connection'];
 const SIDE_WEIGHT = 0.15;
 
@@ -332,7 +330,7 @@ export function ruleOf(form: Form): Rule {
   return {};
 }
 
-/** Whether CLIENT TRACKING names what may be another client, which has another number elsewhere. */
+/** Whether CLIENT TRACKING may redirect to a real client, whose ID differs between the servers. */
 function redirectsToSome(request: Request): boolean {
   return request.some(
     (word, i) =>
@@ -341,7 +339,7 @@ function redirectsToSome(request: Request): boolean {
   );
 }
 
-/** Redis repeats the argument in its error as it is, which is two replies then. */
+/** Redis echoes the argument unescaped in its error, which splits it into two replies. */
 function hasLineBreak(request: Request): boolean {
   return request.some((word) => /[\r\n]/.test(word.toString('latin1')));
 }

@@ -1,4 +1,4 @@
-/** What scripts find beside their own variables: the same names as in a real redis-server. */
+/** Scripts see the same globals as in redis-server. */
 import { expect, it } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { describeWithRedis, redisVersion, startRealRedis } from '../support/real-redis.js';
@@ -25,7 +25,7 @@ const SINCE_72 = /^(getfenv|setfenv|newproxy) /;
 describeWithRedis('the globals of a script', () => {
   const opened = new Opened();
 
-  it('are those of Redis, and server', async () => {
+  it('are those of Redis, plus the `server` alias', async () => {
     const redis = await startRealRedis();
     opened.keep({ close: () => redis.stop() });
     const isOld = !isSince(redisVersion()!, '7.2');

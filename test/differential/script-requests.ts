@@ -1,13 +1,13 @@
 /**
- * Draws requests that run scripts, for scripting.test.ts: scripts are put together from statements that
- * touch what lies between a language and the server (replies as values, values as replies, errors and
- * where they come from, keys and arguments, protocols, databases), and run in all ways there are.
+ * Generates script requests for scripting.test.ts. The scripts exercise the boundary between Lua
+ * and the server (reply conversion in both directions, errors and their locations, KEYS and ARGV,
+ * protocols, databases) and are run in several ways.
  */
 import type { Random } from './random.js';
 
 const KEYS = ['s', 'l', 'h', 'z', 'set', 'n', 'none'];
 const TEXTS = ['a', '', '10', '-1', '3.5', 'x\r\ny', 'long '.repeat(20), '\u00ff\u0000', 'true'];
-// No -0: PUC takes a 0 behind it for the same constant.
+// No -0: PUC Lua merges a later 0 with it as one constant.
 const NUMBERS = [
   '0',
   '1',
@@ -160,7 +160,7 @@ const VALUES = [
   "string.format('%5.1f|%d|%s', 3.14159, 42, 'x')",
 ];
 
-/** Redis 7.0 gives numbers to commands with 17 digits; these are the same so. */
+/** Redis 7.0 passes numbers to commands with 17 digits; these are unaffected. */
 const PLAIN_NUMBERS = ['0', '1', '-7', '-2.5', '0/0', '1/0'];
 
 export class ScriptRequests {
@@ -169,7 +169,7 @@ export class ScriptRequests {
   private readonly reads: readonly string[];
   private readonly failures: readonly string[];
 
-  /** @param isOld for a server before 7.2: without what has got other words since */
+  /** @param isOld for a server before 7.2: omits cases whose messages have changed since */
   constructor(
     private readonly random: Random,
     isOld: boolean,

@@ -1,8 +1,7 @@
 /**
- * Scripts against a real server: the same requests of two clients, in RESP2 and RESP3, and what they
- * are sent must be the same, byte by byte, and what a monitor is shown as well; in the end the data.
- *
- * SCRIPT_SEED and SCRIPT_STEPS choose other requests.
+ * Compares scripting with redis-server. A RESP2 and a RESP3 client send the same requests to both;
+ * the replies, the MONITOR output and the final data must be identical.
+ * SCRIPT_SEED and SCRIPT_STEPS select other requests.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
@@ -24,7 +23,7 @@ const STEPS = Number(process.env.SCRIPT_STEPS || 1500);
 const SEEDS = process.env.SCRIPT_SEED ? [Number(process.env.SCRIPT_SEED)] : [1, 2, 3];
 const TIMEOUT_MS = 300_000;
 
-describeWithRedis('scripts, as a real server runs them', () => {
+describeWithRedis('scripts compared with redis-server', () => {
   const isOld = !isSince(redisVersion() ?? '', '7.2');
   let real: RealRedis;
   let server: RespdServer;
@@ -40,7 +39,7 @@ describeWithRedis('scripts, as a real server runs them', () => {
   });
 
   it.each(SEEDS)(
-    'answers the same (seed %i)',
+    'give the same replies, MONITOR output and data (seed %i)',
     async (seed) => {
       const sides: Side[] = [];
       for (const { port } of [real, server]) sides.push(await connectSide(port, PROTOCOLS));

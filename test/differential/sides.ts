@@ -1,32 +1,31 @@
 /**
- * Several clients of one server, and all that each of them is sent: the same steps are taken with
- * another server's clients, and what they get must be the same.
+ * Records everything that a server sends to each of several clients, so that the same steps can be
+ * compared on two servers.
  *
  *     step: client 1 writes [command, command]
  *     then every client, twice:  PING "round 0" … PING "round 1"
- *     what came to client i until its own pings are answered  ->  got[i]
+ *     what client i received until its pings were answered  ->  got[i]
  *
- * Where the stream knows requests and their answers, this knows bytes only, so that it can follow
- * what is no answer: messages, pushes, what a monitor is shown.
+ * Unlike stream.ts, it works on raw bytes, so it also sees messages, pushes and MONITOR output.
  */
 import { type Arg, encodeCommand, RespClient } from '../support/resp-client.js';
 
 /** One server's side. */
 export interface Side {
   readonly clients: readonly RespClient[];
-  /** The clients' numbers, in the server's count. */
+  /** The client IDs on this server. */
   readonly ids: readonly number[];
   /** What each has been sent since the last step. */
   readonly got: string[];
 }
 
-/** What one client sends in one write. A word `@3` stands for the number of client 3. */
+/** One client's write. The argument `@3` stands for the ID of client 3. */
 export interface SideStep {
   readonly client: number;
   readonly commands: readonly (readonly string[])[];
 }
 
-/** Connects a client for each of these protocols; keys go only when somebody looks. */
+/** Connects a client for each protocol, and disables active expiry. */
 export async function connectSide(port: number, protocols: readonly (2 | 3)[]): Promise<Side> {
   const clients: RespClient[] = [];
   const ids: number[] = [];
@@ -56,7 +55,7 @@ export async function takeStep(side: Side, { client, commands }: SideStep): Prom
   clients[client]!.stream.write(
     Buffer.concat(commands.map((words) => encodeCommand(words.map(own)))),
   );
-  // Twice round: what is sent at the end of a turn comes before an answer of the next one.
+  // Two rounds, so that data sent at the end of a turn arrives before the last reply.
   for (let round = 0; round < 2; round++) {
     for (const [i, each] of clients.entries()) {
       const word = `round ${round}`;

@@ -1,12 +1,13 @@
 /**
- * The stream itself: a seed becomes requests, both servers get them in pipelined batches, and every
- * pair of answers is judged; between batches whole SCAN iterations and all data are compared.
+ * The command stream: generates requests from a seed, pipelines them to both servers in batches and
+ * compares every pair of replies. Between batches it compares full SCAN iterations and the
+ * datasets.
  *
  *     Random(seed) -> next() -> 200 steps over 3 connections -> Duel -> judge each exchange
  *                                                                  `-> first difference: shrink, report
  *
- * What is sent depends on the seed and the commands' specs alone, never on answers: a run can be
- * had again from its seed, and a difference told by its number.
+ * The requests depend only on the seed and the command specs, never on replies, so a run is
+ * reproducible from its seed and a difference is identified by its request number.
  */
 import { RespClient, showReply } from '../support/resp-client.js';
 import { datasetDifference } from './dataset.js';
@@ -26,9 +27,9 @@ import { hasKeysOfItsOwn, Values } from './values.js';
 import { countsAlike, existsIn, isAvoided, versionDifference } from './versions.js';
 
 const BATCH = 200;
-/** How many keys a group has, by chance: commands meet on few, tables grow and shrink with many. */
+/** Keys per group, picked per run: few keys make commands collide, many make tables resize. */
 const KEYS_PER_GROUP = [2, 6, 6, 500];
-/** How many members of collections there are, by chance: small ones stay compact. */
+/** Distinct collection members, picked per run: small collections keep a compact encoding. */
 const MEMBERS = [8, 30, 30, 800];
 const UNKNOWN_COMMAND = 0.004;
 /** How often a transaction is sent, and what it is like. */
@@ -56,16 +57,16 @@ export interface StreamOptions {
   readonly forms: readonly Form[];
   /** Which of them are sent; by default all. */
   readonly sends?: (form: Form) => boolean;
-  /** Beside a newer Redis: requests that are not sent, and answers that may differ. */
+  /** For a newer Redis: requests that are not sent, and replies that may differ. */
   readonly avoids?: (request: Request) => boolean;
   readonly excuses?: (exchange: Exchange) => boolean;
   /** Directives and values that both servers begin with. */
   readonly config?: readonly string[];
   /** Whether keyspace notifications are compared, too. */
   readonly events?: boolean;
-  /** Whether it is compared how often each key was used; see frequencies.ts. */
+  /** Whether LFU counters are compared; see frequencies.ts. */
   readonly frequencies?: boolean;
-  /** Whether all commands go to the slow log; otherwise none do, lest it depend on the machine. */
+  /** Whether every command goes to the slow log. Otherwise none does, so timing has no effect. */
   readonly allAreSlow?: boolean;
 }
 
@@ -80,7 +81,7 @@ export interface Tally {
 
 interface Failure {
   readonly what: string;
-  /** Words by which requests that have to do with it are found. */
+  /** Arguments that identify related requests. */
   readonly involved: readonly Buffer[];
   /** The request's number; the last one's by default. */
   readonly index?: number;
@@ -181,7 +182,7 @@ class Stream {
     for (const reader of this.readers) reader.close();
   }
 
-  /** Keys that are due go when someone looks, at the same request on both sides. */
+  /** Expired keys are then deleted only on access, at the same request on both servers. */
   private async stopActiveExpiry(): Promise<void> {
     for (const reader of this.readers) {
       const reply = await reader.send('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
@@ -189,7 +190,7 @@ class Stream {
     }
   }
 
-  /** How often keys were scanned, which is each server's own affair, shows in its statistics. */
+  /** Resets statistics, since the servers need different numbers of SCAN calls. */
   private async forgetComparing(): Promise<void> {
     for (const reader of this.readers) {
       for (const words of FORGET_THE_PAST) await reader.send(...words);
@@ -263,7 +264,7 @@ class Stream {
     const { alone, excluded, takesRequest, avoid } = ruleOf(form);
     if (excluded !== undefined || !existsIn(version, form.spec)) return false;
     if (avoid?.(request) || this.options.avoids?.(request)) return false;
-    // A command that is not allowed is refused by Redis before it is queued, here by EXEC.
+    // Redis rejects a protected command before queuing it; respd rejects it at EXEC.
     const isOdd = alone !== undefined || form.spec.flags.includes('protected');
     if (inTransaction && isOdd) return false;
     if (takesRequest && this.mayBeYetToCome(request.slice(form.words.length))) return false;
@@ -366,7 +367,8 @@ class Stream {
         databases: DATABASES,
         formOf: (request) => this.forms.of(request),
         judge: (exchange) => this.judge(exchange, 2),
-        // Scores are digested as texts, and 7.2 writes doubles otherwise. Arrays have our own digest.
+        // Scores are digested as strings, and 7.2 changed the format of doubles. respd has its own
+        // digest for arrays.
         ownDigests: isSince(this.options.version, '7.2') ? ['array'] : ['zset'],
       });
     const found = await compare();
@@ -378,7 +380,7 @@ class Stream {
     });
   }
 
-  /** Tells of a difference, with the shortest way to see it again. */
+  /** Throws a report of the difference, with the shortest reproduction found. */
   private async fail(failure: Failure): Promise<never> {
     const { duel, options } = this;
     const index = failure.index ?? this.history.length - 1;
@@ -396,7 +398,7 @@ class Stream {
       }
       return differs || ((await failure.alsoDiffers?.()) ?? false);
     };
-    // A server that has died can't be asked again: then the report goes without.
+    // If a server has crashed, the report has no shrunk sequence.
     const shrunk = await shrink(history, failure.involved, replay).catch(() => undefined);
     const { what, involved, exchange } = failure;
     throw new DifferenceError(

@@ -1,4 +1,4 @@
-/** The differential test's own tools: a test that cannot fail proves nothing. */
+/** Tests of the differential test's own tools, to show that it can fail. */
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../src/commands/index.js';
 import type { ReplySchema } from '../../src/server/api/declaration.js';
@@ -39,7 +39,7 @@ describe('generated requests', () => {
     expect(stream(7, 500)).toEqual(stream(7, 500));
   });
 
-  it('give keys no time to live that could end during a test', () => {
+  it('contain no TTL that could expire during a test', () => {
     const table = new FormTable(forms);
     const isShort = (word: Buffer | undefined) =>
       word !== undefined && /^[1-9]\d{0,6}$/.test(word.toString('latin1'));
@@ -54,7 +54,7 @@ describe('generated requests', () => {
   });
 });
 
-describe('a transaction that is followed', () => {
+describe('transaction tracking', () => {
   const table = new FormTable(formsOf(coreCommands));
 
   function follow(...lines: [request: string, reply: string][]): Exchange[] {
@@ -70,7 +70,7 @@ describe('a transaction that is followed', () => {
     });
   }
 
-  it('gives each request that was kept its part of the answer to EXEC', () => {
+  it('matches each queued request to its element of the EXEC reply', () => {
     const exchanges = follow(
       ['MULTI', '+OK\r\n'],
       ['SET k 1', '+QUEUED\r\n'],
@@ -89,7 +89,7 @@ describe('a transaction that is followed', () => {
     ]);
   });
 
-  it('ends by DISCARD, RESET and a refused EXEC, not by a refused DISCARD', () => {
+  it('ends on DISCARD, RESET and a rejected EXEC, but not on a rejected DISCARD', () => {
     const isKept = (...ends: [string, string][]) =>
       follow(['MULTI', '+OK\r\n'], ...ends, ['GET k', '+QUEUED\r\n']).at(-1)!.isQueued === true;
     expect(isKept(['DISCARD', '+OK\r\n'])).toBe(false);
@@ -127,13 +127,13 @@ describe('reply schemas', () => {
     [{ tuple: ['bulk', 'integer'] }, 2, '*2\r\n$1\r\na\r\n:1\r\n', true],
     [{ tuple: ['bulk', 'integer'] }, 2, '*1\r\n$1\r\na\r\n', false],
     ['none', 2, '+OK\r\n', false],
-  ])('%j in RESP%i, held against %j: %s', (schema, resp, raw, matches) => {
+  ])('%j in RESP%i matches %j: %s', (schema, resp, raw, matches) => {
     const [received] = new ReplyDecoder().push(Buffer.from(raw));
     expect(violation(received!.reply, schema, resp) === undefined).toBe(matches);
   });
 });
 
-describe('answers that are not compared to the byte', () => {
+describe('loose reply comparisons', () => {
   const forms = new FormTable(formsOf(coreCommands));
 
   function exchange(request: string, ours: string, theirs: string): Exchange {
@@ -149,13 +149,13 @@ describe('answers that are not compared to the byte', () => {
     };
   }
 
-  it('hold the same elements in any order, as often', () => {
+  it('accept any order of elements, but not different counts', () => {
     const ab = '*2\r\n$1\r\na\r\n$1\r\nb\r\n';
     expect(sameElements(exchange('KEYS *', ab, '*2\r\n$1\r\nb\r\n$1\r\na\r\n'))).toBe(true);
     expect(sameElements(exchange('KEYS *', ab, '*2\r\n$1\r\na\r\n$1\r\na\r\n'))).toBe(false);
   });
 
-  it('hold times that are near, and the same one if it was absolute', () => {
+  it('accept close times, but require absolute expiry times to be equal', () => {
     expect(sameRemaining(1000)(exchange('TTL k', ':1000\r\n', ':1001\r\n'))).toBe(true);
     expect(sameRemaining(1000)(exchange('TTL k', ':1000\r\n', ':1010\r\n'))).toBe(false);
     expect(sameRemaining(1000)(exchange('TTL k', ':-1\r\n', ':-2\r\n'))).toBe(false);
@@ -165,7 +165,7 @@ describe('answers that are not compared to the byte', () => {
     expect(sameInstant(1)(exchange('PEXPIRETIME k', far, farther))).toBe(false);
   });
 
-  it('hold the keys of a SCAN that found them all at once', () => {
+  it("compare SCAN's keys only when one call completes the iteration", () => {
     const found = (cursor: string, key: string) =>
       `*2\r\n$${cursor.length}\r\n${cursor}\r\n*1\r\n$1\r\n${key}\r\n`;
     expect(sameScan(exchange('SCAN 0', found('0', 'a'), found('0', 'b')))).toBe(false);
@@ -194,12 +194,12 @@ describe('a difference', () => {
     }
   });
 
-  it('that does not come again is said not to', async () => {
+  it('that does not reproduce has no shrunk sequence', async () => {
     expect(await shrink(history, [], async () => false)).toBeUndefined();
   });
 });
 
-it('A version has what is there since an older one', () => {
+it('isSince compares versions numerically', () => {
   expect(isSince('7.0.15', '7.0.0')).toBe(true);
   expect(isSince('7.0.15', '7.2')).toBe(false);
   expect(isSince('7.2.6', '7.2')).toBe(true);

@@ -1,14 +1,14 @@
 /**
- * Client-side caching against a real server: the same requests of some clients, in the same order,
- * and each client must get the same bytes. Which client does what is drawn from a seed.
+ * Compares client-side caching (CLIENT TRACKING) with redis-server: several clients send the same
+ * seeded requests in the same order, and each must receive the same bytes.
  *
- *     client 0        writes, flushes, never tracks
+ *     client 0        writes and flushes, never tracks
  *     clients 1, 2    read, write and track
- *     client 3        gets what others redirect to it, and reads
+ *     client 3        receives redirected invalidations, and reads
  *
- * Left out is what versions differ in: before 7.2, a message could get into the middle of a reply of
- * the client that it was redirected to, and FLUSHALL told its own client before its reply. And left
- * out is what is no promise: which key goes when the table is full.
+ * Version differences are avoided: before 7.2, an invalidation could appear in the middle of a
+ * reply to the redirect target, and FLUSHALL notified its own client before replying. Eviction from
+ * a full tracking table is unspecified and not tested.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServer, type RespdServer } from '../../src/index.js';
@@ -74,7 +74,7 @@ function steps(seed: number): SideStep[] {
   return Array.from({ length: STEPS }, () => pick([write, track, track, receive])());
 }
 
-/** As `takeStep`, with clients' numbers told by their places. */
+/** Like `takeStep`, with client IDs replaced by client indexes. */
 async function take(side: Side, step: SideStep): Promise<string[]> {
   const got = await takeStep(side, step);
   return got.map((text) =>
@@ -85,7 +85,7 @@ async function take(side: Side, step: SideStep): Promise<string[]> {
   );
 }
 
-describeWithRedis('client-side caching, as a real server has it', () => {
+describeWithRedis('client-side caching compared with redis-server', () => {
   let real: RealRedis;
   let server: RespdServer;
 
@@ -100,7 +100,7 @@ describeWithRedis('client-side caching, as a real server has it', () => {
   });
 
   for (const seed of [1, 2]) {
-    it(`sends every client the same bytes (seed ${seed})`, async () => {
+    it(`sends the same bytes to every client (seed ${seed})`, async () => {
       const sides = [
         await connectSide(real.port, PROTOCOLS),
         await connectSide(server.port, PROTOCOLS),

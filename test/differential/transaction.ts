@@ -1,18 +1,18 @@
 /**
- * Follows one connection through its transactions, by the answers: which requests wait, and which
- * part of EXEC's answer belongs to which.
+ * Tracks a connection's transaction state from its replies, and matches the elements of EXEC's
+ * reply to the queued requests.
  *
  *     MULTI           +OK          begins
- *     SET k 1         +QUEUED      kept
- *     GET             -ERR …       not kept; EXEC will be refused
- *     EXEC            [+OK …]      one exchange for each that was kept
+ *     SET k 1         +QUEUED      queued
+ *     GET             -ERR …       not queued; EXEC will be rejected
+ *     EXEC            [+OK …]      one exchange per queued request
  *
- * What EXEC ran can then be judged by the same rules as requests outside of transactions.
+ * Commands run by EXEC can then be compared under the same rules as all others.
  */
 import { type Received, type Reply, showReply } from '../support/resp-client.js';
 import type { Exchange } from './exchange.js';
 
-/** Commands that run at once and leave no transaction: EXEC even if it is refused. */
+/** Commands that run immediately and end a transaction; EXEC does so even if it is rejected. */
 const ENDS = new Set(['exec', 'discard', 'reset']);
 
 export class Transaction {

@@ -1,18 +1,14 @@
 /**
- * Values for arguments, good and bad, by the type and the name that a command's spec gives them.
+ * Generates valid and invalid argument values from the type and name in a command's spec.
+ * The pools are small, so that commands operate on keys, members and numbers that others have
+ * written. They are mixed with edge cases: empty and binary strings, lengths around an encoding's
+ * limit, integers around 2^31, 2^53 and 2^63, and malformed numbers.
+ * A group's keys (`string:2`) are used mostly by its own commands and occasionally by others, which
+ * produces some WRONGTYPE errors but not too many.
+ * Two kinds of values need care, because two servers never run a command at the same instant:
  *
- * The pools are small, so that keys, members and numbers meet again: a command is worth testing on
- * a key that others have written. Beside them stand the values on which servers trip: empty and
- * binary strings, lengths around an encoding's limit, integers around 2^31, 2^53 and 2^63, numbers
- * that are almost numbers.
- *
- * Keys of one group (`string:2`) are used mostly by that group's commands, and now and then by all
- * others, which meets wrong types without drowning in them.
- *
- * Two kinds of values are chosen with care, because two servers never run at the very same instant:
- *
- *     times to live    >= 1000 s, and never the same twice, lest GT and LT depend on the clock
- *     Unix times       long past, or from LATER_S to MUCH_LATER_S; only those are compared exactly
+ *     TTLs          >= 1000 s and never repeated, so that GT and LT do not depend on the clock
+ *     Unix times    long past, or from LATER_S to MUCH_LATER_S; only those are compared exactly
  */
 import type { ArgSpec, CommandGroup } from '../../src/server/api/declaration.js';
 import {
@@ -36,15 +32,17 @@ import type { Random } from './random.js';
 /** Absolute times in the future that commands are given, Unix seconds. */
 export const LATER_S = 4_100_000_000;
 export const MUCH_LATER_S = 40_000_000_000;
-/** How many of them come again and again, so that equal ones meet. */
+/** How many absolute times recur, so that equal ones are compared. */
 const LATER_TIMES = 4;
 
 const MIN_TTL = 10_000_000;
-/** Times to live lie below this, or above HUGE_TTL, so that no instant falls between the above. */
+/**
+ * TTLs are below this or above HUGE_TTL, so no expiry time falls between LATER_S and MUCH_LATER_S.
+ */
 const MAX_TTL = 1_000_000_000;
 const HUGE_TTL = 2n ** 50n;
 const HUGE_TTL_JITTER = 2 ** 40;
-/** From here on a time to live overflows 64 bits whenever it begins, and so is refused. */
+/** From here on a TTL always overflows 64 bits and is rejected. */
 const ALWAYS_TOO_LONG_TTL = 2n ** 63n - 2n ** 40n;
 
 /** Groups whose commands have keys of any group. */
@@ -71,7 +69,7 @@ export function hasKeysOfItsOwn(group: CommandGroup): boolean {
   return !UNGROUPED.has(group);
 }
 
-/** Whether the argument is a time to live, which must be a long one. */
+/** Whether the argument is a TTL, which must be long. */
 export function isTtl(spec: ArgSpec): boolean {
   return spec.type === 'integer' && TTL_NAMES.has(spec.name);
 }
@@ -174,7 +172,7 @@ export class Values {
     return random.pick(ALMOST_DOUBLES);
   }
 
-  /** A time to live that ends long after the test, in seconds or milliseconds. */
+  /** A TTL that expires long after the test, in seconds or milliseconds. */
   ttl(): string {
     const { random } = this;
     const choice = random.fraction();
@@ -270,8 +268,7 @@ export class Values {
   }
 
   /**
-   * A time to live in place of this one, should it end too soon, or be one that comes twice.
-   * Numbers that are refused anyway stay as they are.
+   * Replaces a TTL that would expire too soon or could repeat. Invalid numbers are left unchanged.
    */
   safeTtl(text: Buffer): Buffer {
     if (!/^[1-9]\d{0,18}$/.test(text.toString('latin1'))) return text;

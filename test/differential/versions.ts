@@ -1,9 +1,8 @@
 /**
- * What Redis 7.2, which respd follows, answers otherwise than the Redis 7.0 that Debian has: one
- * table, by command. Beside a Redis 7.2 nothing of it applies.
- *
- * Commands and options that are younger than the other server are not in it: they are not sent, as
- * their specs say since when they are there.
+ * Differences between Redis versions, by command: mostly between 7.2, which respd follows, and
+ * Debian's 7.0. An entry applies only to a server older than its `since`.
+ * Commands and options newer than the other server are not listed, because the `since` in their
+ * specs keeps them from being sent.
  */
 import type { CommandDeclaration } from '../../src/server/api/declaration.js';
 import { showReply } from '../support/resp-client.js';
@@ -13,22 +12,27 @@ import { type Form, isSince } from './forms.js';
 import type { Request } from './requests.js';
 
 /**
- * What a newer Redis answers otherwise than an older one. Where only the answers differ, they are
- * excused; where the data would, such requests are not sent to an older Redis.
+ * A behavior that changed between Redis versions. A difference in replies is excused. A request
+ * that would make the data diverge is not sent to the older Redis.
  */
 export interface VersionDifference {
   /** The command; `*` for many. */
   readonly command: string;
-  /** From which version on respd's answer is Redis's. */
+  /** The first version that behaves as respd does. */
   readonly since: string;
   readonly what: string;
   /** Whether these two answers differ in just this. */
   readonly explains?: (exchange: Exchange) => boolean;
   /** Whether a request would leave the servers in different states. */
   readonly avoids?: (request: Request) => boolean;
-  /** Whether a request would have other events, too: not sent where those are compared. */
+  /**
+   * Whether a request would cause different notifications; it is not sent when those are compared.
+   */
   readonly hasOtherEvents?: (request: Request) => boolean;
-  /** Whether the older Redis doesn't even begin it: not sent where that shows later. */
+  /**
+   * Whether the older Redis rejects it before execution; it is not sent when that would be visible
+   * later.
+   */
   readonly isRefused?: (request: Request) => boolean;
 }
 
@@ -56,7 +60,7 @@ const WITHSCORE: Omit<VersionDifference, 'command'> = {
   isRefused: (request) => request.length > 3,
 };
 
-/** What 7.0 refuses, or doesn't count when it has waited in vain. */
+/** Commands that 7.0 rejects, or does not count after a timeout. */
 const COUNTED_OTHERWISE = [
   ...['zrank', 'zrevrank', 'command|getkeys', 'command|getkeysandflags'],
   ...['blpop', 'brpop', 'brpoplpush', 'blmove', 'blmpop', 'bzpopmin', 'bzpopmax', 'bzmpop'],
@@ -208,7 +212,7 @@ export const VERSION_DIFFERENCES: readonly VersionDifference[] = [
   },
 ];
 
-/** Where more than a request's own answer counts. */
+/** What is compared besides the reply. */
 export interface Watched {
   /** Events are compared. */
   readonly events: boolean;
@@ -233,7 +237,10 @@ export function isAvoided(
   );
 }
 
-/** Whether it counts as a call alike: before 7.2, one that has waited in vain does not. */
+/**
+ * Whether both servers count the request as a call: before 7.2, a blocking command that times out
+ * is not counted.
+ */
 export function countsAlike({ name, spec }: Form, request: Request, version: string): boolean {
   if (isSince(version, '7.2')) return true;
   if (name === 'wait') return false;

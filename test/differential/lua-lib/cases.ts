@@ -1,7 +1,6 @@
 /**
- * Calls of Lua's libraries, generated: what is right and what is nearly right, sizes that matter.
- *
- * A case is a line of Lua that hands the results of a call, or its error, to `emit`.
+ * Generates calls to Lua's standard libraries: valid, nearly valid and with boundary sizes. A case
+ * is a line of Lua that passes a call's results, or its error, to `emit`.
  */
 import type { Random } from '../random.js';
 
@@ -89,7 +88,7 @@ export function programOf(calls: readonly string[]): string {
 
 const BYTES = [...'abcabx()12 -%.]^A_', '\0', '\n', '\xe9'];
 
-/** Numbers at the edges of C's integers, and no integers at all. */
+/** Numbers at the limits of C's integer types, and non-integers. */
 const EDGES = [
   0, -0, 0.1, 1, -1, 2, -2, 3, 5, -5, 65, 100, -100, 255, 256, 1.5, -1.5, 1e15, 1e19, -1e19,
 ];
@@ -122,7 +121,7 @@ function literal(value: number): string {
   return Number.isSafeInteger(value) ? String(value) : value.toExponential(20);
 }
 
-/** Any double, those more often that lie in the middle of two decimals. */
+/** A random double, biased towards rounding ties. */
 function anyNumber(random: Random): number {
   switch (random.below(8)) {
     case 0:

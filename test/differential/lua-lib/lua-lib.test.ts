@@ -52,7 +52,7 @@ describeWithProgram('lua5.1', 'the libraries of Lua', () => {
   });
 });
 
-/** NaN's sign, which JavaScript doesn't know, is left out of it, and so is the room it takes. */
+/** Ignores the sign of NaN, which JavaScript does not preserve. */
 function isAlike(actual = '', expected = ''): boolean {
   return withoutNan(actual) === withoutNan(expected);
 }

@@ -1,6 +1,6 @@
 /**
- * A program that asks for the environments of functions by their levels, through everything that calls
- * functions, and prints the tags of what it finds.
+ * A program that calls getfenv and setfenv by stack level, through every kind of function call, and
+ * prints the tags of the environments that it finds.
  */
 export const ENVIRONMENTS = `
 local function name(e) return type(e) == 'table' and (rawget(e, 'tag') or '?') or tostring(e) end

@@ -1,7 +1,7 @@
 /**
- * Made-up programs print the same by lua5.1 and by respd's interpreter, messages of errors included.
- *
- * `LUA_SEED` and `LUA_PROGRAMS` choose others and more; a difference says which.
+ * Generated programs print the same output, including error messages, in lua5.1 and in respd's
+ * interpreter. `LUA_SEED` and `LUA_PROGRAMS` set the seed and the count; a failure names the
+ * program.
  */
 import { expect, it } from 'vitest';
 import { describeWithProgram } from '../../support/programs.js';
@@ -14,7 +14,7 @@ const SEED = Number(process.env.LUA_SEED ?? 20_240_501);
 const PROGRAMS = Number(process.env.LUA_PROGRAMS ?? 2_000);
 const BATCH = 500;
 
-describeWithProgram('lua5.1', 'The language, beside lua5.1', () => {
+describeWithProgram('lua5.1', 'The Lua interpreter compared with lua5.1', () => {
   it(`prints the same for ${PROGRAMS} programs from seed ${SEED}`, { timeout: 600_000 }, () => {
     const seeds = new Random(SEED);
     const ours = new OurLua();
@@ -22,7 +22,8 @@ describeWithProgram('lua5.1', 'The language, beside lua5.1', () => {
       const programs: string[] = [];
       for (let i = 0; i < BATCH; i++) {
         const program = new ProgramMaker(new Random(seeds.uint32())).program();
-        // Some as if they had to do with environments: all generators, with frames.
+        // Mentioning setfenv forces some programs to be compiled entirely to generators with
+        // frames.
         programs.push(i % 8 === 0 ? `${program}\n-- setfenv` : program);
       }
       const expected = runByLua51(programs);
@@ -34,7 +35,7 @@ describeWithProgram('lua5.1', 'The language, beside lua5.1', () => {
     }
   });
 
-  it('finds the functions that getfenv and setfenv mean', () => {
+  it('resolves the stack levels of getfenv and setfenv in the same way', () => {
     const [expected] = runByLua51([ENVIRONMENTS]);
     expect(new OurLua().runProgram(ENVIRONMENTS)).toBe(expected);
   });

@@ -42,7 +42,7 @@ local function run(source)
   return concat(out, '\\n')
 end
 `;
-/** … and to compile a program that has these globals. */
+/** The harness's function for compiling a program with given globals. */
 const COMPILED = `
 local loadstring, setfenv = loadstring, setfenv
 local function compiled(source, env)
@@ -51,7 +51,7 @@ local function compiled(source, env)
   return f, message
 end
 `;
-/** What the outputs of two programs have between them; no program prints it. */
+/** Separates the outputs of two programs; no program prints it. */
 const END = '\x01--\x02\n';
 
 /** A literal of Lua; no byte of a program can end it. */
@@ -63,7 +63,7 @@ function literal(text: string): string {
   return `"${escaped}"`;
 }
 
-/** Addresses differ, and so does the sign of what is not a number: V8 does not keep it. */
+/** Masks addresses, and the sign of NaN, which V8 does not preserve. */
 function normalized(output: string): string {
   return output
     .replace(/(table|function|thread|userdata): (builtin: )?(0x)?[0-9a-f]+/g, '$1: ADDRESS')
@@ -78,7 +78,7 @@ export function runByLua51(programs: readonly string[]): string[] {
     const calls = programs.map(
       (program) => `do io.write(run(${literal(program)}), '\\001--\\002\\n') end`,
     );
-    // A function of Lua has room for so many constants.
+    // A Lua function has a limit on constants.
     const parts: string[] = [];
     for (let i = 0; i < calls.length; i += 200) {
       parts.push(`do local function part()\n${calls.slice(i, i + 200).join('\n')}\nend part() end`);
@@ -107,8 +107,8 @@ export class OurLua {
     lua.globals.set('string', stringLibrary(lua));
     lua.globals.set('table', tableLibrary(lua));
     lua.globals.set('math', mathLibrary(lua, new LuaRandom()));
-    // In Lua it would have to do with environments, and so all programs would: they would lose their
-    // plain forms.
+    // Written in Lua this would need setfenv, which would disable the plain (non-generator) form of
+    // every program.
     const compiled = lua.plain('compiled', (source: string, env: LuaTable) => {
       try {
         return lua.compile(source, '=p', env);
@@ -126,7 +126,7 @@ export class OurLua {
     const { lua } = this;
     const run = lua.start(this.run, [program]);
     let slices = 0;
-    // Programs end; one that does not is a fault of the interpreter.
+    // Generated programs terminate, so one that does not is an interpreter bug.
     if (!run.resume(() => ++slices > 2000)) return 'does not end';
     if (run.error !== undefined) return `fails: ${lua.rawToString(run.error.value)}`;
     return normalized(lua.rawToString(run.result[0]));

@@ -1,10 +1,9 @@
 /**
- * Programs of Lua made up from a seed. They end, and what they print says nothing of the machine they
- * run on: no addresses, no clock; tables have keys whose order PUC decides by their value.
- *
- * Loops are short as they are written. A function may call itself by a name that it is found under, or
- * call another again and again, and a program with words changed may have any loop: such functions and
- * loops count, in a global, and do no more once it is full.
+ * Generates Lua programs from a seed. They terminate, and their output does not depend on the
+ * machine: no addresses, no clock, and only table keys whose order PUC Lua derives from their
+ * value.
+ * Generated loops are short. Functions that may recurse, and loops in mutated programs, increment a
+ * global counter and stop when it reaches a limit.
  */
 import type { Random } from '../random.js';
 
@@ -72,7 +71,7 @@ export class ProgramMaker {
   program(): string {
     const program = this.onLine();
     if (this.random.chance(0.85)) return program;
-    // Lines that end anywhere: messages must tell the right one.
+    // Break lines at random, to check the line numbers in error messages.
     return program.replace(/ /g, (blank) => (this.random.chance(0.15) ? '\n' : blank));
   }
 
@@ -809,7 +808,7 @@ export class ProgramMaker {
 
   // --- broken source -------------------------------------------------------------------------------
 
-  /** Changes some tokens, so that the parser has something to say. */
+  /** Mutates some tokens to provoke syntax errors. */
   private mutated(source: string): string {
     const tokens = source.match(/\s+|\w+|'[^']*'|[^\w\s]/g) ?? [];
     const strange = [
@@ -872,18 +871,18 @@ export class ProgramMaker {
   }
 }
 
-/** Code that counts, and leaves by this statement once it has counted enough. */
+/** Code that increments the counter, and exits with `leave` at the limit. */
 function bound(leave: 'return' | 'break'): string {
   return `if ${COUNTER} > ${MOST} then ${leave} end ${COUNTER} = ${COUNTER} + 1`;
 }
 
-/** What begins the body of a function: it counts if it calls what may be itself. */
+/** The prologue of a function body: counts if the function may recurse. */
 function boundOf(body: string): string {
   const calls = body.replaceAll(PROTECTED, '');
   return /\bpcall\(|(\b[abcdx]|[\])]|\.\w+)(:\w+)?\(/.test(calls) ? `${bound('return')} ` : '';
 }
 
-/** Has all loops and functions of a program count. */
+/** Adds the counter to every loop and function of a program. */
 function bounded(program: string): string {
   return program
     .replace(/\bfunction\b[\s\w.:]*\([^()]*\)/g, (head) => `${head} ${bound('return')}`)
