@@ -1,4 +1,7 @@
-/** A replica carries out its master's stream: here one that the test writes, over a connection in memory. */
+/**
+ * A replica applies its master's replication stream, which the test writes over an in-memory
+ * connection.
+ */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
 import { ServerGate } from '../../../src/server/execution/gate.js';
@@ -32,13 +35,13 @@ function offset(): number {
   return rig.server.replication.history.offset;
 }
 
-test('commands change the data, in their database, and every byte counts', async () => {
+test("the master's commands are applied in their database, and every byte advances the offset", async () => {
   await send('SELECT 3', 'SET a 1', 'INCR a', 'PING', 'SELECT 0', 'SET a x');
   expect(await rig.ask(client, 'GET a', 'SELECT 3', 'GET a')).toBe('$1 x +OK $1 2');
   expect(offset()).toBe(START + master.sent);
 });
 
-test('a stream that is split anywhere has the same effect', async () => {
+test('the replication stream has the same effect wherever it is split', async () => {
   const stream = Buffer.concat([
     encodeRequest('RPUSH', 'l', 'a', 'b'),
     encodeRequest('MULTI'),
@@ -58,7 +61,7 @@ test('a stream that is split anywhere has the same effect', async () => {
   expect(await rig.ask(client, 'GET n', 'LLEN l')).toContain(`${rounds * 2} :${rounds}`);
 });
 
-test('a transaction is seen, and counts, when it is whole', async () => {
+test('a transaction becomes visible, and advances the offset, only at EXEC', async () => {
   await send('SET a 1', 'MULTI', 'SET a 2');
   const whole = START + encodeRequest('SET', 'a', '1').length;
   expect(await rig.ask(client, 'GET a')).toBe('$1 1');
@@ -77,7 +80,7 @@ test('a transaction may be longer than a batch', async () => {
   expect(offset()).toBe(START + master.sent);
 });
 
-test('when the link breaks, what is unfinished is dropped and asked for again', async () => {
+test('when the link breaks, an incomplete transaction is dropped and the offset stays before it', async () => {
   await send('SET a 1');
   const place = START + master.sent;
   await send('MULTI', 'SET a 2');
@@ -91,7 +94,7 @@ test('when the link breaks, what is unfinished is dropped and asked for again', 
   expect(await rig.ask(client, 'GET a', 'GET b')).toBe('$1 1 $1 1');
 });
 
-test('the database is remembered over a lost link', async () => {
+test('the selected database survives a partial resync', async () => {
   await send('SELECT 5', 'SET a 1');
   master.hangUp();
   await rig.settle();
@@ -100,7 +103,7 @@ test('the database is remembered over a lost link', async () => {
   expect(await rig.ask(client, 'SELECT 5', 'DBSIZE')).toBe('+OK :2');
 });
 
-test('a master that has another name for the history gives it', async () => {
+test('a partial resync with a new replication ID keeps the old one as the secondary ID', async () => {
   await send('SET a 1');
   const { history } = rig.server.replication;
   master.hangUp();
@@ -114,7 +117,7 @@ test.each([
   ['an inline command', 'SET a 1\r\n'],
   ['no command', '*1\r\n+PING\r\n'],
   ['no command in a transaction', '*1\r\n$5\r\nMULTI\r\n*1\r\n$3\r\nSET\r\n*1\r\n!PING\r\n'],
-])('%s makes the place worthless', async (_name, bytes) => {
+])('%s in the stream drops the link and discards the replication offset', async (_name, bytes) => {
   master.write(Buffer.from(bytes));
   await rig.settle();
   expect(why).not.toBe('');
@@ -122,7 +125,7 @@ test.each([
   expect(await rig.ask(client, 'DBSIZE')).toBe(':0');
 });
 
-test('GETACK is answered with what came before it; every second the offset is told', async () => {
+test('REPLCONF GETACK is answered with the offset before it, and the periodic ACK includes it', async () => {
   master.acked();
   await send('SET a 1');
   const before = START + master.sent;
@@ -133,7 +136,7 @@ test('GETACK is answered with what came before it; every second the offset is to
   expect(master.acked()).toEqual([String(START + master.sent)]);
 });
 
-test('keys that are due stay until the master says otherwise', async () => {
+test("the master's commands still see keys that have expired", async () => {
   const past = rig.clock.now() - 1000;
   await send(`SET a 1 PXAT ${past}`, 'APPEND a 2', 'SET b 1', `PEXPIREAT b ${past}`, 'INCR b');
   const { databases } = rig.server.keyspace;
@@ -142,13 +145,13 @@ test('keys that are due stay until the master says otherwise', async () => {
   expect(await rig.ask(client, 'GET a', 'GET b')).toBe('$2 12 $1 2');
 });
 
-test('nothing waits, and no gate stands in the way', async () => {
+test("the master's commands never block, and bypass min-replicas-to-write and ACLs", async () => {
   await rig.ask(client, 'CONFIG SET min-replicas-to-write 3', 'ACL SETUSER default resetkeys');
   await send('BLPOP none 0', 'SET a 1');
   expect(rig.server.keyspace.databases[0]!.size).toBe(1);
 });
 
-test('a client that waits for a key gets it', async () => {
+test('a blocked client is served by a replicated write', async () => {
   const reader = rig.connect();
   reader.send('XREAD BLOCK 0 STREAMS s $');
   await rig.settle();
@@ -157,7 +160,7 @@ test('a client that waits for a key gets it', async () => {
   expect(offset()).toBe(START + master.sent);
 });
 
-test('the stream waits while clients are paused', async () => {
+test('the stream is buffered but not applied during CLIENT PAUSE', async () => {
   await rig.ask(client, 'CLIENT PAUSE 10000 WRITE');
   await send('SET a 1', 'SET b 1');
   expect(await rig.ask(client, 'DBSIZE')).toBe(':0');
@@ -168,13 +171,13 @@ test('the stream waits while clients are paused', async () => {
   expect(offset()).toBe(START + master.sent);
 });
 
-test('a command that fails is told of, and those behind it run', async () => {
+test('a replicated command that fails counts as an unexpected error, and later ones still run', async () => {
   await send('fake-command-1', 'SET a 1', 'LPUSH a 1', 'GET', 'SET b 1');
   expect(await rig.ask(client, 'DBSIZE')).toBe(':2');
   expect(rig.server.stats.unexpectedErrorReplies).toBe(3);
 });
 
-test('a stream that begins in a database which is missing here changes no other', async () => {
+test('a stream that resumes in a database out of range writes to no other database', async () => {
   const { applier } = rig.server.replication;
   applier.leave();
   applier.keepPosition(99);
@@ -186,7 +189,7 @@ test('a stream that begins in a database which is missing here changes no other'
   expect(applier.divergence.command).toBe('set');
 });
 
-test('its commands are counted and passed on to the append-only file', async () => {
+test("the master's commands are counted in commandstats and propagated to the AOF", async () => {
   const seen: string[] = [];
   rig.server.propagation.feed(
     {
@@ -206,7 +209,7 @@ test('its commands are counted and passed on to the append-only file', async () 
   expect(rig.info('commandstats', 'cmdstat_exec')).toMatch(/^calls=1,/);
 });
 
-test('CLIENT LIST shows the master, which the limits of clients do not touch', async () => {
+test('the master appears in CLIENT LIST, and is exempt from the query buffer and bulk length limits', async () => {
   await rig.ask(client, 'CONFIG SET client-query-buffer-limit 1mb proto-max-bulk-len 1mb');
   const value = Buffer.alloc(3 * 1024 * 1024, 'x');
   master.write(encodeRequest('SET', 'a', value));
@@ -215,7 +218,7 @@ test('CLIENT LIST shows the master, which the limits of clients do not touch', a
   expect(await rig.ask(client, 'CLIENT LIST TYPE master')).toMatch(/flags=M .*user=\(superuser\)/);
 });
 
-test('while the disk fails it obeys, and acknowledges nothing more, unless that is ignored', async () => {
+test('on disk errors a replica applies writes but stops advancing its ACK, unless replica-ignore-disk-write-errors is on', async () => {
   const { diskErrors } = rig.server.persistence;
   const { applier } = rig.server.replication;
   await send('SET a 1');
@@ -235,7 +238,7 @@ test('while the disk fails it obeys, and acknowledges nothing more, unless that 
   expect(master.acked()).toEqual([String(START + master.sent)]);
 });
 
-test('its data are limited by the master alone, unless replica-ignore-maxmemory is off', async () => {
+test('a replica ignores maxmemory, unless replica-ignore-maxmemory is off', async () => {
   rig.server.replication.role.follow();
   await rig.ask(client, 'CONFIG SET maxmemory 1');
   await send('SET a 1', 'SET b 1');
@@ -246,7 +249,7 @@ test('its data are limited by the master alone, unless replica-ignore-maxmemory 
   expect(rig.server.stats.unexpectedErrorReplies).toBe(1);
 });
 
-test('a script that a master before Redis 7 sends is run to its end, before what follows it', async () => {
+test('a script from a master before Redis 7 runs to the end before the next command', async () => {
   const script = "for i = 1, 3000000 do end redis.call('INCR', 'a')";
   master.write(encodeRequest('EVAL', script, '0'));
   master.write(encodeRequest('EVAL', script, '0'));
@@ -255,7 +258,7 @@ test('a script that a master before Redis 7 sends is run to its end, before what
   expect(offset()).toBe(START + master.sent);
 });
 
-test('the server ends for an error if it is told to', async () => {
+test('propagation-error-behavior panic-on-replicas crashes the replica on an error', async () => {
   const crash = vi.spyOn(rig.server.debug, 'crash').mockImplementation(() => {});
   await rig.ask(client, 'CONFIG SET propagation-error-behavior panic-on-replicas');
   await send('SET a');

@@ -1,4 +1,7 @@
-/** The backlog against a plain array: every reader gets the bytes of its offsets, whatever is dropped. */
+/**
+ * The replication backlog against a model: every reader gets the bytes at its offsets, whatever is
+ * trimmed.
+ */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
@@ -10,7 +13,7 @@ import {
 const LIMIT = 16 * 1024;
 const BLOCK = 16 * 1024;
 
-/** Takes so many bytes and no more. */
+/** A socket that accepts only `room` more bytes. */
 class Socket implements ByteSink {
   readonly taken: number[] = [];
   room = 0;
@@ -27,7 +30,7 @@ class Socket implements ByteSink {
   }
 }
 
-/** The stream's bytes can be told from their offsets. */
+/** Each byte of the stream is a function of its offset. */
 function byteAt(offset: number): number {
   return (offset * 31 + (offset >> 8)) & 0xff;
 }
@@ -57,7 +60,7 @@ const steps = fc.array(
   { maxLength: 60 },
 );
 
-describe('a backlog', () => {
+describe('the replication backlog', () => {
   test('gives each reader the bytes from its offset on', () => {
     fc.assert(
       fc.property(steps, (all) => {
@@ -108,7 +111,7 @@ describe('a backlog', () => {
     );
   });
 
-  test('has the next byte to come, and none beyond', () => {
+  test('covers offsets up to that of the next byte, and none beyond', () => {
     const backlog = new Backlog(LIMIT);
     backlog.reset(101);
     expect([100, 101, 102].map((offset) => backlog.has(offset))).toEqual([false, true, false]);
@@ -116,9 +119,9 @@ describe('a backlog', () => {
     expect([101, 104, 105].map((offset) => backlog.has(offset))).toEqual([true, true, false]);
   });
 
-  test('does not promise what is a whole block more than its limit', () => {
+  test('retains less than one block more than its limit', () => {
     const backlog = new Backlog(LIMIT);
-    // No block is quite full: the second alone is less than the limit.
+    // No block is completely full, so the second block alone is below the limit.
     for (let i = 0; i < 30; i++) {
       backlog.reserve(1500);
       backlog.commit(1500);
@@ -128,7 +131,7 @@ describe('a backlog', () => {
     expect(backlog.length).toBeLessThan(LIMIT + BLOCK);
   });
 
-  test('takes memory only once there is something in it', () => {
+  test('allocates memory only on the first append', () => {
     const backlog = new Backlog(1024 * 1024);
     expect(backlog.memoryBytes).toBe(0);
     backlog.append(Buffer.from('abc'), 0, 3);
@@ -137,10 +140,10 @@ describe('a backlog', () => {
     expect(backlog.memoryBytes).toBe(0);
   });
 
-  test('uses the blocks again that a slow replica has kept', () => {
+  test('reuses the blocks that a slow replica has released', () => {
     const backlog = new Backlog(LIMIT);
     const bytes = stretch(1, BLOCK);
-    /** The blocks of 20 more, and then nobody needs the most of them. */
+    /** Appends 20 blocks that a reader holds on to, then releases the reader. */
     const lag = () => {
       const reader = backlog.readFrom(backlog.endOffset);
       const blocks = new Set<Buffer>();

@@ -1,4 +1,4 @@
-/** FAILOVER among servers of one process: who takes over, and when not. */
+/** FAILOVER between servers in one process: which replica is promoted, and when none is. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { pair } from '../../fuzz/connection.js';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
@@ -54,7 +54,7 @@ function replicas(i: number): string {
   return `${info(i, 'slave0')} ${info(i, 'slave1')}`;
 }
 
-/** Lets time pass, a little at a time. */
+/** Advances time in small steps until the condition holds. */
 async function until(isSo: () => boolean): Promise<void> {
   for (let i = 0; i < 200 && !isSo(); i++) {
     for (const rig of rigs.values()) await rig.advance(50);
@@ -65,7 +65,7 @@ async function until(isSo: () => boolean): Promise<void> {
 const isOver = (i: number) => info(i, 'master_failover_state') === 'no-failover';
 
 describe('FAILOVER', () => {
-  test('has a replica take over that has all, and nobody needs all data', async () => {
+  test('TO promotes the target, and the others follow it by partial resync', async () => {
     await ask(0, 'SET k 2');
     expect(await ask(0, 'FAILOVER TO host 7001')).toBe('+OK');
     await until(() => isOver(0) && info(1, 'role') === 'master');
@@ -80,13 +80,13 @@ describe('FAILOVER', () => {
     expect(await ask(0, 'SET k 4')).toMatch(/^-READONLY/);
   });
 
-  test('finds by itself a replica that has all', async () => {
+  test('without a target promotes a replica that has caught up', async () => {
     await ask(0, 'FAILOVER');
     await until(() => isOver(0) && info(0, 'role') === 'slave');
     expect([info(1, 'role'), info(2, 'role')].sort()).toEqual(['master', 'slave']);
   });
 
-  test('leaves all as it was when the target refuses', async () => {
+  test('keeps the roles if the target refuses PSYNC', async () => {
     await ask(1, 'ACL SETUSER default -psync');
     await ask(0, 'FAILOVER TO host 7001');
     await until(() => isOver(0));
@@ -94,8 +94,8 @@ describe('FAILOVER', () => {
     expect(await ask(0, 'SET k 2')).toBe('+OK');
   });
 
-  test('is over when no replica has all in time, unless it is forced, or when it is aborted', async () => {
-    // A replica that is paused holds its master's stream.
+  test('with lagging replicas is cancelled by ABORT or TIMEOUT, and proceeds with FORCE', async () => {
+    // A paused replica does not apply its master's stream.
     for (const i of [1, 2]) await ask(i, 'CLIENT PAUSE 100000');
     await ask(0, 'SET k 2');
     await ask(0, 'FAILOVER');

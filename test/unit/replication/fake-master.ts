@@ -1,4 +1,4 @@
-/** A master for tests: what it sends is the stream. */
+/** A fake master: whatever it sends is the replication stream. */
 import type { Duplex } from 'node:stream';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
 import { StreamTransport } from '../../../src/server/clients/transport.js';
@@ -19,7 +19,7 @@ export class FakeMaster {
     stream.on('error', () => {});
   }
 
-  /** After a full sync. */
+  /** Connects as after a full sync. */
   static begin({ server }: WaitingRig, start = START, rest = NONE): FakeMaster {
     const [mine, its] = pair();
     const fake = new FakeMaster(mine);
@@ -31,7 +31,7 @@ export class FakeMaster {
     return fake;
   }
 
-  /** After a partial one. */
+  /** Connects as after a partial resync. */
   static resume({ server }: WaitingRig, id?: string, rest = NONE): FakeMaster {
     const [mine, its] = pair();
     const fake = new FakeMaster(mine);
@@ -48,14 +48,14 @@ export class FakeMaster {
     this.stream.write(bytes);
   }
 
-  /** What it was told since the last time. */
+  /** Returns what the replica has sent since the last call. */
   taken(): string {
     const { text } = this;
     this.text = '';
     return text;
   }
 
-  /** The offsets that were acknowledged since the last time. */
+  /** Returns the offsets acknowledged since the last call. */
   acked(): string[] {
     const acks = this.taken().matchAll(/REPLCONF\r\n\$3\r\nACK\r\n\$\d+\r\n(\d+)/g);
     return [...acks].map(([, offset]) => offset!);

@@ -1,4 +1,7 @@
-/** How all data come to replicas: the words on the wire, who shares a snapshot, and who leaves early. */
+/**
+ * Full sync on the master: the wire format, replicas that share a snapshot, and replicas that
+ * disconnect early.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -48,8 +51,8 @@ function digestOf(rdb: string): string {
 const digestHere = () => datasetDigest(rig.server.keyspace.databases);
 const logged = (words: string) => rig.logged.filter((line) => line.includes(words)).length;
 
-describe('a replica that can find the end of a snapshot', () => {
-  test('gets it as it is made, and then, once it has said a word, what was written since', async () => {
+describe('a replica with capa eof (diskless sync)', () => {
+  test('gets the RDB as it is generated, and later writes after its first ACK', async () => {
     const client = setUp();
     await rig.ask(client, 'SET before 1');
     await rig.ask(client, 'RPUSH list a b c');
@@ -68,7 +71,7 @@ describe('a replica that can find the end of a snapshot', () => {
     );
   });
 
-  test('gets what has gathered meanwhile in pieces, between which others are served', async () => {
+  test('gets the buffered writes in bounded chunks, across event-loop iterations', async () => {
     const client = setUp();
     const replica = await follow(CAPABLE);
     await until(() => MARKED.test(replica.text));
@@ -84,12 +87,12 @@ describe('a replica that can find the end of a snapshot', () => {
     expect(largest).toBeLessThan(3_000_000);
   });
 
-  test('waits for others, who share the snapshot', async () => {
+  test('waits repl-diskless-sync-delay for other replicas, which share the snapshot', async () => {
     const client = setUp({ 'repl-diskless-sync-delay': 5 });
     await rig.ask(client, 'SET k v');
     const replicas = [await follow(CAPABLE), await follow(CAPABLE)];
     await rig.advance(4000);
-    // It hears meanwhile that the server is there.
+    // Newlines keep the connection alive meanwhile.
     for (const { text } of replicas) expect(text).toMatch(/^\n+$/);
     for (const replica of replicas) replica.text = '';
     await rig.advance(1000);
@@ -98,7 +101,7 @@ describe('a replica that can find the end of a snapshot', () => {
     expect(logged('Starting BGSAVE for SYNC')).toBe(1);
   });
 
-  test('does not wait once there are as many as are expected', async () => {
+  test('does not wait once repl-diskless-sync-max-replicas are connected', async () => {
     setUp({ 'repl-diskless-sync-delay': 500, 'repl-diskless-sync-max-replicas': 2 });
     const first = await follow(CAPABLE);
     expect(first.text).toBe('');
@@ -106,7 +109,7 @@ describe('a replica that can find the end of a snapshot', () => {
     await until(() => MARKED.test(first.text) && MARKED.test(second.text));
   });
 
-  test('gets the newest form of RDB that it is known to read, and a warning tells if there is none', async () => {
+  test('gets the newest RDB version that it is known to read, with a warning if the data needs a newer one', async () => {
     const client = setUp();
     const versionFor = async (version: string) => {
       const replica = await follow(CAPABLE, `REPLCONF version ${version}`);
@@ -134,7 +137,7 @@ describe('a replica that can find the end of a snapshot', () => {
       return Number(/REDIS(\d{4})/.exec(replica.text)![1]);
     };
 
-    test('gets all that it reads, also beside an older replica, whose loss is logged', async () => {
+    test('gets the version that it supports, even beside an older replica, whose data loss is logged', async () => {
       await fill(setUp({ 'repl-diskless-sync-delay': 1 }));
       const replicas = [await follow(CAPABLE), await follow(CAPABLE, NEW)];
       for (let i = 0; i < 30; i++) await rig.advance(100);
@@ -142,7 +145,7 @@ describe('a replica that can find the end of a snapshot', () => {
       expect(logged('does not get all data')).toBe(1);
     });
 
-    test('gets all as a backup', async () => {
+    test('gets version 11 with rdb-only', async () => {
       await fill(setUp());
       expect(await versionOf(await follow(CAPABLE, 'REPLCONF rdb-only 1'))).toBe(11);
     });
@@ -158,7 +161,7 @@ describe('a replica that can find the end of a snapshot', () => {
       expect(logged('RDB version 9 cannot hold these fields of streams: entries-added')).toBe(1);
     });
 
-    test('does not get an incomplete file by way of dump.rdb', async () => {
+    test('does not overwrite dump.rdb with its older version in a disk-based sync', async () => {
       const dir = opened.folder();
       const client = setUp({ dir, 'repl-diskless-sync': false });
       await fill(client);
@@ -170,7 +173,7 @@ describe('a replica that can find the end of a snapshot', () => {
       expect(readdirSync(dir)).toEqual(['dump.rdb']);
     });
 
-    test('is not held to rdb-version, of which a save warns', async () => {
+    test('is not limited by rdb-version, which makes SAVE warn', async () => {
       const client = setUp({ dir: opened.folder(), 'rdb-version': '9' });
       await fill(client);
       expect(await versionOf(await follow(CAPABLE, NEW))).toBe(11);
@@ -179,7 +182,7 @@ describe('a replica that can find the end of a snapshot', () => {
     });
   });
 
-  test('gets functions alone, or nothing, if it wants no more', async () => {
+  test('gets only functions, or nothing, with rdb-filter-only', async () => {
     const client = setUp();
     await rig.ask(client, 'SET key value');
     await rig.ask(
@@ -200,7 +203,7 @@ describe('a replica that can find the end of a snapshot', () => {
   });
 });
 
-describe('a replica that has to know the length first', () => {
+describe('a replica without capa eof (disk-based sync)', () => {
   const FILE = /\$(\d+)\r\n(REDIS.*)$/s;
   let folder: string;
 
@@ -217,7 +220,7 @@ describe('a replica that has to know the length first', () => {
     return rdb.length >= Number(length);
   };
 
-  test('gets a file, and the stream right behind it', async () => {
+  test('gets the RDB file, followed directly by the replication stream', async () => {
     const old = rig.connect();
     old.send('SYNC\r\n');
     await until(() => receivesFile(old));
@@ -226,12 +229,12 @@ describe('a replica that has to know the length first', () => {
     expect(digestOf(rdb!)).toBe(digestHere());
     await rig.ask(rig.connect(), 'SET next 1');
     expect(FILE.exec(old.text)![2]!.slice(Number(length))).toMatch(/SELECT.*SET.*next/s);
-    // Who keeps no data on disk has none there.
+    // rdb-del-sync-files removes the file, because persistence is off.
     await rig.advance(1000);
     await until(() => readdirSync(folder).length === 0);
   });
 
-  test('shares the file that is being written for another', async () => {
+  test('shares the RDB file that is being written for another replica', async () => {
     rig.workers.startsStuck = true;
     const first = await follow();
     await rig.ask(rig.connect(), 'SET later 1');
@@ -242,7 +245,7 @@ describe('a replica that has to know the length first', () => {
     expect(rig.workers.workers).toHaveLength(1);
   });
 
-  test('is let go if the file can not be written, and nobody waits for it', async () => {
+  test('is disconnected if the save fails, and the save is killed if no replica waits for it', async () => {
     rig.workers.startsStuck = true;
     const replicas = [await follow(), await follow()];
     rig.workers.last.kill();
@@ -254,7 +257,7 @@ describe('a replica that has to know the length first', () => {
   });
 });
 
-describe('a snapshot on its way to several replicas', () => {
+describe('a diskless sync to several replicas', () => {
   const VALUE_BYTES = 100_000;
   const KEYS = 100;
 
@@ -276,7 +279,7 @@ describe('a snapshot on its way to several replicas', () => {
     await until(() => fast.received > KEYS * VALUE_BYTES && slow.received === fast.received);
   });
 
-  test('goes on when one leaves, and ends when all have left', async () => {
+  test('continues when one disconnects, and is aborted when the last one does', async () => {
     const [slow, fast] = await setUpLarge();
     slow.hangUp();
     await until(() => fast.received > KEYS * VALUE_BYTES);
@@ -290,7 +293,7 @@ describe('a snapshot on its way to several replicas', () => {
     expect(logged('last replica dropped')).toBe(1);
   });
 
-  test('lets go who takes nothing for long', async () => {
+  test('disconnects a replica that reads nothing for repl-timeout', async () => {
     const [slow, fast] = await setUpLarge();
     for (let i = 0; i < 12; i++) await rig.advance(1000);
     expect(slow.isClosed).toBe(true);
@@ -298,7 +301,7 @@ describe('a snapshot on its way to several replicas', () => {
     await until(() => fast.received > KEYS * VALUE_BYTES);
   });
 
-  test('is given up when all keys are removed: they begin anew', async () => {
+  test('is aborted by FLUSHALL, which disconnects the replicas', async () => {
     const [slow, fast] = await setUpLarge();
     await rig.ask(rig.connect(), 'FLUSHALL');
     await until(() => slow.isClosed && fast.isClosed);

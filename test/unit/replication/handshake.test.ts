@@ -1,4 +1,6 @@
-/** What a replica says to its master before data come, and what it makes of the answers. */
+/**
+ * The replication handshake on the replica: what it sends, and how it handles the master's replies.
+ */
 import { beforeEach, describe, expect, test } from 'vitest';
 import {
   Handshake,
@@ -17,7 +19,7 @@ beforeEach(() => {
   logged = [];
 });
 
-/** Requests as a reader of them would write them down. */
+/** Decodes RESP requests into space-separated strings. */
 function words(bytes: Buffer): string[] {
   const text = bytes.toString('latin1');
   if (!text.startsWith('*')) return [text.trimEnd()];
@@ -48,13 +50,13 @@ function begin(facts: Partial<ReplicaFacts> = {}): Handshake {
   return handshake;
 }
 
-/** What comes of these answers; only the last may end it. */
+/** Feeds these replies and returns the outcome; only the last reply may end the handshake. */
 function answer(handshake: Handshake, ...lines: string[]): HandshakeEnd | undefined {
   for (const line of lines.slice(0, -1)) expect(handshake.line(line)).toBeUndefined();
   return handshake.line(lines.at(-1)!);
 }
 
-test('without a history of its own it asks for all data', () => {
+test('a replica without a replication ID asks for a full sync', () => {
   const handshake = begin();
   expect(sent).toEqual(['PING']);
   answer(handshake, '+PONG');
@@ -71,14 +73,14 @@ test('without a history of its own it asks for all data', () => {
   });
 });
 
-test('with one it asks for the rest', () => {
+test('a replica with a replication ID asks for a partial resync from the next offset', () => {
   const handshake = begin({ position: { id: ID, offset: 41 } });
   answer(handshake, '+PONG', '+OK', '+OK', '+OK');
   expect(sent.at(-1)).toBe(`PSYNC ${ID} 42`);
   expect(answer(handshake, `+CONTINUE ${OTHER_ID}`)).toEqual({ kind: 'partial', id: OTHER_ID });
 });
 
-test('an old master does not name the history', () => {
+test('+CONTINUE from an old master may omit the replication ID', () => {
   const handshake = begin({ position: { id: ID, offset: 0 } });
   expect(answer(handshake, '+PONG', '+OK', '+OK', '+OK', '+CONTINUE')).toEqual({
     kind: 'partial',
@@ -86,7 +88,7 @@ test('an old master does not name the history', () => {
   });
 });
 
-test('a planned failover is announced', () => {
+test('a coordinated failover adds FAILOVER to PSYNC', () => {
   answer(
     begin({ position: { id: ID, offset: 9 }, isFailover: true }),
     '+PONG',
@@ -97,7 +99,7 @@ test('a planned failover is announced', () => {
   expect(sent.at(-1)).toBe(`PSYNC ${ID} 10 FAILOVER`);
 });
 
-test('logs in, with any bytes as a password, and gives its address if it has one to give', () => {
+test('a replica authenticates with a binary password, and announces its address if one is set', () => {
   const password = Buffer.from([0x00, 0xff, 0x0a]);
   const handshake = begin({ user: Buffer.from('ann'), password, address: '10.1.2.3' });
   answer(handshake, '-NOAUTH Authentication required.');
@@ -112,14 +114,14 @@ test('logs in, with any bytes as a password, and gives its address if it has one
   expect(sent.at(-1)).toBe('PSYNC ? -1');
 });
 
-test('a master need not understand what it is told', () => {
+test('errors in reply to REPLCONF do not stop the handshake', () => {
   const handshake = begin({ address: '10.1.2.3' });
   answer(handshake, '+PONG', '-ERR one', '-ERR two', '-ERR version', '-ERR three');
   expect(sent.at(-1)).toBe('PSYNC ? -1');
   expect(logged).toContain('(Non critical) Master does not understand REPLCONF capa: -ERR three');
 });
 
-describe('is over with', () => {
+describe('the handshake fails on', () => {
   test.each([
     ['another error to PING', ['-LOADING Redis is loading the dataset in memory']],
     ['rubbish to PING', ['HTTP/1.1 400 Bad Request']],
@@ -140,7 +142,7 @@ describe('is over with', () => {
   });
 });
 
-test('where there is no PSYNC, there may be SYNC', () => {
+test('a replica falls back to SYNC if the master does not know PSYNC', () => {
   const handshake = begin();
   const end = answer(handshake, '+PONG', '+OK', '+OK', '+OK', "-ERR unknown command 'PSYNC'");
   expect(end).toEqual({ kind: 'full', from: undefined });

@@ -1,4 +1,4 @@
-/** Ids and offsets: what a server may be asked for by which name. */
+/** Replication IDs and offsets: the primary and the secondary ID. */
 import { expect, test } from 'vitest';
 import { History, NO_ID } from '../../../src/replication/history.js';
 
@@ -7,7 +7,7 @@ function make(): History {
   return new History(() => String(++made).repeat(40).slice(0, 40));
 }
 
-test('a promoted replica goes on under a new id, and keeps the old one for what was before', () => {
+test('a promoted replica gets a new replication ID, and keeps the old one as its secondary ID', () => {
   const history = make();
   history.adopt('a'.repeat(40), 100);
   expect(history).toMatchObject({ offset: 100, id2: NO_ID, end2: -1 });

@@ -1,4 +1,4 @@
-/** A replica's link to its master: its states, and what comes of each failure. */
+/** A replica's link to its master: its states, and the handling of each failure. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeDisk } from '../../../src/persistence/disk.js';
 import type { PsyncPosition } from '../../../src/replication/replica/handshake.js';
@@ -15,7 +15,7 @@ const ID = 'a'.repeat(40);
 const MARK = 'f'.repeat(40);
 const SNAPSHOT = 'REDIS0009 and so on';
 
-/** Whoever would carry out the master's commands: notes what it is given. */
+/** A stub for the applier of the replication stream, which records its calls. */
 class FakeCommands implements CommandStream {
   onLost: (why: string) => void = () => {};
   master: { lastInteractionMs: number } | undefined = undefined;
@@ -90,7 +90,7 @@ beforeEach(() => {
 
 afterEach(() => link.leave());
 
-/** Takes snapshots as they come, and says of each what `outcome` says. */
+/** A stub loader that accepts any snapshot and ends with `outcome`. */
 function fakeTakeover() {
   return {
     way: 'stream' as const,
@@ -111,7 +111,7 @@ function fakeTakeover() {
   };
 }
 
-/** Time goes by, with the cron's runs in it. */
+/** Advances the clock, running the cron every 100 ms. */
 async function wait(ms: number): Promise<void> {
   for (let left = ms; left > 0; left -= 100) {
     clock.advance(Math.min(left, 100));
@@ -120,7 +120,7 @@ async function wait(ms: number): Promise<void> {
   }
 }
 
-test('goes from state to state until the data are there', async () => {
+test('the link goes through connecting, handshake and sync to connected', async () => {
   expect(link.state).toBe('connecting');
   await master.accept();
   expect(link.state).toBe('handshake');
@@ -132,7 +132,7 @@ test('goes from state to state until the data are there', async () => {
   expect(commands.told).toEqual([{ begun: { id: ID, offset: 42, db: 3 }, rest: '' }]);
 });
 
-test('it does not matter how the bytes come in pieces', async () => {
+test("a full sync succeeds wherever the master's bytes are split", async () => {
   const answers = `+PONG\r\n+OK\r\n+OK\r\n+OK\r\n\n+FULLRESYNC ${ID} 42\r\n\n$${SNAPSHOT.length}\r\n${SNAPSHOT}*1`;
   for (let at = 1; at < answers.length; at++) {
     link.follow({ host: 'm', port: 6379 });
@@ -144,13 +144,13 @@ test('it does not matter how the bytes come in pieces', async () => {
     expect(link.state).toBe('connected');
     expect(loaded).toBe(SNAPSHOT);
     const { rest } = commands.told.at(-1) as { rest: string };
-    // What comes later is read by whoever carries out the commands.
+    // Bytes that arrive later are read by the applier.
     expect('*1'.startsWith(rest)).toBe(true);
     loaded = '';
   }
 });
 
-test('with a place in the history only the rest is asked for', async () => {
+test('a replica with a replication offset asks for a partial resync', async () => {
   position = { id: ID, offset: 41 };
   await master.shakeHands();
   expect(master.connections[0]!.sent).toMatch(/PSYNC\r\n\$40\r\na{40}\r\n\$2\r\n42\r\n$/);
@@ -159,14 +159,14 @@ test('with a place in the history only the rest is asked for', async () => {
   expect(commands.told).toEqual([{ resumed: undefined, rest: '*1\r\n' }]);
 });
 
-test('a master without PSYNC gets a name that nobody else has', async () => {
+test('a replica makes up a replication ID for a master without PSYNC', async () => {
   await master.shakeHands();
   await master.say('-ERR unknown command\r\n', `$${SNAPSHOT.length}\r\n${SNAPSHOT}`);
   expect(master.connections[0]!.sent).toMatch(/SYNC\r\n$/);
   expect(commands.told).toEqual([{ begun: { id: 'c'.repeat(40), offset: 0, db: 3 }, rest: '' }]);
 });
 
-test('a connection that was in use is replaced at once', async () => {
+test('a replica reconnects at once when an established link is lost', async () => {
   await master.shakeHands();
   await master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`);
   commands.lose();
@@ -175,7 +175,7 @@ test('a connection that was in use is replaced at once', async () => {
   expect(link.downSinceMs).toBe(clock.monotonicNow());
 });
 
-describe('tries again within a second when the master', () => {
+describe('a replica reconnects within a second when the master', () => {
   const begun = `+PONG\r\n+OK\r\n+OK\r\n+OK\r\n`;
   test.each([
     ['is not there', undefined],
@@ -201,7 +201,7 @@ describe('tries again within a second when the master', () => {
   });
 });
 
-test('data that can not be taken are asked for ever more rarely', async () => {
+test('a replica that fails to load the RDB retries with exponential backoff, up to 60 seconds', async () => {
   outcome = { kind: 'failed' };
   const pauses: number[] = [];
   for (let i = 0; i < 8; i++) {
@@ -216,20 +216,20 @@ test('data that can not be taken are asked for ever more rarely', async () => {
   expect(pauses).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
 });
 
-describe('gives up a master that is silent', () => {
+describe('repl-timeout drops a master that is silent', () => {
   beforeEach(() => config.force('repl-timeout', 5));
 
-  test('when it is called', async () => {
+  test('while the replica connects', async () => {
     await wait(5100);
     expect(lines).toContain('Timeout connecting to the MASTER...');
     expect(master.connections[0]!.isGone).toBe(true);
   });
 
-  test('while it sends a snapshot', async () => {
+  test('during a full sync', async () => {
     await master.shakeHands();
     await master.say(`+FULLRESYNC ${ID} 0\r\n`);
     await wait(4000);
-    // An empty line says that it is there.
+    // A newline is a keepalive.
     await master.say('\n');
     await wait(4000);
     expect(master.connections[0]!.isGone).toBe(false);
@@ -237,7 +237,7 @@ describe('gives up a master that is silent', () => {
     expect(master.connections[0]!.isGone).toBe(true);
   });
 
-  test('when all is well otherwise', async () => {
+  test('on an established link', async () => {
     await master.shakeHands();
     await master.say(`+FULLRESYNC ${ID} 0\r\n$1\r\nx`);
     await wait(5100);
@@ -246,7 +246,7 @@ describe('gives up a master that is silent', () => {
   });
 });
 
-test('another master takes the place of the first, which is not heard any more', async () => {
+test('following another master closes the old link, and leaving stops all reconnects', async () => {
   await master.shakeHands();
   link.follow({ host: 'other', port: 1 });
   await settle();

@@ -1,4 +1,6 @@
-/** A master that sends rubbish, or stops anywhere: the replica goes on, and asks again. */
+/**
+ * A master that sends malformed data or stops at any point: the replica survives and syncs again.
+ */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +26,7 @@ afterEach(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** All that a master says, from the first word to some of its commands. */
+/** Everything that a master sends, from the handshake to a few commands. */
 function conversation(): Buffer {
   const keyspace = new Keyspace({ databases: 16, random: () => 0.5 });
   for (let i = 0; i < 20; i++) {
@@ -41,7 +43,7 @@ function conversation(): Buffer {
 }
 
 test.each(['disabled', 'swapdb', 'on-empty-db'] as const)(
-  'with repl-diskless-load %s',
+  'a replica recovers from corrupt and truncated syncs with repl-diskless-load %s',
   async (way) => {
     const random = seeded(20_261_221);
     const master = new FakeMaster();
@@ -60,7 +62,7 @@ test.each(['disabled', 'swapdb', 'on-empty-db'] as const)(
       const cut = random(bytes.length + 1);
       await master.say(bytes.subarray(0, cut), bytes.subarray(cut, cut + 100));
       master.last.hangUp();
-      // The next attempt comes, however long the pause has become.
+      // Wait for the next attempt, however long the backoff has become.
       while (master.connections.length === length) await rig.advance(1000);
       expect(await rig.ask(client, 'PING')).toBe('+PONG');
     }

@@ -1,11 +1,11 @@
-/** Where a snapshot ends in what a master sends, however that comes in pieces. */
+/** Finding the end of the RDB payload in a full sync, however the bytes are chunked. */
 import { expect, test } from 'vitest';
 import { boundsOf } from '../../../src/replication/replica/receive-bounds.js';
 
 const MARK = '0123456789abcdef0123456789abcdef01234567';
 const DATA = 'REDIS0011 some data, and 0123456789abcdef, which is not yet the mark';
 
-/** Gives the pieces one by one. @returns the data and what stands behind them */
+/** Feeds the chunks one by one. @returns the payload and the bytes after it */
 function take(line: string, pieces: readonly string[]): { data: string; rest: string | undefined } {
   const bounds = boundsOf(line)!;
   let data = '';
@@ -20,7 +20,7 @@ function take(line: string, pieces: readonly string[]): { data: string; rest: st
 test.each([
   ['a length', `$${DATA.length}`, DATA],
   ['a mark', `$EOF:${MARK}`, DATA + MARK],
-])('%s tells the end, wherever the bytes are split', (_what, line, bytes) => {
+])('%s delimits the RDB payload, wherever the bytes are split', (_what, line, bytes) => {
   const all = `${bytes}*1\r\n`;
   for (let at = 0; at <= all.length; at++) {
     expect(take(line, [all.slice(0, at), all.slice(at)])).toEqual({ data: DATA, rest: '*1\r\n' });
@@ -28,13 +28,13 @@ test.each([
   expect(take(line, [...all])).toEqual({ data: DATA, rest: '*1\r\n' });
 });
 
-test('the end is seen when nothing follows', () => {
+test('the end of the RDB payload is detected when nothing follows it', () => {
   expect(take(`$${DATA.length}`, [DATA])).toEqual({ data: DATA, rest: '' });
   expect(take(`$EOF:${MARK}`, [DATA + MARK])).toEqual({ data: DATA, rest: '' });
   expect(take(`$EOF:${MARK}`, [DATA]).rest).toBeUndefined();
 });
 
 test.each(['', '+OK', '$', '$-1', '$12x', '$EOF:', `$EOF:${MARK}0`, `$eof:${MARK}`])(
-  '%j announces no snapshot',
+  '%j is not a valid RDB payload header',
   (line) => expect(boundsOf(line)).toBeUndefined(),
 );

@@ -1,4 +1,4 @@
-/** Replicas as the master sees them: what they say, whether they can go on, what they are sent. */
+/** Replicas as the master sees them: REPLCONF, partial resync, WAIT and the replication cron. */
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { History } from '../../../src/replication/history.js';
@@ -22,7 +22,7 @@ function info(field: string): string | undefined {
   return rig.info('replication', field);
 }
 
-/** A replica that has all there is. */
+/** Attaches a replica that is fully caught up. */
 async function attach(options = 'capa psync2 listening-port 7001'): Promise<RigClient> {
   const { history, stream } = rig.server.replication;
   stream.open();
@@ -34,7 +34,7 @@ async function attach(options = 'capa psync2 listening-port 7001'): Promise<RigC
 }
 
 describe('REPLCONF', () => {
-  test('takes what a replica can do, also what is not known here', async () => {
+  test("records a replica's options, and ignores unknown capabilities", async () => {
     const answers = await rig.ask(
       client,
       'REPLCONF listening-port 1 ip-address here capa eof capa dual-channel version 8.0.1',
@@ -66,8 +66,8 @@ describe('REPLCONF', () => {
   });
 });
 
-describe('a replica that comes back', () => {
-  test('gets what it has missed, and then what is new', async () => {
+describe('a replica that sends PSYNC', () => {
+  test('gets the missed writes from the backlog, and then new ones', async () => {
     const { history, stream } = rig.server.replication;
     stream.open();
     await rig.ask(client, 'SET a 1');
@@ -86,7 +86,7 @@ describe('a replica that comes back', () => {
     expect(rig.info('stats', 'sync_partial_ok')).toBe('1');
   });
 
-  test('is no longer one when it asks for a reply', async () => {
+  test('is disconnected if it sends a command that has a reply', async () => {
     const replica = await attach('listening-port 1');
     await rig.ask(replica, 'PSYNC ? -1');
     expect(replica.isEnded).toBe(false);
@@ -95,7 +95,7 @@ describe('a replica that comes back', () => {
     expect(info('connected_slaves')).toBe('0');
   });
 
-  test('is told in the log what it had no business with', async () => {
+  test('has a bad offset or a keyspace command logged as a warning', async () => {
     const warnings: string[] = [];
     const log = { ...silentLog, warning: (text: string) => void warnings.push(text) };
     const other = new WaitingRig({ save: [] }, { log });
@@ -113,7 +113,7 @@ describe('a replica that comes back', () => {
     ]);
   });
 
-  test('is not waited for at the end if it has no data to miss', async () => {
+  test('delays a shutdown only if it is missing writes', async () => {
     await rig.ask(client, 'PSYNC ? -1');
     const { lastAcks } = rig.server.replication;
     expect(lastAcks.areInSync).toBe(true);
@@ -121,7 +121,7 @@ describe('a replica that comes back', () => {
     expect(lastAcks.areInSync).toBe(false);
   });
 
-  test('must have read its replies before', async () => {
+  test('is refused while it has pending output', async () => {
     const { history, stream } = rig.server.replication;
     stream.open();
     expect(await rig.ask(client, 'PING', `PSYNC ${history.id} 1`)).toBe(
@@ -129,7 +129,7 @@ describe('a replica that comes back', () => {
     );
   });
 
-  test('is a client of the type replica', async () => {
+  test('has the client type replica', async () => {
     const replica = await attach();
     expect(await rig.ask(client, 'CLIENT LIST TYPE replica')).toContain('flags=S');
     expect(await rig.ask(client, 'CLIENT KILL TYPE slave')).toBe(':1');
@@ -137,7 +137,7 @@ describe('a replica that comes back', () => {
   });
 });
 
-test('a replica goes on only where both histories are the same', () => {
+test('a partial resync is accepted only for a shared replication ID and an offset in the backlog', () => {
   const bytes = Buffer.alloc(20_000);
   const ids = ['a', 'b', 'c'].map((letter) => letter.repeat(40));
   fc.assert(
@@ -157,7 +157,7 @@ test('a replica goes on only where both histories are the same', () => {
           propagation: { sequence: 0, feed() {} },
         });
         stream.open();
-        // Each server's data as it knows them by that id.
+        // The last offset that was written under the old replication ID.
         let sharedEnd = start;
         for (const [i, size] of writes.entries()) {
           if (i === promotedAt) history.shift();
@@ -178,10 +178,10 @@ test('a replica goes on only where both histories are the same', () => {
   );
 });
 
-describe('a client that waits for replicas', () => {
+describe('a client blocked in WAIT or WAITAOF', () => {
   const GETACK = '*3 $8 REPLCONF $6 GETACK $1 *';
 
-  test('is answered as soon as they have its last write, whatever came after', async () => {
+  test('is unblocked once replicas acknowledge its own last write, regardless of later writes', async () => {
     const replica = await attach();
     await rig.ask(client, 'SET a 1');
     const { offset } = rig.server.replication.history;
@@ -198,7 +198,7 @@ describe('a client that waits for replicas', () => {
     expect(client.taken()).toBe('*2 :0 :1');
   });
 
-  test('is told how many there are when its time is over', async () => {
+  test('gets the number of acknowledging replicas when it times out', async () => {
     const replica = await attach();
     await rig.ask(client, 'SET a 1');
     await rig.ask(replica, `REPLCONF ACK ${rig.server.replication.history.offset}`);
@@ -208,12 +208,12 @@ describe('a client that waits for replicas', () => {
   });
 });
 
-describe('once a second', () => {
+describe('the replication cron', () => {
   const PING = '*1 $4 ping';
 
   beforeEach(() => rig.server.begin());
 
-  test('replicas are pinged, and who says nothing is let go', async () => {
+  test('pings replicas, and disconnects one that is silent for repl-timeout', async () => {
     await rig.ask(client, 'CONFIG SET repl-ping-replica-period 2 repl-timeout 5');
     const replica = await attach();
     await rig.advance(1000);
@@ -228,7 +228,7 @@ describe('once a second', () => {
     expect(replica.isEnded).toBe(true);
   });
 
-  test('it is checked whether enough replicas are in time for writes', async () => {
+  test('refuses writes once too few replicas are within min-replicas-max-lag', async () => {
     await rig.ask(client, 'CONFIG SET min-replicas-to-write 1 min-replicas-max-lag 2');
     expect(await rig.ask(client, 'SET k v')).toMatch(/^-NOREPLICAS /);
     await attach();
@@ -238,7 +238,7 @@ describe('once a second', () => {
     expect(await rig.ask(client, 'SET k v')).toMatch(/^-NOREPLICAS /);
   });
 
-  test('the backlog is given back when nobody has come for it in time', async () => {
+  test('frees the backlog after repl-backlog-ttl without replicas', async () => {
     await rig.ask(client, 'CONFIG SET repl-backlog-ttl 3');
     const replica = await attach();
     const before = info('master_replid');
@@ -253,7 +253,7 @@ describe('once a second', () => {
   });
 });
 
-test('DEBUG has replicas run what is not run here, and renames the history', async () => {
+test('DEBUG REPLICATE sends a command only to replicas, and DEBUG CHANGE-REPL-ID changes the replication ID', async () => {
   const replica = await attach();
   expect(await rig.ask(client, 'DEBUG REPLICATE set k v')).toBe('+OK');
   expect(replica.taken()).toBe('*3 $3 set $1 k $1 v');
@@ -263,7 +263,7 @@ test('DEBUG has replicas run what is not run here, and renames the history', asy
   expect(info('master_replid')).not.toBe(before);
 });
 
-test('a server that has a master adds nothing to its stream', async () => {
+test('a replica adds nothing to the stream that it relays', async () => {
   const replica = await attach();
   rig.server.replication.stream.setRelay(true);
   const before = info('master_repl_offset');

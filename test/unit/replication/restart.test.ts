@@ -1,4 +1,6 @@
-/** A restart goes on where the files end: nobody needs all data again. */
+/**
+ * Partial resync after a restart: the RDB file and the AOF record the replication ID and offset.
+ */
 import { appendFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,14 +20,14 @@ afterEach(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** Starts a server with what the one before has left. */
+/** Starts a server on the files that the previous one left. */
 async function start(directives: DirectiveOptions = {}, isReplica = false): Promise<void> {
   rig = new WaitingRig({ dir, ...directives });
   if (isReplica) rig.server.replication.role.start();
   await rig.server.load();
 }
 
-/** A replica with a key, at this place in its master's stream. */
+/** Starts a replica with one key. @returns its replication offset */
 async function startReplica(directives: DirectiveOptions = {}): Promise<number> {
   await start(directives, true);
   const master = FakeMaster.begin(rig);
@@ -34,7 +36,7 @@ async function startReplica(directives: DirectiveOptions = {}): Promise<number> 
   return START + master.sent;
 }
 
-/** The log by itself, as after a crash. */
+/** Persistence by the AOF alone, as after a crash. */
 const LOGGED: DirectiveOptions = { appendonly: true };
 
 async function save(): Promise<void> {
@@ -42,7 +44,7 @@ async function save(): Promise<void> {
   await rig.close();
 }
 
-test('a replica asks for what follows its file', async () => {
+test('a restarted replica resumes from the offset in its RDB file', async () => {
   const place = await startReplica();
   await save();
   await start({}, true);
@@ -51,7 +53,7 @@ test('a replica asks for what follows its file', async () => {
   expect(await rig.ask(rig.connect(), 'SELECT 2', 'DBSIZE')).toBe('+OK :2');
 });
 
-test('a master goes on under a new id; the old one is valid up to its file', async () => {
+test('a restarted master gets a new replication ID, and the old one is valid up to the offset in its RDB file', async () => {
   const place = await startReplica();
   await save();
   await start();
@@ -61,7 +63,7 @@ test('a master goes on under a new id; the old one is valid up to its file', asy
   expect([stream.isOpen, backlog.firstOffset]).toEqual([true, place + 1]);
 });
 
-test('its replicas are told to delete what it finds expired; a replica waits to be told', async () => {
+test('a master propagates DEL for expired keys in its RDB file, and a replica keeps them', async () => {
   await startReplica();
   const client = rig.connect();
   await rig.ask(client, 'CONFIG SET replica-read-only no');
@@ -90,7 +92,7 @@ test('its replicas are told to delete what it finds expired; a replica waits to 
   expect(rig.info('persistence', 'rdb_last_load_keys_expired')).toBe('2');
 });
 
-test('an append-only file says where it ends, also after a rewrite', async () => {
+test('the AOF records the replication offset, even after a rewrite', async () => {
   const place = await startReplica(LOGGED);
   await rig.close();
   await start(LOGGED, true);
@@ -108,7 +110,7 @@ test('an append-only file says where it ends, also after a rewrite', async () =>
   expect(await rig.ask(rig.connect(), 'SELECT 2', 'DBSIZE')).toBe('+OK :2');
 });
 
-test('a file that goes on behind the place that it names is of no place', async () => {
+test('an AOF with commands after its recorded offset does not restore the replication ID', async () => {
   await startReplica(LOGGED);
   await rig.close();
   const folder = join(dir, 'appendonlydir');
@@ -119,7 +121,7 @@ test('a file that goes on behind the place that it names is of no place', async 
   expect(rig.server.replication.history.id).not.toBe(ID);
 });
 
-test('what is on disk is told as soon as there is a log with all data', async () => {
+test('a replica reports its fsynced offset with FACK only while the AOF is on', async () => {
   await start({ ...LOGGED, appendfsync: 'always' }, true);
   const master = FakeMaster.begin(rig);
   master.send('SET a 1');

@@ -1,4 +1,4 @@
-/** What clients of a replica may do, and what a change of roles means for the history. */
+/** What clients of a replica may do, and how a role change affects the replication ID. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 import { FakeMaster, ID, START } from './fake-master.js';
@@ -27,7 +27,7 @@ async function follow(): Promise<FakeMaster> {
   return master;
 }
 
-test('clients may read and not write, unless replica-read-only is off', async () => {
+test('a replica refuses writes with -READONLY, unless replica-read-only is off', async () => {
   const master = await follow();
   expect(await ask('GET a', 'SET a 2', 'PUBLISH c m', 'PING')).toBe(`$1 1 ${READ_ONLY} :0 +PONG`);
   expect(await ask('FUNCTION FLUSH', 'XGROUP CREATE s g $ MKSTREAM')).toBe(
@@ -38,7 +38,7 @@ test('clients may read and not write, unless replica-read-only is off', async ()
   expect(await ask('CONFIG SET replica-read-only yes', 'SET a 2')).toBe(`+OK ${READ_ONLY}`);
 });
 
-test('a script may do what a client may', async () => {
+test('a script on a read-only replica may read but not write', async () => {
   await follow();
   expect(await ask(`EVAL "return redis.call('GET', 'a')" 0`)).toBe('$1 1');
   expect(await ask(`EVAL "return redis.call('SET', 'a', 2)" 0`)).toMatch(
@@ -54,7 +54,7 @@ test('EXEC is refused if the server has become a replica since the commands were
   expect(await ask('EXEC', 'GET a')).toBe(`${ABORTED}: ${READ_ONLY.slice(1)} $1 1`);
 });
 
-test('replica-serve-stale-data no: without a master most commands are refused', async () => {
+test('with replica-serve-stale-data no, most commands get -MASTERDOWN while the link is down', async () => {
   await ask('CONFIG SET replica-serve-stale-data no', 'SET a 1');
   expect(await ask('MULTI', 'GET a')).toBe('+OK +QUEUED');
   rig.server.replication.role.follow();
@@ -77,7 +77,7 @@ test('replica-serve-stale-data no: without a master most commands are refused', 
   );
 });
 
-test('a replica that has never had any data says so', async () => {
+test('an empty replica replies -LOADING until its first sync', async () => {
   rig.server.replication.role.follow();
   expect(await ask('PING', 'GET a')).toMatch(/^\+PONG -LOADING This replica has no data yet/);
   expect(await ask(`EVAL "return redis.call('GET', 'a')" 0`)).toMatch(/^-LOADING/);
@@ -90,7 +90,7 @@ test('a replica that has never had any data says so', async () => {
   expect(await ask('SET a 1')).toBe('+OK');
 });
 
-test('so does one whose data had to go, and whose master sent none that could be loaded', async () => {
+test('a replica replies -LOADING again once it has lost both its data and its replication offset', async () => {
   const master = await follow();
   master.hangUp();
   await rig.settle();
@@ -101,13 +101,13 @@ test('so does one whose data had to go, and whose master sent none that could be
   expect(await ask('GET a')).toMatch(/^-LOADING This replica has no data yet/);
 });
 
-test('data of its own are served until those of a master come', async () => {
+test('a replica serves its own data until the first sync', async () => {
   await ask('SET b 1');
   rig.server.replication.role.follow();
   expect(await ask('GET b', 'GET a')).toBe('$1 1 $-1');
 });
 
-test('clients that wait for keys are told, and let go', async () => {
+test('becoming a replica unblocks blocked clients with an error and disconnects them', async () => {
   const waiting = rig.connect();
   waiting.send('BLPOP l 0');
   await rig.settle();
@@ -118,7 +118,7 @@ test('clients that wait for keys are told, and let go', async () => {
   expect(rig.info('commandstats', 'cmdstat_blpop')).toMatch(/failed_calls=1$/);
 });
 
-test('promotion: the history goes on under a new id, and the old one is valid up to here', async () => {
+test('promotion creates a new replication ID, and the old one is valid up to the current offset', async () => {
   const master = await follow();
   const { applier, history, role } = rig.server.replication;
   role.lead();
@@ -128,7 +128,7 @@ test('promotion: the history goes on under a new id, and the old one is valid up
   expect(await ask('INCR a')).toBe(':2');
 });
 
-test('demotion: the old master asks for what follows its own last byte', async () => {
+test('a demoted master asks for a partial resync from its own replication ID and offset', async () => {
   await ask('SET a 1');
   const { applier, history, role } = rig.server.replication;
   role.follow();

@@ -1,4 +1,4 @@
-/** A server that is told to follow another one, and to lead again. */
+/** Role changes with REPLICAOF and REPLICAOF NO ONE. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -37,10 +37,10 @@ async function sync(): Promise<void> {
   while (rig.server.replication.master?.state !== 'connected') await rig.settle();
 }
 
-test('a replica that is promoted goes on with the history, so that others need not begin anew', async () => {
+test('REPLICAOF NO ONE keeps the backlog and the old replication ID, so that other replicas can resync partially', async () => {
   await rig.ask(client, 'REPLICAOF master 6379');
   await sync();
-  // Longer than a master would keep what nobody has asked for.
+  // Longer than repl-backlog-ttl.
   await rig.advance(20_000);
   await rig.ask(client, 'REPLICAOF NO ONE');
   await rig.advance(3000);
@@ -50,7 +50,7 @@ test('a replica that is promoted goes on with the history, so that others need n
   expect(rig.info('replication', 'repl_backlog_active')).toBe('1');
 });
 
-test('it can be told so as sentinels do: all at once, with the configuration written and clients sent away', async () => {
+test("Sentinel's transaction of SLAVEOF, CONFIG REWRITE and CLIENT KILL succeeds", async () => {
   const file = join(dir, 'redis.conf');
   writeFileSync(file, '');
   const { config } = rig.server;
@@ -71,7 +71,7 @@ test('it can be told so as sentinels do: all at once, with the configuration wri
   expect(rig.info('replication', 'master_link_status')).toBe('down');
 });
 
-test('what clients wait for does not come any more', async () => {
+test('REPLICAOF unblocks blocked clients with an error and disconnects them', async () => {
   const waiting = rig.connect();
   await rig.ask(waiting, 'BLPOP list 0');
   await rig.ask(client, 'REPLICAOF master 6379');
@@ -79,7 +79,7 @@ test('what clients wait for does not come any more', async () => {
   expect(waiting.isEnded).toBe(true);
 });
 
-test('the same master again changes nothing, and a name that is no port is none', async () => {
+test('REPLICAOF to the current master changes nothing, and an invalid port is rejected', async () => {
   await rig.ask(client, 'REPLICAOF master 6379');
   expect(await rig.ask(client, 'REPLICAOF MASTER 6379')).toBe(
     '+OK Already connected to specified master',

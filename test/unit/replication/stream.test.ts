@@ -20,7 +20,7 @@ beforeEach(() => {
 
 afterEach(() => rig.close());
 
-/** What the backlog holds, without lengths and line ends. */
+/** Returns the backlog's commands without RESP framing. */
 function words(from = stream.backlog.firstOffset): string {
   const chunks: Buffer[] = [];
   stream.backlog.readFrom(from).writeTo({
@@ -35,7 +35,7 @@ function words(from = stream.backlog.firstOffset): string {
   return text.replace(/\*\d+\r\n/g, '|').replace(/\$\d+\r\n([^\r]*)\r\n/g, '$1 ');
 }
 
-test('holds what commands have changed, from its opening on', async () => {
+test('the replication stream holds the writes made while it is open', async () => {
   await rig.ask(client, 'SET before 1');
   expect(stream.history.offset).toBe(0);
   stream.open();
@@ -50,7 +50,7 @@ test('holds what commands have changed, from its opening on', async () => {
   expect(stream.backlog.length).toBe(0);
 });
 
-test('as a relay it holds what it is given, and nothing else', async () => {
+test("a relayed stream holds only the master's bytes, and no local writes", async () => {
   stream.setRelay(true);
   stream.open();
   await rig.ask(client, 'SET own 1');
@@ -58,7 +58,7 @@ test('as a relay it holds what it is given, and nothing else', async () => {
   expect(words()).toBe('|PING ');
 });
 
-test('without a backlog the offset counts commands, if anybody is told of them at all', async () => {
+test('without a backlog the offset advances by one per command propagated to the AOF', async () => {
   const log = { target: PropagateTo.Aof, command() {}, multi() {}, exec() {} };
   rig.server.propagation.feed(log, true);
   await rig.ask(client, 'SET a 1', 'SET a 2');

@@ -1,4 +1,7 @@
-/** What becomes of a replica's own data when its master sends others: whole, in pieces, damaged, or none. */
+/**
+ * What a full sync does to a replica's dataset when the RDB payload is complete, partial, corrupt
+ * or empty.
+ */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +16,7 @@ import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
 const ID = 'a'.repeat(40);
 const OTHER_ID = 'b'.repeat(40);
 const MARK = 'f'.repeat(40);
-/** Microseconds: with this `key-load-delay` a load goes on only when the clock does. */
+/** In microseconds. With this `key-load-delay`, loading advances only when the clock does. */
 const SLOW = 1_000_000;
 
 let dir: string;
@@ -47,7 +50,7 @@ async function start(directives: DirectiveOptions = {}): Promise<void> {
   await master.shakeHands();
 }
 
-/** RDB data with these keys, in database 2 if their names say so. */
+/** An RDB payload with these keys; names that start with `2:` go to database 2. */
 function dataOf(...keys: string[]): Buffer {
   const keyspace = new Keyspace({ databases: 16, random: () => 0.5 });
   for (const key of keys) {
@@ -67,13 +70,13 @@ function role(): string | undefined {
   return rig.server.replication.master?.state;
 }
 
-/** Files are synced by other threads: no number of turns is enough for sure. */
+/** Files are fsynced on other threads, so no fixed number of turns is certain to be enough. */
 async function eventually(isSo: () => boolean): Promise<void> {
   while (!isSo()) await rig.settle();
 }
 
 describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (way) => {
-  test('the old data go when the new have come whole, and not before', async () => {
+  test('the old dataset is replaced only once the new one is complete', async () => {
     await start({ 'repl-diskless-load': way });
     const data = dataOf('new', '2:new');
     await master.say(`+FULLRESYNC ${ID} 100\r\n$EOF:${MARK}\r\n`, data.subarray(0, 30));
@@ -85,7 +88,7 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
     expect(master.last.sent).toMatch(/REPLCONF\r\n\$3\r\nACK\r\n\$3\r\n100\r\n/);
   });
 
-  test('a connection that ends on the way leaves them as they are', async () => {
+  test('a connection lost during the transfer leaves the old dataset intact', async () => {
     await start({ 'repl-diskless-load': way });
     await master.say(`+FULLRESYNC ${ID} 100\r\n$1000\r\n`, dataOf('new'));
     master.last.hangUp();
@@ -94,7 +97,7 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
     expect(readdirSync(dir)).toEqual([]);
   });
 
-  test('data of a version that nobody knows are refused before anything is lost', async () => {
+  test('an unknown RDB version is refused before any data is lost', async () => {
     await start({ 'repl-diskless-load': way });
     await master.say(`+FULLRESYNC ${ID} 100\r\n$1000\r\nREDIS0099`);
     await eventually(() => role() === 'connect');
@@ -104,7 +107,7 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
     expect(readdirSync(dir)).toEqual([]);
   });
 
-  test('a master that has lost all takes nothing from a server that was told to keep it', async () => {
+  test('replica-refuse-empty-master keeps the dataset when the master has no keys', async () => {
     await start({ 'repl-diskless-load': way, 'replica-refuse-empty-master': true });
     await send(dataOf());
     expect(role()).toBe('connect');
@@ -120,7 +123,7 @@ describe.each(['disabled', 'swapdb'] as const)('with repl-diskless-load %s', (wa
   });
 });
 
-test("a save of the old data never takes the place of the master's file", async () => {
+test('a save of the old dataset never overwrites the RDB file from the master', async () => {
   await start();
   const { dataLoading, rdbSaves } = rig.server.persistence;
   const sent = send(dataOf('new'));
@@ -132,20 +135,20 @@ test("a save of the old data never takes the place of the master's file", async 
   expect(await rig.ask(client, 'KEYS *')).toBe('*1 $3 new');
 });
 
-test('nobody sees half of data that are damaged', async () => {
+test('a corrupt RDB payload leaves no partial dataset', async () => {
   await start();
   const data = dataOf('one', 'two');
   data[data.indexOf('two') - 2] = 0x63;
   await send(data);
   expect(role()).toBe('connect');
   expect(rig.server.keyspace.databases[0]!.size).toBe(0);
-  // They are of no place that a master could go on from.
+  // There is no offset left to resume from, so the replica asks for a full sync.
   await rig.advance(1500);
   await master.shakeHands();
   expect(master.last.sent).toMatch(/PSYNC\r\n\$1\r\n\?/);
 });
 
-test('the file that was received is the next start’s, unless nothing is to be kept', async () => {
+test('the received RDB file becomes dump.rdb, unless rdb-del-sync-files is on', async () => {
   await start();
   const data = dataOf('new');
   await send(data);
@@ -156,7 +159,7 @@ test('the file that was received is the next start’s, unless nothing is to be 
   expect(readdirSync(dir)).toEqual([]);
 });
 
-test('the append-only file begins anew with a copy of it', async () => {
+test('the AOF restarts with the received RDB file as its base', async () => {
   await start({ appendonly: true });
   const data = dataOf('new');
   await send(data);
@@ -169,7 +172,7 @@ test('the append-only file begins anew with a copy of it', async () => {
   expect(readFileSync(join(log, incr!), 'latin1')).toMatch(/SET\r\n\$1\r\na\r\n/);
 });
 
-test('a load tells the master every second that the replica is alive, and clients to wait', async () => {
+test('while loading, a replica sends its master a newline every second and replies -LOADING to clients', async () => {
   await start({ 'key-load-delay': SLOW });
   const keys = Array.from({ length: 3000 }, (_, i) => `key:${i}`);
   await master.say(`+FULLRESYNC ${ID} 100\r\n$EOF:${MARK}\r\n`, dataOf(...keys), MARK);
@@ -181,8 +184,8 @@ test('a load tells the master every second that the replica is alive, and client
   while (role() !== 'connected') await rig.advance(SLOW);
 });
 
-describe('while data are loaded beside the old ones', () => {
-  /** So far that the replica has loaded a key of several. */
+describe('during a swapdb load the old dataset', () => {
+  /** Starts a second full sync, and waits until it is loading. */
   async function begin(id: string): Promise<void> {
     await start({ 'repl-diskless-load': 'swapdb' });
     await send(dataOf('old', '2:x'));
@@ -199,7 +202,7 @@ describe('while data are loaded beside the old ones', () => {
     while (role() !== 'connected') await rig.advance(1000);
   }
 
-  test('of the same history, these are served', async () => {
+  test('is served if the replication ID is unchanged', async () => {
     await begin(ID);
     expect(rig.info('persistence', 'loading')).toBe('0');
     expect(rig.info('persistence', 'async_loading')).toBe('1');
@@ -212,7 +215,7 @@ describe('while data are loaded beside the old ones', () => {
     expect(await rig.ask(other, 'EXEC', 'KEYS *')).toBe('*-1 *1 $3 2:y');
   });
 
-  test('of another history, clients wait', async () => {
+  test('is not served if the replication ID differs', async () => {
     await begin(OTHER_ID);
     expect(rig.info('persistence', 'loading')).toBe('1');
     expect(await rig.ask(client, 'KEYS *')).toMatch(/^-LOADING/);
@@ -220,7 +223,7 @@ describe('while data are loaded beside the old ones', () => {
     expect(await rig.ask(client, 'DBSIZE')).toBe(':2');
   });
 
-  test('they come back if the connection breaks', async () => {
+  test('is restored if the connection breaks', async () => {
     await begin(OTHER_ID);
     master.last.hangUp();
     while (rig.server.loading.isActive) await rig.advance(1000);
@@ -228,7 +231,7 @@ describe('while data are loaded beside the old ones', () => {
   });
 });
 
-test('a server that is to follow another one from the start loads its own data first', async () => {
+test('a server started with replicaof loads its own RDB file before it connects', async () => {
   writeFileSync(join(dir, 'dump.rdb'), dataOf('saved'));
   const options = { dir, save: [], replicaof: 'master 6379' };
   rig = new WaitingRig(options, { dial: master.dial });

@@ -1,4 +1,7 @@
-/** Times to live on a replica: its master says when keys go, but for those that its own clients have given one. */
+/**
+ * Expiry on a writable replica: the master deletes expired keys, except those whose TTL a local
+ * client set.
+ */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Recorder } from '../../support/recorder.js';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
@@ -27,13 +30,13 @@ function keysLeft(): string[] {
   return entries.map((e) => rig.server.keyspace.databases[0]!.keyName(e).toString()).sort();
 }
 
-/** Enough for the cron to have come round. */
+/** Advances by `ms`, and then far enough for the cron to run. */
 async function pass(ms: number): Promise<void> {
   await rig.advance(ms);
   await rig.advance(200);
 }
 
-test('keys of the master stay, hidden, until it says that they go', async () => {
+test('expired keys of the master are hidden but kept until it sends DEL', async () => {
   master.send(`SET a 1 PXAT ${rig.clock.ms + 100}`);
   await pass(300);
   expect(await rig.ask(client, 'GET a', 'DBSIZE')).toBe('$-1 :1');
@@ -41,7 +44,7 @@ test('keys of the master stay, hidden, until it says that they go', async () => 
   expect(await rig.ask(client, 'DBSIZE')).toBe(':0');
 });
 
-test('keys with a time to live from a client go by themselves, in whichever way they got it', async () => {
+test('a replica expires keys with a TTL from a local client, whichever command set it', async () => {
   master.send('MSET m 1 p 1');
   await rig.settle();
   await rig.ask(
@@ -60,12 +63,12 @@ test('keys with a time to live from a client go by themselves, in whichever way 
   await pass(1500);
   expect(keysLeft()).toEqual(['stays']);
   expect(rig.info('stats', 'slave_expires_tracked_keys')).toBe('0');
-  // Its own log knows, and its replicas don't: they get the master's bytes.
+  // The deletions go to its own AOF but not to its replicas, which get only the master's stream.
   expect(log.taken().sort()).toEqual(['DEL copied', 'DEL m', 'DEL p', 'DEL renamed', 'DEL set']);
   expect(rig.server.replication.history.offset).toBe(offset);
 });
 
-test('a key to which the master gives another time is its own again', async () => {
+test('a key that the master overwrites is no longer expired locally', async () => {
   await rig.ask(client, 'SET a 1 PX 100', 'SET b 1 PX 100', 'SET c 1 PX 100');
   master.send(`SET a 2 PXAT ${rig.clock.ms + 150}`, 'SET b 2', 'DEL c');
   await rig.settle();
@@ -73,13 +76,13 @@ test('a key to which the master gives another time is its own again', async () =
   expect(keysLeft()).toEqual(['a', 'b']);
 });
 
-test('a client that writes to a key that is due begins anew', async () => {
+test('a local write to an expired key starts from an empty value', async () => {
   master.send(`SET a 1 PXAT ${rig.clock.ms + 100}`);
   await pass(300);
   expect(await rig.ask(client, 'APPEND a 2', 'GET a', 'DBSIZE')).toBe(':1 $1 2 :1');
 });
 
-test('a replica that may not be written to, or leads again, keeps no such list', async () => {
+test('local TTLs are not tracked on a read-only replica or after promotion', async () => {
   const { keyspace } = rig.server;
   await rig.ask(client, 'SET a 1 PX 100', 'CONFIG SET replica-read-only yes');
   expect(keyspace.ownExpiries).toBeUndefined();
@@ -91,14 +94,14 @@ test('a replica that may not be written to, or leads again, keeps no such list',
   expect(keysLeft()).toEqual([]);
 });
 
-test('very many keys are looked at by and by, and none is forgotten', async () => {
+test('many keys with local TTLs are expired incrementally, and none is missed', async () => {
   const { keyspace } = rig.server;
   const lines = Array.from({ length: 1000 }, (_, i) => `SET k${i} 1 PX ${i % 2 === 0 ? 100 : 9e6}`);
   await client.askBytes(lines.map((line) => line.split(' ').map((word) => Buffer.from(word))));
   const own = keyspace.ownExpiries!;
   let micros = 0;
   const later = rig.clock.ms + 200;
-  // Each look at the clock finds the time over: a few keys at a time.
+  // Every clock reading exceeds the time budget, so each run handles only a few keys.
   own.run(later, () => (micros += 1000));
   expect(own.size).toBeGreaterThan(900);
   for (let i = 0; i < 40; i++) own.run(later, () => (micros += 1000));

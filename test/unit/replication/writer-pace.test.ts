@@ -1,4 +1,6 @@
-/** Writers that are faster than a replica: they wait, and its limit is not reached. */
+/**
+ * Backpressure on writers that outpace a replica, so that it stays within its output buffer limit.
+ */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { History } from '../../../src/replication/history.js';
 import type { Replica } from '../../../src/replication/master/replica.js';
@@ -11,7 +13,7 @@ const MB = 1024 * 1024;
 const LIMIT = 64 * MB;
 const HARD_LIMIT = 256 * MB;
 const SOFT_SECONDS = 60;
-/** What writers bring in a millisecond in which they may write. */
+/** Bytes written per millisecond while writers are not paused. */
 const WRITTEN = 20_000;
 
 let clock: ManualClock;
@@ -56,7 +58,7 @@ beforeEach(() => {
   });
 });
 
-/** Lets writers and the replica do what they can. @returns the most that has waited for it */
+/** Runs the writers and the replica for `ms`. @returns the peak of the replica's pending bytes */
 function run(ms: number, takenPerMs: number): number {
   let most = 0;
   for (let i = 0; i < ms; i++) {
@@ -74,7 +76,7 @@ function run(ms: number, takenPerMs: number): number {
 }
 
 describe('Writers', () => {
-  test('wait for a replica that gets all data, as long as that takes', () => {
+  test('are throttled throughout a long full sync, so that the replica stays within its limits', () => {
     replica.state = 'wait_bgsave';
     replica.hasCaughtUp = false;
     let exceededMs = 0;
@@ -86,7 +88,7 @@ describe('Writers', () => {
     expect(exceededMs).toBeLessThan(SOFT_SECONDS * 500);
   });
 
-  test('write as fast as a slow replica takes it, and it stays below its limit', () => {
+  test('are throttled to the speed of a slow replica, which stays below its limit', () => {
     replica.takesPerSecond = () => 2000 * 1000;
     const most = run(60_000, 2000);
     expect(most).toBeLessThan(LIMIT * 0.8);
@@ -97,7 +99,7 @@ describe('Writers', () => {
     expect(pace.isSlowing).toBe(false);
   });
 
-  test('go on while a replica gets few data and loads them: the soft limit may be exceeded for a while', () => {
+  test('are not throttled during a short full sync, which may exceed the soft limit for a while', () => {
     replica.state = 'wait_bgsave';
     replica.hasCaughtUp = false;
     syncMs = 3000;
@@ -110,7 +112,7 @@ describe('Writers', () => {
     expect(replica.pendingBytes).toBeLessThan(MB);
   });
 
-  test('do not wait for a replica that says nothing, nor where there is little', () => {
+  test('are not throttled for a small backlog or an unresponsive replica', () => {
     expect(run(1000, 0)).toBe(1000 * WRITTEN);
     replica.lagMs = 10_000;
     expect(run(9000, 0)).toBe(10_000 * WRITTEN);
