@@ -12,7 +12,9 @@ function crcOf(bytes: Uint8Array): Crc64 {
   return crc;
 }
 
-/** As `lzfCompress`, to a buffer of just the size that is allowed. */
+/**
+ * Calls `lzfCompress` with an output limit of `max`, and checks that nothing is written beyond it.
+ */
 function compress(bytes: Uint8Array, max = bytes.length + 64): Buffer | undefined {
   const out = Buffer.alloc(max + 3, 0xaa);
   const size = lzfCompress(bytes, 0, bytes.length, out, 0, max);
@@ -26,7 +28,7 @@ describe('CRC-64 (Jones)', () => {
     expect(crcOf(Buffer.alloc(0)).isZero).toBe(true);
   });
 
-  it('is the same for a text at one go, in pieces, and at any place', () => {
+  it('is the same in one call, in pieces, and at any alignment', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 10_000 }), fc.nat(), fc.nat(7), (bytes, cut, off) => {
         const whole = crcOf(bytes).toString();
@@ -44,7 +46,7 @@ describe('CRC-64 (Jones)', () => {
     );
   });
 
-  it('is joined from the checksums of two parts', () => {
+  it('can be combined from the checksums of two parts', () => {
     fc.assert(
       fc.property(fc.uint8Array(), fc.uint8Array({ maxLength: 3000 }), (a, b) => {
         const joined = crcOf(a);
@@ -57,7 +59,7 @@ describe('CRC-64 (Jones)', () => {
 });
 
 describe('LZF', () => {
-  it('gives back what went in', () => {
+  it('round-trips any input', () => {
     const repetitive = fc
       .array(fc.constantFrom('abc', 'abcd', 'x', '\0\0\0\0', 'something longer, '), {
         maxLength: 3000,
@@ -75,18 +77,18 @@ describe('LZF', () => {
     );
   });
 
-  it('says so where the room does not suffice, and writes nothing beyond it', () => {
+  it('fails if the output does not fit, and writes nothing beyond the limit', () => {
     const text = Buffer.from(`${'abcdefghij'.repeat(10)}klmnopqrst`);
     const size = compress(text)!.length;
     for (let max = 0; max < size; max++) expect(compress(text, max)).toBeUndefined();
     expect(compress(text, size)).toHaveLength(size);
   });
 
-  it('makes a long run short', () => {
+  it('compresses a long run', () => {
     expect(compress(Buffer.alloc(100_000, 7))!.length).toBeLessThan(1200);
   });
 
-  it('finds what repeats behind a long stretch where nothing does', () => {
+  it('finds matches after a long incompressible stretch', () => {
     const noise = createHash('shake256', { outputLength: 1_000_000 }).update('seed').digest();
     const bytes = Buffer.concat([noise, Buffer.alloc(1_000_000, 'the same words again, ')]);
     const small = compress(bytes)!;
@@ -96,14 +98,14 @@ describe('LZF', () => {
     expect(back.equals(bytes)).toBe(true);
   });
 
-  it('reads what another program wrote: literals, short and long copies that overlap', () => {
+  it('decompresses literals and overlapping short and long back references', () => {
     const bytes = Buffer.from([2, 97, 98, 99, 0x20, 2, 0xe0, 1, 0]);
     const out = Buffer.alloc(16);
     expect(lzfDecompress(bytes, 0, bytes.length, out, 0, 16)).toBe(true);
     expect(out.toString()).toBe('abcabccccccccccc'.slice(0, 16));
   });
 
-  it('refuses any bytes that say something else, without writing beyond the end', () => {
+  it('never writes outside the output range, whatever the input', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(100), (bytes, size) => {
         const out = Buffer.alloc(size + 8, 0xaa);

@@ -1,4 +1,4 @@
-/** The shell that starts workers for a large server, where there is none. */
+/** The shell that starts snapshot workers for a large server, when it is missing or broken. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -8,7 +8,7 @@ import { Opened } from '../../support/opened.js';
 const opened = new Opened();
 
 it.skipIf(process.platform !== 'linux')(
-  'a shell that is of no use is tried once for each snapshot',
+  'a launcher shell that is missing or exits is tried only once per snapshot',
   async () => {
     const shell = join(opened.folder(), 'sh');
     const tries = `${shell}.tries`;
@@ -20,12 +20,12 @@ it.skipIf(process.platform !== 'linux')(
         const worker = launcher.launch({ onFailed() {}, onReady() {}, onEnd: () => resolve() });
         worker!.kill();
       });
-    launcher.prepare(); // there is none
+    launcher.prepare(); // the shell does not exist yet
     writeFileSync(shell, `#!/bin/sh\nprintf . >>'${tries}'\n`, { mode: 0o755 });
     for (let i = 0; i < 5; i++) launcher.prepare();
     await launch();
     expect(count()).toBe(0);
-    launcher.prepare(); // it ends at once
+    launcher.prepare(); // the shell exits at once
     await expect.poll(count).toBe(1);
     await launch();
     const tryAgain = () => {

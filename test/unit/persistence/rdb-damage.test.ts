@@ -8,7 +8,7 @@ import { readRdb, writeRdb } from '../../support/rdb-file.js';
 import { seeded } from '../../support/seeded.js';
 import { emptyKeyspace, entryOf, smallRig } from './rdb-support.js';
 
-describe('a damaged RDB file', () => {
+describe('a corrupt RDB file', () => {
   let rig: HandlerRig;
   let file: Buffer;
 
@@ -17,17 +17,17 @@ describe('a damaged RDB file', () => {
     file = writeRdb(rig.keyspace);
   });
 
-  it('is told by its checksum, whichever bit was flipped', () => {
+  it('is detected, whichever bit was flipped', () => {
     const random = seeded(1);
     for (let i = 0; i < 200; i++) {
       const damaged = Buffer.from(file);
-      // Beyond the header: an older version would have no checksum.
+      // Skip the header: a flip there could name an older version, which has no checksum.
       damaged[9 + random(file.length - 9)]! ^= 1 << random(8);
       expect(readRdb(emptyKeyspace(), damaged).fault).toBeDefined();
     }
   });
 
-  it('names the place, the key and the reason', () => {
+  it('is reported with the offset, the key and the reason', () => {
     const at = file.indexOf('list:listpack') + 'list:listpack'.length + 3;
     const damaged = Buffer.from(file);
     damaged[at]! += 1;
@@ -38,7 +38,7 @@ describe('a damaged RDB file', () => {
     expect(fault!.offset).toBeLessThan(at + 30);
   });
 
-  it('that was cut off is told wherever that was', () => {
+  it('is detected wherever it is truncated', () => {
     for (let length = 0; length < file.length; length++) {
       const cut = file.subarray(0, length);
       expect(readRdb(emptyKeyspace(), cut).fault).toBeDefined();
@@ -47,7 +47,7 @@ describe('a damaged RDB file', () => {
     }
   });
 
-  it('of any content ends in a fault or in keys, and never otherwise', () => {
+  it('never makes the reader throw, even without the checksum', () => {
     const random = seeded(2);
     for (let i = 0; i < 600; i++) {
       const damaged = Buffer.from(file);
@@ -55,12 +55,12 @@ describe('a damaged RDB file', () => {
         damaged[random(file.length)] = random(256);
       const keyspace = emptyKeyspace();
       readRdb(keyspace, damaged, { checksSum: false, isDeep: random(2) === 0 });
-      // What came in must be whole: another file can be made of it.
+      // Whatever was loaded must be intact enough to be saved again.
       writeRdb(keyspace);
     }
   });
 
-  it('does not ask for more memory than it has bytes', () => {
+  it('is rejected for lengths that exceed its size, without allocating them', () => {
     for (const type of [1, 2, 3, 4, 5, 14, 15, 18, 19, 21, 22, 24]) {
       const huge = Buffer.concat([
         Buffer.from('REDIS0012'),
@@ -77,7 +77,7 @@ describe('a damaged RDB file', () => {
     expect(readRdb(emptyKeyspace(), file9).fault?.reason).toBe('Invalid LZF compressed string');
   });
 
-  it('of another program, version or with unknown opcodes is refused', () => {
+  it('with a wrong signature, an unknown version or an unknown opcode is refused', () => {
     const reason = (text: string) =>
       readRdb(emptyKeyspace(), Buffer.from(text, 'latin1')).fault?.reason;
     expect(reason('RESPD0009\xff')).toBe('this is no RDB file: it begins otherwise');
@@ -92,8 +92,8 @@ describe('a damaged RDB file', () => {
   });
 });
 
-describe('a damaged DUMP payload', () => {
-  it('is refused, or gives a value that can be used', () => {
+describe('a corrupt DUMP payload', () => {
+  it('is refused, or yields a usable value', () => {
     const rig = smallRig();
     const db = rig.keyspace.databases[0]!;
     const random = seeded(3);

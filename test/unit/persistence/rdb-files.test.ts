@@ -12,7 +12,7 @@ describe('an RDB file', () => {
   const written = writeRdb(rig.keyspace);
   const digest = digestOf(rig.keyspace);
 
-  it('gives back every key with its encoding, time to live and content', () => {
+  it('restores every key with its encoding, TTL and content', () => {
     const keyspace = emptyKeyspace();
     const reader = readRdb(keyspace, written, { isDeep: true });
     expect(reader.fault).toBeUndefined();
@@ -20,15 +20,18 @@ describe('an RDB file', () => {
     expect(reader.keys).toBe(rig.keyspace.databases[0]!.size);
   });
 
-  it.each([9, 10, 11, 12])('gives the same in version %i, compressed or not', (version) => {
-    const bytes = writeRdb(rig.keyspace, { version, compresses: version % 2 === 0 });
-    expect(bytes.toString('latin1', 0, 9)).toBe(`REDIS${String(version).padStart(4, '0')}`);
-    const keyspace = emptyKeyspace();
-    expect(readRdb(keyspace, bytes, { isDeep: true }).fault).toBeUndefined();
-    expect(digestOf(keyspace)).toBe(digest);
-  });
+  it.each([9, 10, 11, 12])(
+    'restores the same dataset in version %i, compressed or not',
+    (version) => {
+      const bytes = writeRdb(rig.keyspace, { version, compresses: version % 2 === 0 });
+      expect(bytes.toString('latin1', 0, 9)).toBe(`REDIS${String(version).padStart(4, '0')}`);
+      const keyspace = emptyKeyspace();
+      expect(readRdb(keyspace, bytes, { isDeep: true }).fault).toBeUndefined();
+      expect(digestOf(keyspace)).toBe(digest);
+    },
+  );
 
-  it('is the same whatever the size of the steps in which collections are written', () => {
+  it('is identical for any step size in which collections are written', () => {
     for (const stepBytes of [1, 777]) {
       expect(writeRdb(rig.keyspace, { stepBytes }).equals(written)).toBe(true);
     }
@@ -55,7 +58,7 @@ describe('an RDB file', () => {
     }
   });
 
-  it('keeps groups, consumers and what is pending', () => {
+  it('keeps consumer groups, consumers and pending entries', () => {
     const answers = (from: HandlerRig) => from.run('XINFO STREAM stream:big FULL COUNT 0');
     const other = new HandlerRig(coreCommands);
     readRdb(other.keyspace, written);
@@ -63,7 +66,7 @@ describe('an RDB file', () => {
     expect(other.run('XPENDING stream:big readers')).toBe(rig.run('XPENDING stream:big readers'));
   });
 
-  it('keeps the deadlines of fields, and names the version that has them', () => {
+  it('keeps hash field TTLs, and uses version 12 for them', () => {
     const timed = new HandlerRig(coreCommands);
     timed.run('HSET small a 1 b 2 c 3');
     timed.run('HPEXPIREAT small 1800000000000 FIELDS 1 b');
@@ -89,7 +92,7 @@ describe('an RDB file', () => {
     expect(other.run('HMGET small a b c')).toBe('*3\r\n$1\r\n1\r\n$1\r\n2\r\n$-1\r\n');
   });
 
-  it('needs version 10 for what Redis 7.0 has, and 11 only for what it has not', () => {
+  it('uses the lowest version that can hold the data: 9, 10 or 11', () => {
     const version = (...requests: string[]) => {
       const one = new HandlerRig(coreCommands);
       for (const request of requests) one.run(request);
@@ -103,7 +106,7 @@ describe('an RDB file', () => {
     );
   });
 
-  it('leaves out keys that are due, unless they are wanted', () => {
+  it('is loaded without its expired keys, unless the caller keeps them', () => {
     const one = new HandlerRig(coreCommands);
     one.run('SET due x PXAT 1700000000001');
     one.run('RPUSH due:list x');
@@ -117,7 +120,7 @@ describe('an RDB file', () => {
     expect(readRdb(all, bytes, { now: 1_700_000_000_002, keepsExpired: true }).keys).toBe(3);
   });
 
-  it('says when keys were used, by time or by count', () => {
+  it('keeps the LRU idle time or the LFU counter of a key', () => {
     const one = new HandlerRig(coreCommands);
     one.run('SET key x');
     const db = one.keyspace.databases[0]!;
@@ -135,7 +138,7 @@ describe('an RDB file', () => {
     expect(counted.databases[0]!.clockOf(1) & 0xff).toBe(77);
   });
 
-  it('hands notes and functions on, and passes the data of modules over', () => {
+  it('passes auxiliary fields and functions to callbacks, and skips module data', () => {
     const notes: string[] = [];
     const functions: string[] = [];
     const options = {
@@ -165,14 +168,14 @@ describe('an RDB file', () => {
     expect(functions).toEqual(['#!lua ab']);
   });
 
-  it('leaves what follows its end', () => {
+  it('leaves the bytes after its end unread', () => {
     const bytes = Buffer.concat([written, Buffer.from('*1\r\n')]);
     const reader = readRdb(emptyKeyspace(), bytes);
     expect(Buffer.from(reader.rest).toString()).toBe('*1\r\n');
     expect(reader.offset).toBe(written.length);
   });
 
-  it('replaces keys that are there already, if it may', () => {
+  it('overwrites existing keys only if that is allowed', () => {
     const keyspace = emptyKeyspace();
     readRdb(keyspace, written);
     expect(readRdb(keyspace, written).fault?.reason).toBe('the key is there twice');
@@ -180,7 +183,7 @@ describe('an RDB file', () => {
     expect(digestOf(keyspace)).toBe(digest);
   });
 
-  it('follows the limits of encodings at the time of loading', () => {
+  it('is loaded with the encoding limits that are in effect at load time', () => {
     const one = new HandlerRig(coreCommands);
     one.run('HSET hash a 1 b 2 c 3');
     one.run('ZADD zset 1 a 2 b 3 c');
@@ -204,7 +207,7 @@ describe('an RDB file', () => {
     }
   });
 
-  it('carries any bytes', () => {
+  it('is binary-safe', () => {
     fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 300 })), {

@@ -99,7 +99,7 @@ describe.each(READ)('layout %#: %s', (lines, bytes) => {
     expect(checkRdb([path]).code).toBe(0);
   });
 
-  it('is refused when damaged, or can be saved and loaded again', () => {
+  it('with a flipped bit is refused, or can be saved and loaded again', () => {
     for (let at = 9; at < bytes.length - 9; at++) {
       const keyspace = emptyKeyspace();
       if (readRdb(keyspace, bytes.with(at, bytes[at]! ^ (1 << (at % 8)))).fault !== undefined)

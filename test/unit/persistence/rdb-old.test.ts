@@ -1,4 +1,4 @@
-/** Files as old servers wrote them, made by hand from the formats' descriptions. */
+/** RDB files in the formats of old Redis versions, built by hand from the format descriptions. */
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { HandlerRig } from '../../support/handler-rig.js';
@@ -23,7 +23,7 @@ function text(of: string | Buffer): Buffer {
   return bytes(of.length < 64 ? of.length : bytes(0x40 | (of.length >>> 8), of.length & 255), of);
 }
 
-/** The same, as if it were compressed: LZF of nothing but literal bytes. */
+/** A string in LZF encoding that consists only of literals. */
 function compressed(of: string | Buffer): Buffer {
   const plain = bytes(of);
   const runs: Buffer[] = [];
@@ -41,7 +41,7 @@ const forms = [
   ['compressed', compressed],
 ] as const;
 
-/** Loads one key `k` of a type, and answers a command about it. */
+/** Loads an RDB file with one key `k` of this type into a new rig. */
 function load(version: number, type: number, value: Buffer, before: Buffer = bytes()): HandlerRig {
   const rig = new HandlerRig(coreCommands);
   const file = bytes(`REDIS000${version}`, 0xfe, 0, before, type, text('k'), value, 0xff);
@@ -76,8 +76,8 @@ function word(n: number): Buffer {
 
 const zipText = (of: string) => bytes(of.length, of);
 
-describe('files of Redis 1 to 6', () => {
-  it('lists, sets and hashes element by element', () => {
+describe('the RDB reader, on files of older Redis versions,', () => {
+  it('loads lists, sets and hashes stored element by element', () => {
     const three = bytes(3, text('a'), text('b'), bytes(0xc0, 0xff));
     expect(words(load(1, 1, three).run('LRANGE k 0 -1'))).toEqual(['a', 'b', '-1']);
     expect(words(load(1, 2, three).run('SMEMBERS k')).sort()).toEqual(['-1', 'a', 'b']);
@@ -85,32 +85,32 @@ describe('files of Redis 1 to 6', () => {
     expect(words(load(1, 4, pairs).run('HGETALL k'))).toEqual(['f', 'v', 'g', '12345']);
   });
 
-  it('sorted sets with scores as text, and the infinite ones', () => {
+  it('loads sorted sets with string scores, including infinities', () => {
     const value = bytes(3, text('a'), text('1.5'), text('b'), 254, text('c'), 255);
     const answer = words(load(1, 3, value).run('ZRANGE k 0 -1 WITHSCORES'));
     expect(answer).toEqual(['c', '-inf', 'a', '1.5', 'b', 'inf']);
   });
 
-  it('times to live in seconds', () => {
+  it('loads expiry times in seconds', () => {
     const rig = load(1, 0, text('v'), bytes(0xfd, word(2_000_000_000)));
     rig.run('EXISTS k');
     expect(rig.expiry('k')).toBe(2_000_000_000_000n);
   });
 
-  it('an expiry of -1, which means none', () => {
+  it('loads an expiry time of -1 as no TTL', () => {
     const never = bytes(0xfc, Buffer.alloc(8, 0xff));
     const rig = load(9, 0, text('v'), never);
     expect(rig.run('GET k')).toBe('$1\r\nv\r\n');
     expect(rig.run('TTL k')).toBe(':-1\r\n');
   });
 
-  it.each(forms)('zipmaps, with long values and free bytes (%s)', (_, form) => {
+  it.each(forms)('loads zipmaps with long values and free bytes (%s)', (_, form) => {
     const long = 'x'.repeat(300);
     const map = bytes(2, 1, 'f', 1, 2, 'v', 0, 0, 1, 'g', 254, word(300), 0, long, 255);
     expect(words(load(2, 9, form(map)).run('HGETALL k'))).toEqual(['f', 'v', 'g', long]);
   });
 
-  it.each(forms)('ziplists, with every kind of element (%s)', (_, form) => {
+  it.each(forms)('loads ziplists with every element encoding (%s)', (_, form) => {
     const long = 'y'.repeat(300);
     const list = ziplist(
       zipText('a'),
@@ -149,12 +149,12 @@ describe('files of Redis 1 to 6', () => {
     ]);
   });
 
-  it('refuses ziplists and zipmaps that do not add up', () => {
+  it('refuses inconsistent ziplists and zipmaps', () => {
     const good = ziplist(zipText('a'), zipText('b'));
     for (let at = 0; at < good.length - 1; at++) {
       const wrong = Buffer.from(good);
       wrong[at] = wrong[at]! + 1;
-      // The letters may be others.
+      // These two bytes are element data, where any value is valid.
       if (at === 12 || at === 15) continue;
       expect(() => load(4, 13, text(wrong)), `byte ${at}`).toThrow(/ziplist/);
     }
@@ -169,14 +169,14 @@ describe('files of Redis 1 to 6', () => {
     }
   });
 
-  it.each(forms)('intsets (%s)', (_, form) => {
+  it.each(forms)('loads intsets, and refuses an unsorted one (%s)', (_, form) => {
     const set = bytes(word(2), word(3), 0xff, 0xff, 1, 0, 2, 0);
     expect(words(load(4, 11, form(set)).run('SMEMBERS k'))).toEqual(['-1', '1', '2']);
     const unsorted = bytes(word(2), word(2), 2, 0, 1, 0);
     expect(() => load(4, 11, text(unsorted))).toThrow(/Intset/);
   });
 
-  it('streams without counters, which are worked out', () => {
+  it('loads streams without counters, and derives the counters', () => {
     const node = bytes(word(0), 0, 0);
     const integers = (...values: number[]) => Buffer.concat(values.map((value) => bytes(value, 1)));
     const string = (of: string) => bytes(0x80 | of.length, of, of.length + 1);
@@ -206,7 +206,7 @@ describe('files of Redis 1 to 6', () => {
     expect(words(rig.run('XPENDING k g'))).toEqual([':1', '5-1', '5-1', 'me', '1']);
   });
 
-  it('a hash that Redis 6.2 has compressed, numbers and all', () => {
+  it('loads a hash with integers that Redis 6.2 compressed', () => {
     const file =
       '524544495330303034fe000d0175c31f1e1d1e0000001800000004000002696404c0393004046e616d650603616e6effff';
     const rig = new HandlerRig(coreCommands);
@@ -214,7 +214,7 @@ describe('files of Redis 1 to 6', () => {
     expect(words(rig.run('HGETALL u'))).toEqual(['id', '12345', 'name', 'ann']);
   });
 
-  it('collections without members, which were written by mistake, are left out', () => {
+  it('skips empty collections', () => {
     for (const [type, value] of [
       [1, bytes(0)],
       [2, bytes(0)],
@@ -229,7 +229,7 @@ describe('files of Redis 1 to 6', () => {
     }
   });
 
-  it("Redis 7.4's fields with deadlines, also as its pre-releases wrote them", () => {
+  it('loads the hash field TTLs of Redis 7.4 and its pre-releases', () => {
     const at = (ms: bigint) => {
       const buffer = Buffer.alloc(8);
       buffer.writeBigInt64LE(ms);
@@ -245,7 +245,8 @@ describe('files of Redis 1 to 6', () => {
     const expected = '*2\r\n:1800000000000\r\n:-1\r\n';
     const final = bytes(at(1_800_000_000_000n), 2, 1, fields, 0, text('b'), text('2'));
     const early = bytes(2, length64(1_800_000_000_000n), fields, 0, text('b'), text('2'));
-    // Versions have one digit here: 9 stands for 12, which types don't depend on.
+    // `load` takes a one-digit version: 9 stands in for 12, since types are read regardless of
+    // version.
     expect(times(load(9, 24, final))).toBe(expected);
     expect(times(load(9, 22, early))).toBe(expected);
   });

@@ -1,4 +1,4 @@
-/** Keyspaces with every encoding, made with the real commands, and what they hold as text. */
+/** Keyspaces with every encoding, built with real commands, and their contents as strings. */
 import { coreCommands } from '../../../src/commands/index.js';
 import { datasetDigest, valueDigest } from '../../../src/commands/server/debug/digest-commands.js';
 import type { Database } from '../../../src/keyspace/database.js';
@@ -63,7 +63,7 @@ export function emptyKeyspace(): Keyspace {
   return new Keyspace({ databases: 16, random: () => 0.5, debugArena: true });
 }
 
-/** All keys of the first database: encoding, time to live, fields' deadlines, content. */
+/** All keys of the first database: name, encoding, expiry time and digest of the value. */
 export function facts(keyspace: Keyspace): string[] {
   const db = keyspace.databases[0]!;
   const lines: string[] = [];

@@ -15,22 +15,25 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Strings of all lengths, so that frames end anywhere in them and in their lengths. */
+/**
+ * Strings of varied lengths, so that frame boundaries fall anywhere in them or in their length
+ * prefixes.
+ */
 function strings(seed: number): Buffer[] {
   const random = seeded(seed);
   return Array.from({ length: 60 }, () => {
     const length = random([12, 30, 300, 20_000, 150_000][random(5)]!);
     const word = 'abcdefgh'.slice(0, 1 + random(8));
     const text = Buffer.from(word.repeat(Math.ceil(length / word.length)).slice(0, length));
-    // Some can't be made shorter.
+    // Some are incompressible.
     if (random(3) === 0) for (let i = 0; i < length; i++) text[i] = random(256);
     return text;
   });
 }
 
-describe('Frames', () => {
+describe('Snapshot frames', () => {
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    'bring the worker just what is to be written: seed %i',
+    'deliver exactly the bytes that the worker must write: seed %i',
     (seed) =>
       new Promise<void>((done, failed) => {
         const { input } = new InProcessLauncher().launch({
@@ -68,7 +71,7 @@ describe('Frames', () => {
       }),
   );
 
-  it('are in the same buffers in all snapshots', async () => {
+  it('reuse the same buffers across snapshots', async () => {
     const buffers = new Set<ArrayBufferLike>();
     const pool = new FramePool();
     for (let snapshot = 0; snapshot < 10; snapshot++) {

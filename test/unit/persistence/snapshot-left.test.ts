@@ -1,4 +1,4 @@
-/** What becomes of big values that go while a snapshot is taken. */
+/** Large values that are deleted or replaced during a snapshot. */
 import { describe, expect, it } from 'vitest';
 import type { Database } from '../../../src/keyspace/database.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
@@ -10,7 +10,7 @@ import { Snapshot } from '../../../src/persistence/snapshot/snapshot.js';
 
 const MEMBERS = 30_000;
 
-/** Keeps what is written. */
+/** A sink that collects what is written. */
 class Sink {
   readonly isFull = false;
   private readonly chunks: Buffer[] = [];
@@ -62,7 +62,7 @@ function firstSegment(db: Database, e: number): Uint8Array {
   return (db.objectOf(e) as DictSet).ownArena!.bytes[0]!;
 }
 
-/** Whether each member of the set was written once. */
+/** Asserts that each member of the set was written exactly once. */
 function expectAll(sink: Sink, name: string): void {
   const text = sink.bytes.toString('latin1');
   const found = [...text.matchAll(new RegExp(`${name}:(\\d+);`, 'g'))].map((match) => match[1]);
@@ -70,8 +70,8 @@ function expectAll(sink: Sink, name: string): void {
   expect(new Set(found).size).toBe(MEMBERS);
 }
 
-describe('a big value that goes while a snapshot is taken', () => {
-  it('is not encoded when it is deleted, but in its turn', () => {
+describe('a large value that is removed during a snapshot', () => {
+  it('is not serialized by the deletion, but after the other keys', () => {
     const { big, db, sink, snapshot } = setup();
     db.remove(big);
     expect(snapshot.copiedBytes).toBe(0);
@@ -83,7 +83,7 @@ describe('a big value that goes while a snapshot is taken', () => {
     expect(sink.bytes.toString('latin1')).toMatch(/first.*last.*big/s);
   });
 
-  it('is not encoded when it is replaced, and the new value is not in the snapshot', () => {
+  it('is not serialized by an overwrite, and the new value is not in the snapshot', () => {
     const { big, db, sink, snapshot } = setup();
     db.setExpiry(big, 1_900_000_000_000);
     db.setString(big, Buffer.from('other'), 0, 5, false);
@@ -94,7 +94,7 @@ describe('a big value that goes while a snapshot is taken', () => {
     expect(sink.bytes.includes('other')).toBe(false);
   });
 
-  it('is walked to its end when it was half so', () => {
+  it('is serialized completely if the snapshot was in the middle of it', () => {
     const { big, db, sink, snapshot } = setup();
     snapshot.step(0);
     snapshot.step(0);
@@ -109,7 +109,7 @@ describe('a big value that goes while a snapshot is taken', () => {
     expect(sink.bytes.includes('added')).toBe(false);
   });
 
-  it('goes at once when it was walked, or has come since', () => {
+  it('is freed at once if it was already saved, or was created after the cut', () => {
     const { big, db, snapshot } = setup();
     while (snapshot.processed < 3) snapshot.step(0);
     const { memoryBytes } = db.objectOf(big) as DictSet;
@@ -122,7 +122,7 @@ describe('a big value that goes while a snapshot is taken', () => {
     expect(snapshot.copiedBytes).toBe(0);
   });
 
-  it('gives its memory back when the snapshot ends, or is broken off', () => {
+  it('is freed when the snapshot ends or is aborted', () => {
     const whole = setup();
     const segment = firstSegment(whole.db, whole.big);
     whole.db.remove(whole.big);

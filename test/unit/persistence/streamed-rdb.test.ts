@@ -1,4 +1,7 @@
-/** RDB whose first bytes come first: its version is named before anything is encoded. */
+/**
+ * A streamed RDB payload: the header goes out first, so its version is chosen before anything is
+ * serialized.
+ */
 import { describe, expect, it } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
 import { datasetDigest } from '../../../src/commands/server/debug/digest-commands.js';
@@ -42,13 +45,13 @@ const SMALL = [
   'XADD stream 1-1 a b',
 ];
 
-describe('RDB whose first bytes come first', () => {
+describe('a streamed RDB payload', () => {
   it.each([
     ['0009', 'by default', [], {}],
     ['0010', 'where there are functions', [], { functions: [CODE] }],
     ['0012', 'where fields have deadlines', ['HPEXPIRE hash 99999 FIELDS 1 a'], {}],
     ['0011', 'where the reader is known to read it', [], { version: 11 }],
-  ])('names version %s %s, and holds all data', (version, _when, more, settings) => {
+  ])('has version %s %s, and holds all data', (version, _when, more, settings) => {
     const rig = rigWith(...SMALL, ...more);
     const { bytes } = streamed(rig, settings);
     expect(bytes.toString('latin1', 0, 9)).toBe(`REDIS${version}`);
@@ -58,7 +61,7 @@ describe('RDB whose first bytes come first', () => {
     expect(datasetDigest(there.keyspace.databases)).toBe(datasetDigest(rig.keyspace.databases));
   });
 
-  it('gives a long list piece by piece, in the form of the oldest version too', () => {
+  it('emits a long list in small chunks, even in the oldest version', () => {
     const rig = rigWith();
     const words = Array.from({ length: 50_000 }, (_, i) => `element ${i}`);
     rig.run(['RPUSH', 'long', ...words]);

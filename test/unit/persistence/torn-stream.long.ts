@@ -1,4 +1,4 @@
-/** Files in which XREADGROUP has torn a consumer group. They are made by reading between the encoder's steps. */
+/** RDB files with a torn consumer group, made by running XREADGROUP between the encoder's steps. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -41,7 +41,7 @@ function tornFile(seed: number) {
   return { ...before, bytes: writeRdb(rig.keyspace, { stepBytes: 60, betweenSteps }) };
 }
 
-test('a torn group is reported with the name of its stream, and a repair keeps all else', () => {
+test("a torn consumer group is reported with its stream's name, and a repair keeps everything else", () => {
   const reasons = new Set<string>();
   for (let seed = 1; seed <= 150; seed++) {
     const { bytes, intact, pending } = tornFile(seed);
@@ -74,7 +74,7 @@ test('a torn group is reported with the name of its stream, and a repair keeps a
 });
 
 test.each([false, true])(
-  'tools and server name the way out (appendonly: %s)',
+  'the check tools and the server suggest --rdb-repair-streams, which loads the file (appendonly: %s)',
   async (appendonly) => {
     const dir = opened.folder();
     const { bytes } = tornFile(55);

@@ -32,8 +32,8 @@ function rigOf(...requests: string[]): HandlerRig {
   return rig;
 }
 
-describe('a keyspace as commands', () => {
-  it.each([1, 1000, 1 << 20])('comes back as it was, in steps of %i bytes', (stepBytes) => {
+describe('a keyspace rewritten as AOF commands', () => {
+  it.each([1, 1000, 1 << 20])('replays to the same dataset, in steps of %i bytes', (stepBytes) => {
     const rig = fullRig();
     const copy = replay(writeCommands(rig.keyspace, stepBytes));
     expect(facts(copy.keyspace)).toEqual(facts(rig.keyspace));
@@ -44,12 +44,12 @@ describe('a keyspace as commands', () => {
     );
   });
 
-  it('is the same whatever the steps', () => {
+  it('is identical for any step size', () => {
     const { keyspace } = fullRig();
     expect(writeCommands(keyspace, 1).equals(writeCommands(keyspace))).toBe(true);
   });
 
-  it('gives members in pieces of 64', () => {
+  it('has at most 64 members per command', () => {
     const members = Array.from({ length: 130 }, (_, i) => `m${i}`);
     const rig = rigOf(`RPUSH list ${members.join(' ')}`, `SADD set ${members.join(' ')}`);
     const { commands } = readCommands(writeCommands(rig.keyspace));
@@ -64,7 +64,7 @@ describe('a keyspace as commands', () => {
     ]);
   });
 
-  it('says when keys and fields of hashes are due', () => {
+  it('includes the expiry times of keys and hash fields', () => {
     const rig = rigOf(
       'SET string v PXAT 1800000000001',
       'HSET hash a 1 b 2 c 3',
@@ -82,7 +82,7 @@ describe('a keyspace as commands', () => {
     expect(facts(replay(writeCommands(rig.keyspace)).keyspace)).toEqual(facts(rig.keyspace));
   });
 
-  it('says when fields of a big hash are due', () => {
+  it('includes the field expiry times of a large hash', () => {
     const rig = rigOf(
       ...Array.from({ length: 600 }, (_, i) => `HSET hash field:${i} ${i}`),
       'HPEXPIREAT hash 1800000000002 FIELDS 2 field:7 field:599',
@@ -94,7 +94,7 @@ describe('a keyspace as commands', () => {
     expect(commands.filter((args) => `${args[0]}` === 'HPEXPIREAT')).toHaveLength(2);
   });
 
-  it('gives a stream its counters, groups and pending entries', () => {
+  it("includes a stream's counters, groups and pending entries", () => {
     const rig = rigOf(
       'XADD s 1-1 a b',
       'XADD s 2-1 a b c d',
@@ -116,7 +116,7 @@ describe('a keyspace as commands', () => {
     ]);
   });
 
-  it('makes a stream without entries, too', () => {
+  it('recreates an empty stream', () => {
     const rig = rigOf('XGROUP CREATE s g $ MKSTREAM');
     expect(texts(rig)).toEqual([
       'SELECT 0',
@@ -128,14 +128,14 @@ describe('a keyspace as commands', () => {
     expect(copy.run('XINFO STREAM s')).toBe(rig.run('XINFO STREAM s'));
   });
 
-  it('names the database whenever it is another', () => {
+  it('has a SELECT before each database', () => {
     const rig = rigOf('SET a 1');
     rig.keyspace.swap(0, 9);
     rig.run('SET b 2');
     expect(texts(rig)).toEqual(['SELECT 0', 'SET b 2', 'SELECT 9', 'SET a 1']);
   });
 
-  it('begins with the time and with libraries of functions', () => {
+  it('begins with a timestamp annotation and the function libraries', () => {
     const out = new ChunkWriter();
     const functions = [Buffer.from('#!lua name=l\n')];
     new CommandFormat({ functions, timestamp: 1_700_000_000 }).begin(out);
@@ -146,7 +146,7 @@ describe('a keyspace as commands', () => {
     ]);
   });
 
-  it('can be finished at once in the middle of a collection', () => {
+  it('can be finished synchronously in the middle of a collection', () => {
     const rig = fullRig();
     const db = rig.keyspace.databases[0]!;
     const key = Buffer.from('hash:big');

@@ -1,6 +1,6 @@
 /**
- * A disk for tests: it fails where it is told to, tears writes, and forgets on a crash what was not
- * synced. Syncs "later" are done when the test says so.
+ * A disk for tests: it fails on demand, tears writes, and loses unsynced data in a crash.
+ * Background fsyncs complete when the test says so.
  */
 import type { Done } from '../../../../src/persistence/disk.js';
 import { failure, MemoryDisk } from '../../../support/memory-disk.js';
@@ -10,14 +10,16 @@ export { failure };
 export class FakeDisk extends MemoryDisk {
   /** Operations so far, as `name path`. */
   readonly log: string[] = [];
-  /** Syncs under way: call one to have it end. */
+  /** Pending background fsyncs; calling one completes it. */
   readonly laterSyncs: ((error?: unknown) => void)[] = [];
-  /** Called before each operation; what it throws is what the operation throws. */
+  /** Called before each operation; an error thrown here fails the operation. */
   before: (operation: string, path: string) => void = () => {};
-  /** How many bytes the next writes take, and 'ENOSPC' and the like for those that fail. */
+  /**
+   * Results of the next writes: the number of bytes accepted, or an error code such as 'ENOSPC'.
+   */
   readonly nextWrites: (number | string)[] = [];
 
-  /** Has all syncs end that are under way, and those that are begun then. */
+  /** Completes all pending fsyncs, including those that this starts. */
   finishSyncs(): void {
     for (let end = this.laterSyncs.shift(); end !== undefined; end = this.laterSyncs.shift()) end();
   }

@@ -14,7 +14,7 @@ const [BASE, FIRST, LAST] = MANIFEST.parts.map((file) => `/dir/${file.name}`) as
 const ping = Args.from(['PING']).encode().toString();
 const set = Args.from(['SET', 'k', 'v']).encode().toString();
 
-/** Reads RDB data of 9 bytes. */
+/** A stub RDB reader that consumes 9 bytes. */
 function newPreamble() {
   return {
     offset: 0,
@@ -58,8 +58,8 @@ function disk(base: string, first: string, last: string): FakeDisk {
   return made;
 }
 
-describe('loading an append-only log', () => {
-  test('goes through base and incr files in their order', () => {
+describe('loading an AOF', () => {
+  test('reads the base and incr files in order', () => {
     const { steps, logged, result, bytesRead, total } = load(disk('REDIS0011', ping, set + set));
     expect(steps).toEqual([
       'a.1.base.rdb',
@@ -80,7 +80,7 @@ describe('loading an append-only log', () => {
     ]);
   });
 
-  test('of a file of 4.0 to 6.2 reads commands behind RDB data', () => {
+  test('from Redis 4.0 to 6.2 reads the commands after the RDB preamble', () => {
     const old = new FakeDisk();
     old.put('/dir/a', `REDIS0009${ping}`);
     const { steps, logged } = load(old, true, Manifest.upgraded('a'));
@@ -91,14 +91,14 @@ describe('loading an append-only log', () => {
     ]);
   });
 
-  test('cuts the last file back where a crash has left half a command', () => {
+  test('truncates an incomplete command at the end of the last file', () => {
     const files = disk('REDIS0011', ping, `${set}*3\r\n$3\r\nSE`);
     expect(load(files).result).toBe('truncated');
     expect(files.text(LAST)).toBe(set);
     expect(load(files).result).toBe('loaded');
   });
 
-  test('fails, and changes nothing, where that is not allowed or not the last file', () => {
+  test('fails without truncating if aof-load-truncated is off or the torn file is not the last', () => {
     const torn = `${set}*3\r\n$3\r\nSE`;
     for (const [files, loadTruncated, message] of [
       [
@@ -120,7 +120,7 @@ describe('loading an append-only log', () => {
     }
   });
 
-  test('cuts nothing off in which there are commands: a length was damaged', () => {
+  test('fails without truncating if commands follow a corrupt length', () => {
     const damaged = set + set.replace('$1\r\nv', '$9000\r\nv') + set.repeat(20);
     const files = disk('REDIS0011', ping, damaged);
     const { result, logged } = load(files);
@@ -139,7 +139,7 @@ describe('loading an append-only log', () => {
     expect(logged[0]).toMatch(/^Unable to obtain the AOF file a\.1\.incr\.aof length/);
   });
 
-  test('of empty files finds nothing; an empty one among others is fine', () => {
+  test('reports empty if all files are empty, and accepts empty files beside others', () => {
     expect(load(disk('', '', '')).result).toBe('empty');
     expect(load(disk('REDIS0011', '', '')).result).toBe('loaded');
   });

@@ -19,7 +19,7 @@ function fault(text: string | Uint8Array): readonly (string | number | undefined
   return [manifest.reason, manifest.lineNumber, manifest.line];
 }
 
-describe('a manifest', () => {
+describe('an AOF manifest', () => {
   test('names base, history and incr files, one per line', () => {
     const text =
       'file a.2.base.rdb seq 2 type b\nfile a.1.incr.aof seq 1 type h\n' +
@@ -34,13 +34,13 @@ describe('a manifest', () => {
     expect(manifest.format()).toBe(text);
   });
 
-  test('may have comments, words in any case and order, and words of later versions', () => {
+  test('may have comments, keys in any case and order, and unknown keys', () => {
     const manifest = parse('# hello\nTYPE b new "x y" File "a b" seq 1\r\n');
     expect(manifest.base).toEqual({ name: 'a b', seq: 1, type: 'b' });
     expect(fault('file a seq 1 type b\vfile b seq 1 type i\n')[0]).toMatch(/^Invalid/);
   });
 
-  test('of odd names comes back as it was', () => {
+  test('round-trips file names with unusual characters', () => {
     const odd = fc.constantFrom(...'aZ09 \t\n\r\0\x07"\'#.-\x7fü€😀');
     const name = fc.string({ unit: odd, minLength: 1, maxLength: 30 });
     fc.assert(
@@ -52,7 +52,7 @@ describe('a manifest', () => {
     );
   });
 
-  test('that is wrong is refused with the reason, the line and its number', () => {
+  test('that is invalid is rejected with the reason, the line and its number', () => {
     const base = 'file b seq 1 type b\n';
     expect(fault('')).toEqual(['Found an empty AOF manifest', 0, undefined]);
     expect(fault(`${base}\n`)).toEqual(['Invalid AOF manifest file format', 2, '']);
@@ -90,7 +90,7 @@ describe('a manifest', () => {
     });
   });
 
-  test('of any bytes is read or refused, and never ends in an exception', () => {
+  test('with arbitrary content never makes the parser throw', () => {
     const word = fc.constantFrom(
       'file',
       'seq',
@@ -115,8 +115,8 @@ describe('a manifest', () => {
   });
 });
 
-describe('a rewrite', () => {
-  test('begins with another incr file and ends with a base that makes the others history', () => {
+describe('an AOF rewrite', () => {
+  test('starts by adding an incr file, and ends with a new base that marks the older files as history', () => {
     const before = parse(
       'file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n',
     );
@@ -134,7 +134,7 @@ describe('a rewrite', () => {
     expect(before.incr).toHaveLength(1);
   });
 
-  test('never gives a number that a file to be deleted still has', () => {
+  test('never reuses the sequence number of a history file', () => {
     const manifest = parse(
       'file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.7.incr.aof seq 7 type h\nfile appendonly.aof.3.base.rdb seq 3 type h\n',
     );
@@ -142,7 +142,7 @@ describe('a rewrite', () => {
     expect(manifest.withNextBase(NAME, 'rdb').base?.seq).toBe(4);
   });
 
-  test('of any number keeps the manifest one that can be read', () => {
+  test('leaves a parsable manifest after any sequence of steps', () => {
     const step = fc.constantFrom('incr', 'base', 'done', 'all', 'forget', 'restart');
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
@@ -179,7 +179,7 @@ describe('the manifest on disk', () => {
   const old = Manifest.EMPTY.withNextBase(NAME, 'rdb').withNextIncr(NAME);
   const next = old.withNextIncr(NAME);
 
-  test('is written beside the old one, synced, renamed over it, and the folder synced', () => {
+  test('is written to a temporary file, fsynced and renamed, and then the directory is fsynced', () => {
     const disk = new FakeDisk();
     store(disk).store(old);
     const temp = `/appendonlydir/temp-${NAME}.manifest`;
@@ -193,7 +193,7 @@ describe('the manifest on disk', () => {
     ]);
   });
 
-  test('is the old one or the new one, whole, whenever the machine stops or the disk fails', () => {
+  test('is the complete old or new version after a crash or disk error at any step', () => {
     for (const crashes of [false, true]) {
       for (let failing = 0; failing < 12; failing++) {
         const disk = new FakeDisk();
@@ -219,7 +219,7 @@ describe('the manifest on disk', () => {
     }
   });
 
-  test('that fails to be written is told of in the words that Redis logs', () => {
+  test("reports a write or rename failure with Redis's message", () => {
     const disk = new FakeDisk();
     disk.nextWrites.push('ENOSPC');
     expect(() => store(disk).store(old)).toThrow(
@@ -233,11 +233,11 @@ describe('the manifest on disk', () => {
     );
   });
 
-  test('is empty where there is none', () => {
+  test('loads as empty if the file is missing', () => {
     expect(store(new FakeDisk()).load()).toBe(Manifest.EMPTY);
   });
 
-  test('that is missing, or has lost its last line, is missed', () => {
+  test('is refused if it is missing or truncated while AOF files with data exist', () => {
     const text = 'file a.2.base.rdb seq 2 type b\nfile a.4.incr.aof seq 4 type i\n';
     const disk = new FakeDisk();
     const store = new ManifestStore(disk, '/', 'dir', 'a');
@@ -255,7 +255,7 @@ describe('the manifest on disk', () => {
     expect(refused).toThrow('The AOF manifest file a.manifest lacks lines: there is a.3.incr.aof');
   });
 
-  test('may be missing where a first start was cut short', () => {
+  test('may be missing after an interrupted first start', () => {
     const disk = new FakeDisk();
     disk.makeFolder('/dir');
     disk.put('/dir/a.1.base.rdb', 'base');
@@ -265,7 +265,7 @@ describe('the manifest on disk', () => {
     expect(() => store.refuseOrphans(store.load())).not.toThrow();
   });
 
-  test('gets the files of a log that was being switched on when the server died', () => {
+  test('adopts the files of an AOF that was being enabled when the server crashed', () => {
     const disk = new FakeDisk();
     const store = new ManifestStore(disk, '/', 'dir', 'a');
     const parts = () => store.finishSwitch(store.load()).parts.map(({ name }) => name);
@@ -282,7 +282,7 @@ describe('the manifest on disk', () => {
     expect(() => store.refuseOrphans(store.load())).not.toThrow();
   });
 
-  test('that is damaged is refused', () => {
+  test('that is corrupt is refused', () => {
     const disk = new FakeDisk();
     disk.makeFolder('/appendonlydir');
     disk.put(path, 'nonsense\n');
@@ -290,8 +290,8 @@ describe('the manifest on disk', () => {
   });
 });
 
-describe('the single file of a Redis before 7.0', () => {
-  test('is moved into the folder, and found there if the move was cut short at any point', () => {
+describe('the single AOF file of Redis before 7.0', () => {
+  test('is moved into the AOF directory, even if a first attempt fails at any step', () => {
     for (let failing = 0; failing < 8; failing++) {
       const disk = new FakeDisk();
       disk.put(`/${NAME}`, 'content');
@@ -315,7 +315,7 @@ describe('the single file of a Redis before 7.0', () => {
     }
   });
 
-  test('is left alone where the folder has other files', () => {
+  test('is left alone if the manifest names other files', () => {
     const found = { hasOldFile: true, hasFolder: true, hasMovedFile: false };
     expect(needsUpgrade(parse('file x seq 1 type b\n'), NAME, found)).toBe(false);
     expect(needsUpgrade(Manifest.upgraded(NAME).withNextIncr(NAME), NAME, found)).toBe(false);

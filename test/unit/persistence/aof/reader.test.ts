@@ -20,7 +20,7 @@ interface Read {
   timestamp: number;
 }
 
-/** Reads a whole file. @param most bytes that one read gives */
+/** Reads a whole file. @param most maximum number of bytes per read */
 function readAll(content: Buffer | string, most = Number.POSITIVE_INFINITY, from = 0): Read {
   const file = typeof content === 'string' ? Buffer.from(content, 'latin1') : content;
   const reader = new AofReader(
@@ -46,8 +46,8 @@ const words = fc.array(
 );
 const commands = fc.array(words, { maxLength: 20 });
 
-describe('the commands of a file', () => {
-  test('come back as they were written, however few bytes a read gives', () => {
+describe('the commands of an AOF', () => {
+  test('are read back unchanged, however short the reads', () => {
     fc.assert(
       fc.property(commands, fc.integer({ min: 1, max: 50 }), (all, most) => {
         const text = all.map((one) => command(...one)).join('');
@@ -65,7 +65,7 @@ describe('the commands of a file', () => {
     );
   });
 
-  test('may be longer than a block, and more than a batch', () => {
+  test('may be larger than a block, and more numerous than a batch', () => {
     const big = 'v'.repeat(3_000_000);
     const many = Array.from({ length: 10_000 }, (_, i) => String(i));
     const all = [
@@ -85,12 +85,12 @@ describe('the commands of a file', () => {
     }
   });
 
-  test('may stand behind something else', () => {
+  test('may follow a preamble', () => {
     const read = readAll(`REDIS...${command('PING')}`, 3, 8);
     expect(read).toMatchObject({ commands: [['PING']], offsets: [8], verdict: { kind: 'whole' } });
   });
 
-  test('may have annotations between them, of which those of time are known', () => {
+  test('may have annotations between them, of which #TS is parsed', () => {
     const read = readAll(
       `#TS:1700000000\r\n${command('PING')}# note\n${command('PING')}#TS:1700000001\r\n`,
       5,
@@ -101,7 +101,7 @@ describe('the commands of a file', () => {
   });
 });
 
-describe('a file that ends too early', () => {
+describe('a truncated AOF', () => {
   const text = [
     command('SELECT', '0'),
     command('SET', 'key', 'some value'),
@@ -113,12 +113,12 @@ describe('a file that ends too early', () => {
     command('DEL', 'key'),
   ];
   const whole = text.join('');
-  /** Offsets at which it may end. */
+  /** The offsets at which it may validly end. */
   let at = 0;
   const ends = text.map((part) => (at += part.length));
   const fine = [0, ends[0]!, ends[1]!, ends[2]!, ends[6]!, ends[7]!];
 
-  test('is torn, and right up to the last command outside of a MULTI, wherever it is cut', () => {
+  test('is valid up to the last complete command outside MULTI, wherever it is cut', () => {
     for (let end = 0; end <= whole.length; end++) {
       const { verdict, commands: found } = readAll(whole.slice(0, end), 7);
       const last = Math.max(...fine.filter((point) => point <= end));
@@ -132,7 +132,7 @@ describe('a file that ends too early', () => {
     }
   });
 
-  test('between MULTI and EXEC says so', () => {
+  test('that ends between MULTI and EXEC reports the missing EXEC', () => {
     const cut = whole.slice(0, ends[5]!);
     expect(readAll(cut).verdict).toMatchObject({
       kind: 'torn',
@@ -141,7 +141,7 @@ describe('a file that ends too early', () => {
     });
   });
 
-  test('takes no memory for lengths that go beyond its end', () => {
+  test('allocates no memory for lengths that exceed the file', () => {
     expect(readAll('*2\r\n$2147483647\r\nabc').verdict).toMatchObject({
       kind: 'torn',
       validUpTo: 0,
@@ -153,8 +153,8 @@ describe('a file that ends too early', () => {
   });
 });
 
-describe('a damaged file', () => {
-  test('is bad at the place where it is', () => {
+describe('a corrupt AOF', () => {
+  test('is reported at the offset of the corruption', () => {
     const ping = command('PING');
     for (const [bytes, offset] of [
       ['hello', 0],
@@ -179,7 +179,7 @@ describe('a damaged file', () => {
     }
   });
 
-  test('of any kind gets a verdict, never an exception, and what is right before it is given', () => {
+  test('never makes the reader throw, and yields the commands before the corruption', () => {
     fc.assert(
       fc.property(
         commands,
@@ -204,7 +204,7 @@ describe('a damaged file', () => {
     );
   });
 
-  test('that can not be read says why', () => {
+  test('that cannot be read reports the I/O error', () => {
     const error = failure('EIO');
     const reader = new AofReader(
       () => {
@@ -218,10 +218,10 @@ describe('a damaged file', () => {
   });
 });
 
-describe('what is written', () => {
+describe('the AOF buffer', () => {
   const text = (buffer: CommandBuffer) => buffer.bytes.toString('latin1', 0, buffer.length);
 
-  test('names the database where it changes', () => {
+  test('inserts SELECT when the database changes', () => {
     const buffer = new CommandBuffer();
     for (const [db, key] of [
       [0, 'a'],
@@ -236,7 +236,7 @@ describe('what is written', () => {
     expect(found).toEqual(['SELECT 0', 'DEL a', 'DEL b', 'SELECT 3', 'DEL c', 'DEL d', 'DEL e']);
   });
 
-  test('names the database anew in another file, in front of what was left over', () => {
+  test('repeats SELECT in a new file, before the commands still buffered', () => {
     const buffer = new CommandBuffer();
     buffer.append(2, Args.from(['DEL', 'a']), 5);
     buffer.drop(buffer.length);
@@ -247,7 +247,7 @@ describe('what is written', () => {
     expect(found).toEqual(['SELECT 2', 'DEL b', 'SELECT 2', 'DEL c']);
   });
 
-  test('tells the time once a second if asked to', () => {
+  test('adds a #TS annotation once a second if timestamps are enabled', () => {
     const buffer = new CommandBuffer();
     buffer.stampsTime = true;
     for (const now of [10, 10, 11]) buffer.appendRequest(encodeRequest('PING'), now);
@@ -256,7 +256,7 @@ describe('what is written', () => {
     );
   });
 
-  test('is what was appended, of any size', () => {
+  test('holds exactly the appended commands, of any size', () => {
     fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.integer({ min: 0, max: 3 }), words), { maxLength: 40 }),
@@ -278,8 +278,8 @@ describe('what is written', () => {
   });
 });
 
-describe('one file of several', () => {
-  /** RDB data of so many bytes. */
+describe('a file of a multi-part AOF', () => {
+  /** A stub reader of an RDB preamble of `bytes` bytes. */
   class Preamble implements PreambleReader {
     offset = 0;
     fault: PreambleReader['fault'] = undefined;
@@ -308,7 +308,7 @@ describe('one file of several', () => {
     }
   }
 
-  test('is commands, or RDB data, or the one before the other, by its first bytes', () => {
+  test('is recognized by its first bytes as commands, RDB, or an RDB preamble with commands', () => {
     expect(steps(command('PING'))).toEqual({ found: ['PING', 'end'], verdict: { kind: 'whole' } });
     expect(steps('REDIS0011')).toEqual({ found: ['preamble', 'end'], verdict: { kind: 'whole' } });
     expect(steps(`REDIS0009${command('PING')}`)).toEqual({
@@ -319,7 +319,7 @@ describe('one file of several', () => {
     expect(steps('REDIS', 9).verdict).toMatchObject({ kind: 'bad preamble' });
   });
 
-  test('gives a transaction whole or not at all, wherever it is cut off', () => {
+  test('yields a transaction completely or not at all, wherever it is truncated', () => {
     const units = [['SET'], ['MULTI', 'INCR', 'DECR', 'EXEC'], ['GET'], ['MULTI', 'EXEC'], ['DEL']];
     const texts = units.map((words) => words.map((word) => command(word)).join(''));
     const content = texts.join('');
@@ -335,7 +335,7 @@ describe('one file of several', () => {
     }
   });
 
-  test('is looked through in steps for the end of a long transaction', () => {
+  test('is scanned ahead in steps for the EXEC of a long transaction', () => {
     const long = command('MULTI') + command('PING').repeat(5000);
     expect(steps(long + command('EXEC')).found.filter((step) => step !== 'ahead')).toHaveLength(
       5003,
@@ -350,7 +350,7 @@ describe('one file of several', () => {
     });
   });
 
-  test('that is torn is cut back if it is the last one, and allowed', () => {
+  test('that is torn is truncated only if it is the last one and aof-load-truncated is on', () => {
     const torn = { kind: 'torn', validUpTo: 14, offset: 14, reason: '', lacksExec: false } as const;
     const file = { name: 'f', isLast: true, isOldStyle: false };
     const outcome = judgeLoad(torn, file, true);
@@ -372,7 +372,7 @@ describe('one file of several', () => {
     );
   });
 
-  test('that is bad stops the start, and says where', () => {
+  test('that is corrupt aborts startup with the offset', () => {
     const bad = { kind: 'bad', validUpTo: 0, offset: 7, reason: 'a command was expected' } as const;
     const { kind, messages } = judgeLoad(bad, { name: 'f', isLast: true, isOldStyle: false }, true);
     expect(kind).toBe('failed');
@@ -382,7 +382,7 @@ describe('one file of several', () => {
     ]);
   });
 
-  test('that is missing is named', () => {
+  test('that is missing is named in the error', () => {
     const disk = new FakeDisk();
     const manifest = Manifest.EMPTY.withNextBase('a', 'rdb').withNextIncr('a');
     disk.put('/a.1.base.rdb', '123');

@@ -52,7 +52,7 @@ function onDisk(): string {
 describe('appendfsync always', () => {
   beforeEach(() => open('always'));
 
-  test('has what was appended on the disk when flush returns, with one write and one sync', () => {
+  test('makes appended commands durable in flush, with one write and one fsync', () => {
     set();
     set();
     expect(disk.log).toEqual([]);
@@ -64,7 +64,7 @@ describe('appendfsync always', () => {
     expect(disk.log.length).toBe(2);
   });
 
-  test('ends the server when a write fails, for its reply is promised', () => {
+  test('exits the server when a write fails', () => {
     disk.nextWrites.push('ENOSPC');
     set();
     expect(writer.flush()).toBe(false);
@@ -74,7 +74,7 @@ describe('appendfsync always', () => {
     expect(logged).toEqual(['Error writing to the AOF file: No space left on device']);
   });
 
-  test('ends the server when a sync fails', () => {
+  test('exits the server when an fsync fails', () => {
     disk.before = (name) => {
       if (name === 'sync') throw failure('EIO');
     };
@@ -85,7 +85,7 @@ describe('appendfsync always', () => {
     ]);
   });
 
-  test('set at run time syncs what another thread has not done yet', () => {
+  test('set at run time fsyncs what a background fsync has not finished yet', () => {
     open('everysec');
     set();
     seconds++;
@@ -98,7 +98,7 @@ describe('appendfsync always', () => {
 });
 
 describe('appendfsync everysec', () => {
-  test('writes with each flush and syncs once a second, on another thread', () => {
+  test('writes on each flush, and fsyncs once a second in the background', () => {
     set();
     writer.flush();
     expect(disk.log).toEqual([`write ${PATH}`]);
@@ -113,7 +113,7 @@ describe('appendfsync everysec', () => {
     expect(onDisk()).toBe(SELECT + SET + SET);
   });
 
-  test('syncs the last writes, even if none follow', () => {
+  test('fsyncs the last writes, even if none follow', () => {
     set();
     writer.flush();
     seconds++;
@@ -125,7 +125,7 @@ describe('appendfsync everysec', () => {
     expect(disk.laterSyncs.length).toBe(1);
   });
 
-  test('keeps bytes back for 2 s while a sync takes long, then writes and counts a delay', () => {
+  test('postpones writes for 2 s during a slow fsync, then writes and counts a delayed fsync', () => {
     set();
     seconds++;
     writer.flush();
@@ -143,7 +143,7 @@ describe('appendfsync everysec', () => {
     expect(logged[0]).toMatch(/^Asynchronous AOF fsync is taking too long/);
   });
 
-  test('writes what was kept back as soon as the sync is done, or at once if it has to', () => {
+  test('writes postponed bytes when the fsync finishes, or at once on a forced flush', () => {
     set();
     seconds++;
     writer.flush();
@@ -158,7 +158,7 @@ describe('appendfsync everysec', () => {
     expect(writer.delayedSyncs).toBe(0);
   });
 
-  test('reports a sync that fails until one succeeds', () => {
+  test('reports a failed fsync until one succeeds', () => {
     set();
     seconds++;
     writer.flush();
@@ -172,7 +172,7 @@ describe('appendfsync everysec', () => {
     expect(writer.isFailing).toBe(false);
   });
 
-  test('does not sync while a worker writes, if no-appendfsync-on-rewrite says so', () => {
+  test('does not fsync during a background save with no-appendfsync-on-rewrite', () => {
     writer.skipsFsyncOnRewrite = true;
     saving = true;
     set();
@@ -185,10 +185,10 @@ describe('appendfsync everysec', () => {
   });
 });
 
-describe('a write that fails', () => {
+describe('a failed AOF write', () => {
   beforeEach(() => open('no'));
 
-  test('is tried again, and the server refuses writes meanwhile', () => {
+  test('is retried, and reported as failing until it succeeds', () => {
     disk.nextWrites.push('ENOSPC', 'ENOSPC');
     set();
     expect(writer.flush()).toBe(false);
@@ -202,7 +202,7 @@ describe('a write that fails', () => {
     expect(disk.text(PATH)).toBe(SELECT + SET);
   });
 
-  test('in the middle is cut back, so that the file ends with a whole command', () => {
+  test('that is partial is truncated, so that the file ends with a complete command', () => {
     set();
     writer.flush();
     set();
@@ -217,7 +217,7 @@ describe('a write that fails', () => {
     expect(writer.incrSize).toBe((SELECT + SET + SET).length);
   });
 
-  test('that can not be cut back is gone on with where it stopped, in the same file', () => {
+  test('that cannot be truncated is resumed where it stopped, in the same file', () => {
     disk.before = (name) => {
       if (name === 'truncate') throw failure('EIO');
     };
@@ -232,8 +232,8 @@ describe('a write that fails', () => {
   });
 });
 
-describe('another file', () => {
-  test('begins with its database; the one before is synced and closed on another thread', () => {
+describe('a new incr file', () => {
+  test('starts with SELECT, while the previous file is fsynced and closed in the background', () => {
     set();
     writer.flush();
     const fd = disk.open('/a.2.incr.aof', 'fresh');
@@ -247,7 +247,7 @@ describe('another file', () => {
     expect(onDisk()).toBe(SELECT + SET);
   });
 
-  test('waits for no sync of the one before, and is synced after it', () => {
+  test("does not wait for the previous file's fsync, and is fsynced after it", () => {
     set();
     seconds++;
     writer.flush();
@@ -263,7 +263,7 @@ describe('another file', () => {
     expect(writer.syncedSequence).toBe(offset);
   });
 
-  test('is not needed to close: what there is gets written and synced', () => {
+  test('is not needed before close, which writes and fsyncs the buffer', () => {
     set();
     writer.close();
     expect(onDisk()).toBe(SELECT + SET);
@@ -271,7 +271,7 @@ describe('another file', () => {
     expect(writer.flush()).toBe(true);
   });
 
-  test('MULTI and EXEC stand around the commands of a transaction', () => {
+  test('is not needed for a transaction, which is written between MULTI and EXEC', () => {
     writer.multi();
     set();
     writer.exec();
@@ -280,13 +280,13 @@ describe('another file', () => {
   });
 });
 
-describe('whatever the disk does', () => {
+describe('under random disk behaviour', () => {
   const step = fc.oneof(
     fc.constantFrom('set', 'set', 'flush', 'second', 'sync', 'badsync', 'switch', 'force'),
     fc.constantFrom<number | string>(0, 1, 9, 30, 'ENOSPC', 'EIO'),
   );
 
-  test('the files hold the commands in their order, once, and nothing that a write has left half', () => {
+  test('the AOF files hold each command once and in order, and no partial command', () => {
     const policy = fc.constantFrom<FsyncPolicy>('everysec', 'no');
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), policy, (steps, how) => {
@@ -319,7 +319,7 @@ describe('whatever the disk does', () => {
     );
   });
 
-  test('with always, everything flushed is there after a power failure', () => {
+  test('with appendfsync always, everything flushed survives a power failure', () => {
     fc.assert(
       fc.property(
         fc.array(fc.constantFrom('set', 'flush', 'switch'), { maxLength: 40 }),
