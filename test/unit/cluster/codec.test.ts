@@ -1,4 +1,4 @@
-/** Packets of the cluster bus: what is written can be read, and what can't be meant is none. */
+/** Cluster bus packets: encoding round trips, and malformed input. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodePacket, encodePacket, packetLength } from '../../../src/cluster/bus/codec.js';
@@ -77,7 +77,7 @@ const packet: fc.Arbitrary<Packet> = fc.oneof(
   fc.record({ type: fc.constant('update' as const), header, node: id, configEpoch: number, slots }),
 );
 
-test('what is written is read again', () => {
+test('a cluster bus packet decodes to what was encoded', () => {
   fc.assert(
     fc.property(packet, (written) => {
       const buf = encodePacket(written);
@@ -88,8 +88,8 @@ test('what is written is read again', () => {
   );
 });
 
-describe('bytes of any kind', () => {
-  test('are read, or are none, and never an error', () => {
+describe('malformed cluster bus packets', () => {
+  test('never make the decoder throw', () => {
     fc.assert(
       fc.property(
         packet,
@@ -105,7 +105,7 @@ describe('bytes of any kind', () => {
     );
   });
 
-  test('that begin otherwise are no packets', () => {
+  test('are rejected for a wrong signature or too small a length', () => {
     expect(packetLength(Buffer.from('GET / HTTP/1.1\r\n'), 0)).toBeUndefined();
     const short = Buffer.alloc(8);
     short.write('RCmb');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { keySlot } from '../../../src/keyspace/key-slot.js';
 
-// As `CLUSTER KEYSLOT` of redis-server 7.0 answers.
+// The expected slots are the replies of `CLUSTER KEYSLOT` on redis-server 7.0.
 test.each([
   ['foo', 12182],
   ['', 0],
@@ -12,7 +12,7 @@ test.each([
   ['foo{}{bar}', 8363],
   ['foo{{bar}}zap', 4015],
   ['{foo', 13308],
-])('%j lies in slot %i', (key, slot) => {
+])('%j hashes to slot %i', (key, slot) => {
   const buf = Buffer.from(`xx${key}yy`);
   expect(keySlot(buf, 2, key.length)).toBe(slot);
 });

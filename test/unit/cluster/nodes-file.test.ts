@@ -21,7 +21,7 @@ const read = (text: string) => {
   return view;
 };
 
-describe('the file of nodes', () => {
+describe('nodes.conf', () => {
   it('is read as Redis 7.2 writes it', () => {
     const view = read(FILE);
     expect(view.myself.id).toBe(A);
@@ -40,7 +40,7 @@ describe('the file of nodes', () => {
     expect(view.slots.migrating.get(9)).toBe(b);
   });
 
-  it('is written so that it says the same when it is read again', () => {
+  it('round-trips through writing and reading', () => {
     const text = writeNodes(read(FILE));
     expect(writeNodes(read(text))).toBe(text);
     expect(text).toContain(
@@ -69,7 +69,7 @@ describe('the file of nodes', () => {
     expect(view.currentEpoch).toBe(9);
   });
 
-  it('has replicas in the shard of their master, whatever it says itself', () => {
+  it("puts a replica in its master's shard, regardless of its own shard-id", () => {
     const view = read(FILE.replace(`shard-id=${SHARD} slave`, `shard-id=${OTHER_SHARD} slave`));
     expect(view.nodes.get(C)!.shardId).toBe(SHARD);
   });

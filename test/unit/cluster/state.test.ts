@@ -1,4 +1,4 @@
-/** What the nodes of a cluster decide, case by case: state machines on a simulated clock and network. */
+/** Cluster decisions, case by case: state machines on a simulated clock and network. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { NodeFlag, type Packet } from '../../../src/cluster/bus/packet.js';
 import { TIMEOUT_MS } from '../../simulation/cluster/layout.js';
@@ -47,7 +47,7 @@ function cut(
   }
 }
 
-/** What it would say now. */
+/** The PONG that this node would send now. */
 function pongOf(machine: Machine): Packet {
   const header = machine.state['messages']['header']();
   return machine.detached({ type: 'pong', header, gossip: [], extensions: {} });
@@ -62,24 +62,24 @@ function open(source: Machine, target: Machine): void {
   source.command('SETSLOT', (admin) => admin.migrate(0, target.id));
 }
 
-describe('nodes', () => {
-  it('become a cluster by MEET, with epochs of their own', () => {
+describe('cluster nodes', () => {
+  it('form a cluster by MEET, with distinct config epochs', () => {
     const { a, agree, b, group } = cluster();
     for (const machine of group.machines) machine.command('RESET', (admin) => admin.reset(true));
     a.command('ADDSLOTS', (admin) => admin.addSlots([...Array(16384).keys()]));
     for (const { ip } of group.machines)
       b.command('MEET', (admin) => admin.meet(ip, SERVER_PORT, BUS_PORT));
-    // Having had no slots is no reason to wait.
+    // A node that had no slots before is up without a delay.
     expect(a.view.isUp).toBe(true);
     agree();
   });
 
-  it('do not depose a new master for having failed as a replica', () => {
+  it('do not fail over a new master because it was marked FAIL as a replica', () => {
     const { a, agree, group, ra } = cluster();
     const inbound = a.view.nodes.get(ra.id)!.inbound as Wire;
     cut(group, a, group.machines);
     group.runUntil(() => ra.view.myself.isMaster, 5 * TIMEOUT_MS);
-    // Old reports of others can make the one that is cut off think so.
+    // Stale failure reports from other nodes can make the partitioned node mark it FAIL.
     a.state['failures'].markFail(a.view.nodes.get(ra.id)!);
     a.receive(pongOf(ra), inbound);
     a.state['failures'].clearFailureIfNeeded(a.view.myself.master!);
@@ -90,7 +90,7 @@ describe('nodes', () => {
     expect([a.view.myself.isMaster, ra.view.myself.isMaster]).toEqual([false, true]);
   });
 
-  it('give up a handshake that nobody answers', () => {
+  it('abandon an unanswered handshake after the node timeout', () => {
     const { a, group } = cluster();
     a.command('MEET', (admin) => admin.meet('10.0.9.9', SERVER_PORT, BUS_PORT));
     expect(a.view.nodes.size).toBe(7);
@@ -101,7 +101,7 @@ describe('nodes', () => {
   it.each([
     ['new addresses', (i: number) => `10.0.1.${i}`],
     ["each other's addresses", (i: number) => `10.0.0.${6 - i}`],
-  ])('find each other when all come back with %s', (_, address) => {
+  ])('find each other when all restart with %s', (_, address) => {
     const { agree, group } = cluster();
     group.machines.forEach((machine, i) => {
       machine.dies(false);
@@ -111,7 +111,7 @@ describe('nodes', () => {
     agree();
   });
 
-  it('neither save nor tell of changes while nothing changes', () => {
+  it('neither save nodes.conf nor report a change while nothing changes', () => {
     const { a, b, group } = cluster();
     open(a, b);
     group.run(100);
@@ -123,14 +123,14 @@ describe('nodes', () => {
     for (const spy of spies) expect(spy).not.toHaveBeenCalled();
   });
 
-  it('do not believe an epoch that would leave no room to count on', () => {
+  it('ignore an epoch that is too large to increment', () => {
     const { a, b } = cluster();
     const pong = pongOf(b);
     deliver({ ...pong, header: { ...pong.header, currentEpoch: Number.MAX_SAFE_INTEGER } }, a);
     expect(a.view.currentEpoch).toBe(3);
   });
 
-  it('leave no circle when two follow each other', () => {
+  it('break the cycle when two replicate each other', () => {
     const { a, agree, ra, rb } = cluster();
     for (const each of [ra, rb]) {
       each.command('RESET', (admin) => admin.reset(false));
@@ -151,7 +151,7 @@ describe('a master', () => {
   });
 
   it.each([1, 2, 3, 4, 5])(
-    'that is cut off stops less than T/2 after its replica begins (%i)',
+    "that is partitioned stops accepting writes within half a node timeout of its replica's promotion (seed %i)",
     (seed) => {
       const { a, group, ra } = cluster(seed);
       group.run(seed * 190);
@@ -162,7 +162,7 @@ describe('a master', () => {
     },
   );
 
-  it('is suspected though no connection to it ever comes about', () => {
+  it('is marked PFAIL even if no connection to it is ever established', () => {
     const { a, b, group } = cluster();
     a.dies(true);
     b.dies(false);
@@ -179,7 +179,7 @@ describe('a master', () => {
     expect(group.runUntil(() => ra.acceptsWrites, 2 * TIMEOUT_MS)).toBe(true);
   });
 
-  it('is not replaced by a replica that must not, and all know of that', () => {
+  it('is not replaced by a replica with nofailover, and other nodes see that flag', () => {
     const { a, b, group, ra } = cluster();
     Object.assign(ra.settings, { neverFailsOver: true });
     a.dies(false);
@@ -187,7 +187,7 @@ describe('a master', () => {
     expect(b.view.nodes.get(ra.id)!.is(NodeFlag.NoFailover)).toBe(true);
   });
 
-  it('stays replaced when packets from before come late', () => {
+  it('stays replaced when stale packets arrive', () => {
     const { a, agree, b, ra } = cluster();
     const late = [pongOf(ra), pongOf(a)];
     ra.command('FAILOVER', (admin) => admin.failover('plain'));
@@ -196,7 +196,7 @@ describe('a master', () => {
     expect(b.view.slots.owners[0]!.id).toBe(ra.id);
   });
 
-  it('and its successor are not two votes', () => {
+  it('and its promoted replica do not count as two votes', () => {
     const { a, b, group, ra, rb } = cluster();
     cut(group, ra, group.machines);
     ra.command('FAILOVER', (admin) => admin.failover('force'));
@@ -216,7 +216,7 @@ describe('a master', () => {
     expect(ra.view.shardMaster.id).toBe(a.id);
   });
 
-  it('outranks a dead one that has claimed its slots under the same epoch', () => {
+  it('takes its slots back from a dead master that claimed them with the same epoch', () => {
     const { a, b, c, group, ra, serve } = cluster();
     cut(group, ra, [a, c]);
     ra.command('FAILOVER', (admin) => admin.failover('takeover'));
@@ -226,7 +226,7 @@ describe('a master', () => {
     serve();
   });
 
-  it('takes no slot, epoch or place that it cannot save, and gives no vote', () => {
+  it('takes no slot, epoch or role, and grants no vote, that it cannot save', () => {
     const { a, b, c, group, ra, rb } = cluster();
     open(a, b);
     for (const { disk } of [b, c, rb]) disk.freeBytes = 0;
@@ -246,7 +246,7 @@ describe('a master', () => {
 });
 
 describe('slots', () => {
-  it('stay open over failovers at both ends, and a replica does not name them', () => {
+  it("stay migrating and importing across failovers at both ends, and are not in a replica's nodes.conf", () => {
     const { a, agree, b, ra, rb } = cluster();
     open(a, b);
     for (const replica of [ra, rb]) {
@@ -258,7 +258,7 @@ describe('slots', () => {
     expect(a.disk.text + b.disk.text).not.toContain('[');
   });
 
-  it('that are open are told to respd alone', () => {
+  it('in migration are announced only to respd replicas', () => {
     const { a, b, group, ra, rb } = cluster();
     speakAsRedis70(ra);
     group.run(2 * TIMEOUT_MS);
@@ -267,7 +267,7 @@ describe('slots', () => {
     expect([ra.view.slots.hasOpen, rb.view.slots.hasOpen]).toEqual([false, true]);
   });
 
-  it('that go to a third master are not taken by who imports them', () => {
+  it('that a third master takes are not claimed by the importing node', () => {
     const { a, agree, b, c } = cluster();
     open(a, b);
     c.command('take', (admin) => admin.takeSlots([0], 10));
@@ -275,7 +275,7 @@ describe('slots', () => {
     expect([c.owns(0), c.view.myself.configEpoch]).toEqual([true, 11]);
   });
 
-  it('that are given up and claimed again are safe from older claims', () => {
+  it('that are deleted and added again are no longer marked unclaimed', () => {
     const { a, b } = cluster();
     a.command('DELSLOTS', (admin) => admin.deleteSlots([0]));
     deliver(pongOf(a), b);
@@ -285,7 +285,7 @@ describe('slots', () => {
     expect([...b.view.slots.unclaimed]).toEqual([]);
   });
 
-  it("with keys are taken at the start if they are nobody's, and else imported", () => {
+  it('that hold keys are claimed at startup if unassigned, and otherwise set to importing', () => {
     const { a, b } = cluster();
     b.keys.add(0).add(1);
     b.command('DELSLOTS', (admin) => admin.deleteSlots([0]));
@@ -329,7 +329,7 @@ describe('the probe of a master', () => {
 });
 
 describe('two masters that claim a slot under one epoch', () => {
-  /** @returns the two, the one with the smaller id first */
+  /** @returns both masters, the one with the smaller ID first */
   function tie({ a, b }: { a: Machine; b: Machine }): Machine[] {
     for (const master of [a, b]) master.command('takes 0', (admin) => admin.takeSlots([0], 0));
     return [a, b].sort((x, y) => (x.id < y.id ? -1 : 1));

@@ -1,10 +1,12 @@
-/** What a node knows of its cluster, without a cluster: for tests of what is written and told of it. */
+/**
+ * A node's view of its cluster, without a network: for tests of nodes.conf and of CLUSTER replies.
+ */
 import type { ClusterSettings } from '../../../src/cluster/state/outside.js';
 import { ClusterView } from '../../../src/cluster/state/view.js';
 
 export const UNIX_MS = 1_700_000_000_000;
 
-/** @param announced what the node tells of itself beyond its ports */
+/** @param announced overrides for the addresses and names that the node announces */
 export function newView(announced: Partial<ClusterSettings['announced']> = {}): ClusterView {
   let ids = 0;
   const outputs = {
