@@ -1,4 +1,4 @@
-/** A Sentinel's scripts and its file. */
+/** Sentinel's script execution and its config file. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -16,7 +16,7 @@ test.each([
   ['exit 1', 10, ['-script-error /bin/sh 0 1']],
   ['exit 3', 1, ['-script-error /bin/sh 0 3']],
   ['exec sleep 60', 10, ['-script-error /bin/sh 9 0']],
-])('a script that does `%s` is run %i times', async (code, runs, errors) => {
+])('a Sentinel script that does `%s` is run %i times', async (code, runs, errors) => {
   const rig = new Rig();
   const { view } = rig.state;
   const queue = new ScriptQueue(view, { values: { dir: opened.folder() } });
@@ -32,7 +32,7 @@ test.each([
   expect([job.runs, rig.lines.filter((line) => line.includes('error'))]).toEqual([runs, errors]);
 });
 
-test('a file that is mounted by itself is written in place', async () => {
+test('a bind-mounted sentinel.conf, which cannot be renamed over, is written in place', async () => {
   const dir = opened.folder();
   const path = join(dir, 'sentinel.conf');
   writeFileSync(path, 'the longer, old text');

@@ -1,4 +1,4 @@
-/** A Sentinel's state among servers that are a table of INFO texts. */
+/** A Sentinel state machine with fake servers, which are a table of INFO replies. */
 import { readDirectives, writeDirectives } from '../../../src/sentinel/directives.js';
 import type {
   Answer,
@@ -23,9 +23,9 @@ export class Rig implements Outside {
   readonly port = 26379;
   readonly password = '';
   readonly clocks = { monotonic: 1e9, uptime: 0, date: 0 };
-  /** By IP: who lives, and its INFO. */
+  /** The INFO reply of each live server, by IP address. */
   readonly servers = new Map<string, string>();
-  /** What all servers require; '': nothing. */
+  /** The password that all servers require; '' for none. */
   requiredPassword = '';
   readonly names = new Map<string, string>();
   readonly lines: string[] = [];

@@ -20,7 +20,7 @@ function watching(...more: string[]): Rig {
   return rig;
 }
 
-test('a dead master is replaced by the replica with most data, with commands under their new names', () => {
+test('a dead master is replaced by the replica with the highest offset, using renamed commands', () => {
   const rig = watching('rename-command m config hidden', `announce-ip ${C}`, 'announce-port 7');
   rig.servers.delete(A);
   rig.pass(4000);
@@ -35,7 +35,7 @@ test('a dead master is replaced by the replica with most data, with commands und
   );
 });
 
-test('failover-timeout says when a stray replica is sent back, and twice it when the next attempt comes', () => {
+test('a misconfigured replica is fixed after failover-timeout, and a failover is retried after twice that', () => {
   const rig = watching(`known-sentinel m 127.0.0.9 1 ${OTHER_ID}`);
   rig.servers.set(B, replicaInfo(C));
   rig.pass(60_000);
@@ -50,7 +50,7 @@ test('failover-timeout says when a stray replica is sent back, and twice it when
   expect(rig.count('+try-failover')).toBe(2);
 });
 
-test('a name that resolves no more holds up neither a failover, nor a start, nor the news of one', () => {
+test('a hostname that no longer resolves blocks neither a failover, a restart nor a config update by hello', () => {
   const rig = new Rig('resolve-hostnames yes', 'announce-hostnames yes', 'monitor m one 1 1');
   rig.names.set('one', A).set('two', B);
   rig.servers.set(A, masterInfo('two')).set(B, replicaInfo('one'));
@@ -72,16 +72,19 @@ test.each([
   [['monotonic', 'uptime', 'date'], 'This process has stood still', true],
   [['uptime', 'date'], 'This machine has slept', true],
   [['date'], 'The date was moved', false],
-])('a leap of %s: %s', (clocks, line, isTilt) => {
-  const rig = watching();
-  for (const clock of clocks) rig.clocks[clock] += 60_000;
-  rig.pass(4000);
-  expect([rig.count(line), rig.state.view.tilt.isOn]).toEqual([1, isTilt]);
-  rig.pass(2000);
-  expect([rig.count('+sdown'), rig.state.view.tilt.isOn]).toEqual([0, false]);
-});
+])(
+  'a jump of the clocks %s logs "%s", and enters TILT unless only the date moved',
+  (clocks, line, isTilt) => {
+    const rig = watching();
+    for (const clock of clocks) rig.clocks[clock] += 60_000;
+    rig.pass(4000);
+    expect([rig.count(line), rig.state.view.tilt.isOn]).toEqual([1, isTilt]);
+    rig.pass(2000);
+    expect([rig.count('+sdown'), rig.state.view.tilt.isOn]).toEqual([0, false]);
+  },
+);
 
-test('who is down for an hour is called gone, and is forgotten on request', () => {
+test('an instance that is down for an hour is reported as +gone, and can be pruned', () => {
   const rig = watching(`known-sentinel m 127.0.0.9 1 ${OTHER_ID}`);
   rig.servers.set(A, masterInfo(C)).delete(B);
   rig.pass(3_500_000, 1000);
@@ -92,7 +95,7 @@ test('who is down for an hour is called gone, and is forgotten on request', () =
   expect(rig.file.filter((line) => line.startsWith('known'))).toEqual([`known-replica m ${C} 1`]);
 });
 
-test('a vote is given only when it is saved', () => {
+test('a vote is granted only after it is saved', () => {
   const rig = watching();
   const leaders: string[] = [];
   for (const canSave of [false, true]) {
@@ -169,7 +172,7 @@ const word = fc.oneof(
   fc.string(),
 );
 
-test('whatever hellos and answers say, the file can be read again', () => {
+test('the config file stays parsable after arbitrary hello messages and replies', () => {
   const hello = fc.tuple(
     ...[B, '1', OTHER_ID, '3', 'm', C, '1', '2'].map((right) =>
       fc.oneof({ weight: 4, arbitrary: fc.constant(right) }, word),
@@ -195,7 +198,7 @@ test('whatever hellos and answers say, the file can be read again', () => {
   fc.assert(property, { seed: 26, numRuns: 150 });
 });
 
-test('any line is taken, or refused with its number', () => {
+test('any Sentinel directive is accepted, or rejected with its position', () => {
   const property = fc.property(
     fc.constantFrom(...DIRECTIVE_NAMES),
     fc.array(word, { maxLength: 3 }),
