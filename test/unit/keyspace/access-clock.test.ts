@@ -17,14 +17,14 @@ describe('the access clock', () => {
     expect(idleSeconds(0xfffffe, 3)).toBe(4);
   });
 
-  it('knows the policies that count uses', () => {
+  it('recognizes the LFU policies', () => {
     expect(isLfuPolicy('allkeys-lfu')).toBe(true);
     expect(isLfuPolicy('volatile-lfu')).toBe(true);
     expect(isLfuPolicy('allkeys-lru')).toBe(false);
     expect(isLfuPolicy('noeviction')).toBe(false);
   });
 
-  it('lowers the counter by one for every so many minutes without a use', () => {
+  it('decays the LFU counter by one per lfu-decay-time minutes without an access', () => {
     const clock = newLfuClock(NOW);
     expect(lfuCounter(clock, clock, 1)).toBe(5);
     expect(lfuCounter(clock, newLfuClock(NOW + 2 * MINUTE), 1)).toBe(3);
@@ -39,10 +39,10 @@ describe('the access clock', () => {
     expect(lfuCounter(newLfuClock(before), newLfuClock(before + 3 * MINUTE), 1)).toBe(3);
   });
 
-  it('raises the counter by chance, less and less likely', () => {
+  it('increments the LFU counter with a probability that falls as it grows', () => {
     const lfu = new LfuClock(0.5, 10, 1);
     const clock = newLfuClock(NOW);
-    expect(lfuCounter(lfu.used(clock, clock), clock, 1)).toBe(6); // the first use always counts
+    expect(lfuCounter(lfu.used(clock, clock), clock, 1)).toBe(6); // the first access always counts
     for (const [counter, expected] of [
       [6, 1 / 11],
       [15, 1 / 101],
@@ -57,7 +57,7 @@ describe('the access clock', () => {
     expect(lfu.used(withCounter(clock, 255), clock) & 255).toBe(255);
   });
 
-  it('raises it with every use if the factor is 0, up to 255', () => {
+  it('increments the LFU counter on every access if lfu-log-factor is 0, up to 255', () => {
     const lfu = new LfuClock(0.1, 10, 1);
     lfu.configure(0, 1);
     const current = newLfuClock(NOW);
@@ -69,7 +69,7 @@ describe('the access clock', () => {
     expect(top).toBeLessThan(2 ** 24);
   });
 
-  it('notes the minute of a use, and lowers the counter first by what was missed', () => {
+  it('records the minute of an access, and applies the pending decay first', () => {
     const lfu = new LfuClock(0.5, 1_000_000, 1);
     const clock = withCounter(newLfuClock(NOW), 100);
     const later = newLfuClock(NOW + 7 * MINUTE);

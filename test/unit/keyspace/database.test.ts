@@ -45,7 +45,7 @@ class Model {
     });
   }
 
-  /** Runs `change` on a key that is there. */
+  /** Runs `change` on the key if it exists. */
   on(d: number, key: string, change: (db: Database, e: number, value: Value) => void): void {
     const e = this.find(d, key);
     const value = this.expected[d]!.get(key);
@@ -252,7 +252,7 @@ describe('a database', () => {
     model.check();
   });
 
-  it('zeroes what a big string had before it was cut short and grew again', () => {
+  it('zero-fills a big string that is truncated and then grown again', () => {
     const model = new Model();
     const db = model.dbs[0]!;
     model.set(0, 'a', 'x'.repeat(10_000), false);
@@ -262,7 +262,7 @@ describe('a database', () => {
     expect(db.stringBytes(e).toString()).toBe(`xxxxx${'\0'.repeat(8995)}`);
   });
 
-  it('makes int, embstr and raw of the strings that Redis would', () => {
+  it('chooses the int, embstr and raw encodings as Redis does', () => {
     const kind = (text: string) => stringKind(Buffer.from(text), 0, text.length);
     expect(kind('9223372036854775807')).toBe(Kind.StringInt);
     expect(kind('-9223372036854775808')).toBe(Kind.StringInt);
@@ -273,7 +273,7 @@ describe('a database', () => {
     expect(kind('x'.repeat(45))).toBe(Kind.StringRaw);
   });
 
-  it('is empty after clear, and takes keys again', () => {
+  it('is empty after clear, and accepts keys again', () => {
     const model = new Model();
     const db = model.dbs[0]!;
     const idle = db.usedBytes;

@@ -48,7 +48,7 @@ function make(collections?: CollectionMemory): Defragmenter {
   });
 }
 
-/** Runs what was put off, until nothing is. @param between is called after each slice */
+/** Runs deferred work until none is left. @param between is called after each slice */
 function runAll(between: () => void = () => {}): void {
   for (let go = pending.shift(); go !== undefined; go = pending.shift()) {
     go();
@@ -75,7 +75,10 @@ function entryOf(i: number): number {
   return db.find(key, 0, key.length, 0);
 }
 
-/** Fills the database, with some times to live, and removes nine of ten keys. @returns those left */
+/**
+ * Fills the database, some keys with a TTL, and deletes nine keys in ten. @returns the remaining
+ * keys
+ */
 function fillAndThin(count: number): number[] {
   for (let i = 0; i < count; i++) {
     const e = put(i);
@@ -100,7 +103,7 @@ function expectThere(left: readonly number[]): void {
 }
 
 describe('active defragmentation', () => {
-  it('gives the memory back that deleting nine of ten keys leaves in pieces', () => {
+  it('reclaims the memory that deleting nine keys in ten has fragmented', () => {
     const left = fillAndThin(400_000);
     giveBack();
     const before = db.arena.capacityBytes;
@@ -112,13 +115,13 @@ describe('active defragmentation', () => {
     giveBack();
     expect(defragmenter.effort).toBe(0);
     expect(defragmenter.hits).toBeGreaterThan(10_000);
-    // All but one segment of what is needed.
+    // The capacity exceeds the used bytes by less than two segments.
     expect(db.arena.capacityBytes).toBeLessThan(db.arena.usedBytes + 2 * 32 * 1024 * 1024);
     expect(db.dict.entryTop).toBe(db.size + 1);
     expectThere(left);
   });
 
-  it('works while keys come, go and change', () => {
+  it('works while keys are added and deleted', () => {
     const left = new Set(fillAndThin(120_000));
     settings = { ...SETTINGS, ignoreBytes: 1, lowerPercent: 0 };
     const defragmenter = make();
@@ -137,7 +140,7 @@ describe('active defragmentation', () => {
     expectThere([...left]);
   });
 
-  it('moves collections along, and leaves what they hold as it is', () => {
+  it('moves collections without changing their contents', () => {
     const set = new KeySet();
     const names: Buffer[] = [];
     fillAndThin(80_000);
@@ -172,7 +175,7 @@ describe('active defragmentation', () => {
     }
   });
 
-  it('rests while a snapshot is taken, while it is off, and while there is little to gain', () => {
+  it('does not run during a snapshot, when it is off, or when there is little to gain', () => {
     fillAndThin(150_000);
     const defragmenter = make();
     isHeld = true;
@@ -191,7 +194,7 @@ describe('active defragmentation', () => {
     runAll();
   });
 
-  it('looks at the clock after each segment, however many there are', () => {
+  it('checks its time budget after each segment, however many there are', () => {
     fillAndThin(400_000);
     let looks = 0;
     const looksAt: number[] = [];
@@ -222,7 +225,7 @@ describe('active defragmentation', () => {
     expect(Math.max(...perLook.values())).toBeLessThanOrEqual(2);
   });
 
-  it('forgets a database that is flushed meanwhile', () => {
+  it('handles a database that is flushed meanwhile', () => {
     fillAndThin(150_000);
     const defragmenter = make();
     defragmenter.check();
@@ -239,12 +242,12 @@ describe('choosing segments to empty', () => {
   const share = (...parts: number[]) =>
     parts.map((part, i) => ({ segment: i + 1, used: part * SEGMENT_BYTES }));
 
-  it('takes all if half of them is used at most: they fit into fresh ones', () => {
+  it('takes all of them if they are at most half full on average', () => {
     expect(chooseSegments(share(0.1, 0.5, 0.7), 0)).toEqual([1, 2, 3]);
     expect(chooseSegments([], 0)).toEqual([]);
   });
 
-  it('else takes the emptiest, as many as the others have room for', () => {
+  it('otherwise takes the emptiest, as many as fit into the free capacity', () => {
     const sparse = share(0.7, 0.5, 0.6, 0.7);
     expect(chooseSegments(sparse, 1.5 * SEGMENT_BYTES)).toEqual([2]);
     expect(chooseSegments(sparse, 2.5 * SEGMENT_BYTES)).toEqual([2, 3]);
@@ -253,7 +256,7 @@ describe('choosing segments to empty', () => {
 });
 
 describe('active defragmentation of collections that have an arena of their own', () => {
-  /** A set so big that it has one, of which one member in twenty is left. */
+  /** Builds a set large enough for its own arena, then removes 19 members in 20. */
   function thinSet(): number[] {
     const set = new KeySet();
     const key = Buffer.from('big');
@@ -280,7 +283,7 @@ describe('active defragmentation of collections that have an arena of their own'
     for (let i = 0; i < 4; i++) memory.run();
   }
 
-  it('gives back what a set holds that has lost most of its members', () => {
+  it('reclaims the memory of a set that has lost most of its members', () => {
     const left = thinSet();
     const memory = new CollectionMemory(keyspace);
     settle(memory);
@@ -299,13 +302,13 @@ describe('active defragmentation of collections that have an arena of their own'
       const member = Buffer.from(`member ${i} `.repeat(10));
       expect(set.has(member, 0, member.length, 0)).toBe(true);
     }
-    // What can't be had is not looked for again.
+    // Waste that cannot be reclaimed does not keep the defragmenter running.
     defragmenter.check();
     runAll();
     expect(defragmenter.effort).toBe(0);
   });
 
-  it('leaves a set that is deleted, or flushed, meanwhile', () => {
+  it('abandons a set that is deleted or flushed meanwhile', () => {
     for (const goes of ['deleted', 'flushed']) {
       thinSet();
       const memory = new CollectionMemory(keyspace);

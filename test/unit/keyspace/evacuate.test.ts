@@ -1,7 +1,6 @@
 /**
- * How collections leave segments that are being emptied: whatever they are, and while they change.
- *
- * Here every segment is being emptied all the time, so that all blocks move.
+ * How collections of every type move out of segments that are being emptied, even while they
+ * change. Here every segment counts as being emptied, so that all blocks move.
  */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { coreCommands } from '../../../src/commands/index.js';
@@ -57,7 +56,7 @@ function objects(): OwnedObject[] {
   return found;
 }
 
-/** All that is in the database, as payloads. */
+/** The DUMP payloads of all values in the database. */
 function contents(): string[] {
   const db = rig.keyspace.databases[0]!;
   const found: string[] = [];
@@ -68,7 +67,7 @@ function contents(): string[] {
   return found;
 }
 
-/** Moves all blocks. @returns in how many steps */
+/** Moves all blocks. @returns the number of steps */
 function evacuate(object: OwnedObject, between: () => void): number {
   const walk = object.evacuate(5);
   let steps = 0;
@@ -77,7 +76,7 @@ function evacuate(object: OwnedObject, between: () => void): number {
     vi.restoreAllMocks();
     between();
     steps++;
-    // What is deleted, or gets another encoding, is not there to be moved any more.
+    // An object that was deleted or converted to another encoding no longer needs moving.
     if (!objects().includes(object)) return steps;
     vi.spyOn(Arena.prototype, 'isLeaving').mockReturnValue(true);
   }
@@ -86,7 +85,7 @@ function evacuate(object: OwnedObject, between: () => void): number {
 }
 
 describe.each([FEW, MANY])('collections of %i members', (count) => {
-  it('hold the same after all their blocks have moved, step by step, and lose none', () => {
+  it('keep their contents, and leak no block, when all blocks are moved step by step', () => {
     fill(count);
     const before = contents();
     for (const object of objects()) {

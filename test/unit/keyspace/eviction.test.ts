@@ -32,7 +32,7 @@ function make(samples = 5) {
 }
 
 describe('choosing keys to evict', () => {
-  it('noeviction names none', () => {
+  it('noeviction chooses none', () => {
     const { evictor, add, evict } = make();
     evictor.policy = 'noeviction';
     add('a', 1);
@@ -40,7 +40,7 @@ describe('choosing keys to evict', () => {
     expect(evict()).toBe('');
   });
 
-  it('allkeys-lru takes what was used longest ago, from whatever database', () => {
+  it('allkeys-lru evicts the least recently used key of any database', () => {
     const { keyspace, evictor, add, evict } = make();
     evictor.policy = 'allkeys-lru';
     keyspace.setClock(100);
@@ -51,7 +51,7 @@ describe('choosing keys to evict', () => {
     expect(keyspace.evicted).toBe(3);
   });
 
-  it('allkeys-lfu takes what was used least', () => {
+  it('allkeys-lfu evicts the least frequently used key', () => {
     const { evictor, add, evict } = make();
     evictor.policy = 'allkeys-lfu';
     add('often', 200);
@@ -60,7 +60,7 @@ describe('choosing keys to evict', () => {
     expect([evict(), evict(), evict()]).toEqual(['0:once', '0:some', '0:often']);
   });
 
-  it('volatile-ttl takes what expires first, and leaves keys that never expire', () => {
+  it('volatile-ttl evicts the key that expires first, and no key without a TTL', () => {
     const { keyspace, evictor, add, evict } = make();
     evictor.policy = 'volatile-ttl';
     add('for ever', 0);
@@ -70,7 +70,7 @@ describe('choosing keys to evict', () => {
     expect([evict(), evict(), evict()]).toEqual(['0:soon', '0:later', '']);
   });
 
-  it('random policies take the databases in turns', () => {
+  it('allkeys-random alternates between databases', () => {
     const { evictor, add, evict } = make();
     evictor.policy = 'allkeys-random';
     for (let i = 0; i < 4; i++) {
@@ -81,7 +81,7 @@ describe('choosing keys to evict', () => {
     expect(from).toEqual(['0', '2', '0', '2']);
   });
 
-  it('passes over a key that was used after it was drawn, or whose place another key has', () => {
+  it('the eviction pool skips a key that was accessed after sampling, or whose entry was reused', () => {
     const { keyspace, add } = make();
     const db = keyspace.databases[0]!;
     const candidates = new EvictionPool();
@@ -91,12 +91,12 @@ describe('choosing keys to evict', () => {
     candidates.offer(db, best, 10);
     db.setClock(used, 9);
     db.remove(gone);
-    add('another', 2); // in the place of the one that is gone
+    add('another', 2); // reuses the entry of the deleted key
     expect(candidates.take()).toBe(best);
     expect(candidates.take()).toBe(0);
   });
 
-  it('comes near to true LRU by drawing: the oldest tenth of the keys is mostly what goes', () => {
+  it('sampling approximates true LRU: most evicted keys are among the oldest', () => {
     const { keyspace, evictor, add, evict } = make(10);
     evictor.policy = 'allkeys-lru';
     keyspace.setClock(20_000);

@@ -4,7 +4,9 @@ import { EventClass } from '../../../src/keyspace/events.js';
 import { ExpireCycle } from '../../../src/keyspace/expire-cycle.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
 
-/** Time as the cycle sees it: each look at the clock takes a while, as work does. */
+/**
+ * Simulated time: each reading of the clock advances it by `microsPerLook`, which stands for work.
+ */
 let nowMs: number;
 let micros: number;
 let microsPerLook: number;
@@ -43,7 +45,7 @@ function has(db: Database, name: string): boolean {
   return db.find(key, 0, key.length, 0) !== 0;
 }
 
-/** Runs what was deferred until nothing more is. @returns how many goes that were */
+/** Runs deferred slices until none is left. @returns the number of slices */
 function runDeferred(): number {
   let goes = 0;
   for (; deferred.length > 0; goes++) deferred.shift()!();
@@ -51,7 +53,7 @@ function runDeferred(): number {
 }
 
 describe('the expire cycle', () => {
-  it('removes all keys that are due, in every database, and no others', () => {
+  it('removes all expired keys, in every database, and no others', () => {
     for (const db of keyspace.databases) {
       for (let i = 0; i < 3000; i++) add(db, `k${i}`, nowMs + ((i * 7) % 100) - 50);
       for (let i = 0; i < 100; i++) add(db, `stays${i}`);
@@ -66,7 +68,7 @@ describe('the expire cycle', () => {
     expect(keyspace.expiredByCycle).toBe(6000);
   });
 
-  it('keeps a key to the last millisecond of its time', () => {
+  it('keeps a key through the millisecond of its expiry time', () => {
     const db = keyspace.databases[0]!;
     add(db, 'k', nowMs);
     cycle.slow();
@@ -76,7 +78,7 @@ describe('the expire cycle', () => {
     expect(has(db, 'k')).toBe(false);
   });
 
-  it('finds keys whose time was brought forward, and spares those that were persisted', () => {
+  it('finds keys whose TTL was shortened, and spares those that were persisted', () => {
     const db = keyspace.databases[0]!;
     for (let i = 0; i < 5000; i++) add(db, `k${i}`, nowMs + 1000);
     cycle.slow();
@@ -93,7 +95,7 @@ describe('the expire cycle', () => {
     expect(has(db, 'k4000')).toBe(true);
   });
 
-  it('works in goes of 1 ms, up to a quarter of the period, more by effort', () => {
+  it('works in 1 ms slices for up to a quarter of the cron period, and longer with active-expire-effort', () => {
     const db = keyspace.databases[0]!;
     for (let i = 0; i < 30_000; i++) add(db, `k${i}`, nowMs - 1);
     microsPerLook = 500;
@@ -119,7 +121,7 @@ describe('the expire cycle', () => {
     expect(eager / slow).toBeLessThan(2);
   });
 
-  it('goes on in short goes at the end of turns while keys that are due are left', () => {
+  it('runs fast cycles between event-loop iterations while expired keys remain', () => {
     const db = keyspace.databases[0]!;
     for (let i = 0; i < 5000; i++) add(db, `k${i}`, nowMs - 1);
     cycle.fast();
@@ -130,7 +132,7 @@ describe('the expire cycle', () => {
     const left = db.size;
     expect(left).toBeGreaterThan(0);
     microsPerLook = 200;
-    // Not right after another go: the same turn would take twice as long.
+    // No fast cycle runs right after another slice: the turn would take twice as long.
     cycle.fast();
     expect(db.size).toBe(left);
     micros += 1000;
@@ -149,7 +151,7 @@ describe('the expire cycle', () => {
     expect(cycle.microsUsed).toBe(microsUsed);
   });
 
-  it('lets the other databases go on when one has more than a go can take', () => {
+  it('moves on to the other databases when one has more expired keys than a slice can remove', () => {
     const [a, b] = keyspace.databases as [Database, Database];
     for (let i = 0; i < 5000; i++) add(a, `k${i}`, nowMs - 1);
     for (let i = 0; i < 100; i++) add(b, `k${i}`, nowMs - 1);
@@ -161,7 +163,7 @@ describe('the expire cycle', () => {
     expect(b.size).toBe(0);
   });
 
-  it('rests while it is not active', () => {
+  it('does nothing while active expiry is off', () => {
     const db = keyspace.databases[0]!;
     add(db, 'k', nowMs - 1);
     active = false;
@@ -174,7 +176,7 @@ describe('the expire cycle', () => {
     expect(db.size).toBe(0);
   });
 
-  it('tells observers of each key that it removes', () => {
+  it('notifies observers of each key that it removes', () => {
     const told: string[] = [];
     keyspace.addObserver({
       keyChanged: (db, key) => told.push(`changed ${db.index} ${key}`),
@@ -195,7 +197,7 @@ describe('the expire cycle', () => {
     expect(told).toEqual(['DEL 2 gone, for it has expired', 'changed 2 gone', 'expired 2 gone']);
   });
 
-  it('estimates the mean time to live and the share of keys that are left though due', () => {
+  it('estimates the average TTL and the share of expired keys not yet removed', () => {
     const db = keyspace.databases[1]!;
     for (let i = 0; i < 100; i++) add(db, `k${i}`, nowMs + 5000);
     cycle.slow();
@@ -216,7 +218,7 @@ describe('the expire cycle', () => {
     expect(cycle.staleShare).toBeLessThan(1);
   });
 
-  it('removes 200,000 keys that come due together in a few cycles of real time', async () => {
+  it('removes 200,000 keys that expire together in under 100 cycles of real time', async () => {
     const real = new Keyspace({ databases: 1, random: Math.random });
     const db = real.databases[0]!;
     for (let i = 0; i < 200_000; i++) add(db, `k${i}`, nowMs - 1 - (i % 3));

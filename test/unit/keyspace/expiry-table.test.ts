@@ -8,7 +8,7 @@ const times = fc.oneof(
 );
 
 describe('the expiry table', () => {
-  it('gives every 64-bit time back to the last digit', () => {
+  it('stores every 64-bit time exactly', () => {
     const table = new ExpiryTable();
     const slot = table.add(7, 0);
     fc.assert(
@@ -26,7 +26,7 @@ describe('the expiry table', () => {
     );
   });
 
-  it('stays without holes, and says which entry has moved into one', () => {
+  it('stays dense, and returns the entry that moved into a freed slot', () => {
     const step = fc.oneof(
       { weight: 3, arbitrary: fc.record({ add: fc.nat(2 ** 53) }) },
       { weight: 2, arbitrary: fc.record({ remove: fc.nat() }) },
@@ -58,7 +58,7 @@ describe('the expiry table', () => {
     );
   });
 
-  it('holds more slots than a segment, and gives segments back', () => {
+  it('grows beyond one segment, and releases segments when it shrinks', () => {
     const table = new ExpiryTable();
     const idle = table.bytes;
     expect(idle).toBeLessThan(1024);
@@ -96,14 +96,14 @@ describe('the expiry table', () => {
     expect(table.expiredBlockBelow(199, 4)).toBe(-1);
   });
 
-  it('does not free memory itself that it needs no more', () => {
+  it('leaves freeing its unused memory to the caller', () => {
     const discarded: number[] = [];
     const table = new ExpiryTable((array) => discarded.push(array.buffer.byteLength));
     const n = 300_000;
     for (let i = 0; i < n; i++) table.add(i + 1, i);
     while (table.size > 0) table.remove(table.size - 1);
     expect(discarded).toEqual([]);
-    // One segment is kept in reserve, in the slab of the others.
+    // One segment is kept in reserve, in the same slab as the others.
     expect(table.clear().map((words) => words.byteOffset)).toEqual([0, 0]);
     const before = table.bytes;
     table.add(1, 99);

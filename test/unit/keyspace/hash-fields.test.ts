@@ -1,4 +1,4 @@
-/** Hashes of every encoding against a Map, with deadlines, in memory that is checked. */
+/** Hashes of every encoding against a Map, with field TTLs and checked memory. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OWN_ARENA_MEMBERS } from '../../../src/keyspace/collection.js';
@@ -19,13 +19,13 @@ function bytes(text: string): Buffer {
   return Buffer.from(text, 'latin1');
 }
 
-/** Hashes of one keyspace beside Maps that say what they should be. */
+/** The hashes of one keyspace, beside Maps with their expected contents. */
 class Model {
   readonly keyspace = new Keyspace({ databases: 2, random: Math.random, debugArena: true });
   readonly fields = new HashFields();
   readonly expected = new Map<string, Map<string, Expected>>();
 
-  /** @param first a value that every hash has under `first`, to begin with; empty: none */
+  /** @param first the value of an initial field `first` in every hash; empty for none */
   constructor(
     entries: number,
     value: number,
@@ -121,7 +121,7 @@ class Model {
     this.expected.delete(key);
   }
 
-  /** Says whether all is as expected. */
+  /** Asserts that every hash matches its Map. */
   check(): void {
     for (const [key, hash] of this.expected) {
       if (hash.size === 0) {
@@ -146,7 +146,7 @@ class Model {
     for (const db of this.keyspace.databases) expect(db.fieldExpires.size).toBe(this.scheduled(db));
   }
 
-  /** Removes everything, and says whether no memory is left in use. */
+  /** Removes everything, and asserts that no memory is left in use. */
   clear(): void {
     for (const key of [...this.expected.keys()]) this.removeKey(key);
     for (const db of this.keyspace.databases) {
@@ -166,7 +166,7 @@ class Model {
     return found;
   }
 
-  /** How many hashes of the database have deadlines. */
+  /** Counts the hashes of the database that have field TTLs. */
   private scheduled(db: Database): number {
     let count = 0;
     for (const [key, hash] of this.expected) {
@@ -259,7 +259,7 @@ describe('a hash', () => {
     ['a table', 0, 0, 'x'.repeat(5000)],
     ['a listpack that becomes a table in name', 6, 16, ''],
     ['a listpack that becomes a table', 6, 5000, 'x'.repeat(4000)],
-  ])('as %s holds what a Map would, deadlines included', (_name, entries, longest, first) => {
+  ])('as %s holds what a Map would, including field TTLs', (_name, entries, longest, first) => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const model = new Model(entries, longest, first);
@@ -271,7 +271,7 @@ describe('a hash', () => {
     );
   });
 
-  it('says its encoding as Redis 7.4 does', () => {
+  it('reports its encoding as Redis 7.4 does', () => {
     const model = new Model(2, 10);
     const encoding = (k: string) => encodingName(model.db(k).kind(model.entry(k)));
     model.set('a', 'f', '1');
@@ -291,7 +291,7 @@ describe('a hash', () => {
     model.clear();
   });
 
-  it('that has lost nearly all of its fields is walked as quickly as if it had never had more', () => {
+  it('compacts its entries after losing nearly all of its fields', () => {
     const model = new Model(16, 64);
     for (let i = 0; i < 20_000; i++) model.set('a', `f${i}`, `v${i}`);
     for (let i = 0; i < 20_000; i++) if (i % 1000 !== 0) model.remove('a', `f${i}`);
@@ -315,7 +315,7 @@ describe('a hash', () => {
     model.clear();
   });
 
-  it('gives each field the same chance to be drawn', () => {
+  it('picks each field with equal probability', () => {
     for (const first of ['v', 'v'.repeat(5000)]) {
       const model = new Model(100, 64, first);
       for (let i = 0; i < 19; i++) model.set('a', `f${i}`, 'v');
@@ -331,11 +331,11 @@ describe('a hash', () => {
   });
 });
 
-describe('fields that are due', () => {
+describe('expired hash fields', () => {
   it.each([
     ['listpacks', 1000, 'v'],
     ['tables', 0, 'v'.repeat(5000)],
-  ])('of %s are removed by the cycle, and no others', (_name, entries, first) => {
+  ])('in %s are removed by the expire cycle, and other fields are not', (_name, entries, first) => {
     const model = new Model(entries, 64, first);
     for (let k = 0; k < 200; k++) {
       for (let f = 0; f < 5; f++) {
@@ -356,7 +356,7 @@ describe('fields that are due', () => {
     model.clear();
   });
 
-  it('of one big hash are removed bit by bit, and the hash with the last', () => {
+  it('of one big hash are removed incrementally, and the key with the last of them', () => {
     const model = new Model(0, 64);
     for (let f = 0; f < 5000; f++) {
       model.set('a', `f${f}`, 'v');
@@ -373,10 +373,10 @@ describe('fields that are due', () => {
   });
 });
 
-describe('a hash that Redis would keep as a table', () => {
+describe('a hash that Redis would encode as hashtable', () => {
   const big = 'v'.repeat(100);
 
-  it('stays a listpack while it is small', () => {
+  it('is stored as a listpack while it is small', () => {
     const model = new Model(512, 64);
     for (let i = 0; i < 30; i++) model.set('a', `f${i}`, big);
     expect(model.db('a').kind(model.entry('a'))).toBe(Kind.HashWide);
@@ -387,7 +387,7 @@ describe('a hash that Redis would keep as a table', () => {
     model.clear();
   });
 
-  it('becomes one with its first deadline', () => {
+  it('becomes a real hash table with its first field TTL', () => {
     const model = new Model(512, 64);
     model.set('a', 'f', big);
     model.setFieldExpiry('a', 'f', NOW + 1);
@@ -396,7 +396,7 @@ describe('a hash that Redis would keep as a table', () => {
     model.clear();
   });
 
-  it('takes less memory than one', () => {
+  it('takes less memory than a real hash table', () => {
     const used = ['', 'x'.repeat(4096)].map((first) => {
       const model = new Model(512, 64, first);
       for (let i = 0; i < 5; i++) model.set('a', `f${i}`, big);

@@ -48,7 +48,7 @@ class Model {
     return found;
   }
 
-  /** Nothing but the key's block may be left when the key goes. */
+  /** Deletes the key and asserts that no memory is leaked. */
   checkMemory(): void {
     this.db.remove(this.entry);
     expect(this.db.arena.leaks()).toEqual([]);
@@ -87,32 +87,39 @@ describe.each(SETTINGS)('a list kept as %s', (_, settings) => {
     );
   });
 
-  it.each(['forwards', 'backwards'])('loses what is removed walking %s', (direction) => {
-    fc.assert(
-      fc.property(fc.array(ELEMENT, { minLength: 1, maxLength: 60 }), ELEMENT, (elements, gone) => {
-        const model = new Model(settings, elements);
-        const { cursor } = model;
-        const wanted = needle(gone);
-        const forwards = direction === 'forwards';
-        let more = cursor.seek(model.open(), forwards ? 0 : elements.length - 1);
-        while (more) {
-          if (!cursor.is(wanted)) more = forwards ? cursor.next() : cursor.prev();
-          else more = forwards ? cursor.removeForwards() : cursor.removeBackwards();
-        }
-        cursor.finish();
-        const left = elements.filter((element) => element !== gone);
-        expect(model.open().length).toBe(left.length);
-        if (left.length > 0) {
-          model.list.shrink();
-          expect(model.elements()).toEqual(left);
-        }
-        model.checkMemory();
-      }),
-      { numRuns: 30, seed: 5 },
-    );
-  });
+  it.each(['forwards', 'backwards'])(
+    'removes matching elements while iterating %s',
+    (direction) => {
+      fc.assert(
+        fc.property(
+          fc.array(ELEMENT, { minLength: 1, maxLength: 60 }),
+          ELEMENT,
+          (elements, gone) => {
+            const model = new Model(settings, elements);
+            const { cursor } = model;
+            const wanted = needle(gone);
+            const forwards = direction === 'forwards';
+            let more = cursor.seek(model.open(), forwards ? 0 : elements.length - 1);
+            while (more) {
+              if (!cursor.is(wanted)) more = forwards ? cursor.next() : cursor.prev();
+              else more = forwards ? cursor.removeForwards() : cursor.removeBackwards();
+            }
+            cursor.finish();
+            const left = elements.filter((element) => element !== gone);
+            expect(model.open().length).toBe(left.length);
+            if (left.length > 0) {
+              model.list.shrink();
+              expect(model.elements()).toEqual(left);
+            }
+            model.checkMemory();
+          },
+        ),
+        { numRuns: 30, seed: 5 },
+      );
+    },
+  );
 
-  it('takes an element on either side of the cursor', () => {
+  it('inserts an element on either side of the cursor', () => {
     fc.assert(
       fc.property(
         fc.array(ELEMENT, { minLength: 1, maxLength: 40 }),
@@ -136,7 +143,7 @@ describe.each(SETTINGS)('a list kept as %s', (_, settings) => {
 });
 
 describe('a list that has become empty', () => {
-  it('may be filled again before its key goes', () => {
+  it('may be filled again before its key is deleted', () => {
     const model = new Model({ listMaxListpackSize: 1 }, ['a', 'b']);
     const list = model.open();
     expect(encodingName(model.db.kind(model.entry))).toBe('quicklist');
@@ -149,8 +156,8 @@ describe('a list that has become empty', () => {
   });
 });
 
-describe('what a new list begins with', () => {
-  it('is a listpack without elements', () => {
+describe('the initial value of a list', () => {
+  it('is an empty listpack', () => {
     expect(new HeapBytes(EMPTY_LIST).view()).toEqual(Uint8Array.of(7, 0, 0, 0, 0, 0, 0xff));
   });
 });

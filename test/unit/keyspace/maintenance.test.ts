@@ -28,11 +28,11 @@ function removeAll(db: Database, from: number, to: number): void {
 
 const MIB = 1024 * 1024;
 
-/** A thread that only notes what it is told. */
+/** A release thread that only records its calls. */
 class NotingThread extends ReleaseThread {
   stops = 0;
   released = 0;
-  /** Whether it has yet to come up, as a test would have it. */
+  /** Set by a test to simulate a thread that is still starting. */
   starting = false;
 
   override stop(): void {
@@ -49,7 +49,7 @@ class NotingThread extends ReleaseThread {
   }
 }
 
-/** The collector has had its share: all goes to the thread. */
+/** The garbage collector's allowance is used up, so all memory goes to the release thread. */
 function setup(databases = 2, rehashes = true) {
   const keyspace = new Keyspace({ databases, random: Math.random });
   let micros = 0;
@@ -61,7 +61,7 @@ function setup(databases = 2, rehashes = true) {
 }
 
 describe('maintenance', () => {
-  it('frees tables that were outgrown, or have shrunk: the command or step that is done with one does not', () => {
+  it('frees the old table after a rehash, which the rehash step itself does not', () => {
     const { keyspace, maintenance, thread } = setup(1);
     const db = keyspace.databases[0]!;
     fill(db, 0, 65_537);
@@ -79,7 +79,7 @@ describe('maintenance', () => {
     expect(db.discardedPieces).toBe(0);
   });
 
-  it('ends the growing of an idle table, a slice at a time', () => {
+  it('finishes rehashing an idle table, a slice at a time', () => {
     const { keyspace, maintenance } = setup();
     const db = keyspace.databases[1]!;
     fill(db, 0, 65_537);
@@ -91,7 +91,7 @@ describe('maintenance', () => {
     expect(db.dict.buckets).toEqual([131_072, 0]);
   });
 
-  it('leaves growing to the commands when activerehashing is off', () => {
+  it('leaves rehashing to the commands when activerehashing is off', () => {
     const { keyspace, maintenance } = setup(2, false);
     const db = keyspace.databases[0]!;
     fill(db, 0, 65_537);
@@ -112,7 +112,7 @@ describe('maintenance', () => {
     expect(db.dict.buckets).toEqual([4, 0]);
   });
 
-  it('serves every database of many', () => {
+  it('reaches every one of many databases', () => {
     const { keyspace, maintenance } = setup(100);
     for (const db of keyspace.databases) {
       fill(db, 0, 300);
@@ -122,7 +122,7 @@ describe('maintenance', () => {
     for (const db of keyspace.databases) expect(db.dict.buckets).toEqual([16, 0]);
   });
 
-  it('gives the memory of a flushed database back, bit by bit', () => {
+  it('frees the memory of a flushed database incrementally', () => {
     const { keyspace, maintenance } = setup();
     const db = keyspace.databases[0]!;
     fill(db, 0, 600_000);
@@ -137,7 +137,7 @@ describe('maintenance', () => {
     expect(db.size).toBe(1000);
   });
 
-  it('gives the memory of flushed collections and big strings back, too', () => {
+  it('frees the memory of flushed collections and big strings', () => {
     const { keyspace, maintenance } = setup();
     const db = keyspace.databases[0]!;
     const arrays: Uint8Array[] = [];
@@ -163,7 +163,7 @@ describe('maintenance', () => {
     expect(db.trim()).toBe(false);
   });
 
-  it('gives nothing more back while its thread has yet to come up', () => {
+  it('frees nothing more while the release thread is starting', () => {
     const { keyspace, maintenance, thread } = setup();
     const db = keyspace.databases[0]!;
     db.discard([new Uint8Array(MIB), new Uint8Array(MIB)]);
@@ -175,7 +175,7 @@ describe('maintenance', () => {
     expect(db.discardedPieces).toBe(0);
   });
 
-  it('keeps its thread while there is much data, and for a while after', () => {
+  it('keeps the release thread while the dataset is large, and for a while after', () => {
     const { keyspace, maintenance, thread } = setup();
     const db = keyspace.databases[0]!;
     const value = new Uint8Array(4 * MIB);

@@ -1,4 +1,4 @@
-/** What the database knows of the memory that its collections take. */
+/** A database's accounting of the memory of its collections. */
 import { describe, expect, it } from 'vitest';
 import { Dict } from '../../../src/datastructs/dict.js';
 import { Keyspace } from '../../../src/keyspace/keyspace.js';
@@ -7,7 +7,7 @@ import { DictSet } from '../../../src/keyspace/set/dict-set.js';
 import { recount } from '../../support/recount.js';
 
 describe('used memory', () => {
-  it('is less once lookups have brought a growing table to an end, as no write has to', () => {
+  it('drops when lookups alone finish a rehash', () => {
     const keyspace = new Keyspace({ databases: 1, random: () => 0.5, debugArena: true });
     const db = keyspace.databases[0]!;
     const set = new DictSet(new Dict(db.arena), db.hasher);

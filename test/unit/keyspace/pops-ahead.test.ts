@@ -10,8 +10,8 @@ const SIZE = PREFETCH_SIZE + POPS;
 const { arena, hasher } = new Keyspace({ databases: 1, random: () => 0.5 }).databases[0]!;
 const member = (i: number) => Buffer.from(String(i).padStart(6));
 
-describe('Pops that are warmed ahead', () => {
-  it('draw among the members that a set has by then', () => {
+describe('Pops with prefetch', () => {
+  it('draw from the current members of a set that changes meanwhile', () => {
     const below = seeded(1);
     const set = DictSet.create(arena, hasher, SIZE);
     for (let i = 0; i < SIZE; i++) set.add(member(i), 0, 6, 0);
@@ -24,7 +24,7 @@ describe('Pops that are warmed ahead', () => {
     }
   });
 
-  it('leave the order and ranks of a sorted set right', () => {
+  it('keep the order and ranks of a sorted set correct', () => {
     const below = seeded(2);
     const zset = ZsetSkiplist.create(arena, hasher, SIZE);
     for (let i = 0; i < SIZE; i++) zset.add(member(i), 0, 6, i);

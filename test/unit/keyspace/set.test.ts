@@ -69,7 +69,7 @@ const step = fc.record({
 
 const isInteger = (text: string) => /^(0|-?[1-9]\d*)$/.test(text);
 
-/** The encoding that Redis 7.2 gives a set after another member came. */
+/** The encoding that Redis 7.2 gives a set after a member is added. */
 function kindAfter(kind: number, all: ReadonlySet<string>, added: string, db: Database): number {
   const { limits } = db;
   const fitsListpack =
@@ -158,7 +158,7 @@ describe.each([
 });
 
 describe('A set that expects many members', () => {
-  it('becomes a hashtable before they come', () => {
+  it('converts to a hashtable before they are added', () => {
     for (const kind of [Kind.SetIntset, Kind.SetListpack]) {
       const set = keySet(database(), kind);
       add(set, '1');
@@ -180,7 +180,7 @@ describe('A big set', () => {
     return set;
   }
 
-  it('leaves the arena of its database, and is thrown away as a whole', () => {
+  it('moves to an arena of its own, which is freed as a whole', () => {
     const db = database();
     const blocks = db.arena.blocks;
     const small = fill(db, OWN_ARENA_MEMBERS);
@@ -210,7 +210,7 @@ describe('A big set', () => {
     expect([other.objectBytes, other.arena.leaks()]).toEqual([0, []]);
   });
 
-  it('gives its buckets back when most members are gone, and stays complete', () => {
+  it('shrinks its table when most members are removed, and keeps the rest', () => {
     const set = fill(database(), count);
     const { dict } = set.table!;
     while (dict.rehashAt >= 0) dict.rehashStep();
@@ -224,7 +224,7 @@ describe('A big set', () => {
     for (const text of members(set)) expect(has(set, text)).toBe(true);
   });
 
-  it('returns to SSCAN every member that stays, whatever comes and goes meanwhile', () => {
+  it('returns to SSCAN every member that is present throughout, despite adds and removes', () => {
     const set = fill(database(), 1000);
     const { dict } = set.table!;
     const seen = new Set<string>();
@@ -237,7 +237,7 @@ describe('A big set', () => {
         seen.add(Buffer.from(buf.subarray(keyOff, keyOff + keyLen)).toString());
       });
       step++;
-      // Members from 500 on go, others come: the table shrinks and grows under the cursor.
+      // Members from 500 on are removed and others added, so the table resizes under the cursor.
       if (step < 400) for (let i = 0; i < 5; i++) add(set, `guest ${step * 5 + i}`);
       else for (let i = 0; i < 20; i++) remove(set, `guest ${(step - 400) * 20 + i}`);
       if (step < 500) remove(set, `member ${500 + step}`);
@@ -246,8 +246,8 @@ describe('A big set', () => {
   });
 });
 
-describe('A set of no key', () => {
-  it('becomes an intset when it may be one', () => {
+describe('A temporary set without a key', () => {
+  it('converts to an intset if it fits one', () => {
     const db = database();
     const few = new FreeSet(db, Kind.SetListpack);
     for (const text of ['5', '-3', '70000']) add(few, text);
@@ -259,7 +259,7 @@ describe('A set of no key', () => {
     expect(many.kind).toBe(Kind.SetListpack);
   });
 
-  it('leaves nothing behind when it is not needed', () => {
+  it('leaks nothing when it is disposed', () => {
     const db = database();
     const set = new FreeSet(db, Kind.SetIntset);
     for (let i = 0; i < 100; i++) add(set, `m${i}`);
@@ -268,7 +268,7 @@ describe('A set of no key', () => {
     expect(db.arena.leaks()).toEqual([]);
   });
 
-  it('takes the place of the set of a key, whose time to live stays', () => {
+  it('can replace the value of a key, which keeps its TTL', () => {
     for (const count of [3, 30]) {
       const db = database();
       const set = keySet(db, Kind.SetDict);

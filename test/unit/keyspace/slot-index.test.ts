@@ -14,7 +14,7 @@ const step = fc.record({
   ),
 });
 
-test('each slot knows its keys, however they come, go and are renumbered', () => {
+test('the hash slot index lists the keys of each slot through adds, deletes and compaction', () => {
   const property = fc.property(fc.array(step, { maxLength: 20, size: 'max' }), (steps) => {
     const keyspace = new Keyspace({ databases: 1, random: () => 0.5, indexesSlots: true });
     const db = keyspace.databases[0]!;

@@ -44,7 +44,7 @@ function read(cursor: EntryCursor): Entry[] {
   const found: Entry[] = [];
   while (cursor.next()) {
     const words: string[] = [];
-    // Of some entries not all is read.
+    // Some entries are read only in part.
     const fields = cursor.id.seqLow % 5 === 4 ? cursor.fields - 1 : cursor.fields;
     for (let i = 0; i < fields; i++) {
       cursor.readField();
@@ -166,7 +166,7 @@ describe('a stream', () => {
     );
   });
 
-  it('moves to an arena of its own when it has grown, and is thrown away with that', () => {
+  it('moves to an arena of its own when it has grown, which is freed with it', () => {
     const arena = new Arena({ debug: true });
     const stream = new Stream(arena);
     const limits = new EncodingLimits();
@@ -187,7 +187,7 @@ describe('a stream', () => {
 });
 
 describe('a consumer group', () => {
-  it('has each pending entry in its own list and in that of one consumer', () => {
+  it('has each pending entry in its own PEL and in that of one consumer', () => {
     const id = fc.bigInt(1n, 30n).map((n) => n << 64n);
     const who = fc.constantFrom('alice', 'bob', 'al');
     const act = fc.oneof(
@@ -255,7 +255,7 @@ describe('a consumer group', () => {
   });
 });
 
-describe('an ID', () => {
+describe('a stream ID', () => {
   const part = fc.oneof(
     fc.bigInt(0n, 2n ** 64n - 1n),
     fc.constantFrom(0n, 1n, 2n ** 32n - 1n, 2n ** 32n, 2n ** 53n, 2n ** 64n - 1n),
@@ -263,7 +263,7 @@ describe('an ID', () => {
   );
   const id = fc.tuple(part, part).map(([ms, seq]) => (ms << 64n) | seq);
 
-  it('has successors, an order, a key and a text over all 128 bits', () => {
+  it('increments, decrements, compares and serializes correctly over all 128 bits', () => {
     fc.assert(
       fc.property(id, id, (a, b) => {
         expect(Math.sign(idOf(a).compare(idOf(b)))).toBe(a < b ? -1 : a > b ? 1 : 0);

@@ -33,7 +33,7 @@ interface Pair {
   score: number;
 }
 
-/** A key with a sorted set, beside an array that says what it should hold. */
+/** A key with a sorted set, beside an array with its expected contents. */
 class Model {
   readonly writer = new ZsetWriter();
   readonly db: Database;
@@ -117,7 +117,7 @@ function content(zset: Zset): Pair[] {
   return pairs;
 }
 
-/** What `select…` left, in its own direction. */
+/** The members that `selectScores` or `selectMembers` selected, in that direction. */
 function selected(zset: Zset, reversed: boolean): string[] {
   const members: string[] = [];
   let p = zset.from;
@@ -199,7 +199,7 @@ describe.each([
     );
   });
 
-  it('selects member ranges in both directions', () => {
+  it('selects lexicographic ranges in both directions', () => {
     const list = fc.array(members, { maxLength: 40 });
     fc.assert(
       fc.property(list, bounds, bounds, fc.boolean(), (names, min, max, reversed) => {
@@ -245,7 +245,7 @@ function isBefore(member: string, { infinite, bytes, exclusive }: MemberBound): 
 }
 
 describe('the listpack of a sorted set', () => {
-  it('holds members and scores in turns, integers as integers and others as text', () => {
+  it('alternates members and scores, with integers encoded as integers and the rest as strings', () => {
     const heap = new HeapBytes();
     Listpack.init(heap);
     const zset = new ZsetListpack(heap);
@@ -290,7 +290,7 @@ describe('the encoding of a sorted set', () => {
     long.check();
   });
 
-  it('keeps the time to live when it changes', () => {
+  it('keeps the TTL when it changes', () => {
     const model = new Model(database(2));
     model.set('a', 1);
     model.db.setExpiry(model.entry, 5000);
@@ -302,7 +302,7 @@ describe('the encoding of a sorted set', () => {
 });
 
 describe('the memory of a big sorted set', () => {
-  it('moves to an arena of its own, which goes with it', () => {
+  it('moves to an arena of its own, which is freed with it', () => {
     const model = new Model(database());
     const zset = fill(model, OWN_ARENA_MEMBERS);
     expect(zset.sharedBytes).toBeGreaterThan(0);
@@ -327,7 +327,7 @@ describe('the memory of a big sorted set', () => {
   });
 });
 
-/** Adds members until the set, a skip list, has so many. */
+/** Adds members until the sorted set, a skiplist, has `size` of them. */
 function fill(model: Model, size: number): ZsetSkiplist {
   const zset = model.open();
   for (let i = zset.size; i < size; i++) {
