@@ -1,8 +1,8 @@
 /**
- * respd-check-aof says what redis-check-aof says, and ends with the same code: on good files, on files
- * cut anywhere, on files with any byte changed.
- *
- * CHECK_AOF_RUNS sets how many random files are compared (the long suite: 150); REDIS_CHECK_AOF names the real program.
+ * respd-check-aof gives the same output and exit code as redis-check-aof on valid, truncated and
+ * corrupt files.
+ * CHECK_AOF_RUNS sets how many random files are compared (the long suite: 150); REDIS_CHECK_AOF
+ * names the real program.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ const RUNS = Number(process.env.CHECK_AOF_RUNS ?? 30);
 const dir = mkdtempSync(join(tmpdir(), 'respd-check-aof-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-/** Runs ours in this process, in the folder `dir`. */
+/** Runs respd-check-aof in this process, in `dir`. */
 function ours(args: string[], answer = ''): CheckResult {
   const before = process.cwd();
   process.chdir(dir);
@@ -38,12 +38,15 @@ function real(args: string[], answer = ''): CheckResult {
   return { code: status, out: stdout.toString('latin1') };
 }
 
-/** What can't be the same: process, time, the program's name, bytes that C reads beyond a line's end. */
+/**
+ * Masks what must differ: the PID, the time, the program's name, and bytes that the C code reads
+ * past a line's end.
+ */
 function comparable({ code, out }: CheckResult): CheckResult {
   return {
     code,
     out: out
-      // redis-check-rdb ends as a server would.
+      // redis-check-rdb exits with a server's log line.
       .replace(/^\d+:C .* Terminating server after rdb file reading failure\.\n/m, '')
       .replace(/ reading offset \d+(, function at rdb\.c:\d+)?/, '')
       .replace(/^\d+:C .*? # /gm, 'LOG ')
@@ -115,154 +118,157 @@ const content = fc.record({ items: fc.array(item, { maxLength: 6 }), damage, cut
   return bytes;
 });
 
-describe.skipIf(REAL === undefined && !process.env.CI)('as redis-check-aof', () => {
-  test('any file, good or damaged, gets the same answer', () => {
-    fc.assert(
-      fc.property(content, (bytes) => {
+describe.skipIf(REAL === undefined && !process.env.CI)(
+  'respd-check-aof compared with redis-check-aof',
+  () => {
+    test('valid and corrupt files get the same report', () => {
+      fc.assert(
+        fc.property(content, (bytes) => {
+          write('a.aof', bytes);
+          expectSame(['a.aof']);
+        }),
+        { numRuns: RUNS, seed: 5 },
+      );
+    });
+
+    test('--fix leaves the same file', () => {
+      fc.assert(
+        fc.property(content, fc.constantFrom('y\n', 'Y', 'n\n', ''), (bytes, answer) => {
+          write('a.aof', bytes);
+          const mine = comparable(ours(['--fix', 'a.aof'], answer));
+          const kept = readFileSync(join(dir, 'a.aof'));
+          write('a.aof', bytes);
+          expect(mine).toEqual(comparable(real(['--fix', 'a.aof'], answer)));
+          expect(kept).toEqual(readFileSync(join(dir, 'a.aof')));
+        }),
+        { numRuns: RUNS, seed: 6 },
+      );
+    });
+
+    test('--truncate-to-timestamp leaves the same file', () => {
+      fc.assert(
+        fc.property(content, fc.integer({ min: -1, max: 300 }), (bytes, seconds) => {
+          const args = ['--truncate-to-timestamp', String(seconds), 'a.aof'];
+          write('a.aof', bytes);
+          const mine = comparable(ours(args));
+          const kept = readFileSync(join(dir, 'a.aof'));
+          write('a.aof', bytes);
+          expect(mine).toEqual(comparable(real(args)));
+          expect(kept).toEqual(readFileSync(join(dir, 'a.aof')));
+        }),
+        { numRuns: RUNS, seed: 7 },
+      );
+    });
+
+    test('an RDB preamble is checked too', () => {
+      const rdb = Buffer.concat([
+        Buffer.from('REDIS0009\xfe\0\0\x01k\x01v\xff', 'latin1'),
+        Buffer.alloc(8),
+      ]);
+      const commands = Buffer.from(command('SET', 'a', 'b'));
+      for (const bytes of [
+        rdb,
+        Buffer.concat([rdb, commands]),
+        Buffer.concat([rdb, commands]).subarray(0, -3),
+        rdb.subarray(0, -5),
+        Buffer.concat([rdb.subarray(0, 12), commands]),
+      ]) {
         write('a.aof', bytes);
         expectSame(['a.aof']);
-      }),
-      { numRuns: RUNS, seed: 5 },
-    );
-  });
-
-  test('--fix leaves the same file', () => {
-    fc.assert(
-      fc.property(content, fc.constantFrom('y\n', 'Y', 'n\n', ''), (bytes, answer) => {
+        const mine = comparable(ours(['--fix', 'a.aof'], 'y'));
         write('a.aof', bytes);
-        const mine = comparable(ours(['--fix', 'a.aof'], answer));
-        const kept = readFileSync(join(dir, 'a.aof'));
-        write('a.aof', bytes);
-        expect(mine).toEqual(comparable(real(['--fix', 'a.aof'], answer)));
-        expect(kept).toEqual(readFileSync(join(dir, 'a.aof')));
-      }),
-      { numRuns: RUNS, seed: 6 },
-    );
-  });
+        expect(mine).toEqual(comparable(real(['--fix', 'a.aof'], 'y')));
+      }
+    });
 
-  test('--truncate-to-timestamp leaves the same file', () => {
-    fc.assert(
-      fc.property(content, fc.integer({ min: -1, max: 300 }), (bytes, seconds) => {
-        const args = ['--truncate-to-timestamp', String(seconds), 'a.aof'];
-        write('a.aof', bytes);
-        const mine = comparable(ours(args));
-        const kept = readFileSync(join(dir, 'a.aof'));
-        write('a.aof', bytes);
-        expect(mine).toEqual(comparable(real(args)));
-        expect(kept).toEqual(readFileSync(join(dir, 'a.aof')));
-      }),
-      { numRuns: RUNS, seed: 7 },
-    );
-  });
+    test('all files of a manifest are checked, and --fix repairs only the last', () => {
+      fc.assert(
+        fc.property(
+          fc.array(content, { minLength: 1, maxLength: 3 }),
+          fc.boolean(),
+          (files, fixes) => {
+            const lines = files.map((bytes, i) => {
+              write(`f${i}`, bytes);
+              return `file f${i} seq ${i + 1} type ${i === 0 ? 'b' : 'i'}\n`;
+            });
+            write('m.manifest', lines.join(''));
+            const args = [...(fixes ? ['--fix'] : []), 'm.manifest'];
+            const mine = comparable(ours(args, 'y'));
+            const kept = files.map((_, i) => readFileSync(join(dir, `f${i}`)));
+            files.forEach((bytes, i) => {
+              write(`f${i}`, bytes);
+            });
+            expect(mine).toEqual(comparable(real(args, 'y')));
+            expect(kept).toEqual(files.map((_, i) => readFileSync(join(dir, `f${i}`))));
+          },
+        ),
+        { numRuns: RUNS, seed: 8 },
+      );
+    });
 
-  test('RDB data in front are checked, too', () => {
-    const rdb = Buffer.concat([
-      Buffer.from('REDIS0009\xfe\0\0\x01k\x01v\xff', 'latin1'),
-      Buffer.alloc(8),
-    ]);
-    const commands = Buffer.from(command('SET', 'a', 'b'));
-    for (const bytes of [
-      rdb,
-      Buffer.concat([rdb, commands]),
-      Buffer.concat([rdb, commands]).subarray(0, -3),
-      rdb.subarray(0, -5),
-      Buffer.concat([rdb.subarray(0, 12), commands]),
-    ]) {
-      write('a.aof', bytes);
-      expectSame(['a.aof']);
-      const mine = comparable(ours(['--fix', 'a.aof'], 'y'));
-      write('a.aof', bytes);
-      expect(mine).toEqual(comparable(real(['--fix', 'a.aof'], 'y')));
-    }
-  });
+    test('valid and corrupt manifests get the same report', () => {
+      const line = fc.oneof(
+        fc
+          .tuple(
+            fc.constantFrom('f0', 'f1', '"f0"', 'none', 'a/b', '"a b"', "'f1'", '""', 'ü'),
+            fc.constantFrom('1', '2', '-3', '0', 'x', '5x', ' 7', '99999999999999'),
+            fc.constantFrom('b', 'i', 'h', 'x', 'base', '""'),
+          )
+          .map(([name, seq, type]) => `file ${name} seq ${seq} type ${type}\n`),
+        fc.constantFrom(
+          '# note\n',
+          '\n',
+          'file f0 seq 1\n',
+          'FILE f0 SEQ 9 Type i\n',
+          'file f0 seq 3 type i more 1\n',
+          'type h seq 1 file x\n',
+          `# ${'x'.repeat(1100)}\n`,
+          `file ${'x'.repeat(1100)} seq 1 type h\n`,
+          'file "f0 seq 1 type b\n',
+          'file f0 seq 1 type b',
+          '  file f1 seq 4 type i  \r\n',
+          'file f1 seq 4 type i odd\n',
+          'file f\0 seq 1 type b\n',
+        ),
+      );
+      write('f0', command('SET', 'a', 'b'));
+      write('f1', command('DEL', 'a'));
+      fc.assert(
+        fc.property(fc.array(line, { maxLength: 4 }), (lines) => {
+          // 7.0 and 7.2 differ in which other files they detect as manifests.
+          fc.pre(lines[0]?.startsWith('file') ?? true);
+          write('m.manifest', Buffer.from(lines.join('')));
+          expectSame(['m.manifest']);
+        }),
+        { numRuns: RUNS, seed: 9 },
+      );
+    });
 
-  test('a manifest has all of its files checked, and only the last one mended', () => {
-    fc.assert(
-      fc.property(
-        fc.array(content, { minLength: 1, maxLength: 3 }),
-        fc.boolean(),
-        (files, fixes) => {
-          const lines = files.map((bytes, i) => {
-            write(`f${i}`, bytes);
-            return `file f${i} seq ${i + 1} type ${i === 0 ? 'b' : 'i'}\n`;
-          });
-          write('m.manifest', lines.join(''));
-          const args = [...(fixes ? ['--fix'] : []), 'm.manifest'];
-          const mine = comparable(ours(args, 'y'));
-          const kept = files.map((_, i) => readFileSync(join(dir, `f${i}`)));
-          files.forEach((bytes, i) => {
-            write(`f${i}`, bytes);
-          });
-          expect(mine).toEqual(comparable(real(args, 'y')));
-          expect(kept).toEqual(files.map((_, i) => readFileSync(join(dir, `f${i}`))));
-        },
-      ),
-      { numRuns: RUNS, seed: 8 },
-    );
-  });
+    test('unreadable files and invalid arguments get the same errors', () => {
+      write('a.aof', command('PING'));
+      write('gone.manifest', 'file nothing seq 1 type b\n');
+      for (const args of [
+        [],
+        ['none'],
+        ['.'],
+        ['--fix'],
+        ['--fix', 'none'],
+        ['--what', 'a.aof'],
+        ['a', 'b', 'c', 'd'],
+        ['gone.manifest'],
+        ['--truncate-to-timestamp', 'x', 'a.aof'],
+        ['--truncate-to-timestamp', '1x', 'a.aof'],
+        ['--truncate-to-timestamp', '', 'a.aof'],
+        ['--truncate-to-timestamp', '99999999999999999999', 'a.aof'],
+      ]) {
+        expectSame(args);
+      }
+    });
+  },
+);
 
-  test('any manifest, good or damaged, gets the same answer', () => {
-    const line = fc.oneof(
-      fc
-        .tuple(
-          fc.constantFrom('f0', 'f1', '"f0"', 'none', 'a/b', '"a b"', "'f1'", '""', 'ü'),
-          fc.constantFrom('1', '2', '-3', '0', 'x', '5x', ' 7', '99999999999999'),
-          fc.constantFrom('b', 'i', 'h', 'x', 'base', '""'),
-        )
-        .map(([name, seq, type]) => `file ${name} seq ${seq} type ${type}\n`),
-      fc.constantFrom(
-        '# note\n',
-        '\n',
-        'file f0 seq 1\n',
-        'FILE f0 SEQ 9 Type i\n',
-        'file f0 seq 3 type i more 1\n',
-        'type h seq 1 file x\n',
-        `# ${'x'.repeat(1100)}\n`,
-        `file ${'x'.repeat(1100)} seq 1 type h\n`,
-        'file "f0 seq 1 type b\n',
-        'file f0 seq 1 type b',
-        '  file f1 seq 4 type i  \r\n',
-        'file f1 seq 4 type i odd\n',
-        'file f\0 seq 1 type b\n',
-      ),
-    );
-    write('f0', command('SET', 'a', 'b'));
-    write('f1', command('DEL', 'a'));
-    fc.assert(
-      fc.property(fc.array(line, { maxLength: 4 }), (lines) => {
-        // 7.0 and 7.2 differ in what else they take for a manifest.
-        fc.pre(lines[0]?.startsWith('file') ?? true);
-        write('m.manifest', Buffer.from(lines.join('')));
-        expectSame(['m.manifest']);
-      }),
-      { numRuns: RUNS, seed: 9 },
-    );
-  });
-
-  test('what can not be read, or is asked for wrongly', () => {
-    write('a.aof', command('PING'));
-    write('gone.manifest', 'file nothing seq 1 type b\n');
-    for (const args of [
-      [],
-      ['none'],
-      ['.'],
-      ['--fix'],
-      ['--fix', 'none'],
-      ['--what', 'a.aof'],
-      ['a', 'b', 'c', 'd'],
-      ['gone.manifest'],
-      ['--truncate-to-timestamp', 'x', 'a.aof'],
-      ['--truncate-to-timestamp', '1x', 'a.aof'],
-      ['--truncate-to-timestamp', '', 'a.aof'],
-      ['--truncate-to-timestamp', '99999999999999999999', 'a.aof'],
-    ]) {
-      expectSame(args);
-    }
-  });
-});
-
-describe('the program', () => {
-  test('checks a file, and adds a summary if asked', () => {
+describe('respd-check-aof', () => {
+  test('checks a file, and prints per-command totals with --summary', () => {
     write('s.aof', command('SELECT', '0') + command('set', 'k', 'v') + command('SET', 'k', 'w'));
     const out = execFileSync(process.execPath, [PROGRAM, '--summary', 's.aof'], {
       cwd: dir,
@@ -273,7 +279,7 @@ describe('the program', () => {
     expect(out).toMatch(/^SELECT +1 +23$/m);
   });
 
-  test('ends with 1 when something is wrong', () => {
+  test('exits with 1 for an invalid file', () => {
     write('w.aof', 'nonsense');
     const { status } = spawnSync(process.execPath, [PROGRAM, 'w.aof'], { cwd: dir });
     expect(status).toBe(1);

@@ -1,8 +1,7 @@
 /**
- * respd-check-rdb says what redis-check-rdb says, and ends with the same code: on good files, on files
- * cut anywhere, on files with any bit changed.
- *
- * CHECK_RDB_RUNS sets how many damaged files are compared; REDIS_CHECK_RDB names the real program.
+ * respd-check-rdb gives the same output and exit code as redis-check-rdb on valid, truncated and
+ * corrupt files.
+ * CHECK_RDB_RUNS sets how many corrupt files are compared; REDIS_CHECK_RDB names the real program.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,14 +18,14 @@ import { fullRig } from '../unit/persistence/rdb-support.js';
 const PROGRAM = distFile('check-rdb.js');
 const REAL = process.env.REDIS_CHECK_RDB ?? findProgram('redis-check-rdb');
 const RUNS = Number(process.env.CHECK_RDB_RUNS ?? 25);
-/** The version that Redis 7.0 knows. */
+/** The RDB version of Redis 7.0. */
 const VERSION = 10;
 const NOW = 1_700_000_000_000;
 
 const dir = mkdtempSync(join(tmpdir(), 'respd-check-rdb-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-/** Runs ours in this process. */
+/** Runs respd-check-rdb in this process. */
 const ours = (...args: string[]): CheckResult => checkRdb(args, NOW);
 
 function write(content: Uint8Array, name = 'file.rdb'): string {
@@ -35,7 +34,10 @@ function write(content: Uint8Array, name = 'file.rdb'): string {
   return path;
 }
 
-/** Before 7.2 it took two things for what they are not, and had no names of newer types. */
+/**
+ * Before 7.2, redis-check-rdb misreported the two cases in NEWER and lacked the names of newer
+ * types.
+ */
 const IS_OLD =
   REAL !== undefined && / 7\.0\./.test(spawnSync(REAL, ['-v']).stdout.toString('latin1'));
 const NEWER = new Set(['functions before their time', 'a value of an old module']);
@@ -43,8 +45,8 @@ const NEWER = new Set(['functions before their time', 'a value of an old module'
 const LENGTH_ENCODING = 'Unknown length encoding N in rdbLoadLen()';
 
 /**
- * What can't be the same: lines of source, and what is not known of streams that end early, where
- * redis-check-rdb names what it was reading.
+ * Masks what must differ: source line numbers, and the detail that redis-check-rdb gives for a
+ * truncated stream.
  */
 function comparable({ code, out }: CheckResult): CheckResult {
   return {
@@ -138,77 +140,80 @@ const FILES: Readonly<Record<string, Buffer>> = {
   'no length': bytes('REDIS0009', 0xfe, 0x82, 0xff, NO_SUM),
 };
 
-describe.skipIf(REAL === undefined && !process.env.CI)('as redis-check-rdb', () => {
-  let whole: Buffer;
+describe.skipIf(REAL === undefined && !process.env.CI)(
+  'respd-check-rdb reports the same as redis-check-rdb for',
+  () => {
+    let whole: Buffer;
 
-  beforeAll(() => {
-    whole = writeRdb(fullRig().keyspace, { version: VERSION });
-  });
+    beforeAll(() => {
+      whole = writeRdb(fullRig().keyspace, { version: VERSION });
+    });
 
-  function real(path: string): CheckResult {
-    const { status, stdout } = spawnSync(REAL!, [path]);
-    return { code: status, out: stdout.toString('latin1') };
-  }
-
-  test.each(Object.keys(FILES).filter((name) => !IS_OLD || !NEWER.has(name)))(
-    'a file with %s',
-    (name) => {
-      const path = write(FILES[name]!);
-      expect(comparable(ours(path))).toEqual(comparable(real(path)));
-    },
-  );
-
-  test('a file with everything', () => {
-    const path = write(whole);
-    const result = ours(path);
-    expect(result.code).toBe(0);
-    expect(result.out).toBe(real(path).out);
-  });
-
-  test('files that are missing, or folders', () => {
-    mkdirSync(join(dir, 'folder'), { recursive: true });
-    for (const name of ['missing', 'folder']) {
-      const path = join(dir, name);
-      const { code, err, out } = ours(path);
-      expect({ code, out }).toEqual(real(path));
-      expect(err).toMatch(/^respd-check-rdb: .*: (No such file or directory|Is a directory)\n$/);
+    function real(path: string): CheckResult {
+      const { status, stdout } = spawnSync(REAL!, [path]);
+      return { code: status, out: stdout.toString('latin1') };
     }
-  });
 
-  test('files that were cut off', () => {
-    const random = seeded(1);
-    for (let i = 0; i < RUNS; i++) {
-      const path = write(whole.subarray(0, random(whole.length)));
-      expect(comparable(ours(path)), `run ${i}`).toEqual(comparable(real(path)));
-    }
-  });
+    test.each(Object.keys(FILES).filter((name) => !IS_OLD || !NEWER.has(name)))(
+      'a file with %s',
+      (name) => {
+        const path = write(FILES[name]!);
+        expect(comparable(ours(path))).toEqual(comparable(real(path)));
+      },
+    );
 
-  test('files with a bit changed', () => {
-    const random = seeded(2);
-    for (let i = 0; i < RUNS; i++) {
-      const damaged = Buffer.from(whole);
-      const at = random(whole.length);
-      damaged[at] = damaged[at]! ^ (1 << random(8));
-      const path = write(damaged);
-      const theirs = comparable(real(path));
-      // Types that came later.
-      if (/Invalid object type: (2\d|3[0-2]|24[2-4])$/m.test(theirs.out)) continue;
-      // Redis takes the first byte of a string that has no length for a small length.
-      const mine = comparable(ours(path));
-      if (mine.out.includes(LENGTH_ENCODING)) expect(theirs.code, `run ${i}`).toBe(1);
-      else expect(mine, `run ${i}`).toEqual(theirs);
-    }
-  });
-});
+    test('a file with every type', () => {
+      const path = write(whole);
+      const result = ours(path);
+      expect(result.code).toBe(0);
+      expect(result.out).toBe(real(path).out);
+    });
 
-describe('what is in a file', () => {
+    test('a missing file and a directory', () => {
+      mkdirSync(join(dir, 'folder'), { recursive: true });
+      for (const name of ['missing', 'folder']) {
+        const path = join(dir, name);
+        const { code, err, out } = ours(path);
+        expect({ code, out }).toEqual(real(path));
+        expect(err).toMatch(/^respd-check-rdb: .*: (No such file or directory|Is a directory)\n$/);
+      }
+    });
+
+    test('truncated files', () => {
+      const random = seeded(1);
+      for (let i = 0; i < RUNS; i++) {
+        const path = write(whole.subarray(0, random(whole.length)));
+        expect(comparable(ours(path)), `run ${i}`).toEqual(comparable(real(path)));
+      }
+    });
+
+    test('files with a flipped bit', () => {
+      const random = seeded(2);
+      for (let i = 0; i < RUNS; i++) {
+        const damaged = Buffer.from(whole);
+        const at = random(whole.length);
+        damaged[at] = damaged[at]! ^ (1 << random(8));
+        const path = write(damaged);
+        const theirs = comparable(real(path));
+        // Skip types that were added after Redis 7.0.
+        if (/Invalid object type: (2\d|3[0-2]|24[2-4])$/m.test(theirs.out)) continue;
+        // Redis reads the first byte of an invalid string length as a small length.
+        const mine = comparable(ours(path));
+        if (mine.out.includes(LENGTH_ENCODING)) expect(theirs.code, `run ${i}`).toBe(1);
+        else expect(mine, `run ${i}`).toEqual(theirs);
+      }
+    });
+  },
+);
+
+describe("respd-check-rdb's report", () => {
   let path: string;
 
   beforeAll(() => {
     path = write(writeRdb(fullRig().keyspace, { version: VERSION }), 'full.rdb');
   });
 
-  test('is told by type when asked for, behind everything else', () => {
+  test('ends with totals per type with --summary', () => {
     const plain = ours(path).out;
     const { code, out } = ours('--summary', path);
     expect(code).toBe(0);
@@ -228,7 +233,7 @@ describe('what is in a file', () => {
     `);
   });
 
-  test('is told to programs as JSON', () => {
+  test('is JSON with --json', () => {
     const { code, out } = ours('--json', path);
     expect(code).toBe(0);
     const json = JSON.parse(out);
@@ -246,7 +251,7 @@ describe('what is in a file', () => {
     expect(json.bytes - sum).toBeLessThan(100);
   });
 
-  test('and what is wrong with it', () => {
+  test('describes the error in JSON for a truncated or missing file', () => {
     const cut = write(readFileSync(path).subarray(0, 1000), 'cut.rdb');
     const { code, out } = ours('--json', cut);
     expect(code).toBe(1);
@@ -266,7 +271,7 @@ describe('what is in a file', () => {
     });
   });
 
-  test('of hashes whose fields have deadlines, too', () => {
+  test('counts the encodings of hashes with field TTLs', () => {
     const rig = fullRig();
     rig.run('HPEXPIREAT hash:odd 1800000000000 FIELDS 1 -0');
     rig.run('HPEXPIREAT hash:big 1800000000000 FIELDS 1 field:1');
@@ -276,7 +281,7 @@ describe('what is in a file', () => {
     expect(encodings).toMatchObject({ 'hash-metadata': 1, 'hash-listpack-ex': 1 });
   });
 
-  test('does not include collections without members, which are no error', () => {
+  test('counts an empty collection, which is not an error', () => {
     const file = bytes('REDIS0009', 2, text('k'), 0, KEY, 0xff, NO_SUM);
     const { code, out } = ours('--json', write(file));
     expect(code).toBe(0);
@@ -284,7 +289,7 @@ describe('what is in a file', () => {
   });
 });
 
-describe('the program', () => {
+describe('respd-check-rdb', () => {
   function program(...args: string[]): CheckResult {
     const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...args]);
     return { code: status, out: String(stdout), err: String(stderr) };
@@ -295,7 +300,7 @@ describe('the program', () => {
     expect(program(path)).toEqual({ code: 0, out: ours(path).out, err: '' });
   });
 
-  test('says how to use it, and which one it is', () => {
+  test('prints its usage and version', () => {
     const usage = 'Usage: respd-check-rdb [--summary|--json] <rdb-file-name>\n';
     expect(program()).toEqual({ code: 1, out: '', err: usage });
     expect(program('a', 'b')).toEqual({ code: 1, out: '', err: usage });

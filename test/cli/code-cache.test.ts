@@ -7,7 +7,7 @@ import { Opened } from '../support/opened.js';
 
 const opened = new Opened();
 
-test('cached code is used only while it is whole, and of this very source', async () => {
+test('the V8 code cache is used only if it is intact and matches the source', async () => {
   const file = join(realpathSync(opened.folder()), 'answer.cjs');
   const require = createRequire(file);
   writeFileSync(file, 'exports.answer = () => 42;');

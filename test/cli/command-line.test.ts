@@ -17,7 +17,7 @@ afterEach(async () => {
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-/** A started server: its log so far, and its end. */
+/** A running server, with its output so far and its exit code. */
 class Running {
   out = '';
   readonly ended: Promise<number | null>;
@@ -56,7 +56,7 @@ function start(args: string[], input?: string): Running {
   return new Running(child);
 }
 
-/** For a start that is to fail, or says something and ends. */
+/** Runs the program to completion, for invocations that exit immediately. */
 function run(...args: string[]): { status: number | null; out: string; err: string } {
   const { status, stdout, stderr } = spawnSync(process.execPath, [MAIN, ...args], { cwd: dir });
   return { status, out: String(stdout), err: String(stderr) };
@@ -76,7 +76,7 @@ function ask(target: number | string, command: string): Promise<string> {
   });
 }
 
-test('--version and --help say what they should and end well', () => {
+test('--version and --help print their text and exit with 0', () => {
   const version = run('--version');
   expect(version.status).toBe(0);
   expect(version.out).toMatch(/^Redis server v=7\.2\.6 .*\nrespd \d+\.\d+\.\d+ on Node\.js v/);
@@ -85,7 +85,7 @@ test('--version and --help say what they should and end well', () => {
   expect(help.out).toContain('Usage: respd [FILE]');
 });
 
-test('a bad directive is told with its line, and nothing starts', () => {
+test('an invalid directive is reported with its line number, and the server exits with 1', () => {
   const file = join(dir, 'bad.conf');
   writeFileSync(file, 'port 7\n# a comment\nmaxclients many\n');
   const { status, err } = run(file);
@@ -96,20 +96,20 @@ test('a bad directive is told with its line, and nothing starts', () => {
   expect(err).toContain("argument couldn't be parsed into an integer");
 });
 
-test('a file that is not there is told', () => {
+test('a missing configuration file is reported', () => {
   const { status, err } = run('/no/such/redis.conf');
   expect(status).toBe(1);
   expect(err).toContain("can't open config file '/no/such/redis.conf'");
 });
 
-test('a Sentinel does not start without a file', () => {
+test('a Sentinel does not start without a configuration file', () => {
   expect(run('--sentinel')).toMatchObject({
     status: 1,
     out: expect.stringMatching(/needs config file/),
   });
 });
 
-test('a Sentinel leaves the dump of a server in its folder alone', async () => {
+test('a Sentinel does not overwrite an RDB file in its directory', async () => {
   const port = await freePort();
   writeFileSync(join(dir, 'other.rdb'), 'of a server');
   writeFileSync(join(dir, 'sentinel.conf'), `port ${port}\ndir ${dir}\ndbfilename other.rdb\n`);
@@ -120,7 +120,7 @@ test('a Sentinel leaves the dump of a server in its folder alone', async () => {
   expect(readFileSync(join(dir, 'other.rdb'), 'utf8')).toBe('of a server');
 });
 
-test('a port that is in use is told, and the program ends with 1', async () => {
+test('a port in use is reported, and the server exits with 1', async () => {
   const port = await freePort();
   const first = start(['--port', String(port), '--save', '']);
   await first.sees('Ready to accept connections tcp');
@@ -129,7 +129,7 @@ test('a port that is in use is told, and the program ends with 1', async () => {
   expect(second.out).toContain(`Failed listening on port ${port}`);
 });
 
-test('an address that this machine lacks is refused, unless it is optional', async () => {
+test('binding an unavailable address fails, unless the address is optional (-)', async () => {
   const port = await freePort();
   const refused = run('--port', String(port), '--bind', '127.0.0.1', '192.0.2.1');
   expect(refused.status).toBe(1);
@@ -138,7 +138,7 @@ test('an address that this machine lacks is refused, unless it is optional', asy
   expect(await ask(port, 'PING')).toBe('+PONG');
 });
 
-test('SIGTERM ends it in order, with status 0', async () => {
+test('SIGTERM shuts the server down cleanly with status 0', async () => {
   const server = start(['--port', String(await freePort()), '--save', '']);
   await server.sees('Ready to accept connections tcp');
   server.child.kill('SIGTERM');
@@ -147,7 +147,7 @@ test('SIGTERM ends it in order, with status 0', async () => {
   expect(server.out).toContain('ready to exit, bye bye');
 });
 
-test('SIGINT ends it; one that is refused leaves it, and a second ends it at once', async () => {
+test('SIGINT leaves the server running if the save fails, and stops it with shutdown-on-sigint nosave', async () => {
   const port = await freePort();
   const server = start(['--port', String(port), '--shutdown-on-sigint', 'save']);
   await server.sees('Ready to accept connections tcp');
@@ -162,14 +162,14 @@ test('SIGINT ends it; one that is refused leaves it, and a second ends it at onc
   rmSync(join(dir, 'dump.rdb'), { recursive: true });
 });
 
-test('standard input holds more configuration with -', async () => {
+test('the argument - reads the configuration from standard input', async () => {
   const port = await freePort();
   const server = start(['-'], `port ${port}\nmaxclients 33\n`);
   await server.sees('Ready to accept connections tcp');
   expect(await ask(port, 'CONFIG GET maxclients')).toBe('*2');
 });
 
-test('port 0 opens no TCP port; a Unix socket serves', async () => {
+test('port 0 disables TCP, and the Unix socket is served and removed on exit', async () => {
   const path = join(dir, 'respd.sock');
   const server = start(['--port', '0', '--unixsocket', path, '--unixsocketperm', '700']);
   await server.sees('Ready to accept connections unix');
@@ -180,7 +180,7 @@ test('port 0 opens no TCP port; a Unix socket serves', async () => {
   expect(existsSync(path)).toBe(false);
 });
 
-test('include, logfile and JSON lines', async () => {
+test('logfile and log-format json take effect from an included file', async () => {
   const port = await freePort();
   const log = join(dir, 'respd.log');
   writeFileSync(join(dir, 'more.conf'), `logfile ${log}\nlog-format json\n`);
@@ -193,7 +193,7 @@ test('include, logfile and JSON lines', async () => {
   expect(JSON.parse(lines.at(-1)!)).toMatchObject({ pid: server.child.pid });
 });
 
-test('daemonize returns once the daemon serves; its pid file goes when it ends', async () => {
+test('daemonize returns once the daemon accepts connections, and the pidfile is removed on exit', async () => {
   const port = await freePort();
   const pidFile = join(dir, 'respd.pid');
   const daemon = ['--port', String(port), '--daemonize', 'yes', '--pidfile', pidFile, '--save', ''];
@@ -209,32 +209,35 @@ test('daemonize returns once the daemon serves; its pid file goes when it ends',
 test.each([
   ['standard input, with -', ['-']],
   ['a pipe that is named as the file', ['/dev/stdin']],
-])('a daemon has all of a configuration from %s, and its relative paths', async (_from, args) => {
-  const port = await freePort();
-  const home = join(dir, 'daemon');
-  mkdirSync(join(home, 'data'), { recursive: true });
-  const input =
-    `port ${port}\ndaemonize yes\ndir data\nlogfile own.log\npidfile own.pid\n` +
-    'requirepass "a #secret"\nsave ""\n';
-  const piped = ['-c', 'cat | "$0" "$@"', process.execPath, MAIN, ...args];
-  const { status, stderr } = spawnSync('/bin/sh', piped, { cwd: home, input });
-  expect([status, String(stderr)]).toEqual([0, '']);
-  const pid = Number(readFileSync(join(home, 'data', 'own.pid'), 'utf8'));
-  try {
-    expect(await ask(port, 'PING')).toBe('-NOAUTH Authentication required.');
-    expect(await ask(port, 'AUTH "a #secret"')).toBe('+OK');
-    expect(readFileSync(join(home, 'data', 'own.log'), 'utf8')).toContain('Ready to accept');
-    for (const what of ['cmdline', 'environ']) {
-      const file = `/proc/${pid}/${what}`;
-      if (existsSync(file)) expect(readFileSync(file, 'latin1')).not.toContain('#secret');
+])(
+  'a daemon gets the whole configuration from %s, including relative paths',
+  async (_from, args) => {
+    const port = await freePort();
+    const home = join(dir, 'daemon');
+    mkdirSync(join(home, 'data'), { recursive: true });
+    const input =
+      `port ${port}\ndaemonize yes\ndir data\nlogfile own.log\npidfile own.pid\n` +
+      'requirepass "a #secret"\nsave ""\n';
+    const piped = ['-c', 'cat | "$0" "$@"', process.execPath, MAIN, ...args];
+    const { status, stderr } = spawnSync('/bin/sh', piped, { cwd: home, input });
+    expect([status, String(stderr)]).toEqual([0, '']);
+    const pid = Number(readFileSync(join(home, 'data', 'own.pid'), 'utf8'));
+    try {
+      expect(await ask(port, 'PING')).toBe('-NOAUTH Authentication required.');
+      expect(await ask(port, 'AUTH "a #secret"')).toBe('+OK');
+      expect(readFileSync(join(home, 'data', 'own.log'), 'utf8')).toContain('Ready to accept');
+      for (const what of ['cmdline', 'environ']) {
+        const file = `/proc/${pid}/${what}`;
+        if (existsSync(file)) expect(readFileSync(file, 'latin1')).not.toContain('#secret');
+      }
+    } finally {
+      process.kill(pid, 'SIGKILL');
+      rmSync(home, { recursive: true });
     }
-  } finally {
-    process.kill(pid, 'SIGKILL');
-    rmSync(home, { recursive: true });
-  }
-});
+  },
+);
 
-test('CONFIG SET of bind and port listens anew', async () => {
+test('CONFIG SET bind and port rebind the listeners', async () => {
   const port = await freePort();
   const other = await freePort();
   const server = start(['--port', String(port), '--bind', '127.0.0.1', '--save', '']);
@@ -245,7 +248,7 @@ test('CONFIG SET of bind and port listens anew', async () => {
   await expect(ask(port, 'PING')).rejects.toThrow('ECONNREFUSED');
 });
 
-test('rename-command gives a command another name, or takes it away', async () => {
+test('rename-command renames or disables a command', async () => {
   const port = await freePort();
   const file = join(dir, 'rename.conf');
   writeFileSync(file, `port ${port}\nrename-command PING Grüß\nrename-command ECHO ""\n`);
@@ -256,7 +259,7 @@ test('rename-command gives a command another name, or takes it away', async () =
   expect(await ask(port, 'ECHO a')).toMatch(/^-ERR unknown command/);
 });
 
-test('a configuration that takes commands of replicas away, or gives a user some, starts', async () => {
+test('the server starts with replication commands disabled by rename-command and named in ACL rules', async () => {
   const port = await freePort();
   const file = join(dir, 'hardened.conf');
   const gone = 'REPLICAOF SLAVEOF SYNC PSYNC CLUSTER FAILOVER ROLE WAIT REPLCONF ASKING READONLY';

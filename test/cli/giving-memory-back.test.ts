@@ -1,4 +1,7 @@
-/** A server gives memory back without detaching a buffer, which would slow it down: collector-release.ts. */
+/**
+ * The server releases memory without detaching an ArrayBuffer, which would slow it down: see
+ * collector-release.ts.
+ */
 import { expect, test } from 'vitest';
 import { distFile } from '../support/dist.js';
 import { Opened } from '../support/opened.js';
@@ -9,7 +12,10 @@ const MIB = 1024 * 1024;
 const DETACHED = /protector cell ArrayBufferDetaching/;
 const opened = new Opened();
 
-/** Has 48 MiB of values, removes them, and ends once their memory is back. @returns what V8 has said */
+/**
+ * Stores 48 MiB, deletes it, and shuts down once RSS has dropped. @returns the output, including
+ * V8's trace
+ */
 async function removeBy(...requests: string[][]): Promise<string> {
   const command = [process.execPath, '--trace-protector-invalidation', distFile('main.js')];
   const [client, server] = await opened.process(
@@ -28,9 +34,9 @@ async function removeBy(...requests: string[][]): Promise<string> {
   return server.output;
 }
 
-// Other systems' allocators keep what is freed for a while; newer engines have other ways to detach.
+// Other systems' allocators retain freed memory, and newer V8 versions detach differently.
 test.runIf(process.platform === 'linux' && process.version.startsWith('v20.'))(
-  'the memory of flushed keys goes back by the collector, and at once by MEMORY PURGE',
+  'memory freed by FLUSHALL is released by the garbage collector, and only MEMORY PURGE detaches buffers',
   async () => {
     expect(await removeBy(['FLUSHALL'])).not.toMatch(DETACHED);
     expect(await removeBy(['FLUSHALL'], ['MEMORY', 'PURGE'])).toMatch(DETACHED);

@@ -1,4 +1,4 @@
-/** What the program says of its ports and certificates as it starts (built by `npm test`). */
+/** Startup messages about ports and TLS certificates (the program is built by `npm test`). */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ afterAll(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** A start that is to fail. */
+/** Starts the server, expects exit code 1, and returns its output. */
 function fails(...args: string[]): string {
   const { status, stdout } = spawnSync(process.execPath, [MAIN, '--save', '', ...args], {
     cwd: dir,
@@ -30,7 +30,7 @@ function fails(...args: string[]): string {
   return String(stdout);
 }
 
-/** Starts it, waits until all is told, and ends it. */
+/** Starts the server, waits until its listeners are ready, kills it and returns its output. */
 async function starts(...args: string[]): Promise<string> {
   const child = spawn(process.execPath, [MAIN, '--save', '', ...args], { cwd: dir });
   let out = '';
@@ -58,7 +58,7 @@ const certificates = () => [
   files.path('ca.crt'),
 ];
 
-test('each listener is told when it is ready, and nothing is said to have no effect', async () => {
+test('the TCP and TLS listeners each log that they are ready, with no warning about ignored directives', async () => {
   const ports = ['--port', String(await freePort()), '--tls-port', String(await freePort())];
   const out = await starts(...ports, ...certificates());
   expect(out).toContain('Ready to accept connections tcp');
@@ -66,7 +66,7 @@ test('each listener is told when it is ready, and nothing is said to have no eff
   expect(out).not.toMatch(/protected-mode|'tls-port' is set/);
 });
 
-test('certificates that can not be used end the start', async () => {
+test('a missing certificate or mismatched key aborts startup', async () => {
   const port = String(await freePort());
   const out = fails('--port', '0', '--tls-port', port);
   expect(out).toContain('No tls-cert-file configured!');
@@ -81,7 +81,7 @@ test('certificates that can not be used end the start', async () => {
   expect(mixed).toContain(`Failed to load private key: ${files.path('ca.key')}: error:05800074:`);
 });
 
-test('two listeners can not have one port, and a server needs one at least', async () => {
+test('startup fails if port equals tls-port, if there is no listener, or if the Unix socket cannot be bound', async () => {
   const port = String(await freePort());
   const out = fails('--port', port, '--tls-port', port, ...certificates());
   expect(out).toContain(`Failed listening on port ${port} (tls), aborting.`);

@@ -1,4 +1,7 @@
-/** Called by the names of Redis's programs, respd is each of them: charts and scripts do so. */
+/**
+ * Invoked under the name of a Redis program, respd acts as that program. Helm charts and scripts
+ * rely on this.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +17,7 @@ function linked(folder: string, name: string): [program: string, main: string] {
   return [process.execPath, link];
 }
 
-test('redis-server is the server', () => {
+test('redis-server runs the server', () => {
   const [node, link] = linked(opened.folder(), 'redis-server');
   expect(execFileSync(node, [link, '-v'], { encoding: 'utf8' })).toMatch(/^Redis server v=7/);
 });

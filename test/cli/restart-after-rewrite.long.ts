@@ -1,4 +1,7 @@
-/** A configuration starts again after a rewrite, with the same includes and options, and means the same. */
+/**
+ * After a configuration rewrite, a restart with the same includes and options gives the same
+ * configuration.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
@@ -34,7 +37,7 @@ async function restart(...options: string[]): Promise<string> {
   return server.output;
 }
 
-test('users and save points of an include: changed, deleted, or edited later', async () => {
+test('CONFIG REWRITE handles users and save points from an include that are changed, deleted or edited later', async () => {
   const others = ['user changed on >a ~a:* +get', 'user deleted on >b', 'save 900 1'];
   write('main.conf', 'save 10 10', 'include more.conf');
   write('more.conf', 'user edited on >old', ...others);
@@ -58,7 +61,7 @@ test('users and save points of an include: changed, deleted, or edited later', a
   expect(await ask('AUTH edited new')).toContain('OK');
 });
 
-test('options that add up: a user, save points, --tls', async () => {
+test('CONFIG REWRITE does not duplicate cumulative options: --user, --save and --tls', async () => {
   const port = String(await freePort());
   const options = ['--user', 'ann', 'on', '>a', '--save', '60 1', '--port', port, '--tls'];
   write('main.conf', 'bind 127.0.0.1');
@@ -70,7 +73,7 @@ test('options that add up: a user, save points, --tls', async () => {
   expect(await state()).toEqual(before);
 });
 
-test('a Sentinel keeps its state over masters of an include and of the command line', async () => {
+test('a Sentinel keeps its state across a restart for masters from an include or the command line', async () => {
   const [a, b, c] = await Promise.all([opened.server(), opened.server(), opened.server()]);
   const options = ['--sentinel', 'monitor', 'option', '127.0.0.1', `${b.port}`, '2'];
   write('main.conf', 'include more.conf', `sentinel monitor removed 127.0.0.1 ${a.port} 2`);

@@ -1,4 +1,4 @@
-/** As a service of systemd, and as the first process of a container, with the files that come along. */
+/** Runs respd as a systemd service and as PID 1 of a container, using the files in deploy/. */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ const IN_NAMESPACE = [
   '--mount-proc',
 ];
 const hasNamespaces = spawnSync('unshare', [...IN_NAMESPACE, 'true']).status === 0;
-/** systemd's side of NOTIFY_SOCKET: it prints who has sent a datagram, and the datagram. */
+/** systemd's end of NOTIFY_SOCKET: prints each datagram with the sender's PID. */
 const NOTIFY_SOCKET = `
 import socket, struct, sys
 s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -57,8 +57,8 @@ function lineWith(child: ChildProcess, text: string): Promise<string> {
   });
 }
 
-describeWithProgram('systemd-notify', 'a service of systemd', () => {
-  test('says that it is ready, to whom the unit file lets it', async () => {
+describeWithProgram('systemd-notify', 'a systemd service', () => {
+  test("sends READY=1 from a process that the unit file's NotifyAccess allows", async () => {
     const folder = opened.folder();
     const path = join(folder, 'notify');
     const systemd = started('python3', ['-c', NOTIFY_SOCKET, path], { stdio: 'pipe' });
@@ -72,14 +72,14 @@ describeWithProgram('systemd-notify', 'a service of systemd', () => {
     });
     const [sender] = (await told).split(' ');
     const unit = readFileSync(join(DEPLOY, 'respd.service'), 'utf8');
-    // By default systemd hears the main process alone.
+    // By default systemd accepts notifications only from the main process.
     if (Number(sender) !== server.pid) expect(unit).toMatch(/^NotifyAccess=all$/m);
     expect(unit).not.toMatch(/^MemoryDenyWriteExecute/m);
   });
 });
 
-describe.runIf(hasNamespaces)('the first process of a container', () => {
-  test('saves in the background, leaves no dead process behind, and ends by SIGTERM', async () => {
+describe.runIf(hasNamespaces)('PID 1 of a container', () => {
+  test('runs BGSAVE without leaving a zombie, and exits on SIGTERM', async () => {
     const folder = opened.folder();
     const program = `#!/bin/sh\nexec '${process.execPath}' '${distFile('main.js')}' "$@"\n`;
     writeFileSync(join(folder, 'redis-server'), program, { mode: 0o755 });

@@ -1,6 +1,6 @@
 /**
- * Signals that are no reason to end, and Node.js's debugger, by which whoever reaches it can run code in
- * the server: it opens for nobody.
+ * Signals that must not stop the server, and the Node.js inspector. The inspector allows remote
+ * code execution, so a signal must not open it.
  */
 import { expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
@@ -11,12 +11,12 @@ const LISTENS = 'Debugger listening on';
 const opened = new Opened();
 
 test.skipIf(process.platform === 'win32')(
-  'SIGUSR1 does not open it, nor end the server',
+  'SIGUSR1 neither opens the inspector nor stops the server',
   async () => {
     const [client, server] = await opened.process(ServerProcess.respd(opened.folder()));
     process.kill(server.pid, 'SIGUSR1');
     expect(await ask(client, 'PING')).toBe('+PONG');
-    process.kill(server.pid, 'SIGTERM'); // heard later: what the first signal has done is done
+    process.kill(server.pid, 'SIGTERM'); // handled after SIGUSR1, so that signal has taken effect by the exit
     expect(await server.ended).toEqual({ code: 0, signal: null });
     expect(server.output).not.toContain(LISTENS);
   },
@@ -40,7 +40,7 @@ test.skipIf(process.platform === 'win32')('stray signals do not end the server',
   await server.logs(/Received SIGQUIT, which does nothing\. SIGTERM ends the server\./);
 });
 
-test('what NODE_OPTIONS asks for is done, and said', async () => {
+test('--inspect in NODE_OPTIONS takes effect and is logged as a warning', async () => {
   const env = { NODE_OPTIONS: '--inspect=127.0.0.1:0' };
   const [, server] = await opened.process(ServerProcess.withEnvironment(env, opened.folder()));
   expect(server.output).toContain(LISTENS);

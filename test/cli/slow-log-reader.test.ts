@@ -1,4 +1,4 @@
-/** Whoever reads the log from a pipe may be slow: no line is lost by it, and nobody waits for it. */
+/** A slow reader of the server log's pipe neither loses lines nor blocks the server. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -9,11 +9,11 @@ import { Opened } from '../support/opened.js';
 import { connectTo } from '../support/server-process.js';
 
 const LINES = 1500;
-/** All of it is more than pipes and streams hold. */
+/** The total exceeds the pipe and stream buffers. */
 const TEXT = 'x'.repeat(1000);
 const opened = new Opened();
 
-test('every line comes, though nobody reads before the server has been told to end', async () => {
+test('no log line is lost when the pipe is not read until after SIGTERM', async () => {
   const dir = opened.folder();
   const socket = join(dir, 's');
   const args = ['--port', '0', '--unixsocket', socket, '--dir', dir, '--save', ''];

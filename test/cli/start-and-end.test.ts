@@ -1,4 +1,4 @@
-/** What a start loads, what an end saves, and when either fails: with the program as a user starts it. */
+/** Loading at startup and saving at shutdown, including failures, with the built program. */
 import {
   existsSync,
   mkdirSync,
@@ -43,7 +43,7 @@ async function ask(server: ServerProcess, ...words: string[]): Promise<string> {
   return reply;
 }
 
-/** Leaves a dump.rdb with so many keys. */
+/** Writes a dump.rdb with `count` keys. */
 async function leaveKeys(count: number): Promise<void> {
   const server = await start('--save', '', '--enable-debug-command', 'yes');
   await ask(server, 'DEBUG', 'POPULATE', String(count), 'key', '500');
@@ -51,8 +51,8 @@ async function leaveKeys(count: number): Promise<void> {
   await server.kill();
 }
 
-describe('A server that is told to end by SIGTERM', () => {
-  test('saves if there are save points, and finds its keys again', async () => {
+describe('A server that receives SIGTERM', () => {
+  test('saves if there are save points, and reloads its keys at the next start', async () => {
     const first = await start(...SAVING);
     await ask(first, 'SET', 'k', 'v');
     expect(await first.kill('SIGTERM')).toEqual({ code: 0, signal: null });
@@ -67,7 +67,7 @@ describe('A server that is told to end by SIGTERM', () => {
     );
   });
 
-  test('has the append-only file whole, and loads that instead of dump.rdb', async () => {
+  test('fsyncs the AOF, and loads it instead of dump.rdb at the next start', async () => {
     const first = await start('--appendonly', 'yes', '--save', '');
     await ask(first, 'SET', 'k', 'v');
     await first.kill('SIGTERM');
@@ -77,7 +77,7 @@ describe('A server that is told to end by SIGTERM', () => {
     expect(await ask(second, 'KEYS', '*')).toBe('["k"]');
   });
 
-  test('goes on if it can not save, unless shutdown-on-sigterm says force', async () => {
+  test('keeps running if it cannot save, unless shutdown-on-sigterm is force', async () => {
     const server = await start(...SAVING);
     mkdirSync(join(dir, 'dump.rdb'));
     process.kill(server.pid, 'SIGTERM');
@@ -90,7 +90,7 @@ describe('A server that is told to end by SIGTERM', () => {
     expect(readdirSync(dir)).toEqual(['dump.rdb']);
   });
 
-  test('leaves the file alone while it is loading it', async () => {
+  test('while loading exits without overwriting the RDB file', async () => {
     await leaveKeys(5000);
     const before = readFileSync(join(dir, 'dump.rdb'));
     const server = begin(...SAVING, ...SLOW);
@@ -105,8 +105,8 @@ describe('A server that is told to end by SIGTERM', () => {
   });
 });
 
-describe('The worker that saves', () => {
-  test('comes after the server: by its priority, and by that of its session where those count', async () => {
+describe('The BGSAVE worker', () => {
+  test('has a lower priority than the server, also in its autogroup where Linux has one', async () => {
     const server = await start('--save', '', '--rdb-key-save-delay', '100000');
     await ask(server, 'MSET', ...'abcdefghij'.split('').flatMap((key) => [key, 'v']));
     await ask(server, 'BGSAVE');
@@ -124,7 +124,7 @@ describe('The worker that saves', () => {
 });
 
 describe('A second SIGINT', () => {
-  test('ends the process at once, and half a file does not stay', async () => {
+  test('exits immediately and removes the partial RDB file', async () => {
     const server = await start(...SAVING, '--rdb-key-save-delay', '100000');
     for (let i = 0; i < 100; i++) await ask(server, 'SET', `k${i}`, 'v');
     process.kill(server.pid, 'SIGINT');
@@ -138,7 +138,7 @@ describe('A second SIGINT', () => {
 });
 
 describe('SHUTDOWN', () => {
-  test('while it loads ends it without saving', async () => {
+  test('during loading exits without saving', async () => {
     await leaveKeys(5000);
     const server = begin(...SAVING, ...SLOW);
     await server.logs(/RDB memory usage when created/);
@@ -148,7 +148,7 @@ describe('SHUTDOWN', () => {
     expect(server.output).not.toContain('Saving the final RDB snapshot');
   });
 
-  test('removes what a BGSAVE has written so far', async () => {
+  test('kills a running BGSAVE and removes its temporary file', async () => {
     const server = await start('--save', '', '--rdb-key-save-delay', '10000000');
     await ask(server, 'SET', 'a', 'b');
     await ask(server, 'SET', 'b', 'b');
@@ -162,8 +162,8 @@ describe('SHUTDOWN', () => {
   });
 });
 
-describe('A start with data that can not be loaded', () => {
-  test('ends with status 1, and says where what is wrong', async () => {
+describe('A start with a corrupt RDB file', () => {
+  test('exits with status 1 and logs the error and its offset', async () => {
     await leaveKeys(10);
     const path = join(dir, 'dump.rdb');
     const bytes = readFileSync(path);

@@ -1,4 +1,4 @@
-/** A file that exists but can't be read ends the start with its path and the reason, never with a crash report. */
+/** An unreadable file aborts startup with its path and the reason, never with a crash report. */
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { ServerProcess } from '../support/server-process.js';
 
 const opened = new Opened();
 
-/** Faults that hold for root too, and the system's words for them. */
+/** Faults that also affect root, with their error messages. */
 const FAULTS = {
   loop: [(path: string) => symlinkSync(basename(path), path), 'Too many levels of symbolic links'],
   folder: [(path: string) => mkdirSync(path), 'Is a directory'],
@@ -50,7 +50,7 @@ test.each<[string, Fault, string]>([
     '--tls-port 1 --tls-cert-file server.crt --tls-key-file server.crt --tls-auth-clients no',
   ],
   ['respd-tls/server.crt', 'folder', '--tls'],
-])('%s as a %s, with %s', async (name, fault, options) => {
+])('%s as a %s aborts startup, with %s', async (name, fault, options) => {
   const server = begin(name, fault, options);
   expect(await server.ended, server.output).toEqual({ code: 1, signal: null });
   expect(linesAbout(server, name, fault), server.output).toHaveLength(1);

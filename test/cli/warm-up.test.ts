@@ -10,7 +10,7 @@ import { Opened } from '../support/opened.js';
 
 const opened = new Opened();
 
-test('the warm-up waits for real use, and writes nothing into the real folder', async () => {
+test('the JIT warm-up starts only after real traffic, and writes nothing to the data directory', async () => {
   const folder = opened.folder();
   const config = new Config({ workingDirectory: folder, directories: nodeFiles() });
   const server = new Server({ config, clock: new RealClock(), log: silentLog });

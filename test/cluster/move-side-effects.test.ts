@@ -19,7 +19,7 @@ async function addDocuments({ client }: TestNode): Promise<void> {
   await client.pipeline(Array.from({ length: DOCUMENTS }, (_, i) => ['HSET', `{bar}${i}`, 'n', i]));
 }
 
-/** Starts a move of the slots 0-6000 and resolves in the first turn in which `isReached` holds. */
+/** Starts migrating slots 0-6000 and resolves in the first turn in which `isReached` holds. */
 async function moveUntil(source: TestNode, target: TestNode, isReached: () => boolean) {
   source.server.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 0, 6000, 'NODE', target.id);
   while (!isReached()) await nextTurn();
@@ -33,7 +33,10 @@ async function outcome(source: TestNode): Promise<string> {
   return source.text('CLUSTER GETSLOTMIGRATIONS');
 }
 
-/** Two masters. The target's replica is paused, so a move stays short of the handover until `resume`. */
+/**
+ * Two masters. The target's replica is paused, which holds a migration before the handover until
+ * `resume`.
+ */
 async function gatedPair() {
   const [a, b] = await nodes.masters(2);
   const replica = await nodes.replicaOf(b);
@@ -51,7 +54,7 @@ test.each([
     'a script',
     [['EVAL', 'for _, k in ipairs(redis.call("KEYS", "*")) do redis.call("DEL", k) end', 0]],
   ],
-])('keys of a half-copied slot that %s deletes do not come back', async (_, requests) => {
+])('keys that %s deletes from a partly migrated slot do not reappear', async (_, requests) => {
   const { a, b, resume } = await gatedPair();
   await a.ask(INDEX);
   await addDocuments(a);
@@ -62,7 +65,7 @@ test.each([
   expect(await b.ask('DBSIZE')).toBe(':0');
 });
 
-test('a TEMPORARY index and TTLs that run out during the copy delete on both nodes', async () => {
+test('keys deleted during the migration by a TEMPORARY index or a TTL are gone on both nodes', async () => {
   const { a, b, resume } = await gatedPair();
   await a.ask(INDEX.replace('SCHEMA', 'TEMPORARY 1 SCHEMA'));
   await addDocuments(a);
@@ -74,7 +77,7 @@ test('a TEMPORARY index and TTLs that run out during the copy delete on both nod
   expect(await b.ask('DBSIZE')).toBe(':0');
 });
 
-test('FLUSHALL during the handover waits for its end', async () => {
+test('FLUSHALL during the handover waits until the migration completes', async () => {
   const [a, b] = await nodes.masters(2);
   await a.ask('SET bar 1');
   await moveUntil(a, b, () => stateOf(a).includes('failover-granted'));
@@ -82,7 +85,7 @@ test('FLUSHALL during the handover waits for its end', async () => {
   expect(showReply(state!.reply)).toContain('success');
 });
 
-test('deleting imported documents on the target fails the move and loses nothing', async () => {
+test('deleting imported documents on the target fails the migration without data loss', async () => {
   const { a, b, resume } = await gatedPair();
   await b.ask(INDEX);
   await a.ask('HSET {bar}1 n 1');
@@ -94,7 +97,7 @@ test('deleting imported documents on the target fails the move and loses nothing
   expect(await a.ask('HLEN {bar}1')).toBe(':1');
 });
 
-test('a compaction rule across slots moves with both slots, and never with one', async () => {
+test('two slots linked by a compaction rule can migrate together but not separately', async () => {
   const dir = opened.folder();
   const standalone = await opened.server({ dir });
   // Slots 3300 and 5798: the documents are copied between the two.
@@ -122,7 +125,7 @@ test('a compaction rule across slots moves with both slots, and never with one',
   expect(await b.text('TS.GET name')).toMatch(/3\D+7/);
 });
 
-test("values and offsets above the target's proto-max-bulk-len arrive", async () => {
+test("values and offsets above the target's proto-max-bulk-len are migrated", async () => {
   const { a, b, resume } = await gatedPair();
   await b.ask('CONFIG SET proto-max-bulk-len 1mb client-query-buffer-limit 1mb');
   await run(a.client, 'BF.RESERVE {bar}filter 0.001 2000000', 'BF.ADD {bar}filter x');

@@ -24,7 +24,7 @@ async function addBigKeys({ client }: TestNode) {
   ]);
 }
 
-test('MIGRATE sends big keys in pieces, and they arrive whole', async () => {
+test('MIGRATE transfers big keys intact', async () => {
   const [a, b] = await nodes.masters(2);
   await addBigKeys(a);
   const digests = await a.ask(`DEBUG DIGEST-VALUE ${BIG_KEYS}`);
@@ -33,7 +33,7 @@ test('MIGRATE sends big keys in pieces, and they arrive whole', async () => {
   expect(await b.ask(`DEBUG DIGEST-VALUE ${BIG_KEYS}`)).toBe(digests);
 });
 
-test('slots move under writes: each write is at the target, or was answered with MOVED', async () => {
+test('during CLUSTER MIGRATESLOTS every write either reaches the target or gets MOVED', async () => {
   const [a, b] = await nodes.masters(2);
   const replica = await nodes.replicaOf(b);
   await addBigKeys(a);
@@ -47,7 +47,7 @@ test('slots move under writes: each write is at the target, or was answered with
       expect(reply).toBe(`:${count}`);
     }
   };
-  // Slots before, at and behind that of the big keys.
+  // Slots below, equal to and above that of the big keys.
   await Promise.all([
     write('INCR b', 0),
     write('RPUSH {bar}list x', MEMBERS),
@@ -70,7 +70,7 @@ test('every kind of write reaches the target while it catches up', async () => {
   });
   const send = () => a.client.pipeline(Array.from({ length: 2000 }, () => writes.next()).flat());
   await send();
-  // The move waits for the target's replica.
+  // The migration waits for the target's replica.
   await replica.ask('CLIENT PAUSE 100000 WRITE');
   await a.ask(`CLUSTER MIGRATESLOTS SLOTSRANGE 0 8191 NODE ${b.id}`);
   await nodes.until(a, 'CLUSTER GETSLOTMIGRATIONS', 'state replicating');
@@ -82,7 +82,7 @@ test('every kind of write reaches the target while it catches up', async () => {
   expect(await b.ask('DEBUG DIGEST')).toBe(digest);
 });
 
-test('the types of Redis 8 move with their slot', async () => {
+test('Redis 8 data types migrate with their slot', async () => {
   const [a, b] = await nodes.masters(2);
   for (const line of [
     'ARSET {bar}a 5 x',
@@ -101,7 +101,7 @@ test('the types of Redis 8 move with their slot', async () => {
   expect(await b.text('XINFO STREAM {bar}s')).toContain('iids-tracked :1');
 });
 
-test('a move that is cancelled or refused leaves all at the source', async () => {
+test('a cancelled or rejected migration leaves the slot at the source', async () => {
   const [a, b] = await nodes.masters(2);
   await a.ask('SET bar 1');
   const move = `CLUSTER MIGRATESLOTS SLOTSRANGE 5061 5061 NODE ${b.id}`;
@@ -142,7 +142,7 @@ test('a move that is cancelled or refused leaves all at the source', async () =>
   }
 });
 
-test('half of an import is removed by whoever has it next: after a crash, and after a failover', async () => {
+test('a partial import is discarded after a crash and after a failover', async () => {
   const dirs: string[] = [];
   const [a, b] = await nodes.masters(2, () => ({ dir: dirs[dirs.push(opened.folder()) - 1] }));
   const replica = await nodes.replicaOf(b);
@@ -164,7 +164,7 @@ test('half of an import is removed by whoever has it next: after a crash, and af
   expect(await (await nodes.start({ dir })).ask('KEYS *')).toBe('["foo"]');
 });
 
-test('A replica that takes over before its master could tell it of a move keeps no key of it', async () => {
+test('A replica promoted before it learns of a slot migration drops the migrated keys', async () => {
   const cluster = opened.keep(
     await createCluster({ clock: 'manual', data: { b: 'moves', f: 'stays' } }),
   );
@@ -187,7 +187,7 @@ test('A replica that takes over before its master could tell it of a move keeps 
   expect([replica.server.keys(), target.server.keys()]).toEqual([['f'], ['b']]);
 });
 
-test('CLUSTER MIGRATION begins a move at its target, and can take it back', async () => {
+test('CLUSTER MIGRATION starts a migration from the target, and can cancel it', async () => {
   const [a, b] = await nodes.masters(2);
   const target = opened.redis(b.server);
   const request = ['MIGRATION', 'IMPORT', 5061, 5061, 1, 3];

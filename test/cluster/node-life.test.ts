@@ -1,4 +1,4 @@
-/** A node by itself: its file, its lock, its bus port. */
+/** A single cluster node: nodes.conf, its lock and the cluster bus port. */
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -21,14 +21,14 @@ function startWith(content: string | Buffer) {
   return nodes.start({ dir });
 }
 
-test('a node comes back as itself, and shares its file with no other', async () => {
+test('a node keeps its ID across a restart, and a second node cannot use its nodes.conf', async () => {
   const dir = opened.folder();
   const [node] = await nodes.masters(1, () => ({ dir }));
   await run(node.client, 'SET foo 1', 'SAVE');
   await expect(nodes.start({ dir })).rejects.toThrow('already used by a different');
   const lock = readFileSync(join(dir, 'nodes.conf.lock'));
   await nodes.stop(node);
-  // As after a crash, when another process has got the number.
+  // A stale lock, as after a crash when the PID has been reused.
   writeFileSync(join(dir, 'nodes.conf.lock'), lock);
   const again = await nodes.start({ dir });
   expect(again.id).toBe(node.id);
@@ -45,11 +45,11 @@ test.each([
   expect(await node.text('CLUSTER NODES')).toMatch(new RegExp(`^${ID} .* connected ${slots}\n$`));
 });
 
-test('a wrong line of nodes.conf is named', async () => {
+test('an invalid line in nodes.conf is reported by number', async () => {
   await expect(startWith(FILE.replace('0-99', '0-x'))).rejects.toThrow("line 1: '0-x' is no slot");
 });
 
-test('a node that can not write its file says so once, serves on, and writes it when it can', async () => {
+test('a node that cannot write nodes.conf warns once, keeps serving and retries', async () => {
   const dir = opened.folder();
   const [node] = await nodes.masters(1, () => ({ dir }));
   mkdirSync(join(dir, 'nodes.conf.tmp'));
@@ -62,7 +62,7 @@ test('a node that can not write its file says so once, serves on, and writes it 
   await nodes.until(node, 'CLUSTER EXPLAIN', 'nothing to do');
 });
 
-test('who sends the bus what is no packet is closed, with one line in the log', async () => {
+test('the cluster bus closes connections that send malformed packets, and logs one line', async () => {
   const node = await nodes.start();
   for (const bytes of ['GET / HTTP/1.1\r\n\r\n', 'RCmb\xff\xff\xff\xff', 'RCmb\0\0\0\x08']) {
     const socket = connect(node.busPort, '127.0.0.1');
@@ -72,7 +72,7 @@ test('who sends the bus what is no packet is closed, with one line in the log', 
   expect(node.log.filter((line) => line.includes('Cluster bus'))).toHaveLength(1);
 });
 
-test('with tls-cluster the bus wants a certificate, and clients are told ports of their kind', async () => {
+test('with tls-cluster the bus requires a certificate, and MOVED gives the TLS port only to TLS clients', async () => {
   const { path, remove } = await makeCertificates();
   opened.keep({ close: remove });
   const [a, b] = await nodes.masters(2, () => ({
@@ -94,7 +94,7 @@ test('with tls-cluster the bus wants a certificate, and clients are told ports o
   expect(error.message).toContain('certificate required');
 });
 
-test('a master that can not save the epoch that would break a tie stops serving the slot', async () => {
+test('a master that cannot save the epoch that resolves a collision stops serving the disputed slot', async () => {
   const dirs = [opened.folder(), opened.folder()];
   const start = (i: number, slots: string) => {
     const line = `${'ab'[i]!.repeat(40)} :0@0 myself,master - 0 0 1 connected ${slots}`;

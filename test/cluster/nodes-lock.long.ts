@@ -1,4 +1,4 @@
-/** nodes.conf.lock where pids and addresses mean nothing: another container holds it. */
+/** nodes.conf.lock held by another container, where PIDs and addresses are meaningless. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,19 +26,22 @@ function writeForeignLine(dir: string, renewals: number, kind = 'lease'): void {
   );
 }
 
-test.runIf(process.platform === 'linux')('flock holds whatever the file says', async () => {
-  const dir = opened.folder();
-  const holder = await nodes.start({ dir });
-  const path = join(dir, 'nodes.conf.lock');
-  writeFileSync(path, readFileSync(path, 'latin1').replace(/^\S+ \S+ \S+/, '1 127.0.0.1 0'));
-  await expect(nodes.start({ dir })).rejects.toThrow(TAKEN);
-  await nodes.stop(holder);
-  writeForeignLine(dir, 1, 'flock');
-  const log: string[] = [];
-  const again = await nodes.start({ dir, log: { notice: (line: string) => log.push(line) } });
-  expect(again.id).toBe(holder.id);
-  expect(log.join()).not.toContain('sign of life');
-});
+test.runIf(process.platform === 'linux')(
+  'the flock is authoritative, whatever the lock file contains',
+  async () => {
+    const dir = opened.folder();
+    const holder = await nodes.start({ dir });
+    const path = join(dir, 'nodes.conf.lock');
+    writeFileSync(path, readFileSync(path, 'latin1').replace(/^\S+ \S+ \S+/, '1 127.0.0.1 0'));
+    await expect(nodes.start({ dir })).rejects.toThrow(TAKEN);
+    await nodes.stop(holder);
+    writeForeignLine(dir, 1, 'flock');
+    const log: string[] = [];
+    const again = await nodes.start({ dir, log: { notice: (line: string) => log.push(line) } });
+    expect(again.id).toBe(holder.id);
+    expect(log.join()).not.toContain('sign of life');
+  },
+);
 
 test('without flock, a holder in the same namespace is found by its bus port', async () => {
   hideFlock();

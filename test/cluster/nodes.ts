@@ -85,7 +85,7 @@ export class Nodes {
     for (const node of this.running) await this.until(node, 'CLUSTER INFO', 'cluster_state:ok');
   }
 
-  /** Lets time pass until the reply to a request has this in it. */
+  /** Advances the clocks until the reply to a request matches. */
   async until(node: TestNode, request: string, wanted: string | RegExp): Promise<void> {
     for (let ms = 0; ; ms += STEP_MS) {
       const reply = await node.text(request);

@@ -1,4 +1,7 @@
-/** What clients of a cluster meet. Of two masters the first has `bar` (slot 5061), the second `foo` (12182). */
+/**
+ * Cluster redirections and errors. With two masters, the first owns `bar` (slot 5061) and the
+ * second `foo` (12182).
+ */
 import { expect, test } from 'vitest';
 import { Opened } from '../support/opened.js';
 import { ask, run, showReply } from '../support/resp-client.js';
@@ -7,7 +10,7 @@ import { Nodes } from './nodes.js';
 const opened = new Opened();
 const nodes = new Nodes(opened);
 
-test('a request is served where its keys are, in a pipeline, a transaction and a script too', async () => {
+test('MOVED and CROSSSLOT apply in pipelines, transactions and scripts', async () => {
   const [a, b] = await nodes.masters(2);
   const moved = `-MOVED 12182 ${b.address}`;
   const replies = await a.client.pipeline([
@@ -30,7 +33,7 @@ test('a request is served where its keys are, in a pipeline, a transaction and a
   expect(await a.text('INFO errorstats')).toContain('errorstat_MOVED:count=4');
 });
 
-test('while a slot moves key by key, clients are asked to follow; who waits for it is sent on at the end', async () => {
+test('a key-by-key migration replies ASK and TRYAGAIN, then redirects blocked clients and ends shard subscriptions', async () => {
   const [a, b] = await nodes.masters(2);
   const [waiter, listener] = [await opened.client(a.server), await opened.client(a.server)];
   const popped = ask(waiter, 'BLPOP {bar}list 0');
@@ -52,7 +55,7 @@ test('while a slot moves key by key, clients are asked to follow; who waits for 
   await nodes.until(a, 'DBSIZE', ':0');
 });
 
-test('a replica serves reads after READONLY, hears messages, and takes over with the open slots', async () => {
+test('a replica serves reads after READONLY, receives PUBLISH, and inherits MIGRATING slots on failover', async () => {
   const [a, b] = await nodes.masters(3);
   const replica = await nodes.replicaOf(a);
   await run(a.client, 'SET bar 1', `CLUSTER SETSLOT 5061 MIGRATING ${b.id}`, 'WAIT 1 0');
@@ -70,7 +73,7 @@ test('a replica serves reads after READONLY, hears messages, and takes over with
   await nodes.until(b, 'GET bar', `-MOVED 5061 ${replica.address}`);
 });
 
-test('a cluster that is down says why, to clients, to Prometheus and on the page', async () => {
+test('CLUSTERDOWN is reported to clients, in Prometheus metrics and in the web UI', async () => {
   const [a, , c] = await nodes.masters(3, () => ({ 'http-port': 'any' }));
   await nodes.until(a, 'CLUSTER EXPLAIN', 'There is nothing to do.');
   await nodes.stop(c);

@@ -6,7 +6,7 @@ import { Nodes } from './nodes.js';
 const opened = new Opened();
 const nodes = new Nodes(opened);
 
-test('CLUSTERSCAN finds every key, in small and big slots, though slots move meanwhile', async () => {
+test('CLUSTERSCAN returns every key of small and large slots, even during a slot migration', async () => {
   const [a, b] = await nodes.masters(2);
   const keys = Array.from({ length: 900 }, (_, i) => (i < 700 ? `{bar}${i}` : `key${i}`)).sort();
   for (const { client } of [a, b]) await client.pipeline(keys.map((key) => ['SET', key, 'v']));

@@ -1,16 +1,13 @@
 /**
- * What a disk can do to files while no server runs: tails torn off, bits flipped, blocks of zeros,
- * junk, files gone. A server that starts on them must refuse and say why, or say what it has mended;
- * it must never come up with other data than it had and say nothing, nor hang, nor show an exception.
- *
- * What no reader could notice, and so is let pass here:
- *
- *  - dump.rdb gone: a new server has none either;
- *  - commands with other arguments: an append-only file has no checksum, and any bytes are a value;
- *  - a file of commands that ends between two of them, for nothing says how many there were;
- *  - a manifest in which `type i` has become `type h`: the line of a file that is no longer needed.
- *
- * CRASH_DAMAGES sets how many damaged folders are tried, CRASH_SEED which.
+ * Corrupts files while no server runs: truncation, flipped bits, zeroed blocks, trailing junk and
+ * deleted files. The server must then either refuse to start and give the reason, or log what it
+ * repaired. It must never start silently with different data, hang or print an exception.
+ * These cases are undetectable and therefore accepted:
+ * - a missing dump.rdb: a new server has none either;
+ * - changed command arguments: an AOF has no checksum, and any bytes are a valid value;
+ * - an AOF truncated between two commands: it does not record their number;
+ * - a manifest in which `type i` became `type h`, which marks a history file.
+ * CRASH_DAMAGES sets the number of corrupted directories, CRASH_SEED the seed.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +32,10 @@ type Folder = ReadonlyMap<string, Buffer>;
 interface Sample {
   readonly files: Folder;
   readonly appendonly: boolean;
-  /** Digests of the data after each command of the last files; the last one is that of all. */
+  /**
+   * The dataset digest after each unit of the last incr file; the last is that of the complete
+   * data.
+   */
   readonly digests: readonly string[];
 }
 
@@ -57,7 +57,7 @@ const dir = mkdtempSync(join(tmpdir(), 'respd-damage-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 interface Outcome {
-  /** Of all data; undefined: it has refused to start. */
+  /** The dataset digest; undefined if the server refused to start. */
   readonly digest: string | undefined;
   readonly warnings: readonly string[];
 }
@@ -108,7 +108,7 @@ async function start(files: Folder, appendonly: boolean): Promise<Outcome> {
   }
 }
 
-// ------------------------------------------------------------------------------------- what there is
+// ---- intact samples
 
 /** The manifest of a base and two incr files. */
 function manifestOf(format: 'rdb' | 'aof'): Manifest {
@@ -149,12 +149,12 @@ async function sampleOfRdb(): Promise<Sample> {
   return { files, appendonly: false, digests: [digest!] };
 }
 
-// --------------------------------------------------------------------------------------- what happens
+// ---- corruption
 
 interface Damage {
   readonly what: 'torn' | 'flipped' | 'zeros' | 'junk' | 'gone';
   readonly name: string;
-  /** Bytes of the file from `from` to `to` are others, or missing. */
+  /** The bytes from `from` to `to` are changed or missing. */
   readonly from: number;
   readonly to: number;
   readonly files: Folder;
@@ -197,7 +197,7 @@ function damage(files: Folder, random: (below: number) => number): Damage {
   }
 }
 
-/** Whether nobody could notice it: see above. */
+/** Whether the damage is undetectable: see the header. */
 function isBeyondNotice({ what, name, from, to, files }: Damage, whole: Buffer): boolean {
   if (name === 'dump.rdb') return what === 'gone';
   if (name.endsWith('.manifest')) return what === 'flipped' && files.get(name)![from] === LETTER_H;
@@ -210,7 +210,7 @@ function isBeyondNotice({ what, name, from, to, files }: Damage, whole: Buffer):
 
 const LETTER_H = 'h'.charCodeAt(0);
 
-/** Where commands end in a file of commands, and which of its bytes are an argument's content. */
+/** The offsets where an AOF's commands end, and which bytes are argument data. */
 function layoutOf(file: Buffer): { ends: Set<number>; isContent: Uint8Array } {
   const isContent = new Uint8Array(file.length);
   const ends = new Set([0]);
@@ -231,14 +231,14 @@ function layoutOf(file: Buffer): { ends: Set<number>; isContent: Uint8Array } {
   return { ends, isContent };
 }
 
-describe('a server that finds damaged files', () => {
+describe('a server with corrupt files', () => {
   let samples: readonly Sample[];
 
   beforeAll(async () => {
     samples = [await sampleOfLog('rdb'), await sampleOfLog('aof'), await sampleOfRdb()];
   });
 
-  it('refuses to start or mends them, and says so', async () => {
+  it('never loads different data silently when the corruption is detectable', async () => {
     const random = seeded(SEED);
     const seen = { refused: 0, mended: 0, harmless: 0, unnoticed: 0 };
     for (let i = 0; i < DAMAGES; i++) {
@@ -274,7 +274,7 @@ describe('a server that finds damaged files', () => {
     ['commands that are none', 1, INCR, changed, /Bad file format reading the append only file/],
     ['no manifest', 0, MANIFEST, nothing, /appendonly.aof.manifest is missing/],
     ['half a dump.rdb', 2, 'dump.rdb', half, /Internal error in RDB reading offset \d+/],
-  ] as const)('the program ends with 1 and says why: %s', async (_, sample, name, spoil, says) => {
+  ] as const)('exits with 1 and logs the reason: %s', async (_, sample, name, spoil, says) => {
     const { files, appendonly } = samples[sample]!;
     const { code, output } = await runOn(spoil(files, name), appendonly);
     expect(output).toMatch(says);
@@ -282,7 +282,7 @@ describe('a server that finds damaged files', () => {
     expect(code).toBe(1);
   });
 
-  it('the program starts with a torn tail, and says what it has cut off', async () => {
+  it('starts with a truncated AOF, and logs the truncation offset', async () => {
     const { files } = samples[0]!;
     const bytes = files.get(INCR)!;
     const { code, output } = await runOn(new Map(files).set(INCR, bytes.subarray(0, -3)), true);
@@ -293,7 +293,7 @@ describe('a server that finds damaged files', () => {
 
 function changed(files: Folder, name: string): Folder {
   const bytes = Buffer.from(files.get(name)!);
-  // Of a command, a length's mark; of RDB data, anything.
+  // In an AOF, corrupt a `$` length prefix; in an RDB file, the middle byte.
   const at = name.endsWith('.aof') ? bytes.indexOf('$') : bytes.length >> 1;
   bytes[at] = bytes[at]! ^ 1;
   return new Map(files).set(name, bytes);
@@ -310,7 +310,9 @@ function nothing(files: Folder, name: string): Folder {
   return left;
 }
 
-/** Starts the program on these files. @returns its exit code, or null: it has started, and was killed */
+/**
+ * Starts the program on these files. @returns its exit code, or null if it started and was killed
+ */
 async function runOn(files: Folder, appendonly: boolean) {
   const home = join(dir, String(folders++));
   writeFolder(home, files);

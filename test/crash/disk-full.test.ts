@@ -1,9 +1,8 @@
 /**
- * A disk that takes no more, and a folder that can't be written to: what was to be saved fails, says why
- * in the log and in INFO, and the server serves on, as Redis does.
- *
- * A full disk is played by a limit on the size of files (ulimit -f, which the worker inherits), a folder
- * that can't be written to by /sys, where not even root makes files.
+ * A full disk and an unwritable directory: the save fails, the server log and INFO report it, and
+ * the server keeps serving, as Redis does.
+ * A file size limit (ulimit -f, which the worker inherits) simulates the full disk. The unwritable
+ * directory is /sys, where not even root can create files.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
@@ -18,12 +17,12 @@ import { ServerProcess } from '../support/server-process.js';
 const LIMIT = '-Sf 2000';
 const LIMIT_BYTES = 2000 * 512;
 const VALUE = 'x'.repeat(20_000);
-/** Values that no compression makes shorter than the limit. */
+/** Keeps compression from shrinking the values below the limit. */
 const NO_COMPRESSION = ['--rdbcompression', 'no'];
 const UNWRITABLE = '/sys';
 const LIMITED = process.platform === 'linux';
 
-describe.skipIf(!LIMITED)('a server that can not write', () => {
+describe.skipIf(!LIMITED)('a server that cannot write', () => {
   const opened = new Opened();
 
   const info = (client: RespClient) => ask(client, 'INFO persistence');
@@ -48,7 +47,7 @@ describe.skipIf(!LIMITED)('a server that can not write', () => {
     expect(await ask(client, 'SET a b')).toMatch(/^-MISCONF /);
     expect(await ask(client, 'GET small')).toBe('"value"');
     expect(await ask(client, 'SAVE')).toMatch(/^-ERR/);
-    // What was saved before is still there, and nothing else.
+    // The previous RDB file is intact, and no temporary file remains.
     expect(readdirSync(dir).filter((name) => name.startsWith('temp'))).toEqual([]);
     const [other] = await opened.process(
       ServerProcess.respd(opened.folder(), '--dir', dir, '--save', ''),
@@ -67,7 +66,7 @@ describe.skipIf(!LIMITED)('a server that can not write', () => {
     const dir = opened.folder();
     const aof = ['--appendonly', 'yes', '--save', '', ...NO_COMPRESSION];
     const [client, server] = await opened.process(ServerProcess.limited(LIMIT, dir, ...aof));
-    // More than the limit in memory, by few bytes in the log.
+    // A dataset above the limit, created by a small AOF.
     await ask(client, `SET big ${VALUE}`);
     for (let i = 0; i < 60; i++) await ask(client, `COPY big big:${i}`);
     await ask(client, 'BGREWRITEAOF');
@@ -84,7 +83,7 @@ describe.skipIf(!LIMITED)('a server that can not write', () => {
     expect(await info(again)).toContain('aof_last_bgrewrite_status:ok');
   });
 
-  it('a log on a full disk refuses writes until there is room again', async () => {
+  it('an AOF write on a full disk causes MISCONF errors until there is space again', async () => {
     const dir = opened.folder();
     const aof = ['--appendonly', 'yes', '--save', '', '--appendfsync', 'everysec'];
     const [client, server] = await opened.process(ServerProcess.limited(LIMIT, dir, ...aof));
@@ -116,7 +115,7 @@ describe.skipIf(!LIMITED)('a server that can not write', () => {
     if (prlimit !== undefined) expect(await ask(again, 'GET room')).toBe('"again"');
   });
 
-  it('with appendfsync always it ends instead, and what it acknowledged is there', async () => {
+  it('with appendfsync always, a full disk makes the server exit without losing acknowledged writes', async () => {
     const dir = opened.folder();
     const aof = ['--appendonly', 'yes', '--save', '', '--appendfsync', 'always'];
     const [client, server] = await opened.process(ServerProcess.limited(LIMIT, dir, ...aof));
@@ -137,27 +136,30 @@ describe.skipIf(!LIMITED)('a server that can not write', () => {
     }
   });
 
-  it.skipIf(!existsSync(UNWRITABLE))('a folder that takes no files fails each save', async () => {
-    const dir = opened.folder();
-    const [client, server] = await opened.process(
-      ServerProcess.respd(
-        dir,
-        ...['--appendonly', 'yes', '--save', '', '--enable-protected-configs', 'yes'],
-      ),
-    );
-    await ask(client, 'SET a b');
-    expect(await ask(client, `CONFIG SET dir ${UNWRITABLE}`)).toBe('+OK');
-    expect(await ask(client, 'SAVE')).toMatch(/^-ERR/);
-    await ask(client, 'BGSAVE');
-    await server.logs(/Background saving error/);
-    expect(await info(client)).toContain('rdb_last_bgsave_status:err');
-    await ask(client, 'BGREWRITEAOF');
-    await expect.poll(() => info(client)).toContain('aof_last_bgrewrite_status:err');
-    expect(server.output).toMatch(/(Permission denied|No such file or directory|not permitted)/);
-    expect(await ask(client, 'SET c d')).toBe('+OK');
-    expect(await info(client)).toContain('aof_last_write_status:ok');
-    await server.kill();
-    const [again] = await opened.process(ServerProcess.respd(dir, '--appendonly', 'yes'));
-    expect(await ask(again, 'DBSIZE')).toBe(':2');
-  });
+  it.skipIf(!existsSync(UNWRITABLE))(
+    'an unwritable dir fails SAVE, BGSAVE and BGREWRITEAOF',
+    async () => {
+      const dir = opened.folder();
+      const [client, server] = await opened.process(
+        ServerProcess.respd(
+          dir,
+          ...['--appendonly', 'yes', '--save', '', '--enable-protected-configs', 'yes'],
+        ),
+      );
+      await ask(client, 'SET a b');
+      expect(await ask(client, `CONFIG SET dir ${UNWRITABLE}`)).toBe('+OK');
+      expect(await ask(client, 'SAVE')).toMatch(/^-ERR/);
+      await ask(client, 'BGSAVE');
+      await server.logs(/Background saving error/);
+      expect(await info(client)).toContain('rdb_last_bgsave_status:err');
+      await ask(client, 'BGREWRITEAOF');
+      await expect.poll(() => info(client)).toContain('aof_last_bgrewrite_status:err');
+      expect(server.output).toMatch(/(Permission denied|No such file or directory|not permitted)/);
+      expect(await ask(client, 'SET c d')).toBe('+OK');
+      expect(await info(client)).toContain('aof_last_write_status:ok');
+      await server.kill();
+      const [again] = await opened.process(ServerProcess.respd(dir, '--appendonly', 'yes'));
+      expect(await ask(again, 'DBSIZE')).toBe(':2');
+    },
+  );
 });

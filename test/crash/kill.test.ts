@@ -1,13 +1,11 @@
 /**
- * A server that is killed at any moment, under load, has every write that it has acknowledged when it
- * is started again: with `appendfsync always`, and with `everysec` too, as long as only the process
- * dies (what was written is the system's to keep). Also while it saves or rewrites its log.
- *
- * Each connection sends commands whose effects are numbered, so that the data say how many of them were
- * carried out; that number must lie between those acknowledged and those sent, and all data of the
- * connection must be as they were after that command, no half transaction among them.
- *
- * CRASH_KILLS sets how often it is killed (200 by hand), CRASH_SEED when.
+ * A server killed under load at any moment, including during BGSAVE or an AOF rewrite, restarts
+ * with every acknowledged write. This holds for `appendfsync always`, and for `everysec` as long as
+ * only the process dies and the kernel keeps what was written.
+ * Each connection sends numbered commands, so the data shows how many were executed. That number
+ * must lie between the acknowledged and the sent count, and the connection's keys must be exactly
+ * as after that command, with no partial transaction.
+ * CRASH_KILLS sets the number of kills (200 by hand), CRASH_SEED their timing.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,9 +21,11 @@ import { ServerProcess } from '../support/server-process.js';
 const KILLS = Number(process.env.CRASH_KILLS ?? 10);
 const SEED = Number(process.env.CRASH_SEED ?? 1);
 const WRITERS = 4;
-/** Commands on their way at a time, of one writer. */
+/** Commands in flight per writer. */
 const DEPTH = 8;
-/** Commands acknowledged before the kill at most, of all writers, and how long it then takes. */
+/**
+ * The most commands acknowledged before a kill, over all writers, and the longest delay after that.
+ */
 const ACKNOWLEDGED_MAX = 600;
 const LATEST_KILL_MS = 10;
 const JOB_ENDS = /Background (AOF rewrite|saving) terminated/;
@@ -107,7 +107,7 @@ class Writer {
     await Promise.all(Array.from({ length: DEPTH }, () => lane().catch(ignoreBroken)));
   }
 
-  /** Finds out how far the commands have come. @throws what was acknowledged isn't there */
+  /** Determines how many commands were executed. @throws if an acknowledged write is missing */
   async verify(client: RespClient): Promise<void> {
     const found = await this.read(client);
     const state = this.acknowledged.copy();
@@ -138,13 +138,13 @@ class Writer {
   }
 }
 
-/** Something to save that takes a while. */
+/** Data that makes a save take a while. */
 function filler(): Arg[][] {
   const big = 'x'.repeat(1000);
   return Array.from({ length: 2000 }, (_, i) => ['SET', `filler:${i}`, big]);
 }
 
-/** Tells when something has happened so many times. */
+/** Resolves after a given number of ticks. */
 class Countdown {
   private left = 0;
   private done: () => void = () => {};
@@ -173,7 +173,7 @@ function ignoreBroken(error: Error): void {
 const dir = mkdtempSync(join(tmpdir(), 'respd-kill-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-it('every acknowledged write is there after a kill', async () => {
+it('every acknowledged write survives SIGKILL', async () => {
   const random = seeded(SEED);
   const counted = new Countdown();
   const writers = Array.from({ length: WRITERS }, (_, id) => new Writer(id, () => counted.tick()));
@@ -199,7 +199,7 @@ it('every acknowledged write is there after a kill', async () => {
     const job = ['', 'BGREWRITEAOF', 'BGSAVE', 'BGREWRITEAOF'][kill % 4]!;
     if (job !== '') await ask(control, job);
     await enough;
-    // Half of the jobs come to their end, where files change their names.
+    // Half of the jobs are allowed to finish, so that kills also land around the file renames.
     if (job !== '' && kill % 8 >= 4) await server.logs(JOB_ENDS);
     await sleep(random(LATEST_KILL_MS));
     const workers = childrenOf(server.pid);
@@ -212,7 +212,7 @@ it('every acknowledged write is there after a kill', async () => {
   expect(written).toBeGreaterThan(KILLS * WRITERS);
 }, 1_200_000);
 
-/** Resolves when a worker has noticed that it is alone, and has ended. */
+/** Resolves when an orphaned worker has exited. */
 async function isGone(pid: number): Promise<void> {
   for (let i = 0; i < 200; i++) {
     if (!readdirSync('/proc').includes(String(pid)) || isZombie(pid)) return;

@@ -1,7 +1,6 @@
 /**
- * The processes that write snapshots: what becomes of a save, of the server and of the folder when one
- * of them is killed, or the server is; started directly by a small server, through a shell by a large
- * one.
+ * Snapshot worker processes: what happens to the save, the server and the directory when the worker
+ * or the server is killed. A small server spawns the worker directly, a large one through a shell.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -12,7 +11,7 @@ import { ask, type RespClient } from '../support/resp-client.js';
 import { ServerProcess } from '../support/server-process.js';
 
 const STARTED = /Background saving started by pid (\d+)/g;
-/** So many keys make a server that is large. */
+/** The number of keys for a large server. */
 const MANY = 400_000;
 
 const dirs: string[] = [];
@@ -36,7 +35,7 @@ async function populate(client: RespClient, keys: number): Promise<void> {
   await ask(client, `DEBUG POPULATE ${keys} key 100`);
 }
 
-/** The process number of the last save. */
+/** The PID of the last save's worker. */
 function lastWorker({ output }: ServerProcess): number {
   return Number([...output.matchAll(STARTED)].at(-1)![1]);
 }
@@ -63,20 +62,20 @@ async function isSaving(client: RespClient): Promise<boolean> {
 
 const files = ({ dir }: ServerProcess) => readdirSync(dir).filter((name) => name.endsWith('.rdb'));
 
-describe('A process that writes a snapshot', () => {
+describe('A snapshot worker', () => {
   it.each([
     ['small', 1000],
     ['large', MANY],
-  ])('saves again and again for a %s server', async (_, keys) => {
+  ])('completes repeated BGSAVEs for a %s server', async (_, keys) => {
     const [server, client] = await start();
     await populate(client, keys);
-    // The cron sees how large it is.
+    // Let the cron observe the server's size.
     await new Promise((resolve) => setTimeout(resolve, 500));
     const workers = new Set<number>();
     for (let round = 0; round < 3; round++) {
       await ask(client, `SET round ${round}`);
       await ask(client, 'BGSAVE');
-      // The log reaches us when it will.
+      // Log output arrives asynchronously.
       await until(async () => server.output.match(/saving started by pid/g)?.length === round + 1);
       workers.add(lastWorker(server));
       await ask(client, 'SET round changed');
@@ -93,7 +92,7 @@ describe('A process that writes a snapshot', () => {
   it.each([
     ['small', 1000, '100'],
     ['large', MANY, '10'],
-  ])('that is killed fails that save of a %s server alone', async (_, keys, delay) => {
+  ])('that is killed fails only that BGSAVE of a %s server', async (_, keys, delay) => {
     const [server, client] = await start();
     await populate(client, keys);
     await new Promise((resolve) => setTimeout(resolve, 500));
@@ -114,16 +113,19 @@ describe('A process that writes a snapshot', () => {
   it.each([
     ['small', 1000, '10000'],
     ['large', MANY, '10'],
-  ])('ends with a %s server that is killed, and leaves nothing behind', async (_, keys, delay) => {
-    const [server, client] = await start('--rdb-key-save-delay', delay);
-    await populate(client, keys);
-    await new Promise((resolve) => setTimeout(resolve, 500));
-    await ask(client, 'BGSAVE');
-    await until(() => files(server).length > 0);
-    const worker = lastWorker(server);
-    await server.kill();
-    await until(() => !isAlive(worker));
-    expect(files(server)).toEqual([]);
-    expect(execFileSync('ps', ['-eo', 'args'], { encoding: 'latin1' })).not.toContain(server.dir);
-  });
+  ])(
+    'exits when its %s server is killed, and removes its temporary file',
+    async (_, keys, delay) => {
+      const [server, client] = await start('--rdb-key-save-delay', delay);
+      await populate(client, keys);
+      await new Promise((resolve) => setTimeout(resolve, 500));
+      await ask(client, 'BGSAVE');
+      await until(() => files(server).length > 0);
+      const worker = lastWorker(server);
+      await server.kill();
+      await until(() => !isAlive(worker));
+      expect(files(server)).toEqual([]);
+      expect(execFileSync('ps', ['-eo', 'args'], { encoding: 'latin1' })).not.toContain(server.dir);
+    },
+  );
 });

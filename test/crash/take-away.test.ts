@@ -1,9 +1,8 @@
 /**
- * Whatever a server has of its system may be taken from it while it works: it serves on, says what is
- * wrong, once, and is whole again when it has it back.
- *
- * The disk is taken by a limit on the size of files, descriptors by one on their number. prlimit sets
- * both for a process that runs, as any user.
+ * Takes system resources away from a running server. It must keep serving, log the problem once,
+ * and recover when the resource returns.
+ * A file size limit simulates a full disk, and an open file limit exhausts descriptors. prlimit
+ * sets both on a running process without privileges.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
@@ -22,7 +21,7 @@ const REFUSED = /^-MISCONF/;
 
 const opened = new Opened();
 
-/** A server with everything that can be taken, and a client that never stops writing and reading. */
+/** A server that uses all these resources, and a client that writes and reads continuously. */
 class Rig {
   readonly folder = opened.folder();
   readonly data = join(this.folder, 'data');
@@ -75,7 +74,7 @@ class Rig {
     }
   }
 
-  /** Resolves when the load has gone on for a while. */
+  /** Resolves once the load has made further progress. */
   async servesOn(): Promise<void> {
     const { rounds } = this;
     await expect.poll(() => this.rounds, PATIENCE).toBeGreaterThan(rounds + 20);
@@ -91,7 +90,7 @@ class Rig {
     await expect.poll(() => this.log, PATIENCE).toMatch(text);
   }
 
-  /** What has become of a BGSAVE. */
+  /** Runs BGSAVE and returns its status. */
   async save(): Promise<string | undefined> {
     const reply = await ask(this.client, 'BGSAVE');
     if (reply.startsWith('-')) return reply;
@@ -110,7 +109,7 @@ class Rig {
     const words = (each: number) => ['--pid', String(each), `--${what}=${value}:`];
     execFileSync('prlimit', words(pid));
     if (IO_THREADS === 1) return;
-    // With threads, a shell has the next worker waiting from the start. Either may just be ending.
+    // With I/O threads, a shell keeps the next worker ready from startup. Either may be exiting.
     for (const shell of childrenOf(pid)) {
       for (const each of [shell, ...childrenOf(shell)]) spawnSync('prlimit', words(each));
     }
@@ -130,9 +129,9 @@ class Rig {
 }
 
 describe.skipIf(findProgram('prlimit') === undefined)(
-  'A server under load serves on without',
+  'A server under load keeps serving without',
   () => {
-    it('its log folder', async () => {
+    it('its log directory', async () => {
       const rig = await new Rig().start();
       renameSync(rig.logs, `${rig.logs}.away`);
       await ask(rig.client, 'DEBUG LOG meanwhile');
@@ -141,7 +140,7 @@ describe.skipIf(findProgram('prlimit') === undefined)(
       await rig.logged(/meanwhile\n.*could not be written for a while: No such file .* lost: 0\n/);
     });
 
-    it('room on its disk', async () => {
+    it('disk space', async () => {
       const rig = await new Rig().start();
       rig.limit('fsize', '1');
       await expect.poll(() => ask(rig.client, 'SET a b'), PATIENCE).toMatch(REFUSED);
@@ -155,11 +154,11 @@ describe.skipIf(findProgram('prlimit') === undefined)(
       expect(rig.log.match(/Error writing to the AOF file|Short write/g)).toHaveLength(1);
     });
 
-    it('descriptors', async () => {
+    it('file descriptors', async () => {
       const rig = await new Rig().start();
       rig.limit('nofile', '10');
       expect(await rig.save()).not.toBe('ok');
-      // They wait, or are turned away: that is up to the system.
+      // Depending on the OS, these connections wait or are refused.
       const early = Promise.allSettled([rig.welcomes(), rig.page()]);
       expect(await ask(rig.client, 'INFO memory')).toMatch(/used_memory_rss:\d/);
       await rig.servesOn();
@@ -171,7 +170,7 @@ describe.skipIf(findProgram('prlimit') === undefined)(
       await rig.logged(/could not be written for a while: Too many open files\./);
     });
 
-    it('its data folder', async () => {
+    it('its data directory', async () => {
       const rig = await new Rig().start();
       renameSync(rig.data, `${rig.data}.away`);
       expect(await rig.save()).toBe('err');
@@ -181,7 +180,7 @@ describe.skipIf(findProgram('prlimit') === undefined)(
       expect(await ask(rig.client, 'SET a b')).toBe('+OK');
     });
 
-    it('the worker that saves', async () => {
+    it('its BGSAVE worker', async () => {
       const rig = await new Rig().start();
       await ask(rig.client, 'CONFIG SET rdb-key-save-delay 10000000');
       await ask(rig.client, 'BGSAVE');
@@ -193,7 +192,7 @@ describe.skipIf(findProgram('prlimit') === undefined)(
       expect(await rig.save()).toBe('ok');
     });
 
-    it('a limit on those who connect by HTTP, who leave it the files that it needs', async () => {
+    it('a limit on HTTP connections, which are refused before file descriptors run out', async () => {
       const rig = await new Rig().start('-n 100');
       const sockets: Socket[] = [];
       opened.keep({ close: () => sockets.forEach((socket) => void socket.destroy()) });
