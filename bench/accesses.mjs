@@ -1,29 +1,31 @@
 /**
- * The limit of the table of speed: what a command's accesses to memory cost when nothing else happens.
+ * Measures the cost of a command's memory accesses alone, a lower bound for its CPU time.
  *
- * Each load tells where the next one goes, as a bucket names an entry and the entry a block. The loads of
- * a batch's commands don't depend on each other, and overlap. The ends of lists and streams stay in the
- * cache, so they have no row.
+ * The loads of one command depend on each other: a bucket points to an entry, and the entry to a
+ * block. The loads of different commands in a batch are independent, so they overlap. The ends of
+ * lists and streams stay in the CPU cache, so those types have no row.
  */
 import { machine, machineLine, median, table } from './lib/report.mjs';
 
-/** 64 MiB: about what a million keys take. */
+/** 64 MiB of cache lines, about the size of a million keys. */
 const LINES = 1 << 20;
 const LINE_WORDS = 16;
 const LOADS = 1 << 19;
 
-/** Loads far apart for one command among a million keys or members. A bucket has 1.5 entries to look at. */
+/**
+ * Cache misses per command with a million keys or members. A lookup visits 1.5 entries on average.
+ */
 const COMMANDS = {
   'get, set, incr, hset, sadd: bucket, entries, block': 3.5,
   'mset, multi: ten keys': 35,
-  'spop: the same for the member, bucket and chain for the last one': 5,
-  'zpopmin: bucket and chain; the rest lies in order': 1.5,
-  'zadd: the member, two runs of 8 lines, 9 cold towers, a member that ties': 30,
+  'spop: lookup of the member, bucket and chain of the last entry': 5,
+  'zpopmin: bucket and chain; the rest is sequential': 1.5,
+  'zadd: the member, two runs of 8 cache lines, 9 uncached skiplist nodes, a tied member': 30,
 };
 
 /** @param {import('./main.mjs').Options} options */
 export async function benchAccesses({ depths, rounds }) {
-  console.log(`\n## Bare accesses to memory\n\n${machineLine(machine())}\n`);
+  console.log(`\n## Memory accesses alone\n\n${machineLine(machine())}\n`);
   const links = randomCycle();
   const loadUs = depths.map((depth) =>
     median(Array.from({ length: rounds }, () => follow(links, depth))),
@@ -33,11 +35,11 @@ export async function benchAccesses({ depths, rounds }) {
     String(loads),
     ...loadUs.map((us) => (us * loads).toFixed(3)),
   ]);
-  console.log(table(['what', 'loads', ...depths.map((depth) => `us, ${depth} at once`)], rows));
+  console.log(table(['what', 'loads', ...depths.map((depth) => `us, pipeline ${depth}`)], rows));
   return { name: 'accesses', depths, loadUs, broken: [] };
 }
 
-/** Each cache line names another, and all form one cycle (Sattolo's shuffle). */
+/** Links all cache lines into one random cycle (Sattolo's algorithm). */
 function randomCycle() {
   const links = new Int32Array(LINES * LINE_WORDS);
   for (let line = 1; line < LINES; line++) {
@@ -48,7 +50,11 @@ function randomCycle() {
   return links;
 }
 
-/** @param {Int32Array} links @param {number} walks at once @returns {number} microseconds of CPU per load */
+/**
+ * @param {Int32Array} links
+ * @param {number} walks number of interleaved pointer chains
+ * @returns {number} microseconds of CPU per load
+ */
 function follow(links, walks) {
   const places = Int32Array.from(
     { length: walks },

@@ -1,6 +1,6 @@
 /**
- * What the append-only file costs: the server's CPU time for a SET, all its threads included, without
- * one and with each of the three policies, here and there.
+ * Measures the cost of the AOF: CPU time per SET (all threads) in respd and Redis, without the AOF
+ * and with each `appendfsync` policy.
  */
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import { machine, machineLine, median, table, thousands } from './lib/report.mjs';
@@ -11,7 +11,7 @@ const POLICIES = /** @type {const} */ (['off', 'no', 'everysec', 'always']);
 const ROUNDS = 3;
 const CONNECTIONS = 50;
 const DEPTHS = [1, 16];
-/** Of the other policies' writes, `always` gets so many: it waits for the disk. */
+/** `always` waits for the disk, so it gets only this fraction of the writes. */
 const ALWAYS_PART = 0.1;
 const KEYS = 100_000;
 const WARM_UP = 300_000;
@@ -21,7 +21,7 @@ const VALUE = 'xxxxxxx#############';
 /** @param {{ writes: number }} options */
 export async function benchAppend({ writes }) {
   const about = machine();
-  console.log(`## The append-only file's cost\n\n${machineLine(about)}`);
+  console.log(`## Cost of the AOF\n\n${machineLine(about)}`);
   console.log(`${thousands(writes)} SETs, ${CONNECTIONS} connections; median of ${ROUNDS}\n`);
   /** @type {{ depth: number, policy: string, ours: number, theirs: number }[]} */
   const rows = [];
@@ -30,7 +30,7 @@ export async function benchAppend({ writes }) {
     await startServer('redis-server', [...redisCommand(), '--auto-aof-rewrite-percentage', '0']),
   ];
   try {
-    // What is measured is code that has run for a while.
+    // Warm up the JIT compiler.
     for (const server of servers) await cpuPerSet(server, DEPTHS.at(-1) ?? 1, WARM_UP);
     for (const policy of POLICIES) {
       for (const { port } of servers) await choose(port, policy);
@@ -54,7 +54,7 @@ export async function benchAppend({ writes }) {
     table(
       ['appendfsync', 'pipeline', 'respd us', 'redis us', 'ratio'],
       rows.map(({ depth, policy, ours, theirs }) => [
-        policy === 'off' ? 'no log' : policy,
+        policy === 'off' ? 'no AOF' : policy,
         String(depth),
         ours.toFixed(2),
         theirs.toFixed(2),

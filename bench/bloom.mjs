@@ -1,4 +1,7 @@
-/** CPU time of BF.ADD beside respd's own SADD. Each round fills a new key, and adds all items once more. */
+/**
+ * Compares the CPU time of BF.ADD with respd's own SADD. Each round fills a new key, then adds all
+ * items again.
+ */
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import { marked, median, misses, table } from './lib/report.mjs';
@@ -9,7 +12,10 @@ import { ask, drive, Template } from './lib/wire.mjs';
 export async function benchBloom({ depths, rounds, keys = 100_000 }) {
   const server = await startServer('respd', respdCommand());
   const { pid, port } = server;
-  /** Microseconds for an item, by kind of key and pass. @param {number} depth */
+  /**
+   * Returns microseconds per item, by kind of key and pass.
+   * @param {number} depth
+   */
   const round = async (depth) => {
     await ask(port, ['FLUSHALL']);
     await ask(port, ['BF.RESERVE', 'reserved', '0.01', `${keys}`]);
@@ -47,7 +53,9 @@ export async function benchBloom({ depths, rounds, keys = 100_000 }) {
   await server.stop();
   const goal = GOALS.bloomOfSet;
   const shown = rows.map(({ ratio, us, what }) => [what, us.toFixed(2), marked(ratio, goal)]);
-  console.log(`## Bloom filters\n\n${table(['BF.ADD', 'us', `by SADD, goal ${goal}`], shown)}`);
+  console.log(
+    `## Bloom filters\n\n${table(['BF.ADD', 'us', `ratio to SADD, goal ${goal}`], shown)}`,
+  );
   const broken = rows
     .filter(({ ratio }) => misses(ratio, goal))
     .map(({ what }) => `BF.ADD: ${what}`);

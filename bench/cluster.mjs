@@ -1,6 +1,7 @@
 /**
- * What being a node of a cluster costs: CPU per request and bytes per key beside a single respd, the bus among a
- * hundred nodes, and turns of the event loop while a big key and whole slots move.
+ * Measures the cost of cluster mode: CPU per request and bytes per key compared with a standalone
+ * respd, the cluster bus with 100 nodes, and event-loop turns while a large key or whole slots
+ * migrate.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,30 +16,36 @@ import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 import { ask, drive, Template } from './lib/wire.mjs';
 
 const KEYS = 1_000_000;
-/** A machine's speed changes by more than what is looked for: each round is many short runs in turn. */
+/**
+ * The machine's speed drifts by more than the measured difference, so a round alternates many short
+ * runs.
+ */
 const REQUESTS = 40_000;
 const RUNS_PER_ROUND = 20;
 const DEPTH = 16;
 const NODES = 100;
 const SETTLE_SECONDS = 20;
-/** In 20 seconds, one collection of garbage or the compiler changes the figure by half. */
+/** Over only 20 seconds, a single GC or compilation changes the result by half. */
 const BUS_SECONDS = 80;
 
 /** @typedef {[what: string, figure: number, limit?: number]} Row */
 
 /** @param {{ rounds: number }} options */
 export async function benchCluster({ rounds }) {
-  console.log(`\n## A node of a cluster\n\n${machineLine(machine())}\n`);
+  console.log(`\n## Cluster mode\n\n${machineLine(machine())}\n`);
   const rows = [...(await requests(rounds)), ...(await moves()), ...(await bus())];
   const cells = rows.map(([what, figure, limit]) => [what, figure.toFixed(2), String(limit ?? '')]);
-  console.log(table(['what', 'figure', 'limit'], cells));
+  console.log(table(['measurement', 'result', 'goal'], cells));
   const broken = rows
     .filter(([, figure, limit = Infinity]) => Number(figure.toFixed(2)) > limit)
     .map(([what]) => what);
   return { name: 'cluster', rows, broken };
 }
 
-/** @param {number} port @param {string[]} args with a number in them */
+/**
+ * @param {number} port
+ * @param {string[]} args a command with a `#` placeholder
+ */
 function fill(port, args) {
   return drive({ port, connections: 1, depth: 500, total: KEYS, template: new Template(args) });
 }
@@ -48,7 +55,11 @@ async function usedBytes(port) {
   return Number(/used_memory:(\d+)/.exec(await ask(port, ['INFO', 'memory']))?.[1]);
 }
 
-/** A node works out each key's slot however many it has: this one has all. @param {number} rounds @returns {Promise<Row[]>} */
+/**
+ * One node owns all slots, since it computes the slot of each key however many it owns.
+ * @param {number} rounds
+ * @returns {Promise<Row[]>}
+ */
 async function requests(rounds) {
   const single = await startServer('respd', respdCommand());
   const node = await startNode(respdCommand());
@@ -62,7 +73,11 @@ async function requests(rounds) {
   }
   /** @type {Row[]} */
   const rows = [
-    ['bytes more for each key', Math.round((grown[1] - grown[0]) / KEYS), GOALS.node.extraKeyBytes],
+    [
+      'additional bytes per key',
+      Math.round((grown[1] - grown[0]) / KEYS),
+      GOALS.node.extraKeyBytes,
+    ],
   ];
   for (const test of chooseTests(['set', 'get'])) {
     const ratios = [];
@@ -71,7 +86,7 @@ async function requests(rounds) {
       ratios.push((await runOnce(test, DEPTH, REQUESTS, node)).cpuUs / alone.cpuUs);
     }
     rows.push([
-      `CPU per ${test.name} at P=${DEPTH}, of a single respd's`,
+      `CPU per ${test.name} at pipeline ${DEPTH}, ratio to standalone`,
       median(ratios.slice(1)),
       GOALS.node.cpuOfSingle,
     ]);
@@ -96,16 +111,24 @@ async function moves() {
     const [from, to] = await Promise.all([source, target].map(insideSummary));
     return [
       [`${what}: seconds`, seconds],
-      [`${what}: longest turn of the source, ms`, from?.worstOwnTurnMs ?? Number.NaN, GOALS.turnMs],
-      [`${what}: longest turn of the target, ms`, to?.worstOwnTurnMs ?? Number.NaN, GOALS.turnMs],
+      [
+        `${what}: longest iteration on the source, ms`,
+        from?.worstOwnTurnMs ?? Number.NaN,
+        GOALS.turnMs,
+      ],
+      [
+        `${what}: longest iteration on the target, ms`,
+        to?.worstOwnTurnMs ?? Number.NaN,
+        GOALS.turnMs,
+      ],
     ];
   };
   await until(target, `CLUSTER SETSLOT 5061 IMPORTING ${sourceId}`, '+OK');
-  const byKey = await measure('MIGRATE, a set of a million', () =>
+  const byKey = await measure('MIGRATE, a set of 1 million members', () =>
     until(source, `MIGRATE 127.0.0.1 ${target.port} bar 0 60000 COPY`, '+OK'),
   );
   await until(target, 'CLUSTER SETSLOT 5061 STABLE', '+OK');
-  const bySlots = await measure('MIGRATESLOTS, that and half a million keys', async () => {
+  const bySlots = await measure('MIGRATESLOTS, that set and 500,000 keys', async () => {
     await until(source, `CLUSTER MIGRATESLOTS SLOTSRANGE 0 8191 NODE ${targetId}`, '+OK');
     await until(source, 'CLUSTER COUNTKEYSINSLOT 8191', ':0');
   });
@@ -113,7 +136,10 @@ async function moves() {
   return [...byKey, ...bySlots];
 }
 
-/** One respd among real nodes, with the default timeout. @returns {Promise<Row[]>} */
+/**
+ * One respd among Redis nodes, with the default node timeout.
+ * @returns {Promise<Row[]>}
+ */
 async function bus() {
   const nodes = [await startNode(respdCommand())];
   while (nodes.length < NODES) nodes.push(await startNode(redisCommand()));
@@ -126,11 +152,7 @@ async function bus() {
   );
   await Promise.all(nodes.map((node) => node.stop()));
   return [
-    [
-      `% of a core for an idle node among ${NODES}, the whole process`,
-      own,
-      GOALS.node.idleCorePercent,
-    ],
+    [`% of a core for an idle node among ${NODES}, all threads`, own, GOALS.node.idleCorePercent],
     ['the same for redis-server', median(others)],
   ];
 }

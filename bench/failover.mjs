@@ -1,6 +1,7 @@
 /**
- * From kill -9 of a master to the first write that its replica takes: six nodes of respd beside six of
- * redis-server. Both clusters run at the same time; a new node takes the place of each that is killed.
+ * Measures the time from `kill -9` of a master to the first write that its replica accepts, in a
+ * cluster of six respd nodes and one of six Redis nodes. Both run concurrently, and a new node
+ * replaces each killed one.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,14 +28,13 @@ export async function benchFailover() {
     ...[median(ms), Math.min(...ms), Math.max(...ms)].map((value) => value.toFixed(0)),
   ]);
   const ratio = median(respd) / median(redis);
-  console.log(
-    `${table(['nodes', 'median ms', 'least', 'most'], cells)}\n\nratio ${ratio.toFixed(2)}`,
-  );
+  console.log(`${table(['nodes', 'median ms', 'min', 'max'], cells)}\n\nratio ${ratio.toFixed(2)}`);
+  console.log(`\nGoal: a ratio of at most ${GOALS.failoverRatio}`);
   return {
     name: 'failover',
     respd,
     redis,
-    broken: ratio > GOALS.failoverRatio ? ['time of a failover'] : [],
+    broken: ratio > GOALS.failoverRatio ? ['failover time'] : [],
   };
 }
 
@@ -48,7 +48,7 @@ async function kills(command) {
   for (let i = 0; i < KILLS; i++) {
     const [master, , , replica] = nodes;
     const { id } = await identity(master);
-    // Kills fall on all places between two PINGs.
+    // Spread the kills evenly over the interval between two PINGs.
     await sleep((i * TIMEOUT_MS) / 2 / KILLS);
     const began = performance.now();
     process.kill(master.pid, 'SIGKILL');

@@ -10,7 +10,7 @@ import { machine, machineLine, marked, table, thousands } from './lib/report.mjs
 import { respdCommand, SETTLE_MS, startServer } from './lib/servers.mjs';
 import { drive, Line, Template } from './lib/wire.mjs';
 
-/** The same command fills the value and makes the write. */
+/** The same command fills the value and is the measured write. */
 const VALUES = [
   { name: 'sorted set', args: ['ZADD', 'k', '############', 'member:#########'] },
   { name: 'hash', args: ['HSET', 'k', 'field:##########', 'value'] },
@@ -32,7 +32,8 @@ export async function benchFirstWrite({ members }) {
     rows.push([name, writerMs.toFixed(0), marked(pingMs, GOALS.firstWritePingMs)]);
     if (pingMs > GOALS.firstWritePingMs) broken.push(`${name}: a PING of ${pingMs.toFixed(1)} ms`);
   }
-  console.log(table(['value', 'the writer', 'slowest PING'], rows));
+  console.log(table(['value', 'writer delay', 'slowest PING'], rows));
+  console.log(`\nGoal: no PING slower than ${GOALS.firstWritePingMs} ms`);
   return { name: 'first-write', machine: about, members, rows, broken };
 }
 

@@ -1,14 +1,14 @@
 /**
- * Hit rates of a cache, respd beside redis-server: which keys the eviction policies keep.
+ * Compares the cache hit rates of the eviction policies in respd and Redis.
  *
- * Both are given a limit that holds the same number of keys (the same bytes of data), and at the same
- * time the same accesses: a GET, and a SET when the key was not there. Only the choice of what to evict
- * makes a difference then; that respd holds more keys in the same memory is `members` and `memory`'s
- * subject. (LRU's clock counts seconds: the faster accesses come, the less it tells.)
+ * Each server gets a `maxmemory` that holds the same number of keys, and both get the same accesses
+ * at the same time: a GET, then a SET on a miss. Only the choice of victims then differs; `memory`
+ * and `members` measure how many keys fit. The LRU clock counts seconds, so it is less informative
+ * the faster the accesses come.
  *
- *     zipf      few keys are asked for often, many seldom
- *     scans     the same, and now and then somebody reads a long row of keys once
- *     shifting  the same, and what is asked for often changes
+ *     zipf      a few keys are hot, and most are cold
+ *     scans     zipf, interrupted by long sequences of keys that are read once
+ *     shifting  zipf, with a set of hot keys that changes over time
  */
 import { createConnection } from 'node:net';
 import RedisParser from 'redis-parser';
@@ -17,7 +17,7 @@ import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 import { ask, encode } from './lib/wire.mjs';
 
 const POLICIES = ['allkeys-lru', 'allkeys-lfu', 'allkeys-random'];
-/** Policies whose hit rate must not be below redis-server's, but for chance. */
+/** Policies whose hit rate must not be below Redis's by more than CHANCE. */
 const PROMISED = new Set(['allkeys-lru', 'allkeys-lfu']);
 const CHANCE = 0.005;
 const UNIVERSE = 200_000;
@@ -33,7 +33,10 @@ const SHIFT_EVERY = 100_000;
 const SHIFT_BY = 3_000;
 const SEED = 20_240_601;
 
-/** Numbers in [0, 1), the same in each run (mulberry32). @param {number} seed */
+/**
+ * A seeded generator of numbers in [0, 1) (mulberry32).
+ * @param {number} seed
+ */
 export function seeded(seed) {
   let state = seed;
   return () => {
@@ -44,7 +47,10 @@ export function seeded(seed) {
   };
 }
 
-/** Draws ranks 0, 1, …, the lower the more often. @param {() => number} random */
+/**
+ * Returns a generator of Zipf-distributed ranks, from 0.
+ * @param {() => number} random
+ */
 function zipfRanks(random) {
   const sums = new Float64Array(UNIVERSE);
   let sum = 0;
@@ -65,7 +71,10 @@ function zipfRanks(random) {
   };
 }
 
-/** All names are of one length, so that each key takes the same memory. @param {number} number */
+/**
+ * All names have the same length, so that each key takes the same memory.
+ * @param {number} number
+ */
 function keyName(number) {
   return `key:${String(number).padStart(NUMBER_DIGITS, '0')}`;
 }
@@ -92,7 +101,7 @@ const TRACES = {
   },
 };
 
-/** Sends batches of commands and takes their replies. */
+/** Sends batches of commands and collects their replies. */
 class Connection {
   /** @param {number} port */
   constructor(port) {
@@ -136,9 +145,11 @@ async function info(port, field) {
 }
 
 /**
- * Sets a limit that just CAPACITY keys fit under. What else is in memory, and what a limit leaves free,
- * differs: so keys are evicted under limits until one is right.
- * @param {number} port @param {Connection} connection @param {string} policy
+ * Sets a `maxmemory` that holds just CAPACITY keys. Overhead and headroom differ between the
+ * servers, so the limit is calibrated by filling the server and correcting it several times.
+ * @param {number} port
+ * @param {Connection} connection
+ * @param {string} policy
  */
 async function setLimit(port, connection, policy) {
   await connection.send([['CONFIG', 'SET', 'maxmemory-policy', policy]]);
@@ -156,7 +167,11 @@ async function setLimit(port, connection, policy) {
   return limit;
 }
 
-/** As much at once as the trace's batches. @param {Connection} connection @param {number} count */
+/**
+ * Uses the same batch size as the traces.
+ * @param {Connection} connection
+ * @param {number} count
+ */
 async function addKeys(connection, count) {
   for (let i = 0; i < count; i += BATCH) {
     const keys = Array.from({ length: BATCH }, (_, k) => keyName(UNIVERSE + i + k));
@@ -165,7 +180,7 @@ async function addKeys(connection, count) {
   }
 }
 
-/** One of the two servers, and what was counted of it. */
+/** One of the two servers, with its counters. */
 class Side {
   /** @param {string} name @param {string[]} command @param {string} policy */
   static async start(name, command, policy) {
@@ -244,7 +259,7 @@ export async function benchHitRates({ accesses }) {
   const percent = (/** @type {number} */ share) => `${(share * 100).toFixed(2)} %`;
   console.log(
     table(
-      ['policy', 'trace', 'respd', 'redis', 'highest memory / limit', 'redis'],
+      ['policy', 'trace', 'respd', 'redis', 'respd peak / maxmemory', 'redis peak / maxmemory'],
       rows.map(({ policy, trace, ours, theirs }) => [
         policy,
         trace,
@@ -254,6 +269,9 @@ export async function benchHitRates({ accesses }) {
         theirs.overLimit.toFixed(3),
       ]),
     ),
+  );
+  console.log(
+    `\nGoal: LRU and LFU hit rates at most ${100 * CHANCE} percentage points below Redis's`,
   );
   return { name: 'hit-rates', broken, rows };
 }

@@ -1,4 +1,7 @@
-/** Memory of a server without data and clients: as a process, and as one of fifty in a test's process. */
+/**
+ * Measures the memory of a server without data or clients: as a process, and as one of 50 embedded
+ * servers.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { residentBytes } from './lib/process-stats.mjs';
 import { machine, machineLine, table } from './lib/report.mjs';
@@ -39,11 +42,11 @@ export async function benchIdle() {
     rows.push({ what, bytes: residentBytes(server.pid) });
     if (what === 'respd') {
       await bringIntoUse(server);
-      rows.push({ what: 'the same after real use', bytes: residentBytes(server.pid) });
+      rows.push({ what: 'respd after load', bytes: residentBytes(server.pid) });
     }
     await server.stop();
   }
-  const names = ['library and first server', `each of ${SERVERS} more`, 'of that, live objects'];
+  const names = ['library and first server', `each of ${SERVERS} more`, 'of which on the V8 heap'];
   const figures = (await runScript(IN_PROCESS, ['--expose-gc'])) ?? [];
   rows.push(...figures.map((bytes, i) => ({ what: names[i], bytes })));
   console.log(

@@ -1,4 +1,7 @@
-/** A queue of BullMQ: its scripts add jobs, take them and complete them. */
+/**
+ * Measures the server's CPU time per BullMQ job. BullMQ's Lua scripts add, fetch and complete the
+ * jobs.
+ */
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import {
@@ -16,12 +19,12 @@ import { redisCommand, respdCommand, startServer } from './lib/servers.mjs';
 
 const JOBS = 5000;
 const AT_ONCE = 50;
-/** V8 has compiled the scripts after so many rounds. */
+/** Rounds until V8 has optimized the scripts. */
 const WARM_ROUNDS = 10;
 
 /** @param {import('./main.mjs').Options} options */
 export async function benchJobs({ rounds, requests = JOBS }) {
-  console.log(`\n## Jobs of BullMQ\n\n${machineLine(machine())}\n`);
+  console.log(`\n## BullMQ jobs\n\n${machineLine(machine())}\n`);
   const servers = [
     await startServer('respd', respdCommand()),
     await startServer('redis', redisCommand()),
@@ -39,7 +42,7 @@ export async function benchJobs({ rounds, requests = JOBS }) {
     ];
   });
   console.log(
-    table(['server', 'us per job', 'jobs/s of one core', 'jobs/s with one worker'], rows),
+    table(['server', 'us per job', 'jobs per CPU second', 'jobs/s with one worker'], rows),
   );
   const [respd, redis] = runs;
   const ratios = respd.map((run, round) => run.cpuUs / redis[round].cpuUs);
@@ -48,7 +51,9 @@ export async function benchJobs({ rounds, requests = JOBS }) {
   console.log(
     `\nratio ${marked(ratio, goal)}, goal ${goal}, spread ${Math.round(100 * spread(ratios))} %`,
   );
-  const broken = misses(ratio, goal) ? [`a job costs ${ratio.toFixed(2)} of Redis`] : [];
+  const broken = misses(ratio, goal)
+    ? [`a job costs ${ratio.toFixed(2)} times Redis's CPU time`]
+    : [];
   return { name: 'jobs', respd, redis, ratio, broken };
 }
 
@@ -58,7 +63,7 @@ export async function benchJobs({ rounds, requests = JOBS }) {
  * @returns {Promise<import('./lib/run.mjs').Run>}
  */
 export async function runJobs({ pid, port }, wanted = JOBS) {
-  // The native part of what BullMQ packs its messages with is not installed.
+  // The native addon of msgpackr, BullMQ's serializer, is not installed.
   process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED = 'true';
   const { Queue, Worker } = await import('bullmq');
   const connection = { host: '127.0.0.1', port };

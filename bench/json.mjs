@@ -1,6 +1,6 @@
 /**
- * JSON beside respd's own hashes: CPU time for one field of a document of 1 KB, and what such a document
- * costs in resident memory. Then small changes of a document of 10 MB.
+ * Compares JSON with respd's own hashes: CPU time to access one field of a 1 KB document, and the
+ * document's resident memory. Also times small updates to a 10 MB document.
  */
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
@@ -18,7 +18,7 @@ const TEXT = JSON.stringify(Object.fromEntries(FIELDS));
 const BIG_COUNT = 200_000;
 const PAIRS = [
   ['JSON.GET j:##### $.field:##', 'HGET h:##### field:##'],
-  // The new value is shorter or longer than the old one at first.
+  // The first write to a field changes the length of its value.
   [
     'JSON.SET j:##### $.field:## "a-new-value-########"',
     'HSET h:##### field:## a-new-value-########',
@@ -52,7 +52,7 @@ async function fieldRows(server, depths, rounds) {
   const rows = [];
   for (const pair of PAIRS) {
     const [json, hash] = pair.map((line) => new Template(line.split(' '), numbers));
-    const names = pair.map((line) => line.split(' ')[0]).join(' by ');
+    const names = pair.map((line) => line.split(' ')[0]).join(' / ');
     for (const template of [json, hash]) await microsEach(server, template, 100_000, 64);
     for (const depth of depths) {
       const run = (/** @type {Template} */ template) =>
@@ -95,7 +95,7 @@ export async function benchJson({ depths, rounds, keys = 200_000 }) {
   /** @type {Row[]} */
   const rows = [
     [
-      `resident bytes by the ${TEXT.length} of the text`,
+      `resident bytes / ${TEXT.length} bytes of JSON text`,
       bytesPerKey / TEXT.length,
       GOALS.json.ofText,
     ],
@@ -110,6 +110,6 @@ export async function benchJson({ depths, rounds, keys = 200_000 }) {
   console.log(`## JSON\n\n${table(['', 'respd', 'goal'], shown)}`);
   const broken = rows
     .filter(([, figure, goal]) => figure > goal)
-    .map(([what, figure, goal]) => `${what}: ${figure.toFixed(2)}, promised is ${goal}`);
+    .map(([what, figure, goal]) => `${what}: ${figure.toFixed(2)}, goal ${goal}`);
   return { name: 'json', rows, broken };
 }

@@ -1,10 +1,11 @@
 /**
- * The nearest vectors by FT.SEARCH: an HNSW index beside a FLAT one over the same hashes.
+ * Compares KNN queries of FT.SEARCH on an HNSW index and a FLAT index over the same hashes.
  *
- * The vectors are synthetic. Like embeddings of texts they have far fewer degrees of freedom than dimensions: each
- * is the centre of one of 100 topics, plus a mix of that topic's 24 directions, plus noise in all dimensions. These
- * are 40, 50 and 10 % of its variance. Topics differ in size. Queries are further vectors of the same kind.
- * On vectors without any structure, no graph comes near these figures.
+ * The vectors are synthetic. Like text embeddings, they have far fewer degrees of freedom than
+ * dimensions: each is the center of one of 100 topics, plus a mix of that topic's 24 directions,
+ * plus noise in all dimensions. These account for 40%, 50% and 10% of the variance. Topics differ
+ * in size, and queries come from the same distribution. On unstructured vectors, no graph index
+ * comes close to these results.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
@@ -23,7 +24,7 @@ const QUERIES = 100;
 const EF_CONSTRUCTION = 64;
 const EF_RUNTIMES = [10, 32, 64, 128];
 const BATCH = 500;
-/** A server that uses less CPU time in a second has linked all vectors. */
+/** Below this CPU time per second, the server has finished building the graph. */
 const IDLE_NS = 15e6;
 
 /** @param {{ vectors: number }} options */
@@ -46,16 +47,17 @@ export async function benchKnn({ vectors }) {
     ]);
     console.log(
       table(
-        ['index', 'us of CPU', 'of the scan', 'recall'],
+        ['index', 'us of CPU', 'ratio to FLAT', 'recall'],
         [['FLAT', scanUs.toFixed(0), '1', '1'], ...cells],
       ),
     );
     console.log(
-      `\nStoring and linking, EF_CONSTRUCTION ${EF_CONSTRUCTION}: ${buildUs.toFixed(0)} us for each vector.`,
+      `\nIndexing with EF_CONSTRUCTION ${EF_CONSTRUCTION}: ${buildUs.toFixed(0)} us per vector.`,
     );
     const { ofScan, missed } = GOALS.knn;
     const isMet = rows.some(({ us, recall }) => us / scanUs <= ofScan && recall >= 1 - missed);
-    const broken = isMet ? [] : [`knn: no recall of ${1 - missed} within ${ofScan} of the scan`];
+    const broken = isMet ? [] : [`knn: no recall of ${1 - missed} at a ratio of ${ofScan} to FLAT`];
+    console.log(`\nGoal: a recall of ${1 - missed} at a ratio of at most ${ofScan}`);
     return { name: 'knn', vectors, buildUs, scanUs, rows, broken };
   } finally {
     redis.disconnect();
@@ -129,7 +131,7 @@ async function compare(redis, pid, queries) {
     }
     return { found, us: (cpuTimeNs(pid) - before) / 1000 / asked.length };
   };
-  // Not counted: the code is compiled meanwhile.
+  // Warm up the JIT compiler.
   await search('FLAT', '', queries.slice(0, 5));
   for (let round = 0; round < 5; round++) await search('HNSW', '');
   const exact = await search('FLAT', '');

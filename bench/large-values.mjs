@@ -1,11 +1,12 @@
 /**
- * `large-values`: every command that has a key, with small, usual and large values.
+ * Measures every command that has a key, on small, usual and large values.
  *
- * The rows come from respd's own declarations (data-cases.mjs). One connection sends the same
- * pipeline to both servers in turn. The figure is the server's CPU time for one request.
- * A command that the other server lacks has no ratio. Commands without a row are named at the end.
+ * The rows are generated from respd's command declarations (data-cases.mjs). One connection sends
+ * the same pipeline to each server alternately, and the result is the server's CPU time per
+ * request. A command that the other server lacks has no ratio. Commands without a row are listed at
+ * the end.
  *
- * ROWS=pattern selects rows, such as ROWS='^(GET|INFO),' or ROWS=usual. MUCH is its earlier name.
+ * ROWS=pattern selects rows, such as ROWS='^(GET|INFO),' or ROWS=usual. MUCH is an alias of ROWS.
  */
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
@@ -33,14 +34,20 @@ const SIZES = [
   { name: 'usual', count: 100, bytes: 100_000, depth: 50 },
   { name: 'large', count: 10_000, bytes: 1_000_000, depth: 4 },
 ];
-/** What the server says of itself. These have one size. */
+/** Introspection commands, which are measured at one size only. */
 const REPORTS = ['INFO', 'CLIENT LIST', 'CONFIG GET *', 'COMMAND', 'COMMAND DOCS', 'MEMORY STATS'];
-/** There are hundreds of rows: a run takes this many ms for each second of `--seconds`. */
+/**
+ * Milliseconds per run for each second of `--seconds`. Runs are short because there are hundreds of
+ * rows.
+ */
 const RUN_MS = 80;
-/** Before a row is timed, V8 compiles for it: until so many runs were quiet, or after so many in all. */
+/**
+ * A row's warm-up ends after QUIET_RUNS consecutive runs without compilation, or after
+ * WARM_UP_RUNS_MAX runs.
+ */
 const QUIET_RUNS = 3;
 const WARM_UP_RUNS_MAX = 40;
-/** In a quiet run, other threads than the first take less than this part of the CPU time. */
+/** A run is quiet if background threads take less than this fraction of the CPU time. */
 const QUIET_SHARE = 0.2;
 const END_MARK = 'end of the pipeline';
 const END_REPLY = `${END_MARK}\r\n`;
@@ -54,7 +61,7 @@ const END_REPLY = `${END_MARK}\r\n`;
 const pipelineOf = (requests) =>
   Buffer.from([...requests, ['ECHO', END_MARK]].map(encode).join(''));
 
-/** A connection to one of the servers. Replies that are timed are not parsed, only their end is found. */
+/** A connection to one of the servers. Timed replies are not parsed; only their end is detected. */
 class Side {
   tail = '';
   /** @type {Parser | undefined} */
@@ -78,7 +85,9 @@ class Side {
       noDelay: true,
       onread: { buffer, callback },
     });
-    this.socket.once('end', () => this.socket.destroy(new Error(`${server.name} has gone.`)));
+    this.socket.once('end', () =>
+      this.socket.destroy(new Error(`${server.name} closed the connection.`)),
+    );
   }
 
   /** @param {Buffer} pipeline */
@@ -87,7 +96,10 @@ class Side {
     return once(this.socket, 'answered');
   }
 
-  /** @param {string[][]} requests @returns {Promise<unknown[]>} replies, errors among them */
+  /**
+   * @param {string[][]} requests
+   * @returns {Promise<unknown[]>} the replies, including errors
+   */
   async ask(requests) {
     /** @type {unknown[]} */
     const replies = [];
@@ -105,8 +117,10 @@ class Side {
   }
 
   /**
-   * @param {Buffer} pipeline @param {Buffer | undefined} before sent each time, and not counted
-   * @param {number} ms for how long @returns {Promise<number>} ns of CPU for one pipeline
+   * @param {Buffer} pipeline
+   * @param {Buffer | undefined} before untimed setup, sent before each pipeline
+   * @param {number} ms duration of the run
+   * @returns {Promise<number>} ns of CPU per pipeline
    */
   async time(pipeline, before, ms) {
     const until = performance.now() + ms;
@@ -126,9 +140,12 @@ class Side {
 }
 
 /**
- * The requests whose work grows with the value. Of strings, O(1) says nothing: all bytes are moved.
+ * The requests whose cost grows with the value. String commands count even if they are O(1),
+ * because they copy all bytes.
  * @param {import('./lib/data-cases.mjs').Declaration[]} commands
- * @param {string} family @param {(typeof SIZES)[number]} size @returns {Case[]}
+ * @param {string} family
+ * @param {(typeof SIZES)[number]} size
+ * @returns {Case[]}
  */
 function casesOf(commands, family, size) {
   const declared = commands.flatMap((command) => {
@@ -144,7 +161,10 @@ function casesOf(commands, family, size) {
   return [...declared, ...[...(DATA_SETS[family].more ?? []), ...reports].map(spelledCase)];
 }
 
-/** CPU time of all threads but the first; 0 where the system does not tell. @param {number} pid */
+/**
+ * CPU time of all threads except the main thread, or 0 if the system does not report it.
+ * @param {number} pid
+ */
 function helperThreadsNs(pid) {
   try {
     return cpuTimeNs(pid) - threadCpuNs(pid, pid);
@@ -232,7 +252,7 @@ export async function benchLargeValues(options) {
   const summary = `median ${middle.toFixed(2)} (goal: below ${medianRatio}), ${over} of ${ratios.length} above ${worstRatio} (goal: none)`;
   console.log(`\n## Commands on large values\n\n${machineLine(machine())}\n`);
   console.log(table(['request', 'respd, us', 'other, us', 'ratio'], cells));
-  console.log(`\nRatios: ${summary}.\nNo data that fit: ${left.join(', ')}.`);
+  console.log(`\nRatios: ${summary}.\nNot measured (no suitable data set): ${left.join(', ')}.`);
   const broken = over > 0 || middle >= medianRatio ? [`large values: ${summary}`] : [];
   return { name: 'large-values', rows, left, median: middle, broken };
 }

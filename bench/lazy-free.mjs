@@ -1,8 +1,7 @@
 /**
- * How long respd keeps clients waiting while a collection of millions of members goes away: deleted,
- * unlinked, overwritten, expired, evicted, flushed. The longest turn of the event loop tells (see
- * observe.mjs), from the command until its memory has been given back. A PING in place of the
- * command says what of it is not the deletion's: the cron, and the observer.
+ * Measures the longest event-loop turn (see observe.mjs) while a collection of millions of members
+ * is deleted, unlinked, overwritten, expired, evicted or flushed, from the command until the memory
+ * has been released. A PING in place of the command gives the baseline: the cron and the observer.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,16 +13,16 @@ import { drive, Line, Template } from './lib/wire.mjs';
 
 const CONNECTIONS = 4;
 const DEPTH = 256;
-/** After this time the memory is to be back. */
+/** The memory should have been released by this time. */
 const WATCH_MS = 1500;
 const WARM_ROUNDS = 50;
 const MIB = 1024 * 1024;
-/** Bytes that maxmemory leaves. */
+/** Bytes that remain free below `maxmemory`. */
 const HEADROOM = 64 * 1024;
 
 /**
- * A way for a collection to end: what is sent before it is watched, given the memory in use, and
- * what ends it.
+ * A way to remove a collection. `before` returns unmeasured setup commands, given the used memory,
+ * and `commands` remove it.
  * @typedef {{ name: string, before?: (used: number) => string[][], commands: string[][] }} Ending
  */
 
@@ -37,7 +36,10 @@ const FILLINGS = [
 
 const NOTHING = { name: 'nothing (PING)', commands: [['PING']] };
 const DEL = { name: 'DEL', commands: [['DEL', 'k']] };
-/** Each collection is ended by two of these, in turns, too. @type {Ending[]} */
+/**
+ * Besides DEL, each collection is removed by two of these, in rotation.
+ * @type {Ending[]}
+ */
 const OTHERS = [
   { name: 'UNLINK', commands: [['UNLINK', 'k']] },
   { name: 'SET over it', commands: [['SET', 'k', 'v']] },
@@ -55,7 +57,7 @@ const OTHERS = [
     before: (used) => [
       ['CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru', 'maxmemory', String(used + HEADROOM)],
     ],
-    // The last at the latest finds no room.
+    // The last command at the latest exceeds `maxmemory`.
     commands: [
       ['SET', 'other', 'x'.repeat(HEADROOM * 0.6)],
       ['SET', 'another', 'x'.repeat(HEADROOM * 0.6)],
@@ -63,7 +65,7 @@ const OTHERS = [
     ],
   },
 ];
-/** Before the next collection. */
+/** Resets the server for the next collection. */
 const CLEAN_UP = [
   ['CONFIG', 'SET', 'maxmemory', '0'],
   ['DEL', 'k', 'other', 'another', 'third'],
@@ -72,8 +74,8 @@ const CLEAN_UP = [
 /** @param {{ members: number }} options */
 export async function benchLazyFree({ members }) {
   const about = machine();
-  console.log(`## Ends of big collections\n\n${machineLine(about)}`);
-  console.log(`${thousands(members)} members each; longest turn of the event loop, ms\n`);
+  console.log(`## Freeing large collections\n\n${machineLine(about)}`);
+  console.log(`${thousands(members)} members each; longest event-loop iteration, ms\n`);
   const rows = [];
   const broken = [];
   for (const [i, filling] of FILLINGS.entries()) {
@@ -86,9 +88,9 @@ export async function benchLazyFree({ members }) {
         broken.push(`${end.name} of a ${filling.name}: ${worst} ms`);
     }
   }
-  const columns = ['collection', 'ended by', 'longest turn ms', 'resident MiB before', 'after'];
+  const columns = ['collection', 'removed by', 'max iteration ms', 'resident MiB before', 'after'];
   console.log(table(columns, rows));
-  console.log(`\npromised is at most ${GOALS.freeingTurnMs} ms`);
+  console.log(`\nGoal: at most ${GOALS.freeingTurnMs} ms`);
   return { name: 'lazy-free', machine: about, members, rows, broken };
 }
 
@@ -98,7 +100,7 @@ function mib(bytes) {
 }
 
 /**
- * Fills a collection and ends it, in one way after the other.
+ * Fills a collection and removes it, once for each ending.
  * @param {number} members
  * @param {string[]} filling
  * @param {Ending[]} endings
@@ -107,7 +109,7 @@ async function endAll(members, filling, endings) {
   const server = await startObserved(GOALS.freeingTurnMs);
   const line = await Line.open(server.port);
   try {
-    // The commands are compiled, and their way known, before it matters.
+    // Warm up these code paths before measuring them.
     for (let i = 0; i < WARM_ROUNDS; i++) {
       for (const { before, commands } of endings) {
         await askAll(line, [filling.map((arg) => arg.replace(/#+/, String(i)))]);

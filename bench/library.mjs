@@ -1,4 +1,6 @@
-/** What a test pays: the start of a cluster, small commands one after the other, a snapshot. */
+/**
+ * Measures embedded use in tests: starting a cluster, sequential small commands, and a snapshot.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { Redis } from 'ioredis';
@@ -11,7 +13,7 @@ const SETS = 2000;
 const ROUNDS = 9;
 
 export async function benchLibrary() {
-  console.log(`\n## In a test\n\n${machineLine(machine())}\n`);
+  console.log(`\n## Embedded use\n\n${machineLine(machine())}\n`);
   const { createCluster, createSentinels, createServer } = await import('../dist/index.js');
   const server = await createServer();
   const real = await startServer('redis-server', redisCommand());
@@ -23,13 +25,13 @@ export async function benchLibrary() {
       await sets({ Connector: server.Connector }),
       GOALS.library.setsMs,
     ],
-    ['the same by TCP', await sets({ port: server.port })],
+    ['the same over TCP', await sets({ port: server.port })],
     ['the same to redis-server', await sets({ port: real.port })],
     ['snapshot and restore, 20 keys', await times(() => small.restore(small.snapshot()))],
     ['createServer', await times(createServer)],
     ['createCluster, 3 + 3', await times(createCluster), GOALS.library.clusterStartMs],
     ['createSentinels, 3 + 3', await times(createSentinels)],
-    ['six of Redis and --cluster create', await times(realCluster, 1)],
+    ['six Redis servers and --cluster create', await times(realCluster, 1)],
   ];
   await Promise.all([server.close(), small.close(), real.stop()]);
   const cells = rows.map(([name, ms, limit]) => [
@@ -38,14 +40,17 @@ export async function benchLibrary() {
     median(ms).toFixed(1),
     String(limit ?? ''),
   ]);
-  console.log(table(['ms', 'first', 'median', 'limit'], cells));
+  console.log(table(['ms', 'first', 'median', 'goal'], cells));
   const broken = rows
     .filter(([, ms, limit = Infinity]) => median(ms) > limit)
     .map(([name]) => name);
   return { name: 'library', rows, broken };
 }
 
-/** @param {() => any} work what it gives is closed afterwards @returns {Promise<number[]>} ms */
+/**
+ * @param {() => any} work its result, if any, is closed afterwards
+ * @returns {Promise<number[]>} ms
+ */
 async function times(work, rounds = ROUNDS) {
   const all = [];
   while (all.length < rounds) {
@@ -68,7 +73,10 @@ async function sets(options) {
   return ms;
 }
 
-/** Until it is as ready as that of createCluster: all are up, and all are listed. */
+/**
+ * Starts a Redis cluster, and waits as `createCluster` does: until every node is up and lists all
+ * nodes.
+ */
 async function realCluster() {
   const nodes = [];
   while (nodes.length < 6) nodes.push(await startNode(redisCommand()));

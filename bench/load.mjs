@@ -1,7 +1,6 @@
 /**
- * How long the start takes with data to load: the same dump.rdb, and the same append-only log of
- * commands, here and there, each from the beginning of the process to its first PONG. The time that a
- * start without data takes is left out.
+ * Measures how long respd and Redis take to load the same RDB file, and the same AOF of commands:
+ * the time from process start to the first PONG, minus that of an empty start.
  */
 
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
@@ -22,7 +21,7 @@ const KEY = 'key:#############';
 const VALUE = 'xxxxxxx#############';
 const FILES = [
   { what: 'dump.rdb', part: 'dump.rdb', args: [] },
-  { what: 'commands', part: 'appendonlydir', args: ['--appendonly', 'yes'] },
+  { what: 'AOF commands', part: 'appendonlydir', args: ['--appendonly', 'yes'] },
 ];
 
 /** @param {{ keys: number }} options */
@@ -40,7 +39,7 @@ export async function benchLoad({ keys }) {
       const ratio = ours.seconds / theirs.seconds;
       rows.push({ what, ours, theirs, ratio });
       if (ratio > GOALS.loadRatio)
-        broken.push(`${what}: ${ratio.toFixed(2)} of Redis's time to load`);
+        broken.push(`${what}: ${ratio.toFixed(2)} times Redis's load time`);
     }
     console.log(
       table(
@@ -57,13 +56,18 @@ export async function benchLoad({ keys }) {
         ]),
       ),
     );
+    console.log(`\nGoal: a ratio of at most ${GOALS.loadRatio}`);
     return { name: 'load', machine: about, keys, rows, broken };
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
 }
 
-/** Has redis-server write both kinds of files. @param {string} dir @param {number} keys */
+/**
+ * Uses redis-server to write the RDB file and the AOF.
+ * @param {string} dir
+ * @param {number} keys
+ */
 async function makeFiles(dir, keys) {
   const args = ['--dir', dir, '--appendonly', 'yes', '--aof-use-rdb-preamble', 'no'];
   const server = await startServer('redis-server', [...redisCommand(), ...args]);

@@ -1,8 +1,8 @@
 /**
- * `npm run bench`: respd beside a real redis-server, on this machine, in this hour.
+ * The entry point of `npm run bench`, which runs respd side by side with a real redis-server.
  *
- * Numbers of different machines, or of a quiet and a busy hour, do not compare; ratios taken side
- * by side do.
+ * Absolute numbers are not comparable between machines, or between quiet and busy periods. Ratios
+ * measured side by side are.
  */
 
 import { writeFileSync } from 'node:fs';
@@ -40,18 +40,19 @@ import { benchThreads } from './threads.mjs';
 import { benchUpkeep } from './upkeep.mjs';
 
 /**
- * @typedef {object} Options what the command line says
+ * @typedef {object} Options the parsed command line
  * @property {number[]} depths
  * @property {number} rounds
- * @property {number} seconds how long one run should take
+ * @property {number} seconds target duration of one run
  * @property {number | undefined} requests instead of `seconds`
  * @property {number | undefined} keys
  * @property {string[]} rivals the programs to compare with
  */
-/** @typedef {{ name: string, broken: string[] }} Result with the goals that were missed */
+/** @typedef {{ name: string, broken: string[] }} Result `broken` lists the missed goals */
 
 /**
- * What is measured besides CPU per request. Each runs once for each server that is compared.
+ * The benchmarks other than CPU per request. Each runs once for each server that respd is compared
+ * with.
  * @type {Record<string, (options: Options) => Promise<Result>>}
  */
 const MODES = {
@@ -84,34 +85,40 @@ const MODES = {
   library: benchLibrary,
 };
 
-/** Earlier names of runs, which still work. @type {Record<string, string>} */
+/**
+ * Alternative names of benchmarks.
+ * @type {Record<string, string>}
+ */
 const ALIASES = { much: 'large-values', calm: 'lazy-free' };
+
+const LEGEND =
+  'A `!` marks a figure that misses its goal. Goals are upper bounds; see bench/lib/goals.mjs.';
 
 const USAGE = `npm run bench -- [what ...] [options]
 
 what: CPU per request of ${Object.keys(GROUPS).join(', ')},
       of a single test such as get, or of all;
       ${Object.keys(MODES).join(', ')}.
-      Without any: the usual tests of each group, and jobs.
+      Default: the usual tests of each group, and jobs.
 
   --against PATH       a redis-server or valkey-server to compare with; may be repeated.
                        The goals are checked against the first [those in PATH]
   --quick              short runs: the usual table in about 3 minutes
   --profile TEST       a flame graph of one test, or of jobs, for each depth: build/profiles
-  --pipeline 1,16,64   depths of pipelining
-  --rounds 5           counted rounds; the median is reported [3 with --quick]
+  --pipeline 1,16,64   pipeline depths
+  --rounds 5           measured rounds; the median is reported [3 with --quick]
   --seconds 0.5        how long one run should take [0.15 with --quick]
-  --requests N         so many requests per run instead
+  --requests N         a fixed number of requests per run instead
   --keys N             keys for memory, persist, load and sync [2000000] and pauses [10000000],
                        SETs for append [1000000], commands for replay [325000],
                        members for members and first-write [1000000] and lazy-free [10000000],
                        accesses for hit-rates [1000000], vectors for knn [100000]
-  --json FILE          write all numbers there as well
+  --json FILE          also write all results to FILE
   --max-ratio          exit 1 when a goal of bench/lib/goals.mjs is missed
 
-REDIS_SERVER, REDIS_BENCHMARK: other programs than those in PATH.
+REDIS_SERVER, REDIS_BENCHMARK: override the programs in PATH.
 ROWS: a pattern that selects rows of large-values, such as '^GET,' or usual.
-RESPD: another command line than node dist/main.js.
+RESPD: overrides the command line node dist/main.js.
 `;
 
 function parseCommandLine() {
@@ -188,7 +195,8 @@ async function main() {
   if (values.json !== undefined)
     writeFileSync(values.json, `${JSON.stringify(results, null, 2)}\n`);
   const broken = results.flatMap((result) => result.broken);
-  if (broken.length > 0) console.log(`\nOver the limit:\n- ${broken.join('\n- ')}`);
+  console.log(`\n${LEGEND}`);
+  if (broken.length > 0) console.log(`\nMissed goals:\n- ${broken.join('\n- ')}`);
   if (broken.length > 0 && values['max-ratio']) process.exitCode = 1;
 }
 

@@ -1,12 +1,12 @@
 /**
- * Resident bytes per key, respd beside redis-server.
+ * Compares the resident bytes per key of respd and Redis.
  *
- * Each server, fresh, is sent the same bytes: keys of 17 bytes with values of 20. What its process
- * has grown by, divided by the keys, is what a key costs, everything included: the index, the
- * allocator's waste, and, for respd, what V8 took to run the code that loaded them.
+ * Both start empty and get the same data: 17-byte keys with 20-byte values. The growth of the
+ * process divided by the number of keys includes everything: the hash table, allocator overhead
+ * and, for respd, the memory that V8 used to run the code.
  *
- * V8's young generation is kept at one size. Else it grows and shrinks by 7 MiB when it likes, which is
- * a third of a list of a million.
+ * V8's young generation is pinned to one size. Otherwise it varies unpredictably by 7 MiB, a third
+ * of the size of a list of a million elements.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -24,13 +24,13 @@ const SETTLE_TOLERANCE = 0.002;
 const MAX_SETTLE_MS = 10_000;
 
 /**
- * What a collection is filled with: a command sent `total` times with a number in it.
+ * How a collection is filled: a command with a `#` placeholder, sent repeatedly.
  * @typedef {{ name: string, args: string[], share: number, limit: number }} Filling
  */
 
 /**
- * One collection each, and many small hashes. `share` is how many commands there are for each member
- * that was asked for.
+ * One collection of each type, and many small hashes. `share` is the number of commands per
+ * requested member.
  * @type {Filling[]}
  */
 const FILLINGS = [
@@ -81,8 +81,8 @@ export async function benchMemory({ keys }) {
     row.bytesPerKey.toFixed(1),
   ]);
   console.log(table(['server', 'MiB before', 'MiB after', 'bytes per key'], rows));
-  console.log(`\nratio ${ratio.toFixed(2)}, promised is at most ${GOALS.memory.keysRatio}`);
-  const broken = `a key costs ${ratio.toFixed(2)} of Redis, promised is ${GOALS.memory.keysRatio}`;
+  console.log(`\nratio ${ratio.toFixed(2)}, goal: at most ${GOALS.memory.keysRatio}`);
+  const broken = `a key costs ${ratio.toFixed(2)} times Redis's memory, goal ${GOALS.memory.keysRatio}`;
   return {
     name: 'memory',
     machine: about,
@@ -101,13 +101,13 @@ export async function benchMembers({ members }) {
   const rows = [];
   const broken = [];
   for (const { name, args, share, limit } of FILLINGS) {
-    // A stream's IDs begin at 1.
     const total = Math.round(members * share);
     const respd = await measure('respd', respdCommand(), total, args);
     const redis = await measure('redis', redisCommand(), total, args);
     const ratio = respd.bytesPerKey / redis.bytesPerKey;
     rows.push([name, respd.bytesPerKey, redis.bytesPerKey, ratio, limit]);
-    if (ratio > limit) broken.push(`${name}: ${ratio.toFixed(2)} of Redis, promised is ${limit}`);
+    if (ratio > limit)
+      broken.push(`${name}: ${ratio.toFixed(2)} times Redis's memory, goal ${limit}`);
   }
   const shown = rows.map(([name, ours, theirs, ratio, limit]) => [
     String(name),
@@ -116,7 +116,7 @@ export async function benchMembers({ members }) {
     Number(ratio).toFixed(2),
     String(limit),
   ]);
-  console.log(table(['', 'respd', 'redis', 'ratio', 'promised'], shown));
+  console.log(table(['', 'respd', 'redis', 'ratio', 'goal'], shown));
   return { name: 'members', machine: about, members, rows, broken };
 }
 
@@ -133,6 +133,7 @@ export async function measure(name, command, keys, args = ['SET', KEY, VALUE]) {
   try {
     if (name === 'respd') await bringIntoUse(server);
     const before = await settledBytes(server.pid);
+    // Stream IDs must start at 1.
     const template = new Template(args, [(index) => index + 1]);
     await drive({ port: server.port, connections: 1, depth: 500, total: keys, template });
     const after = await settledBytes(server.pid);

@@ -1,10 +1,9 @@
 /**
- * How long respd and redis-server keep clients waiting while millions of keys are loaded, read, saved,
- * flushed and expire, and while big collections grow and go.
+ * Measures how long respd and Redis stall clients while millions of keys are written, read, saved,
+ * flushed and expired, and while large collections grow and are deleted.
  *
- * Inside respd observe.mjs measures every turn of the event loop and every pause of the garbage
- * collector: the turn is the goal. Outside, a probe sends each server a PING every millisecond: that
- * compares the two.
+ * Inside respd, observe.mjs measures every event-loop turn and GC pause; the goal applies to the
+ * turns. To compare the two servers, an external probe sends each a PING every millisecond.
  */
 
 import { setPriority } from 'node:os';
@@ -21,19 +20,19 @@ const CONNECTIONS = 50;
 const DEPTH = 16;
 const KEY = 'key:#############';
 const VALUE = 'xxxxxxx#############';
-/** Reads, and members of each collection, as a part of the keys. */
+/** The number of reads, and of members in each collection, as a fraction of the keys. */
 const SHARE = 0.2;
-/** Requests that find respd's code not yet compiled. */
+/** Requests that run before V8 has optimized respd's code. */
 const FIRST_REQUESTS = 20_000;
 const POLL_MS = 50;
 const WATCH_AFTER_FLUSH_SECONDS = 3;
-/** All keys with a time to live expire within this span, the first once all are loaded. */
+/** All keys with a TTL expire within this span, which starts after the last one is written. */
 const EXPIRY_SPAN_MS = 5000;
 const MAX_EXPIRY_SECONDS = 60;
-/** Loading with a time to live may be slower than without, by this factor, before keys expire. */
+/** Writing keys with a TTL may take this much longer than without, before the first key expires. */
 const LOAD_TIME_RESERVE = 1.5;
 const LOAD_TIME_EXTRA_MS = 2000;
-/** The collector's reports arrive a little after the pauses they report. */
+/** GC events are reported slightly after the pauses that they describe. */
 const REPORT_DELAY_MS = 100;
 const DRIVER_NICENESS = 10;
 
@@ -57,13 +56,14 @@ export async function benchPauses({ keys }) {
   const server = await startObserved(GOALS.turnMs);
   const redis = await startServer('redis', redisCommand());
   try {
-    // The load must not keep a server from its core.
+    // The load generator must not take a core away from a server.
     setPriority(0, DRIVER_NICENESS);
     const { phases, explanation } = await probed(server, keys);
     const { phases: redisPhases } = await probed(redis, keys);
     console.log(phasesAsTable(phases, redisPhases));
     console.log(`\n${explanation}`);
     const broken = phases.flatMap(brokenPromise);
+    console.log(`\nGoal: no iteration longer than ${GOALS.turnMs} ms, excluding CPU wait`);
     return { name: 'pauses', machine: about, keys, phases, redisPhases, broken };
   } finally {
     await Promise.all([server.stop(), redis.stop()]);
@@ -90,7 +90,10 @@ async function runPhases(server, probe, keys) {
   const load = { port, connections: CONNECTIONS, depth: DEPTH, total: keys };
   /** @type {Phase[]} */
   const phases = [];
-  /** @param {string} name @param {() => Promise<number>} work returns the keys it dealt with */
+  /**
+   * @param {string} name
+   * @param {() => Promise<number>} work returns the number of keys processed
+   */
   const phase = async (name, work) => {
     const started = performance.now();
     const done = await work();
@@ -104,7 +107,7 @@ async function runPhases(server, probe, keys) {
     return seconds;
   };
 
-  // What starting took is no phase.
+  // Discard the measurements of the startup.
   await insideSummary(server);
   await probe.summary();
   await phase('idle', () => sleep(1000, 0));
@@ -158,9 +161,9 @@ function sentOf({ sent }) {
 }
 
 /**
- * Waits until no key is left, or, of a server that has no DBSIZE, as long as that should take.
+ * Waits until no key is left. If the server has no DBSIZE, waits for the expected duration instead.
  * @param {number} port
- * @returns {Promise<number>} how many are left when patience ends; NaN where nobody can tell
+ * @returns {Promise<number>} the keys left at the timeout, or NaN if unknown
  */
 async function untilExpired(port) {
   const deadline = Date.now() + MAX_EXPIRY_SECONDS * 1000;
@@ -178,9 +181,9 @@ function phasesAsTable(phases, redisPhases) {
     'phase',
     's',
     'keys/s',
-    'worst turn ms',
-    'less core wait',
-    `turns > ${GOALS.turnMs}`,
+    'max iteration ms',
+    'excl. CPU wait',
+    `iterations > ${GOALS.turnMs} ms`,
   ];
   const rows = phases.map(({ name, seconds, keysPerSecond, inside, ping, residentBytes }, i) => [
     name,
@@ -198,8 +201,8 @@ function phasesAsTable(phases, redisPhases) {
     redisPhases[i].ping.worstOwn.toFixed(2),
     redisPhases[i].ping.p50.toFixed(2),
   ]);
-  const rest = ['worst GC ms', 'worst PING', 'less core wait', 'p99.9', 'p50', 'MiB'];
-  return table([...head, ...rest, 'Redis: worst PING less core wait', 'p50'], rows);
+  const rest = ['max GC ms', 'max PING ms', 'excl. CPU wait', 'p99.9', 'p50', 'MiB'];
+  return table([...head, ...rest, 'Redis max PING excl. CPU wait', 'Redis p50'], rows);
 }
 
 /** @param {Record<string, number>} worstByKind */
@@ -212,5 +215,5 @@ function gcText(worstByKind) {
 function brokenPromise({ name, inside }) {
   if (inside === undefined || inside.worstOwnTurnMs <= GOALS.turnMs) return [];
   const worst = inside.worstOwnTurnMs.toFixed(2);
-  return [`a turn of ${worst} ms in phase ${name}, promised are ${GOALS.turnMs} ms`];
+  return [`an iteration of ${worst} ms in phase ${name}, goal ${GOALS.turnMs} ms`];
 }

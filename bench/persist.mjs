@@ -1,15 +1,14 @@
 /**
- * What a snapshot costs while clients write as fast as they can: how long a PING waits, how much memory
- * server and helper take beyond what the server took before, how long it takes. BGSAVE and
- * BGREWRITEAOF, here and there.
+ * Measures BGSAVE and BGREWRITEAOF in respd and Redis under full write load: PING latency, the
+ * additional memory of the server and its child process, and duration.
  *
- * Each is done twice: once with the PINGs watched, once with the memory (to look at a process's pages
- * makes it wait).
+ * Each job runs twice, once for latency and once for memory, because reading a process's page
+ * statistics stalls it.
  *
- * A PING waits for what the server does, and for a core with the server where others want it: the
- * load, the helper, whatever else runs. The promise is about what the server does: the worst PING less
- * the server's waits for a core, and the longest turn of the event loop less those. The load has a lower
- * priority than the servers, and the probe a higher one.
+ * PING latency includes the server's waits for a core, for which it competes with the load
+ * generator, the child process and other programs. The goals apply only to the server's own work:
+ * the slowest PING and the longest event-loop turn, both excluding those waits. The load generator
+ * has a lower priority than the servers, and the probe a higher one.
  */
 
 import { setPriority } from 'node:os';
@@ -40,11 +39,11 @@ const DRIVER_NICENESS = 10;
  * @property {number} seconds
  * @property {import('./lib/probe.mjs').PingSummary} ping
  * @property {number | undefined} turnMs
- * @property {number | undefined} extra as a part of what the server took before
+ * @property {number | undefined} extra additional memory, as a fraction of the memory before
  * @property {number} writesPerSecond
  */
 
-/** What is measured: its command, and the line of INFO persistence that says that it has ended. */
+/** Each job's command, and the line of INFO persistence that shows that it has finished. */
 const JOBS = [
   { what: 'BGSAVE', done: 'rdb_bgsave_in_progress:0' },
   { what: 'BGREWRITEAOF', done: 'aof_rewrite_in_progress:0' },
@@ -55,15 +54,16 @@ export async function benchPersist({ keys }) {
   const about = machine();
   console.log(`## Saving under load\n\n${machineLine(about)}`);
   console.log(
-    `${thousands(keys)} keys, ${CONNECTIONS} connections of ${DEPTH} SETs of any of them\n`,
+    `${thousands(keys)} keys, ${CONNECTIONS} connections of ${DEPTH} SETs on random keys\n`,
   );
-  // What observes turns takes memory, in the helper as well.
+  // The observer uses memory, also in the worker process, so memory is measured on a separate
+  // server.
   const subjects = [
     { server: await startObserved(GOALS.turnMs), looksAt: ['time'] },
     { server: await startServer('respd', respdCommand()), looksAt: ['memory'] },
     { server: await startServer('redis-server', redisCommand()), looksAt: ['time', 'memory'] },
   ].map((subject) => ({ ...subject, probe: startProbe(subject.server) }));
-  // Those above keep the priority that they were started with.
+  // The processes started above keep their original priority.
   setPriority(0, DRIVER_NICENESS);
   /** @type {Run[]} */
   const runs = [];
@@ -77,6 +77,9 @@ export async function benchPersist({ keys }) {
   }
   console.log(asTable(runs));
   console.log(`\n${subjects[0].probe.explanation}`);
+  console.log('\nGoals:');
+  console.log(`- no PING or iteration longer than ${GOALS.turnMs} ms, excluding CPU wait`);
+  console.log(`- at most ${100 * GOALS.snapshotExtraMemory} % extra memory`);
   return { name: 'persist', machine: about, keys, runs, broken: runs.flatMap(broken) };
 }
 
@@ -93,7 +96,10 @@ async function measure(server, probe, keys, looksAt) {
   const endless = { ...load, total: Number.POSITIVE_INFINITY, template: write };
   /** @type {Run[]} */
   const runs = [];
-  /** @param {string} what @param {() => Promise<number | undefined>} work gives extra memory */
+  /**
+   * @param {string} what
+   * @param {() => Promise<number | undefined>} work returns the additional memory
+   */
   const run = async (what, work) => {
     await insideSummary(server);
     await probe.summary();
@@ -141,9 +147,11 @@ async function untilDone(port, line) {
 }
 
 /**
- * The most memory that a server and its helper take during a job, beyond what the server took before.
- * @param {BenchServer} server @param {string} what @param {string} done
- * @returns {Promise<number>} as a part of that
+ * The peak additional memory of a server and its child processes during a job.
+ * @param {BenchServer} server
+ * @param {string} what
+ * @param {string} done
+ * @returns {Promise<number>} as a fraction of the memory before the job
  */
 async function peakDuring({ pid, port }, what, done) {
   const before = proportionalBytes(pid);
@@ -168,11 +176,11 @@ function asTable(runs) {
     'what',
     's',
     'writes/s',
-    'PING worst ms',
-    'less core wait',
+    'max PING ms',
+    'excl. CPU wait',
     'p99.9',
     'p50',
-    'turn ms',
+    'max iteration ms',
     'extra memory',
   ];
   const rows = runs.map(({ server, what, seconds, ping, turnMs, extra, writesPerSecond }) => [
@@ -194,10 +202,10 @@ function asTable(runs) {
 function broken({ what, ping, turnMs = 0, extra, server }) {
   if (server !== 'respd') return [];
   const told = [];
-  // Where memory is looked at, that makes the server wait.
+  // Measuring memory stalls the server, so the PINGs of those runs do not count.
   if (extra === undefined && ping.worstOwn > GOALS.turnMs)
     told.push(`a PING of ${ping.worstOwn.toFixed(2)} ms during ${what}`);
-  if (turnMs > GOALS.turnMs) told.push(`a turn of ${turnMs.toFixed(2)} ms during ${what}`);
+  if (turnMs > GOALS.turnMs) told.push(`an iteration of ${turnMs.toFixed(2)} ms during ${what}`);
   if (extra !== undefined && extra > GOALS.snapshotExtraMemory)
     told.push(`${(extra * 100).toFixed(0)} % more memory during ${what}`);
   return told;

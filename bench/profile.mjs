@@ -1,4 +1,7 @@
-/** Where respd's time goes in one row of the table: a flame graph, and the functions that take most. */
+/**
+ * Profiles respd during one test: writes a flame graph, and lists the functions with the most self
+ * time.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { runJobs } from './jobs.mjs';
 import { chooseTests } from './lib/command-cases.mjs';
@@ -75,7 +78,7 @@ async function record(server, row, requests, run) {
     .sort((a, b) => b[1] - a[1])
     .slice(0, SHOWN_FUNCTIONS)
     .map(([place, samples]) => [place, ((100 * samples) / root.total).toFixed(1)]);
-  console.log(`${table(['function', '% of the time'], rows)}\n`);
+  console.log(`${table(['function', '% self time'], rows)}\n`);
 }
 
 /** @param {Frame} frame @param {Map<string, number>} sums by function */

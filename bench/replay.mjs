@@ -1,6 +1,6 @@
 /**
- * What a start takes with an append-only log as applications leave it (mixed-log.mjs), here and there.
- * Compared is the processor's time: what else the machine does hardly changes it.
+ * Compares how respd and Redis load realistic AOFs (lib/mixed-aof.mjs). It measures CPU time, which
+ * hardly depends on other load on the machine.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { compareStarts } from './lib/starts.mjs';
 /** @param {{ commands: number, rounds: number }} options */
 export async function benchReplay({ commands, rounds }) {
   const about = machine();
-  console.log(`## Replaying logs\n\n${machineLine(about)}`);
+  console.log(`## Loading an AOF\n\n${machineLine(about)}`);
   console.log(`${thousands(commands)} commands; median of ${rounds}\n`);
   const rows = [];
   const broken = [];
@@ -26,14 +26,22 @@ export async function benchReplay({ commands, rounds }) {
       const ratio = ours.cpu / theirs.cpu;
       rows.push({ what: log.what, ours, theirs, ratio });
       if (ratio > GOALS.replayRatio)
-        broken.push(`${log.what}: ${ratio.toFixed(2)} of Redis's CPU time`);
+        broken.push(`${log.what}: ${ratio.toFixed(2)} times Redis's CPU time`);
     } finally {
       rmSync(dir, { recursive: true, force: true });
     }
   }
   console.log(
     table(
-      ['log', 'respd CPU s', 'redis CPU s', 'ratio', 'whole start', 'redis', 'ratio'],
+      [
+        'AOF',
+        'respd CPU s',
+        'redis CPU s',
+        'ratio',
+        'respd incl. startup',
+        'redis incl. startup',
+        'ratio',
+      ],
       rows.map(({ what, ours, theirs, ratio }) => [
         what,
         ours.cpu.toFixed(2),
@@ -45,5 +53,6 @@ export async function benchReplay({ commands, rounds }) {
       ]),
     ),
   );
+  console.log(`\nGoal: a ratio of at most ${GOALS.replayRatio}, excluding startup`);
   return { name: 'replay', machine: about, commands, rows, broken };
 }

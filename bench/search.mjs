@@ -1,4 +1,7 @@
-/** FT.SEARCH by tag and number beside a plain loop over the same hashes, and turns during queries over all of them. */
+/**
+ * Compares FT.SEARCH by tag and number with a scripted loop over the same hashes, and measures
+ * event-loop turns during queries that match all of them.
+ */
 import { GOALS } from './lib/goals.mjs';
 import { insideSummary, startObserved } from './lib/observed.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
@@ -9,7 +12,7 @@ import { drive, Line, Template } from './lib/wire.mjs';
 const TAGS = 100;
 const PRICES = 997;
 const ROUNDS = 5;
-/** The query waits until all is indexed. */
+/** The query waits until indexing has finished. */
 const INDEXING = ['FT.CREATE idx SCHEMA tag TAG price NUMERIC text TEXT', 'FT.SEARCH idx nothing'];
 const LOOP = `
   local found = 0
@@ -105,10 +108,14 @@ export async function benchSearch({ keys = 100_000 }) {
     marked(turnMs, GOALS.turnMs),
     gcMs.toFixed(2),
   ]);
-  console.log(`\n${table(['what', 'worst turn, ms', 'worst collection, ms'], cells)}`);
+  console.log(`\n${table(['what', 'max iteration CPU ms', 'max GC ms'], cells)}`);
   const broken = turns
     .filter(({ turnMs }) => turnMs > GOALS.turnMs)
-    .map(({ what }) => `a long turn in ${what}`);
-  if (ratio > GOALS.searchOfLoop) broken.push(`FT.SEARCH takes ${ratio.toFixed(3)} of a loop`);
+    .map(({ what }) => `a long iteration in ${what}`);
+  if (ratio > GOALS.searchOfLoop)
+    broken.push(`FT.SEARCH takes ${ratio.toFixed(3)} times the loop's CPU time`);
+  console.log('\nGoals:');
+  console.log(`- a ratio of at most ${GOALS.searchOfLoop}`);
+  console.log(`- no iteration longer than ${GOALS.turnMs} ms`);
   return { name: 'search', searchUs, loopUs, turns, broken };
 }

@@ -1,4 +1,7 @@
-/** Time series: CPU time of TS.ADD beside SADD, and of TS.RANGE over a million samples beside a plain loop. */
+/**
+ * Compares the CPU time of TS.ADD with SADD, and of TS.RANGE over a million samples with a plain
+ * loop.
+ */
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs } from './lib/process-stats.mjs';
 import { machine, machineLine, marked, median, misses, table } from './lib/report.mjs';
@@ -12,7 +15,10 @@ const STEP_MS = 1000;
 /** From 10.00 to 39.99. @param {number} i */
 const hundredths = (i) => 1000 + ((Math.imul(i, 0x9e3779b1) >>> 8) % 3000);
 
-/** The key, the aggregator, samples in a bucket. @type {[string, string, number][]} */
+/**
+ * The key, the aggregator, and the samples per bucket.
+ * @type {[string, string, number][]}
+ */
 const QUERIES = [
   ['compressed', '', 1],
   ['compressed', 'max', 100_000],
@@ -32,7 +38,12 @@ function adding(key, first) {
   );
 }
 
-/** The same reply without a server. @param {Float64Array} samples @param {string} aggregator @param {number} bucketMs */
+/**
+ * Builds the same reply as TS.RANGE, without a server.
+ * @param {Float64Array} samples
+ * @param {string} aggregator
+ * @param {number} bucketMs
+ */
 function plainLoop(samples, aggregator, bucketMs) {
   const pieces = [];
   let text = '';
@@ -58,7 +69,12 @@ export async function benchSeries({ rounds }) {
   console.log(`\n## Time series\n\n${machineLine(machine())}\n`);
   const server = await startServer('respd', respdCommand());
   const { pid, port } = server;
-  /** Microseconds for each. @param {Template} template @param {number} total @param {number} depth */
+  /**
+   * Returns microseconds of CPU per request.
+   * @param {Template} template
+   * @param {number} total
+   * @param {number} depth
+   */
   const serve = async (template, total, depth) => {
     const before = cpuTimeNs(pid);
     await drive({ port, connections: 1, depth, total, template });
@@ -80,7 +96,7 @@ export async function benchSeries({ rounds }) {
     await ask(port, ['TS.CREATE', key, 'ENCODING', key]);
     await serve(adding(key, 0), SAMPLES, 2000);
   }
-  await compare('TS.ADD beside SADD, pipeline 64', GOALS.series.addRatio, async (round) => [
+  await compare('TS.ADD vs. SADD, pipeline 64', GOALS.series.addRatio, async (round) => [
     await serve(adding('added', round * ADDS), ADDS, 64),
     await serve(new Template(['SADD', 'set', `member:${round}:######`]), ADDS, 64),
   ]);
@@ -106,7 +122,10 @@ export async function benchSeries({ rounds }) {
     otherUs.toFixed(2),
     marked(us / otherUs, goal),
   ]);
-  console.log(table(['what', 'CPU us', 'beside', 'ratio'], lines));
+  console.log(table(['what', 'CPU us', 'baseline us', 'ratio'], lines));
   const broken = rows.filter(({ us, otherUs, goal }) => misses(us / otherUs, goal));
+  console.log(
+    `\nGoal: a ratio of at most ${GOALS.series.addRatio} for TS.ADD, and ${GOALS.series.rangeRatio} for TS.RANGE`,
+  );
   return { name: 'series', rows, broken: broken.map(({ what }) => what) };
 }

@@ -1,9 +1,9 @@
 /**
- * CPU time per request and requests per second, respd beside other servers.
+ * Compares the CPU time per request and the requests per second of respd and other servers.
  *
- * All servers run all the while, and are driven in turns. Each round gives a ratio; their median counts.
- * The first round is not counted: it warms respd's JIT compiler and tells how many requests make a run
- * of `seconds`.
+ * All servers stay running and get the load alternately. Each round yields a ratio, and the median
+ * is reported. An unmeasured first round warms up the JIT compiler and determines how many requests
+ * make a run of `seconds`.
  */
 
 import { KEY_SPACE } from './lib/command-cases.mjs';
@@ -22,7 +22,7 @@ import { CLIENTS, connectingUs, fill, inTurns, loadKeys, runOnce, warm } from '.
 import { bareCommand, redisVersion, respdCommand, startServer } from './lib/servers.mjs';
 import { ask } from './lib/wire.mjs';
 
-/** The difference to the bare server is small beside the noise: it gets so many times the rounds. */
+/** The difference from the bare server is small compared with the noise, so it gets more rounds. */
 const BARE_ROUNDS_FACTOR = 3;
 
 /** @typedef {import('./lib/command-cases.mjs').BenchTest} BenchTest */
@@ -128,7 +128,7 @@ async function besideBare(test, [respd, redis], options) {
 /** @param {Awaited<ReturnType<typeof besideBare>>} bare @returns {string[]} the goal, if it is missed */
 function reportBare({ aboveUs, ratio, runs }) {
   const goal = GOALS.aboveBareUs;
-  const head = ['get, pipeline 1', 'us', 'ratio', 'respd above it, us', 'goal'];
+  const head = ['get, pipeline 1', 'us', 'ratio', 'respd overhead, us', 'goal'];
   const row = [
     'bare Node.js',
     medianOf(runs, 'cpuUs').toFixed(2),
@@ -177,5 +177,5 @@ function rowsAsTable(rows, others) {
 
 /** @param {Row} row */
 function brokenPromise({ test, depth, ratio, limit }) {
-  return `${test} at pipeline ${depth} costs ${ratio.toFixed(2)} of Redis, promised is ${limit}`;
+  return `${test} at pipeline ${depth} costs ${ratio.toFixed(2)} times Redis's CPU time, goal ${limit}`;
 }

@@ -1,6 +1,7 @@
 /**
- * How long it takes until a server just started answers its first PING: started through node, as
- * the executable that npm links, as a library inside a process, and, for scale, redis-server.
+ * Measures the time from startup to the first PONG: for respd started through node, as the
+ * executable that npm links, and as a library. redis-server and a bare Node.js server are the
+ * baselines.
  */
 import { spawn } from 'node:child_process';
 import { accessSync, constants, existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -32,11 +33,13 @@ export async function benchStartup() {
       goalMs: GOALS.start.processMs,
     },
   ];
-  // The compiler makes no file executable; npm does so where it installs the package.
+  // The build does not make the file executable; npm does when it installs the package.
   if (isExecutable(MAIN_FILE)) {
     rows.push({ what: 'respd: dist/main.js itself', timesMs: await repeat([MAIN_FILE]) });
   } else {
-    console.log(`not measured: ${MAIN_FILE} on its own, for it is not executable\n`);
+    console.log(
+      `not measured: ${MAIN_FILE} as an executable, because it lacks execute permission\n`,
+    );
   }
   if (existsSync(INDEX_FILE)) rows.push(...(await inProcess()));
   rows.push({ what: 'bare Node.js', timesMs: await repeat(bareCommand()) });
@@ -151,8 +154,8 @@ async function inProcess() {
 
 /**
  * @param {string} script
- * @param {string[]} [options] of Node.js
- * @returns {Promise<number[] | undefined>} undefined when it failed, which is said on stderr
+ * @param {string[]} [options] Node.js options
+ * @returns {Promise<number[] | undefined>} undefined if the script failed; its error goes to stderr
  */
 export function runScript(script, options = []) {
   return new Promise((resolve) => {

@@ -1,10 +1,13 @@
-/** Many clients connect at once to a server that has just started, as after a restart, and send a PING. */
+/**
+ * Measures a connection burst, as after a restart: many clients connect at once to a new server and
+ * send a PING.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs, residentBytes } from './lib/process-stats.mjs';
-import { machine, machineLine, median, misses, table, thousands } from './lib/report.mjs';
+import { machine, machineLine, marked, median, misses, table, thousands } from './lib/report.mjs';
 import {
   bareCommand,
   bringIntoUse,
@@ -15,7 +18,9 @@ import {
 } from './lib/servers.mjs';
 
 const CLIENTS = 2000;
-/** For the memory of idle connections, so many storms stay connected: the heap grows in large steps. */
+/**
+ * The heap grows in large steps, so memory per idle connection is measured over this many bursts.
+ */
 const IDLE_STORMS = 4;
 
 /** @param {{ rounds: number }} options */
@@ -39,7 +44,13 @@ export async function benchStorm({ rounds }) {
     cpuUs: median(all.map((run) => run.cpuUs)),
     bytes: all[0].bytes,
   }));
-  const head = ['server', 'longest connect ms', 'last reply ms', 'CPU µs each', 'idle bytes each'];
+  const head = [
+    'server',
+    'longest connect ms',
+    'last reply ms',
+    'CPU µs per client',
+    'bytes per idle client',
+  ];
   console.log(
     table(
       head,
@@ -50,12 +61,14 @@ export async function benchStorm({ rounds }) {
   /** @type {[string, number, number][]} */
   const checks = [
     ['longest connect, ms', ours.connectMs, GOALS.storm.connectMs],
-    ["last reply, of the bare server's", ours.replyMs / bare.replyMs, GOALS.storm.ofBare],
+    ['last reply, ratio to the bare server', ours.replyMs / bare.replyMs, GOALS.storm.ofBare],
     ['bytes of an idle connection', ours.bytes, GOALS.storm.idleConnectionBytes],
   ];
   const broken = checks
     .filter(([, figure, goal]) => misses(figure, goal))
     .map(([what, figure]) => `${what}: ${figure.toFixed(2)}`);
+  const cells = checks.map(([what, figure, goal]) => [what, marked(figure, goal), String(goal)]);
+  console.log(`\n${table(['respd', 'result', 'goal'], cells)}`);
   return { name: 'storm', rows, broken };
 }
 
@@ -70,7 +83,7 @@ async function measure(name, command, withMemory) {
   while (withMemory && sockets.length < IDLE_STORMS * CLIENTS)
     sockets.push(...(await storm(port)).sockets);
   const bytes = (residentBytes(pid) - beforeBytes) / sockets.length;
-  // A reset leaves no port waiting.
+  // A TCP reset leaves no port in TIME_WAIT.
   for (const socket of sockets) socket.resetAndDestroy();
   await stop();
   return { connectMs, replyMs, cpuUs, bytes };
@@ -79,7 +92,7 @@ async function measure(name, command, withMemory) {
 /** @param {number} port */
 async function storm(port) {
   const sockets = Array.from({ length: CLIENTS }, () => connect(port, '127.0.0.1'));
-  // They all begin to connect when this turn is over.
+  // All sockets start connecting when the current turn ends.
   const began = performance.now();
   let connectMs = 0;
   for (const socket of sockets) {

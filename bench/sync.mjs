@@ -1,12 +1,12 @@
 /**
- * What replicas cost their master: all data for two of them at once while clients write, one that reads
- * slowly, and the stream of changes. respd and redis-server as masters; the replicas are redis-servers in
- * both cases.
+ * Measures what replicas cost their master: a full sync of two replicas under write load, a full
+ * sync of a slow replica, and the replication stream. The master is respd or Redis; the replicas
+ * are always Redis.
  *
- * A master with 2 million keys gets 50,000 SETs a second, and two replicas. Measured are how long it takes
- * until both are in sync, how long the master holds its clients up, and what memory it takes beyond its
- * data and the stream that it keeps for the replicas. Time and memory are looked at in runs of their own
- * (to look at a process's pages makes it wait). As for PINGs: see persist.mjs.
+ * A master with 2 million keys gets 50,000 SETs per second while two replicas attach. The results
+ * are the time until both are in sync, the master's latency, and its memory beyond the data and the
+ * replication buffer. Time and memory are measured in separate runs, because reading a process's
+ * page statistics stalls it. persist.mjs explains the PING figures.
  */
 
 import { createHash } from 'node:crypto';
@@ -27,17 +27,19 @@ const WRITES_PER_SECOND = 50_000;
 const CONNECTIONS = 8;
 const DEPTH = 16;
 const KEY = 'key:#############';
-/** 87 characters that don't compress: else a snapshot of Redis's is a fraction of the data. */
+/**
+ * 87 incompressible characters. Otherwise Redis's snapshot would be a fraction of the data's size.
+ */
 const NOISE = createHash('sha512').update('respd').digest('base64').slice(0, 87);
 const VALUE = `${NOISE}#############`;
-/** Two replicas share a snapshot, however far apart they come. */
+/** Makes the master wait for both replicas, so that they share one snapshot. */
 const TOGETHER = ['--repl-diskless-sync-max-replicas', '2'];
 const POLL_MS = 50;
 const MEMORY_POLL_MS = 250;
 const PATIENCE_MS = 300_000;
 const DRIVER_NICENESS = 10;
 
-/** The slow replica: what it reads, of how many keys, and how much may wait for it. */
+/** The slow replica: its bandwidth, its fraction of the keys, and its output buffer limit. */
 const SLOW_BYTES_PER_SECOND = 2e6;
 const SLOW_PART = 0.1;
 const SLOW_LIMIT = 'replica 32mb 0 0';
@@ -54,16 +56,17 @@ const SET_ROUNDS = 5;
  * @property {number} writesPerSecond
  * @property {import('./lib/probe.mjs').PingSummary | undefined} ping
  * @property {number | undefined} turnMs
- * @property {number | undefined} onCoreMs the longest that a turn has computed
- * @property {number | undefined} extra as a part of what the master took before
+ * @property {number | undefined} onCoreMs the most CPU time in one turn
+ * @property {number | undefined} extra additional memory, as a fraction of the master's memory
+ *   before
  */
 
 /** @param {{ keys: number }} options */
 export async function benchSync({ keys }) {
   const about = machine();
-  console.log(`## Replicas\n\n${machineLine(about)}`);
+  console.log(`## Replication\n\n${machineLine(about)}`);
   console.log(
-    `${thousands(keys)} keys, ${thousands(WRITES_PER_SECOND)} SETs of 100 bytes a second, two replicas\n`,
+    `${thousands(keys)} keys, ${thousands(WRITES_PER_SECOND)} SETs of 100 bytes per second, two replicas\n`,
   );
   /** @type {Run[]} */
   const runs = [];
@@ -89,7 +92,7 @@ export async function benchSync({ keys }) {
   ];
   for (const { master, seconds, attempts } of slow) {
     console.log(
-      `\nA replica that reads 2 MB/s of ${thousands(keys * SLOW_PART)} keys, ${master}: ` +
+      `\nFull sync at 2 MB/s of ${thousands(keys * SLOW_PART)} keys, ${master}: ` +
         (seconds === undefined
           ? `not in sync after ${attempts} attempts`
           : `in sync after ${seconds.toFixed(1)} s, at attempt ${attempts}`),
@@ -103,7 +106,13 @@ export async function benchSync({ keys }) {
   const broken = [...runs.flatMap((each) => whyBroken(each, runs))];
   if (slow[0].attempts > 1) broken.push('a slow replica is not in sync at its first attempt');
   if (perSet.ours / perSet.theirs > GOALS.setWithReplicaRatio)
-    broken.push('a SET with a replica costs too much');
+    broken.push('CPU time per SET with a replica');
+  console.log('\nGoals:');
+  console.log('- in sync no later than Redis');
+  console.log(`- no iteration longer than ${GOALS.turnMs} ms`);
+  console.log(`- at most ${100 * GOALS.snapshotExtraMemory} % extra memory`);
+  console.log('- a slow replica syncs at the first attempt');
+  console.log(`- a SET ratio of at most ${GOALS.setWithReplicaRatio}`);
   return { name: 'sync', machine: about, keys, runs, slow, perSet, broken };
 }
 
@@ -118,8 +127,10 @@ async function load({ port }, keys) {
 }
 
 /**
- * Has clients write at a steady pace while something is done.
- * @param {BenchServer} master @param {number} keys @param {() => Promise<void>} work
+ * Runs `work` while clients write at a constant rate.
+ * @param {BenchServer} master
+ * @param {number} keys
+ * @param {() => Promise<void>} work
  * @returns {Promise<{ seconds: number, writesPerSecond: number }>}
  */
 async function underWrites({ port }, keys, work) {
@@ -134,7 +145,7 @@ async function underWrites({ port }, keys, work) {
     signal: stop.signal,
     perSecond: WRITES_PER_SECOND,
   });
-  // If the work fails, the server ends, and what that does to the writes is no news.
+  // If `work` fails, the server is stopped, and the resulting write error is expected.
   writing.catch(() => {});
   const before = performance.now();
   await work();
@@ -174,8 +185,9 @@ async function syncTwo(master, keys, looksAtMemory) {
 }
 
 /**
- * Has it follow the master, and waits until it is in sync.
- * @param {BenchServer} replica @param {number} masterPort
+ * Attaches a replica to the master, and waits until it is in sync.
+ * @param {BenchServer} replica
+ * @param {number} masterPort
  */
 async function follow({ port }, masterPort) {
   await ask(port, ['REPLICAOF', '127.0.0.1', String(masterPort)]);
@@ -184,10 +196,13 @@ async function follow({ port }, masterPort) {
     await sleep(POLL_MS);
     if (await isInSync(port)) return;
   }
-  throw new Error('A replica did not come in sync.');
+  throw new Error('A replica did not complete its full sync.');
 }
 
-/** Whether it has loaded all data and follows the stream, however far it is behind. @param {number} port */
+/**
+ * Whether the replica has completed its full sync, regardless of its lag.
+ * @param {number} port
+ */
 async function isInSync(port) {
   return (await ask(port, ['INFO', 'replication'])).includes('master_link_status:up');
 }
@@ -198,10 +213,11 @@ function field(info, name) {
 }
 
 /**
- * The most memory that the master and its helpers take meanwhile, beyond what it took before and what it
- * keeps of the stream.
- * @param {Promise<unknown>} done @param {BenchServer} master
- * @returns {Promise<number>} as a part of what it took before
+ * The peak additional memory of the master and its child processes, excluding the replication
+ * buffer.
+ * @param {Promise<unknown>} done
+ * @param {BenchServer} master
+ * @returns {Promise<number>} as a fraction of the memory before
  */
 async function peakUntil(done, { pid, port }) {
   const before = proportionalBytes(pid);
@@ -220,8 +236,10 @@ async function peakUntil(done, { pid, port }) {
 }
 
 /**
- * A replica that takes its snapshot slowly while the stream goes on: how often does it have to begin?
- * @param {string} name @param {string[]} command @param {number} keys
+ * Counts the attempts that a slow replica needs to complete a full sync while writes continue.
+ * @param {string} name
+ * @param {string[]} command
+ * @param {number} keys
  * @returns {Promise<{ master: string, seconds: number | undefined, attempts: number }>}
  */
 async function syncSlowly(name, command, keys) {
@@ -254,7 +272,7 @@ async function syncSlowly(name, command, keys) {
   }
 }
 
-/** What a SET costs the master, in microseconds of its CPU time, when a replica is to have it too. */
+/** The master's CPU time per SET with one replica, in microseconds. */
 async function cpuPerSet() {
   const options = ['--repl-diskless-sync-delay', '0'];
   const masters = [
@@ -286,11 +304,11 @@ function asTable(runs) {
     'master',
     'in sync after s',
     'writes/s',
-    'PING worst ms',
-    'less core wait',
+    'max PING ms',
+    'excl. CPU wait',
     'p99.9',
-    'turn ms',
-    'on a core',
+    'max iteration ms',
+    'max iteration CPU ms',
     'extra memory',
   ];
   const rows = runs.map(({ master, seconds, writesPerSecond, ping, turnMs, onCoreMs, extra }) => [
@@ -311,7 +329,8 @@ function asTable(runs) {
 function whyBroken({ extra, master, seconds, turnMs = 0 }, runs) {
   if (master !== 'respd') return [];
   const told = [];
-  if (turnMs > GOALS.turnMs) told.push(`a turn of ${turnMs.toFixed(2)} ms while replicas sync`);
+  if (turnMs > GOALS.turnMs)
+    told.push(`an iteration of ${turnMs.toFixed(2)} ms while replicas sync`);
   if (extra !== undefined && extra > GOALS.snapshotExtraMemory)
     told.push(`${(extra * 100).toFixed(0)} % more memory while replicas sync`);
   const theirs = runs.find(

@@ -1,4 +1,7 @@
-/** What `io-threads` takes off the main thread, and what it adds in all: GET without pipelining. */
+/**
+ * Measures how much CPU time `io-threads` takes off the main thread, and how much it adds in total,
+ * for GET without pipelining.
+ */
 import { availableParallelism } from 'node:os';
 import { GOALS } from './lib/goals.mjs';
 import { cpuTimeNs, threadCpuNs } from './lib/process-stats.mjs';
@@ -7,7 +10,7 @@ import { CLIENTS, redisBenchmark } from './lib/run.mjs';
 import { freePort, respdCommand, startServer } from './lib/servers.mjs';
 import { ask } from './lib/wire.mjs';
 
-/** More threads than cores show nothing. */
+/** Running more threads than cores is not informative. */
 const COUNTS = availableParallelism() > 4 ? [1, 2, 4] : [1, 2];
 
 /** @param {{ rounds: number, requests: number | undefined }} options */
@@ -34,7 +37,8 @@ export async function benchThreads({ rounds, requests = 50_000 }) {
         cells,
       ),
     );
-  } else console.log('not measured: it needs Linux, and a Node.js with which respd has threads');
+  } else
+    console.log('not measured: this needs Linux and a Node.js version that supports I/O threads');
   await Promise.all(servers.map((server) => server.stop()));
   const broken = rows
     .filter((row) => misses(row.main, row.mainGoal) || misses(row.total, row.totalGoal))
@@ -42,6 +46,9 @@ export async function benchThreads({ rounds, requests = 50_000 }) {
       (row) =>
         `io-threads ${row.name}: main thread ${row.main.toFixed(2)}, all ${row.total.toFixed(2)}`,
     );
+  console.log(
+    `\nGoal: with 2 threads, ratios of at most ${GOALS.threads.mainThread} for the main thread (${GOALS.threads.mainThreadWithTls} with TLS) and ${GOALS.threads.total} for all threads`,
+  );
   return { name: 'threads', rows, broken };
 }
 

@@ -1,7 +1,7 @@
 /**
- * What respd does by itself while it serves: a million keys that expire in the same second, and
- * giving memory back after nine of ten keys were deleted all over. The longest turn of the event loop
- * (see observe.mjs) says how long clients had to wait meanwhile.
+ * Measures the longest event-loop turn (see observe.mjs) during background work: the expiry of a
+ * million keys in the same second, and active defragmentation after a random 90% of the keys have
+ * been deleted.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,7 +16,7 @@ const CONNECTIONS = 8;
 const DEPTH = 32;
 const KEY = 'key:#########';
 const VALUE = 'x'.repeat(100);
-/** Keys are to expire so long after the last is loaded, at least. */
+/** The minimum time between writing the last key and the first expiry. */
 const EXPIRE_RESERVE_MS = 4000;
 const LOAD_TIME_RESERVE = 2;
 const MAX_DEFRAG_SECONDS = 120;
@@ -24,12 +24,20 @@ const MAX_DEFRAG_SECONDS = 120;
 /** @param {{ keys: number }} options */
 export async function benchUpkeep({ keys }) {
   const about = machine();
-  console.log(`## Upkeep\n\n${machineLine(about)}\n`);
+  console.log(`## Mass expiry and defragmentation\n\n${machineLine(about)}\n`);
   const expiry = await expireTogether(Math.round(keys * EXPIRING_SHARE));
   const defrag = await defragment(keys);
   console.log(
     table(
-      ['what', 'keys', 'seconds', 'longest turn ms', 'resident MiB before', 'after', 'ratio'],
+      [
+        'what',
+        'keys',
+        'seconds',
+        'max iteration ms',
+        'resident MiB before',
+        'after',
+        'fragmentation',
+      ],
       [
         [
           'expire in one second',
@@ -53,12 +61,20 @@ export async function benchUpkeep({ keys }) {
     ),
   );
   const broken = [];
-  if (expiry.worstMs > GOALS.turnMs) broken.push(`a turn of ${ms(expiry)} ms while keys expire`);
+  if (expiry.worstMs > GOALS.turnMs)
+    broken.push(`an iteration of ${ms(expiry)} ms while keys expire`);
   if (expiry.seconds > GOALS.upkeep.expirySeconds) broken.push(`expiry took ${expiry.seconds} s`);
   if (defrag.worstMs > GOALS.upkeep.defragTurnMs)
-    broken.push(`a turn of ${ms(defrag)} ms of defragmentation`);
+    broken.push(`an iteration of ${ms(defrag)} ms during defragmentation`);
   if (defrag.ratio > GOALS.upkeep.fragmentation)
-    broken.push(`a ratio of ${defrag.ratio} after defragmentation`);
+    broken.push(`a fragmentation ratio of ${defrag.ratio} after defragmentation`);
+  console.log('\nGoals:');
+  console.log(
+    `- expiry within ${GOALS.upkeep.expirySeconds} s, in iterations of at most ${GOALS.turnMs} ms`,
+  );
+  console.log(
+    `- defragmentation to ${GOALS.upkeep.fragmentation}, in iterations of at most ${GOALS.upkeep.defragTurnMs} ms`,
+  );
   return { name: 'upkeep', machine: about, expiry, defrag, broken };
 }
 
@@ -72,7 +88,11 @@ function mib(bytes) {
   return thousands(bytes / 1024 / 1024);
 }
 
-/** A light load, so that there are turns to be held up. @param {number} port @param {number} until */
+/**
+ * A light load, so that there are requests to delay.
+ * @param {number} port
+ * @param {number} until
+ */
 function serve(port, until) {
   const template = new Template(['SET', 'other:####', VALUE], [(i) => i % 1000]);
   return drive({ port, connections: 2, depth: 4, total: Infinity, template, until });
@@ -148,7 +168,10 @@ async function defragment(keys) {
   }
 }
 
-/** A number that has nothing to do with the order of `i`. @param {number} i */
+/**
+ * A hash of `i`, uncorrelated with its order.
+ * @param {number} i
+ */
 function scrambled(i) {
   const mixed = Math.imul(i ^ (i >>> 15), 0x2c1b3c6d);
   return ((mixed ^ (mixed >>> 12)) >>> 0) % 1_000_003;
@@ -160,7 +183,10 @@ async function info(port, field) {
   return Number(new RegExp(`^${field}:([\\d.]+)`, 'm').exec(text)?.[1]);
 }
 
-/** What the process has of the system beside what it uses. @param {number} port */
+/**
+ * Allocated memory divided by used memory.
+ * @param {number} port
+ */
 async function ratio(port) {
   return info(port, 'mem_fragmentation_ratio');
 }

@@ -1,17 +1,17 @@
 /**
- * The least that a server on Node.js can cost: it reads into one buffer, and answers each read with a
- * constant. So it serves only clients that send one request at a time.
+ * A minimal Node.js server, as a baseline. It reads into one buffer and answers each read with a
+ * constant, so it does not support pipelining.
  */
 import { writeSync } from 'node:fs';
 import { createServer, Socket } from 'node:net';
 
-/** The system cuts it down to its own limit. */
+/** The kernel caps this at its own limit. */
 const BACKLOG = 65_535;
 const REPLY = Buffer.from('+PONG\r\n');
 const buffer = Buffer.allocUnsafe(64 * 1024);
 
 const server = createServer({ pauseOnConnect: true, noDelay: true }, (accepted) => {
-  // Only a socket that is made by hand takes `onread`.
+  // Only a socket that is constructed explicitly accepts `onread`.
   const handle = Reflect.get(accepted, '_handle');
   const { fd } = handle;
   const callback = () => {

@@ -1,4 +1,4 @@
-/** Servers of the benchmarks as nodes of a cluster. */
+/** Starts benchmark servers in cluster mode, and joins them into a cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort, startServer } from './servers.mjs';
 import { ask } from './wire.mjs';
@@ -26,9 +26,10 @@ export async function startNode(command) {
 }
 
 /**
- * Has all know each other, and waits until the cluster is up.
- * @param {BenchServer[]} nodes @param {number} masters the first so many share the slots
- * @returns {Promise<string[]>} their ids
+ * Joins the nodes, and waits until the cluster is up.
+ * @param {BenchServer[]} nodes
+ * @param {number} masters the slots are divided among this many nodes, from the first
+ * @returns {Promise<string[]>} the node IDs
  */
 export async function formCluster(nodes, masters) {
   const busPort = /@(\d+)/.exec(await ask(nodes[0].port, ['CLUSTER', 'NODES']))?.[1];
@@ -50,8 +51,10 @@ export async function formCluster(nodes, masters) {
 }
 
 /**
- * Sends a request until its reply has this in it.
- * @param {{ port: number }} server @param {string} request @param {string} wanted
+ * Repeats a request until its reply contains `wanted`.
+ * @param {{ port: number }} server
+ * @param {string} request
+ * @param {string} wanted
  */
 export async function until({ port }, request, wanted) {
   for (const deadline = Date.now() + PATIENCE_MS; ; await sleep(POLL_MS)) {

@@ -1,29 +1,30 @@
 /**
- * The commands that are measured, by group, and how many requests a run of each takes.
+ * The commands whose CPU time per request is measured, by group.
  *
- * Most are redis-benchmark's own tests (`-t name`). Those that redis-benchmark precedes with a
- * loading run, or that only its newer versions know, are given as the same command written out, so
- * that nothing but the command itself is counted. A test that consumes data (a pop) is given as
- * many items before each run as the run will take, or most of it would measure an empty key.
- * One that writes to random keys or members finds them all there, however short the runs are.
+ * Most are redis-benchmark's own tests (`-t name`). Tests that redis-benchmark precedes with a
+ * loading run, or that only its newer versions have, are given as explicit commands, so that only
+ * the command itself is measured. A test that consumes data (a pop) gets enough items before each
+ * run; otherwise it would mostly measure an empty key. For a test that writes to random keys or
+ * members, all of them exist beforehand, however short the run is.
  */
 import { createHash } from 'node:crypto';
 import { GOALS } from './goals.mjs';
 
-/** Random keys go from 0 to this, less one: redis-benchmark's -r. */
+/** Random keys range from 0 to KEY_SPACE - 1 (redis-benchmark's -r). */
 export const KEY_SPACE = 1_000_000;
 
 /**
  * @typedef {object} BenchTest
- * @property {string} name as it is written on the command line
- * @property {string[]} drive arguments of redis-benchmark that choose it
- * @property {string[]} probe one such command, sent first to see whether the server knows it
+ * @property {string} name its name on the command line
+ * @property {string[]} drive the redis-benchmark arguments that select it
+ * @property {string[]} probe a sample command, sent first to check that the server supports it
  * @property {number[]} goal one of `GOALS.speed`
  * @property {Fill[]} [setUp] commands to run once, before the first run
- * @property {string[][]} [transaction] is sent between MULTI and EXEC, as one request, in place of `drive`
- * @property {number} [subscribers] so many listen to CHANNEL
- * @property {number} weight how much work one request is, in SETs; divides the number of requests
- * @property {(requests: number) => Fill[]} prepare commands to run, uncounted, before each run
+ * @property {string[][]} [transaction] sent between MULTI and EXEC as one request, instead of
+ *   `drive`
+ * @property {number} [subscribers] number of clients subscribed to CHANNEL
+ * @property {number} weight the cost of one request, in SETs; divides the number of requests
+ * @property {(requests: number) => Fill[]} prepare unmeasured commands to run before each run
  */
 
 /**
@@ -43,7 +44,10 @@ if redis.call('TTL', KEYS[1]) < 0 then redis.call('EXPIRE', KEYS[1], ARGV[1]) en
 return count`;
 const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
 
-/** @param {string} command for each number of the key space @returns {Fill} */
+/**
+ * @param {string} command sent once for each number of the key space
+ * @returns {Fill}
+ */
 const forAll = (command) => ({ args: command.split(' '), count: KEY_SPACE });
 
 const nothing = () => [];
@@ -162,7 +166,7 @@ export const GROUPS = {
   ],
 };
 
-/** Tests that say little beside their neighbours: they run only if they or their group are named. */
+/** Tests that add little to similar ones. They run only if they or their group are named. */
 const VARIANTS = ['ping_inline', 'rpush', 'lpop', 'lrange_300', 'lrange_500'];
 
 export const USUAL_TESTS = Object.values(GROUPS)
@@ -171,7 +175,7 @@ export const USUAL_TESTS = Object.values(GROUPS)
   .filter((name) => !VARIANTS.includes(name));
 
 /**
- * The tests named by groups or by their own names, each once, in the table's order.
+ * Resolves test and group names to tests, without duplicates, in the order of GROUPS.
  * @param {string[]} names
  * @returns {BenchTest[]}
  */
@@ -182,7 +186,7 @@ export function chooseTests(names) {
     const found = name === 'all' ? all : (GROUPS[name] ?? all.filter((test) => test.name === name));
     if (found.length === 0) {
       const known = [...Object.keys(GROUPS), ...all.map((test) => test.name)].join(', ');
-      throw new Error(`There is no test or group named ${name}. There are: all, ${known}.`);
+      throw new Error(`There is no test or group named ${name}. Available: all, ${known}.`);
     }
     for (const test of found) wanted.add(test);
   }

@@ -1,10 +1,12 @@
 /**
- * Requests for every command that has a key, made from what COMMAND and COMMAND DOCS say of it.
+ * Generates a request for every command that has a key, from the replies to COMMAND and COMMAND
+ * DOCS.
  *
- * A request has all arguments that it must have, and the optional ones that say how much to do. Its
- * *reach* is `few` (one member, a short range in the middle) or `all` (every member, the whole range).
- * The keys `a` and `b` hold values that share half of their elements, and `to` takes results. A command
- * that changes its value gets OWN_KEY: the caller makes that a copy of `a` first.
+ * A request has all required arguments, and the optional ones that determine the amount of work.
+ * Its *reach* is `few` (one member, or a short range in the middle) or `all` (every member, or the
+ * whole range). The keys `a` and `b` hold values that share half of their elements, and `to`
+ * receives results. A command that modifies its value gets OWN_KEY, which the caller must first
+ * make a copy of `a`.
  */
 import { DATA_SETS, member, OWN_FAMILY, TYPES } from './data-sets.mjs';
 
@@ -35,14 +37,18 @@ const USUAL_WORDS = {
   'unix-time-milliseconds': () => 4e12,
 };
 
-/** @param {any[]} flat names and values in turn @returns {Record<string, any>} */
+/**
+ * @param {any[]} flat alternating names and values
+ * @returns {Record<string, any>}
+ */
 function fieldsOf(flat) {
   return Object.fromEntries(flat.flatMap((name, i) => (i % 2 === 0 ? [[name, flat[i + 1]]] : [])));
 }
 
 /**
- * The commands and subcommands that work on keys of this server (MIGRATE needs another one).
- * @param {any} infos the reply to COMMAND @param {any} docs the reply to COMMAND DOCS
+ * The commands and subcommands that operate on keys, except MIGRATE, which needs a second server.
+ * @param {any} infos the reply to COMMAND
+ * @param {any} docs the reply to COMMAND DOCS
  * @returns {Declaration[]}
  */
 export function declarationsOf(infos, docs) {
@@ -84,19 +90,26 @@ export function titleOf(command, family) {
   return familiesOf(command).length > 1 ? `${name} of a ${family}` : name;
 }
 
-/** Requests that leave only the data of a family. @param {string} family @param {Size} size */
+/**
+ * Requests that replace all data with the data set of a family.
+ * @param {string} family
+ * @param {Size} size
+ */
 export function fillRequests(family, size) {
   const from = (/** @type {number} */ n) => Array.from({ length: size.count }, (_, i) => n + i);
   const { fill } = DATA_SETS[family];
   return [['FLUSHALL'], ...fill('a', from(0), size), ...fill('b', from(size.count >> 1), size)];
 }
 
-/** What a variable of a complexity counts, if that is up to the request and not to the value. */
+/**
+ * Matches the description of a complexity variable that depends on the request, not on the value.
+ */
 const OF_REQUEST =
   /asked for|specified fields|returned|named|being set|popped|to (be )?remove|those|samples|length of the (part|value)|number of (provided )?keys/;
 
 /**
- * Whether a complexity lets a request for few elements take longer in step with the value's size.
+ * Whether the documented complexity lets a request for few elements take time proportional to the
+ * value's size.
  * @param {string} complexity such as `O(log(N)+M) where N is … and M of those returned`
  */
 export function growsWithValue(complexity) {
@@ -122,7 +135,11 @@ export function requestOf(command, family, size, reach) {
   const words = { ...USUAL_WORDS, ...DATA_SETS[family].words };
   let keysRead = 0;
 
-  /** How often an argument stands. @param {Argument} arg @param {Argument} [parent] */
+  /**
+   * How many times an argument is repeated.
+   * @param {Argument} arg
+   * @param {Argument} [parent]
+   */
   const timesOf = (arg, parent) => {
     const isMany = arg.flags.includes('multiple');
     const saysHowMuch = isMany
@@ -166,7 +183,10 @@ export function requestOf(command, family, size, reach) {
   return [...command.name.split('|'), ...spell(command.args)];
 }
 
-/** A request as data-sets.mjs spells it. @param {string} line */
+/**
+ * Parses an entry of `more` in data-sets.mjs.
+ * @param {string} line
+ */
 export function spelledCase(line) {
   const words = line.split(' ');
   if (!words[0].endsWith(':')) return { title: line, request: words };

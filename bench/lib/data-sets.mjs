@@ -1,33 +1,36 @@
 /**
- * Values of any size, for each family of commands. data-cases.mjs makes the requests for them.
+ * Builds values of any size for each family of commands. data-cases.mjs generates the requests for
+ * them.
  *
- * A family is a group of COMMAND DOCS, or what stands before the dot in a name (`json` for JSON.GET).
- * One more entry in DATA_SETS brings all commands of a new type into the bench and the test of growth.
+ * A family is a group of COMMAND DOCS, or the prefix of a command name (`json` for JSON.GET). A new
+ * entry in DATA_SETS adds all commands of a type to the benchmark and to
+ * test/protocol/growth.long.ts.
  */
 
 /**
  * @typedef {{ count: number, bytes: number }} Size elements of a collection, bytes of a string
- *
- * @typedef {object} Place where in a value a request works
- * @property {number} at number of the element that an argument names
- * @property {number} first of a range of elements
+ * @typedef {object} Place the part of a value that a request addresses
+ * @property {number} at index of the element that an argument names
+ * @property {number} first start of a range of elements
  * @property {number} last
- * @property {number} bytes of a string
+ * @property {number} bytes length of a string
  * @property {string} command
- *
- * @typedef {Record<string, (place: Place) => string | number>} Words by the name of an argument
- *
+ * @typedef {Record<string, (place: Place) => string | number>} Words argument values, by argument
+ *   name
  * @typedef {object} DataSet
- * @property {(key: string, numbers: number[], size: Size) => string[][]} fill requests that make a
- *   value of the elements with these numbers
- * @property {Words} [words] where the usual ones do not fit
- * @property {string[]} [more] requests that no declaration leads to, with blanks between words.
- *   The keys `a` and `b` hold values, which must stay. `NAME:` at the start names the row.
+ * @property {(key: string, numbers: number[], size: Size) => string[][]} fill requests that build a
+ *   value from the elements with these numbers
+ * @property {Words} [words] overrides of the default argument values
+ * @property {string[]} [more] additional requests, with space-separated arguments. They must not
+ *   modify the keys `a` and `b`. A leading `NAME:` sets the row's title.
  */
 
 /** @param {number} i */
 export const member = (i) => `member:${String(i).padStart(6, '0')}`;
-/** Numbers in no order. @param {number} i */
+/**
+ * A pseudo-random number for each index.
+ * @param {number} i
+ */
 const scattered = (i) => Math.imul(i + 1, 0x9e3779b1) >>> 12;
 /** @param {number} i */
 const longitude = (i) => String(13 + (scattered(i) % 1000) / 1000);
@@ -44,7 +47,11 @@ const streamId = (i) => `${1_700_000_000_000 + i}-0`;
 /** @param {number} i */
 const record = (i) => ({ id: i, name: member(i), price: i + 0.25, tags: ['new', 'red'], on: true });
 
-/** Words that repeat as in a page of text. @param {number} bytes @param {number} seed */
+/**
+ * Text with repeating words, like natural language.
+ * @param {number} bytes
+ * @param {number} seed
+ */
 function page(bytes, seed) {
   const word = (/** @type {number} */ i) => scattered(scattered(i * i + seed) % 500).toString(36);
   const words = Array.from({ length: Math.min(bytes, 4000) }, (_, i) => word(i));
@@ -69,7 +76,7 @@ export const DATA_SETS = {
     more: ['BITPOS zeros 1', 'BITOP NOT to a', 'BITFIELD a GET u8 0 INCRBY i16 99 0 GET i64 200'],
   },
   lcs: {
-    // The product of the two lengths grows as the other values do.
+    // LCS costs the product of the two lengths, so that product is made proportional to `count`.
     fill: (key, [first], { count }) => [['SET', key, page(Math.round(20 * count ** 0.5), first)]],
     more: ['LCS a b LEN', 'LCS a b IDX'],
   },
@@ -115,7 +122,7 @@ export const DATA_SETS = {
     ],
   },
   vectorset: {
-    // A sparse graph is quick to make.
+    // A low EF makes the graph quick to build.
     fill: (key, numbers) =>
       numbers.map((i) => ['VADD', key, 'FP32', floats(i), member(i), 'EF', '16']),
     words: { blob: (p) => floats(p.at), start: (p) => `[${member(p.first)}`, end: () => '+' },
@@ -204,7 +211,10 @@ export const DATA_SETS = {
   },
 };
 
-/** Commands that need other data than their group has. @type {Record<string, string>} */
+/**
+ * Commands that need a different data set than their group.
+ * @type {Record<string, string>}
+ */
 export const OWN_FAMILY = {
   lcs: 'lcs',
   ...Object.fromEntries(
@@ -217,16 +227,23 @@ export const OWN_FAMILY = {
   ),
 };
 
-/** Commands for keys of any type are tried on these. */
+/** Generic key commands are run on each of these types. */
 export const TYPES = ['string', 'hash', 'list', 'set', 'sorted-set', 'stream'];
 
-/** An end of a range in a sorted set. @param {string} command @param {number} i */
+/**
+ * A range boundary for a sorted set command.
+ * @param {string} command
+ * @param {number} i
+ */
 function bound(command, i) {
   if (command.includes('lex')) return `[${member(i)}`;
   return command === 'zrangestore' ? i : i / 2;
 }
 
-/** A place in the document that this command can work on. @param {string} command */
+/**
+ * A path to a value of the type that the command needs.
+ * @param {string} command
+ */
 function jsonPath(command) {
   if (command.startsWith('json.arr')) return '$.list';
   return command === 'json.toggle' ? '$.on' : '$.count';

@@ -1,4 +1,7 @@
-/** A profile of V8 as a picture: a box for each function, as wide as its time, on top of its caller. */
+/**
+ * Renders a V8 CPU profile as a flame graph: each function is a box on top of its caller, as wide
+ * as its time.
+ */
 import { basename } from 'node:path';
 
 const WIDTH = 1400;
@@ -7,7 +10,10 @@ const LETTER_WIDTH = 7.3;
 
 /** @typedef {{ name: string, own: number, total: number, height: number, children: Frame[] }} Frame */
 
-/** The samples by callers, without the time asleep. @param {import('node:inspector').Profiler.Profile} profile */
+/**
+ * Builds the call tree of a profile, without idle time.
+ * @param {import('node:inspector').Profiler.Profile} profile
+ */
 export function callTree({ nodes }) {
   const byId = new Map(nodes.map((node) => [node.id, node]));
   /** @param {(typeof nodes)[number]} node @returns {Frame} */
@@ -39,7 +45,7 @@ export function flameGraph(root) {
   const draw = ({ children, name, own, total }, x, y) => {
     const width = total * scale;
     if (!(width >= 1)) return;
-    // The more of its time is its own, the redder.
+    // Frames with more self time are redder.
     const hue = Math.round(50 - (45 * own) / total);
     lines.push(
       `<g><title>${escaped(name)}: ${((100 * total) / root.total).toFixed(1)} %</title>`,

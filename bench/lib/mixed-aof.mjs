@@ -1,24 +1,27 @@
 /**
- * Append-only logs as applications leave them: many kinds of commands, many keys, the same every time.
+ * Generates deterministic AOFs that resemble those of real applications.
  *
- * A log that was never rewritten holds what was sent, in its order: sessions, profiles, counters,
- * leaderboards with the scores that divisions make (16 and 17 digits), queues, streams. Such a log is
- * written here, since no server needs to be asked for it.
+ * An AOF that was never rewritten holds the commands in the order they were sent: sessions,
+ * profiles, counters, queues, streams, and leaderboards with computed scores of 16 and 17 digits.
+ * The files are written directly, without a server.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encode } from './wire.mjs';
 
 const LOG = 'appendonly.aof';
-/** Where a server looks for it, in its own folder. */
+/** The AOF directory, relative to the server's `dir`. */
 export const FOLDER = 'appendonlydir';
 const INCREMENT = `${LOG}.1.incr.aof`;
 /** Far enough ahead that no key expires, in Unix ms. */
 const EXPIRES_AT_MS = 4_000_000_000_000;
-/** How many users, and with them keys, there are for each thousand commands. */
+/** Users, and therefore keys, per thousand commands. */
 const USERS_PER_THOUSAND = 100;
 
-/** What can be measured: a name for the report, and the commands without those that frame them. */
+/**
+ * The kinds of AOF: a label for the report, a command generator, and whether MULTI and EXEC enclose
+ * the commands.
+ */
 export const LOGS = /** @type {const} */ ([
   { what: 'mixed commands', commandOf: mixed, isTransaction: false },
   { what: 'mixed commands, one transaction', commandOf: mixed, isTransaction: true },
@@ -27,10 +30,10 @@ export const LOGS = /** @type {const} */ ([
 ]);
 
 /**
- * Writes such a log into a server's folder.
+ * Writes an AOF and its manifest into a server's directory.
  * @param {string} dir
  * @param {typeof LOGS[number]} log
- * @param {number} count of commands
+ * @param {number} count number of commands
  */
 export function openAof(dir, { commandOf, isTransaction }, count) {
   const random = numbers();
@@ -94,7 +97,7 @@ function scores(i, user, random) {
   return ['ZADD', 'leaderboard', String(random() * 10 ** (i % 4)), `user:${user}`];
 }
 
-/** Numbers from 0 to 1 that look like chance and are always the same (mulberry32). */
+/** A generator of numbers in [0, 1) with a fixed seed (mulberry32). */
 function numbers() {
   let state = 1;
   const next = () => {

@@ -1,31 +1,29 @@
 /**
- * Loaded into the respd process by `npm run bench -- pauses`: how long is a turn of the event
- * loop, and how long does the garbage collector stop the world?
+ * Preloaded into the respd process (see observed.mjs) to measure event-loop turns and GC pauses.
  *
- * One turn of libuv's loop is timers, poll (wait, then the sockets' callbacks), check (immediates),
- * closing. An unreferenced immediate that arms itself again runs once per turn, in the check phase,
- * and does not keep the loop from sleeping in poll. So the time between two of its runs, less the
- * time that the loop slept in between (libuv counts it), is exactly the time in which no other
- * client could be served:
+ * A turn of libuv's loop runs timers, poll (sleep, then socket callbacks), check (immediates) and
+ * close callbacks. An unref'd immediate that reschedules itself runs once per turn, in the check
+ * phase, and does not keep the loop from sleeping. The time between two of its runs, minus the idle
+ * time that libuv counts, is the time during which no other client could be served:
  *
  *     check ---- timers ---- poll: asleep ~~~~ callbacks ---- check
- *       |<------- one interval, minus what was slept ---------->|
+ *       |<---------- one interval, minus idle time ------------>|
  *
- * On a shared machine a turn is also stretched while the process waits for a core. Linux counts, per
- * thread, the time on a core and the time in the queue for one (schedstat); both are read every
- * millisecond and after each long turn. A long turn's own time is its length less the wait, but never
- * less than the time on a core: the wait may have been the one before the turn, when the loop woke.
- * So a turn that computes is never reported shorter than it was, and at most SAMPLE_EVERY_MS too long.
+ * On a shared machine a turn also includes waits for a core. Linux counts each thread's CPU time
+ * and run-queue time (schedstat); both are read every millisecond and after each long turn. A
+ * turn's own time is its length minus the wait, but at least its CPU time, because the wait may
+ * have preceded the turn, when the loop woke up. A CPU-bound turn is therefore never underreported,
+ * and is overreported by at most SAMPLE_EVERY_MS.
  *
- * A running thread's time on a core is brought up to date by the kernel only every few milliseconds
- * (4 with 250 ticks a second), unless somebody asks for the process's times: so those are asked for
- * first. Without that, a turn of 1 ms in which a tick came was reported as one of 5.
+ * The kernel updates a running thread's CPU time only once per tick (4 ms at 250 Hz), or when the
+ * process's CPU usage is queried, so that query comes first. Otherwise a 1 ms turn that contains a
+ * tick would be reported as 5 ms.
  */
 import { openSync, readSync } from 'node:fs';
 import { constants, PerformanceObserver, performance } from 'node:perf_hooks';
 import { isMainThread } from 'node:worker_threads';
 
-/** From here on a turn is worth asking what the kernel says about it. */
+/** schedstat is always read after a turn longer than this. */
 const LONG_TURN_MS = 2;
 const SAMPLE_EVERY_MS = 1;
 
@@ -41,8 +39,9 @@ const GC_KINDS = new Map([
  * @property {number} turns
  * @property {number} longTurns turns over `limitMs`
  * @property {number} worstTurnMs
- * @property {number} worstOwnTurnMs the worst when waits for a core are taken off
- * @property {number} worstOnCoreMs the worst by its time on a core: without what a virtual machine's host took
+ * @property {number} worstOwnTurnMs the longest turn, excluding waits for a core
+ * @property {number} worstOnCoreMs the most CPU time in a turn, which excludes time taken by the
+ *   hypervisor
  * @property {Record<string, number>} worstGcMs by kind
  * @property {number} heapBytes
  */
@@ -63,7 +62,8 @@ function emptySummary() {
 /** @typedef {{ onCoreMs: number, waitedMs: number }} CoreTime */
 
 /**
- * What the kernel counts for this thread, as a function; where it doesn't, no wait is ever known.
+ * Returns a function that reads this thread's schedstat. Without schedstat, the function reports
+ * zeros.
  * @returns {() => CoreTime}
  */
 function coreTimeReader() {
@@ -114,7 +114,7 @@ function observe(limitMs) {
       if (lengthMs > summary.worstTurnMs) summary.worstTurnMs = lengthMs;
       if (ownMs > summary.worstOwnTurnMs) summary.worstOwnTurnMs = ownMs;
     }
-    // Read again: what was done above is not the next turn's.
+    // Read the clock again, so that the work above does not count toward the next turn.
     turnStart = performance.now();
     idleAtStart = idle;
     setImmediate(turn).unref();
@@ -128,8 +128,8 @@ function observe(limitMs) {
     }
   }).observe({ entryTypes: ['gc'] });
 
-  // Each message ends a phase, and the answer is what that was like. The next one starts with the turn
-  // after: to answer takes 1 to 2 ms, which are none of the server's.
+  // Each message ends a phase, and is answered with its summary. The next phase starts one turn
+  // later, because answering takes 1 to 2 ms that are not the server's work.
   process.on('message', (message) => {
     if (message !== 'respd-bench-phase') return;
     process.send?.({
@@ -143,7 +143,7 @@ function observe(limitMs) {
 
 const limit = process.env.RESPD_BENCH_OBSERVE;
 if (limit !== undefined && isMainThread) {
-  // Processes that respd starts are not to be observed.
+  // Do not observe respd's child processes.
   delete process.env.RESPD_BENCH_OBSERVE;
   process.env.NODE_OPTIONS = process.env.NODE_OPTIONS?.replace(/ --import=\S*observe\.mjs$/, '');
   observe(Number(limit));

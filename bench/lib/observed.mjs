@@ -1,4 +1,4 @@
-/** Starts respd with observe.mjs inside, and asks that for what it has seen. */
+/** Starts respd with observe.mjs preloaded, and fetches its measurements. */
 import { respdCommand, startServer } from './servers.mjs';
 
 const ANSWER_TIMEOUT_MS = 30_000;
@@ -19,12 +19,12 @@ export function startObserved(limitMs, options = []) {
 }
 
 /**
- * What was seen since this was asked last.
+ * Returns the measurements since the previous call.
  * @param {import('./servers.mjs').BenchServer} server
  * @returns {Promise<PhaseSummary | undefined>}
  */
 export function insideSummary({ child, pid }) {
-  // A server that is no Node process, or hidden behind a wrapper, has nobody at the other end.
+  // There is no observer if the server is not a Node.js process, or runs behind a wrapper.
   if (!child.connected || child.pid !== pid || !looksLikeNode()) return Promise.resolve(undefined);
   return withTimeout('the observer in respd', (resolve) => {
     child.once('message', (message) => {

@@ -1,16 +1,17 @@
 /**
- * A process that sends about a thousand PINGs a second on one connection and notes how long each took.
- * It sends on time whether or not the last was answered, so that one stall shows in all the PINGs that
- * fell into it. The first message has it begin, and any further one ends a phase; the answer is what that
- * phase's latencies were.
+ * A process that sends about 1,000 PINGs per second on one connection and records their latencies.
+ *
+ * It sends on schedule even if the previous PING is unanswered, so a stall shows in every PING sent
+ * during it. The first IPC message starts the probe. Each later one ends a phase, and is answered
+ * with that phase's latencies.
  *
  *     sent                                   answered
  *      |-- the server waits for a core --|-- it works, or waits for its own threads --|
  *      |<---------------------------- latency --------------------------------------->|
  *
- * How long a thread has waited for a core is counted by Linux (schedstat): it is looked up when a PING
- * is sent and when its answer comes. The difference is taken off for `worstOwn`. A wait that was under
- * way when the PING was sent is taken off whole: so what is left may be up to a millisecond short.
+ * Linux counts a thread's run-queue time (schedstat). It is read when a PING is sent and when the
+ * reply arrives, and `worstOwn` excludes the difference. A wait that was in progress when the PING
+ * was sent is subtracted in full, so the remainder may be up to a millisecond too low.
  */
 import { openSync, readSync } from 'node:fs';
 import { createConnection } from 'node:net';
@@ -18,13 +19,13 @@ import { createConnection } from 'node:net';
 const INTERVAL_MS = 1;
 const PONG_BYTES = '+PONG\r\n'.length;
 const PING = '*1\r\n$4\r\nPING\r\n';
-/** PINGs under way; more than this unanswered means the server is gone, and probing stops. */
+/** Probing stops above this many unanswered PINGs, since the server is presumably dead. */
 const MAX_PENDING = 1 << 16;
 const NS_PER_MS = 1e6;
 
 const [port, pid] = process.argv.slice(2).map(Number);
 
-/** The PINGs that are not answered: when each was sent, and how long the server had waited by then. */
+/** Unanswered PINGs: when each was sent, and the server's total run-queue time at that moment. */
 /** @type {{ at: number, waited: number }[]} */
 let pending = [];
 let answered = 0;
@@ -34,8 +35,8 @@ let latencies = [];
 let worstOwn = 0;
 
 /**
- * How long the server's main thread has waited for a core so far, as a function; where the system
- * doesn't say, no wait is ever known.
+ * Returns a function that reads the total run-queue time of the server's main thread. Without
+ * schedstat, the function returns 0.
  * @returns {() => number} milliseconds
  */
 function waitReader() {
@@ -84,7 +85,7 @@ function begin() {
 
 process.once('message', begin);
 process.on('message', () => {
-  // A PING that still waits counts with what it has waited so far.
+  // An unanswered PING counts with its latency so far.
   const now = performance.now();
   const waited = waitedMs();
   for (const ping of pending.slice(answered)) note(ping, now, waited);

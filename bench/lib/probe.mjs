@@ -1,8 +1,8 @@
 /**
- * The PING probe beside a server: started, asked for what it has seen, ended.
+ * Starts, queries and stops the PING probe (ping-probe.mjs).
  *
- * Where the system allows it (root on Linux), the probe runs at real-time priority: it then has a core
- * whenever it wants one, and what it measures is the server, not its own place in the queue.
+ * Where the system allows it (root on Linux), the probe runs at real-time priority, so that its own
+ * scheduling delays do not count as server latency.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -12,9 +12,9 @@ const PROBE_FILE = fileURLToPath(new URL('./ping-probe.mjs', import.meta.url));
 const REAL_TIME = ['chrt', '-f', '1'];
 const PROMPT = 'PINGs are sent and timed at real-time priority.';
 const PATIENT =
-  'PINGs are sent and timed at ordinary priority: the times include waits of the sender for a core.';
+  'PINGs are sent and timed at ordinary priority: the times include scheduling delays of the probe.';
 const LESS_WAIT =
-  "`less core wait`: without the time in which the server's thread wanted a core and had none.";
+  "`excl. CPU wait` excludes the time that the server's main thread waited for a core.";
 
 /**
  * @typedef {object} PingSummary latencies in milliseconds
@@ -22,12 +22,12 @@ const LESS_WAIT =
  * @property {number} p50
  * @property {number} p999
  * @property {number} worst
- * @property {number} worstOwn the worst when the server's waits for a core are taken off
+ * @property {number} worstOwn the maximum, excluding the server's waits for a core
  */
 /**
  * @typedef {object} Probe
- * @property {string} explanation what its figures are, for the report
- * @property {() => Promise<PingSummary>} summary what it has seen since it was asked last
+ * @property {string} explanation a legend for the report
+ * @property {() => Promise<PingSummary>} summary the latencies since the previous call
  * @property {() => void} stop
  */
 
@@ -44,7 +44,7 @@ export function startProbe({ port, pid }) {
         child.once('message', (summary) => resolve(/** @type {PingSummary} */ (summary)));
         child.send('phase');
       }),
-    // It ends when the channel closes, as it does when this process is gone.
+    // The probe exits when the IPC channel closes, which also happens when this process dies.
     stop: () => child.disconnect(),
   };
 }

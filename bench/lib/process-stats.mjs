@@ -1,10 +1,9 @@
 /**
- * What the operating system says a process has used: CPU time and resident memory.
+ * Reads a process's CPU time and resident memory from the operating system.
  *
- * The server's own CPU time is the measure of choice on a busy machine: a neighbour that takes the
- * processor lowers the requests per second of everyone, but adds little to what a request costs.
- * Linux counts nanoseconds per thread in schedstat; the ticks in /proc/PID/stat, 10 ms each, are
- * the fallback, and `ps` serves other systems.
+ * CPU time is the preferred measure on a busy machine: a competing process lowers the requests per
+ * second, but adds little to the CPU time of a request. Linux counts nanoseconds per thread in
+ * schedstat. The fallback is the 10 ms ticks in /proc/PID/stat, and `ps` on other systems.
  */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -37,7 +36,11 @@ function schedstatNs(pid) {
   return sumNs;
 }
 
-/** CPU time of one thread; the main one has the number of its process. Linux only. @param {number} pid @param {number} thread */
+/**
+ * CPU time of one thread (Linux only). The main thread's ID is the PID.
+ * @param {number} pid
+ * @param {number} thread
+ */
 export function threadCpuNs(pid, thread) {
   return Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
 }
@@ -81,10 +84,10 @@ export function residentBytes(pid) {
 }
 
 /**
- * Memory that a process takes of the machine: pages that several share are counted in parts, so that
- * the sum over all of them is what they take together. Linux only; elsewhere resident memory.
+ * The proportional set size (PSS): shared pages are divided among their processes, so the values of
+ * several processes can be added. Outside Linux, resident memory.
  * @param {number} pid
- * @returns {number} bytes; 0 when the process has ended
+ * @returns {number} bytes; 0 if the process has exited
  */
 export function proportionalBytes(pid) {
   if (process.platform !== 'linux') return residentBytes(pid);
@@ -97,7 +100,7 @@ export function proportionalBytes(pid) {
 }
 
 /**
- * Processes that a process has started. Linux only; elsewhere none are seen.
+ * The PIDs of a process's children. Empty outside Linux.
  * @param {number} pid
  * @returns {number[]}
  */

@@ -1,7 +1,10 @@
-/** Runs inside respd: passes what profile.mjs asks on to V8's profiler. No port is opened. */
+/**
+ * Preloaded into respd: forwards IPC requests from profile.mjs to V8's profiler, without opening an
+ * inspector port.
+ */
 import { Session } from 'node:inspector';
 
-// Processes that respd starts are not profiled.
+// Do not profile respd's child processes.
 delete process.env.NODE_OPTIONS;
 
 const session = new Session();

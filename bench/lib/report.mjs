@@ -1,9 +1,9 @@
-/** Markdown for people, and the machine the numbers come from. */
+/** Formats results as Markdown, and describes the machine that produced them. */
 import { readFileSync } from 'node:fs';
 import { cpus, platform, release } from 'node:os';
 import { redisVersion } from './servers.mjs';
 
-/** What a reader must know to compare these numbers with others. */
+/** The environment of a run, needed to compare its results with others. */
 export function machine() {
   const cores = cpus();
   return {
@@ -54,12 +54,19 @@ export function thousands(value) {
   return Math.round(value).toLocaleString('en-US');
 }
 
-/** How far rounds lie apart, as a part of their median. @param {number[]} values */
+/**
+ * The range of the values divided by their median.
+ * @param {number[]} values
+ */
 export function spread(values) {
   return (Math.max(...values) - Math.min(...values)) / median(values);
 }
 
-/** A figure for a table, with a mark if it misses its goal. @param {number} figure @param {number} goal */
+/**
+ * Formats a figure for a table, with `!` if it misses its goal.
+ * @param {number} figure
+ * @param {number} goal
+ */
 export function marked(figure, goal) {
   return `${figure.toFixed(2)}${misses(figure, goal) ? ' !' : ''}`;
 }

@@ -1,6 +1,6 @@
 /**
- * One run of a test on one server. What a request costs is the CPU time that the server's process used
- * during the run, divided by the run's requests.
+ * Runs one test on one server. The cost of a request is the server's CPU time during the run,
+ * divided by the number of requests.
  */
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,7 +9,7 @@ import { cpuTimeNs } from './process-stats.mjs';
 import { drive, encode, Line, Template } from './wire.mjs';
 
 export const CLIENTS = 50;
-/** Time for the server to notice that the connections are gone. */
+/** Time for the server to process the disconnections. */
 const AFTERMATH_MS = 10;
 const WARM_REQUESTS_PIPELINED = 200_000;
 const WARM_REQUESTS_UNPIPELINED = 30_000;
@@ -28,19 +28,22 @@ export async function fill({ port }, fills = []) {
   }
 }
 
-/** Sets every key of the key space once, so that GET finds what it looks for. @param {BenchServer} server */
+/**
+ * Sets every key of the key space, so that each GET is a hit.
+ * @param {BenchServer} server
+ */
 export function loadKeys(server) {
   return fill(server, [{ args: ['SET', 'key:############', 'xxx'], count: KEY_SPACE }]);
 }
 
 /**
- * Runs the test once on each, uncounted.
+ * Warms up each server with one unmeasured run.
  * @param {BenchTest} test
  * @param {number} depth
  * @param {BenchServer[]} servers
  * @param {number} seconds
  * @param {number | undefined} fixed
- * @returns {Promise<number>} how many requests each counted run shall have
+ * @returns {Promise<number>} the number of requests for each measured run
  */
 export async function warm(test, depth, servers, seconds, fixed) {
   const base = depth === 1 ? WARM_REQUESTS_UNPIPELINED : WARM_REQUESTS_PIPELINED;
@@ -48,7 +51,7 @@ export async function warm(test, depth, servers, seconds, fixed) {
   /** @type {Run[]} */
   const runs = [];
   for (const server of servers) runs.push(await runOnce(test, depth, count, server));
-  // By CPU time, so that a busy machine does not make the runs shorter.
+  // Use CPU time, so that a busy machine does not shorten the runs.
   const perSecond = 1e6 / Math.min(...runs.map((run) => run.cpuUs));
   return fixed ?? wholeBatches(perSecond * seconds, depth);
 }
@@ -89,8 +92,8 @@ export async function runOnce(test, depth, requests, server, onPrepared) {
 }
 
 /**
- * What it costs at least that a run's clients come and go. In a short run that would look like a cost of
- * its requests; `storm` is the measure of it.
+ * The minimum CPU time to connect and disconnect a run's clients. In a short run it would inflate
+ * the cost per request. `storm` measures connection cost itself.
  * @param {BenchServer} server
  * @returns {Promise<number>} microseconds
  */
@@ -116,8 +119,11 @@ async function subscribe(port) {
 }
 
 /**
- * redis-benchmark can't send them.
- * @param {string[][]} commands @param {number} port @param {number} depth @param {number} total
+ * Sends transactions, which redis-benchmark cannot do.
+ * @param {string[][]} commands
+ * @param {number} port
+ * @param {number} depth
+ * @param {number} total
  * @returns {Promise<number>} transactions per second
  */
 async function sendTransactions(commands, port, depth, total) {
@@ -166,7 +172,7 @@ function lastRate(csv) {
 }
 
 /**
- * Has the servers take turns, so that what the machine does meanwhile hits all alike.
+ * Alternates between the servers, so that background load affects all of them equally.
  * @param {BenchServer[]} servers
  * @param {number} rounds
  * @param {(server: BenchServer) => Promise<Run>} run

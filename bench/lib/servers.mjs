@@ -1,9 +1,9 @@
 /**
- * The servers that are compared: started freshly, each in a temporary folder of its own, and
- * ended whatever happens to the benchmark (its end, an error, Ctrl-C).
+ * Starts the servers under test, each in its own temporary directory, and stops them however the
+ * benchmark ends (normally, with an error, or by Ctrl-C).
  *
- * All run with snapshots off and everything else as it comes. REDIS_SERVER names another
- * redis-server than the one in PATH; RESPD another respd, as a command line split at spaces.
+ * All run without save points, and otherwise with their defaults. REDIS_SERVER overrides the
+ * redis-server in PATH. RESPD overrides respd's command line, and is split at spaces.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -16,9 +16,9 @@ import { ask, drive, Template } from './wire.mjs';
 
 const START_TIMEOUT_MS = 30_000;
 const STOP_TIMEOUT_MS = 20_000;
-/** So long after its start or its first requests, a server has nothing more to do by itself. */
+/** Time for a server to finish the background work that follows its startup or first requests. */
 export const SETTLE_MS = 1500;
-/** After so many, respd has V8 compile its code. */
+/** Enough requests to trigger respd's JIT warm-up. */
 const FIRST_REQUESTS = 2000;
 const POLL_MS = 5;
 const MAX_KEPT_OUTPUT_CHARS = 16 * 1024;
@@ -43,14 +43,17 @@ export function redisCommand() {
   return [process.env.REDIS_SERVER || 'redis-server'];
 }
 
-/** Makes `program` the redis-server of all that is measured from now on. @param {string} program */
+/**
+ * Selects the redis-server for all following measurements.
+ * @param {string} program
+ */
 export function compareWith(program) {
   process.env.REDIS_SERVER = program;
 }
 
 /**
  * The programs that respd is compared with. The goals are checked against the first.
- * @param {string[]} named by --against; without any, those that are installed
+ * @param {string[]} named the values of --against; if empty, the installed servers are used
  */
 export function rivalPrograms(named) {
   if (named.length > 0) return named.map((path) => (path.includes('/') ? resolve(path) : path));
@@ -58,18 +61,18 @@ export function rivalPrograms(named) {
   return hasValkey ? [...redisCommand(), 'valkey-server'] : redisCommand();
 }
 
-/** What a server says to `--version`, shortened to name and version. */
+/** A server's name and version, from `--version`. */
 export function redisVersion(program = redisCommand()[0]) {
   const text = execFileSync(program, ['--version'], { encoding: 'utf8' });
   return `${basename(program)} ${/v=(\S+)/.exec(text)?.[1] ?? text.trim()}`;
 }
 
-/** The command line of a server on Node.js that does nothing but answer. */
+/** The command line of the minimal Node.js server (bare-server.mjs). */
 export function bareCommand() {
   return [process.execPath, fileURLToPath(new URL('./bare-server.mjs', import.meta.url))];
 }
 
-/** @returns {Promise<number>} a TCP port of the loopback that was free a moment ago */
+/** @returns {Promise<number>} a loopback TCP port that was free a moment ago */
 export function freePort() {
   return new Promise((resolve, reject) => {
     const probe = createServer();
@@ -82,7 +85,7 @@ export function freePort() {
   });
 }
 
-/** What must be undone when the process ends; each takes itself out when done. */
+/** Cleanup functions to run at exit. Each removes itself once it has run. */
 /** @type {Set<() => void>} */
 const cleanups = new Set();
 
@@ -90,7 +93,7 @@ function cleanUpNow() {
   for (const cleanup of cleanups) cleanup();
 }
 
-/** Makes sure that no server outlives this process. Call once, first of all. */
+/** Ensures that no server outlives this process. Call it once, before starting any server. */
 export function cleanUpAtEnd() {
   process.once('exit', cleanUpNow);
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
@@ -148,7 +151,10 @@ export async function startServer(name, command, options = {}) {
   };
 }
 
-/** Waits until a server has done what it does once, when it comes into use. @param {BenchServer} server */
+/**
+ * Triggers a server's one-time warm-up, and waits for it to finish.
+ * @param {BenchServer} server
+ */
 export async function bringIntoUse({ port }) {
   const template = new Template(['PING']);
   await drive({ port, connections: 1, depth: 100, total: FIRST_REQUESTS, template });
@@ -165,7 +171,7 @@ function tryKill(pid, signal) {
   try {
     process.kill(pid, signal);
   } catch {
-    // It has ended already.
+    // The process has already exited.
   }
 }
 
@@ -182,6 +188,6 @@ async function untilUp(name, port, child, output) {
     if (reply.startsWith('+PONG')) return;
     await sleep(POLL_MS);
   }
-  const what = hasEnded(child) ? 'ended at once' : 'did not answer PING';
-  throw new Error(`${name} (${child.spawnargs.join(' ')}) ${what}. It said:\n${output.text}`);
+  const what = hasEnded(child) ? 'exited during startup' : 'did not answer PING';
+  throw new Error(`${name} (${child.spawnargs.join(' ')}) ${what}. Its output:\n${output.text}`);
 }

@@ -1,4 +1,4 @@
-/** A port that leads to another one, and hands on only so many bytes a second to whoever connects to it. */
+/** A TCP proxy that limits the bandwidth from the target to the client. */
 import { connect, createServer } from 'node:net';
 
 export class SlowWire {

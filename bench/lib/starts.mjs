@@ -1,6 +1,6 @@
 /**
- * Starts of both servers with the same data, in turn: how long each takes to its first PONG, what that
- * takes of the processor, and how much of it is the loading's: a start without data is taken off.
+ * Starts respd and Redis alternately with the same data, and measures the wall-clock and CPU time
+ * to the first PONG. Subtracting an empty start gives the cost of loading.
  */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,10 +11,10 @@ import { redisCommand, respdCommand, startServer } from './servers.mjs';
 
 /**
  * @typedef {object} Start
- * @property {number} seconds of the loading alone
- * @property {number} cpu seconds of the loading alone, user and system, all threads
- * @property {number} wholeCpu seconds of the process from its beginning
- * @property {number} bytes of memory
+ * @property {number} seconds wall-clock time of loading alone
+ * @property {number} cpu CPU seconds of loading alone: user and system, all threads
+ * @property {number} wholeCpu CPU seconds since the process started
+ * @property {number} bytes resident memory
  */
 
 const SERVERS = /** @type {const} */ ([
@@ -23,9 +23,11 @@ const SERVERS = /** @type {const} */ ([
 ]);
 
 /**
- * @param {string} data a folder; `part` of it is what both start with
- * @param {string} part @param {string[]} args @param {number} rounds
- * @returns {Promise<Start[]>} medians: respd's and Redis's
+ * @param {string} data a directory
+ * @param {string} part the file or subdirectory of `data` that both servers load
+ * @param {string[]} args
+ * @param {number} rounds
+ * @returns {Promise<Start[]>} the medians of respd and of Redis
  */
 export async function compareStarts(data, part, args, rounds) {
   /** @type {Start[][]} */

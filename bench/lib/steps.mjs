@@ -1,9 +1,9 @@
 /**
  * Counts the steps of every command on values of 100, 1,000 and 10,000 elements, and prints them as
- * JSON. test/protocol/growth.long.ts holds them against the documented complexity.
+ * JSON. test/protocol/growth.long.ts checks them against the documented complexity.
  *
- * A step is one run of a block of respd's code, as V8 counts them for coverage. So a busy machine
- * changes nothing. What Node does within one call, such as a copy of bytes, is one step.
+ * A step is one execution of a block of respd's code, as counted by V8's block coverage, so the
+ * machine's load has no effect. A native call, such as a buffer copy, counts as one step.
  *
  *     node bench/lib/steps.mjs dist/index.js
  */
@@ -32,7 +32,7 @@ session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true 
 const { createServer } = await import(library.href);
 const server = await createServer({ port: 0 });
 
-/** Steps since the last call. A session of the same thread answers at once. */
+/** Steps since the last call. A same-thread inspector session replies synchronously. */
 function takeSteps() {
   let steps = 0;
   session.post('Profiler.takePreciseCoverage', (error, coverage) => {
@@ -45,9 +45,12 @@ function takeSteps() {
   return steps;
 }
 
-/** @param {string[]} request @returns {number | undefined} undefined: the server refuses it */
+/**
+ * @param {string[]} request
+ * @returns {number | undefined} undefined if the server rejects the request
+ */
 function stepsOf(request) {
-  // A key is made or removed only where it must be: taking the counts is slow.
+  // Reset the keys only when necessary, because collecting coverage is slow.
   if (request.includes(OWN_KEY) || request.includes('to')) {
     server.call('DEL', 'to');
     server.call('COPY', 'a', OWN_KEY, 'REPLACE');

@@ -1,10 +1,10 @@
 /**
- * The raw protocol side of the benchmarks: ask one thing, on a connection of its own or on one that
- * stays (Line), or send millions of commands.
+ * A minimal RESP client: single commands on a new connection (`ask`) or a persistent one (`Line`),
+ * and bulk load (`drive`).
  *
- * `drive` keeps a fixed number of commands under way on each of several connections: a batch is
- * sent, its replies are awaited, then comes the next. So the server sees what pipelining clients
- * do, not an endless flood in its socket buffers, and both servers get the same bytes.
+ * On each of several connections, `drive` sends a batch, waits for its replies, and sends the next.
+ * The server therefore sees the traffic of pipelining clients rather than permanently full socket
+ * buffers, and both servers get the same bytes.
  */
 import { createConnection } from 'node:net';
 
@@ -12,7 +12,7 @@ const DIGIT_0 = 48;
 const MAX_ERROR_CHARS = 200;
 
 /**
- * A command in the form it has on the wire.
+ * Encodes a command as RESP.
  * @param {string[]} args
  * @returns {string}
  */
@@ -22,10 +22,10 @@ export function encode(args) {
 }
 
 /**
- * Sends one command on a connection of its own.
+ * Sends one command on a new connection.
  * @param {number} port
  * @param {string[]} args
- * @returns {Promise<string>} the reply's bytes as far as the first arrived, such as '+PONG\r\n'
+ * @returns {Promise<string>} the first chunk of the reply, such as '+PONG\r\n'
  */
 export function ask(port, args) {
   return new Promise((resolve, reject) => {
@@ -39,7 +39,9 @@ export function ask(port, args) {
   });
 }
 
-/** A connection for one question after the other: the server does not have to take it in each time. */
+/**
+ * A persistent connection for sequential commands, which spares the server an accept per command.
+ */
 export class Line {
   /** @param {number} port @returns {Promise<Line>} */
   static open(port) {
@@ -57,7 +59,7 @@ export class Line {
 
   /**
    * @param {string[]} args
-   * @returns {Promise<string>} as of `ask`
+   * @returns {Promise<string>} the first chunk of the reply
    */
   ask(args) {
     return new Promise((resolve, reject) => {
@@ -78,20 +80,21 @@ export class Line {
 }
 
 /**
- * A command to be sent many times with changing numbers in it.
+ * A command that is sent many times with different numbers.
  *
- * Each run of '#' in `args` is a place for a number with leading zeros; `numbers` holds one
- * function per place, from the command's index to that number. A single one serves all places.
+ * Each run of '#' in `args` is a placeholder for a zero-padded number. `numbers` has one function
+ * per placeholder, which maps the command's index to that number. A single function serves all
+ * placeholders.
  */
 export class Template {
   /**
-   * @param {string[] | string} args a command, or several that are encoded
+   * @param {string[] | string} args a command, or several already encoded commands
    * @param {((index: number) => number)[]} [numbers]
    */
   constructor(args, numbers = [(index) => index]) {
     const text = typeof args === 'string' ? args : encode(args);
     this.bytes = Buffer.from(text);
-    /** What it is answered with, as ReplyCounter counts. */
+    /** Replies per request, as ReplyCounter counts them. */
     this.replies = 1;
     /** @type {{ end: number, digits: number, number: (index: number) => number }[]} */
     this.places = [];
@@ -136,7 +139,10 @@ function writeDigits(out, end, digits, number) {
   }
 }
 
-/** Counts replies, however the stream is cut. Of an array, the head and each element count. */
+/**
+ * Counts replies across arbitrary chunk boundaries. An array's header and each of its elements
+ * count separately.
+ */
 export class ReplyCounter {
   type = 0;
   length = 0;
@@ -183,17 +189,17 @@ export class ReplyCounter {
 }
 
 /**
- * Sends commands until `total` are answered, or `until` (ms of performance.now) has come.
+ * Sends commands until `total` have been answered, or `performance.now()` reaches `until`.
  * @param {object} plan
  * @param {number} plan.port
  * @param {number} plan.connections
- * @param {number} plan.depth commands under way per connection
+ * @param {number} plan.depth commands in flight per connection
  * @param {number} plan.total
  * @param {Template} plan.template
  * @param {number} [plan.until]
- * @param {AbortSignal} [plan.signal] ends it too
- * @param {number} [plan.perSecond] no more than so many commands
- * @returns {Promise<{ sent: number, seconds: number }>} rejects when a reply is an error
+ * @param {AbortSignal} [plan.signal] stops the load early
+ * @param {number} [plan.perSecond] rate limit in commands per second
+ * @returns {Promise<{ sent: number, seconds: number }>} rejects on an error reply
  */
 export async function drive(plan) {
   const {
@@ -215,7 +221,7 @@ export async function drive(plan) {
     sent += count;
     return template.batch(sent - count, count);
   };
-  /** For how many ms the next batch has to wait. */
+  /** Milliseconds until the rate limit allows the next batch. */
   const wait = () => (sent / perSecond) * 1000 - (performance.now() - started);
   const line = () => driveOne(port, template, nextBatch, wait);
   const lines = Array.from({ length: connections }, line);
