@@ -48,7 +48,7 @@ function wrap({ signed, bits }: FieldType, value: bigint): bigint {
   return signed ? BigInt.asIntN(bits, value) : BigInt.asUintN(bits, value);
 }
 
-/** The bytes as one text of binary digits, with zeros behind. */
+/** The bytes as a string of binary digits, padded with zeros. */
 function bitText(bytes: Uint8Array): string {
   return [...bytes]
     .map((byte) => byte.toString(2).padStart(8, '0'))
@@ -56,8 +56,8 @@ function bitText(bytes: Uint8Array): string {
     .padEnd(400, '0');
 }
 
-describe('fields', () => {
-  it('are read at any bit, with zeros behind the end', () => {
+describe('bit fields', () => {
+  it('are read at any bit offset, with zeros past the end', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 20 }), anyBit, anyType, (bytes, bit, type) => {
         const digits = bitText(bytes).slice(bit, bit + type.bits);
@@ -92,7 +92,7 @@ describe('fields', () => {
 });
 
 describe('BITFIELD', () => {
-  it('gets, sets and adds in one string, in turns', () => {
+  it('runs GET, SET and INCRBY on one string, in order', () => {
     expect(run('BITFIELD k SET u8 0 200 GET u4 0 INCRBY i5 100 1 GET u8 #1')).toBe(
       '*4\r\n:0\r\n:12\r\n:1\r\n:0\r\n',
     );
@@ -101,7 +101,7 @@ describe('BITFIELD', () => {
     expect(rig.dirty).toBe(2);
   });
 
-  it('tells of changes only', () => {
+  it('notifies and propagates only if the string changes', () => {
     run('BITFIELD k SET u8 0 200');
     expect(run('BITFIELD k SET u8 0 200 GET u8 0')).toBe('*2\r\n:200\r\n:200\r\n');
     expect([rig.events, rig.propagated]).toEqual([[], []]);
@@ -134,7 +134,7 @@ describe('BITFIELD', () => {
     );
   });
 
-  it('takes a SET far below a signed field, or below an unsigned one, as too large', () => {
+  it("treats a SET far below a signed field's range, or below an unsigned one's, as an overflow", () => {
     expect(run('BITFIELD k OVERFLOW SAT SET i8 0 -9223372036854775808 GET i8 0')).toBe(
       '*2\r\n:0\r\n:127\r\n',
     );
@@ -146,7 +146,7 @@ describe('BITFIELD', () => {
     expect(run('BITFIELD k SET u8 0 -2 GET u8 0')).toBe('*2\r\n:255\r\n:254\r\n');
   });
 
-  it('passes on that a string has grown, though nothing could be stored in it', () => {
+  it('is propagated if the string grew, even though the SET failed', () => {
     expect(run('BITFIELD k OVERFLOW FAIL SET u8 96 256')).toBe('*1\r\n$-1\r\n');
     expect(rig.propagated).toEqual(['BITFIELD k OVERFLOW FAIL SET u8 96 256']);
     expect(rig.events).toEqual(['n new k']);
@@ -154,7 +154,7 @@ describe('BITFIELD', () => {
     expect(rig.propagated).toEqual([]);
   });
 
-  it('refuses what it cannot read before it changes anything', () => {
+  it('rejects invalid arguments before it changes anything', () => {
     for (const type of ['u64', 'i65', 'u0', 'x8', 'U8', 'u', 'u08']) {
       expect(run(`BITFIELD k SET u8 0 1 GET ${type} 0`)).toBe(BAD_TYPE);
     }
@@ -168,7 +168,7 @@ describe('BITFIELD', () => {
     expect(rig.encoding('k')).toBe('none');
   });
 
-  it('reads its key only, when it does nothing but GET', () => {
+  it('declares its key read-only if it has only GET subcommands', () => {
     const bitfield = bitmapCommands.find(({ name }) => name === 'bitfield')!;
     const flagsOf = (request: string) => keyPositions(bitfield, Args.from(request.split(' ')));
     expect(flagsOf('BITFIELD k GET u8 0')).toEqual([{ index: 1, flags: ['RO', 'access'] }]);
@@ -178,7 +178,7 @@ describe('BITFIELD', () => {
 });
 
 describe('BITFIELD_RO', () => {
-  it('reads integers and strings as they are, and takes nothing but GET', () => {
+  it('reads a string without changing its encoding, and accepts only GET', () => {
     run('SET k 12');
     expect(run('BITFIELD_RO k GET u8 0 GET u8 #1 GET i64 8')).toBe(
       '*3\r\n:49\r\n:50\r\n:3602879701896396800\r\n',

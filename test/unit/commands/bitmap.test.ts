@@ -15,7 +15,7 @@ beforeEach(() => {
 });
 
 describe('SETBIT and GETBIT', () => {
-  it('change a bit, reply what it was, and tell only of changes', () => {
+  it('set a bit, return its old value, and notify only of changes', () => {
     expect(run('SETBIT k 7 1')).toBe(':0\r\n');
     expect(rig.events).toEqual(['n new k', '$ setbit k']);
     expect(run('SETBIT k 7 1')).toBe(':1\r\n');
@@ -50,7 +50,7 @@ describe('BITOP', () => {
     expect(run('BITOP NAND d a')).toBe('-ERR syntax error\r\n');
   });
 
-  it("renews its destination's access clock, unless the client touches nothing", () => {
+  it("updates its destination's access clock, except under CLIENT NO-TOUCH", () => {
     run('MSET d x s y');
     const { db } = rig.call;
     const clock = () => db.clockOf(db.find(Buffer.from('d'), 0, 1, 0));
@@ -106,7 +106,7 @@ describe('BITCOUNT and BITPOS', () => {
     );
   });
 
-  it('take a string without an end to go on with zeros', () => {
+  it('treat a string as padded with zeros when BITPOS has no end, and reject bad arguments', () => {
     run(['SET', 'k', '\xff\xff\xff']);
     expect(run('BITPOS k 0')).toBe(':24\r\n');
     expect(run('BITPOS k 0 0 -1')).toBe(':-1\r\n');

@@ -6,7 +6,10 @@ import type { Call } from '../../../src/server/api/call.js';
 
 const NOW = 1_700_000_000_000;
 
-/** ms from now, `for ever`, or the error; as Redis 7.2.6 has it. */
+/**
+ * Returns the timeout in ms, `for ever`, or the error. The expected values are those of Redis
+ * 7.2.6.
+ */
 function outcome(parse: (call: Call, i: number) => number, text: string): number | string {
   try {
     const args = Args.from(['BLPOP', 'k', text]);
@@ -30,7 +33,7 @@ describe('a timeout in seconds', () => {
     ['1e3', 1_000_000],
     ['0x10', 16_000],
     ['9223370273', 9_223_370_273_000],
-  ])('%s is a time', (text, expected) => {
+  ])('%s is accepted', (text, expected) => {
     expect(outcome(parseTimeout, text)).toBe(expected);
   });
 
@@ -43,13 +46,13 @@ describe('a timeout in seconds', () => {
     expect(outcome(parseTimeout, text)).toBe(expected);
   });
 
-  test('of any whole number of milliseconds is just that, however doubles round', () => {
+  test('of a whole number of milliseconds is exact, despite floating-point rounding', () => {
     for (let ms = 1; ms < 20_000; ms += 7) {
       expect(outcome(parseTimeout, (ms / 1000).toFixed(3))).toBe(ms);
     }
   });
 
-  test.each(['abc', 'nan', '', ' 1', '1 ', '1s', '0b1'])('%j is no number', (text) => {
+  test.each(['abc', 'nan', '', ' 1', '1 ', '1s', '0b1'])('%j is not a float', (text) => {
     expect(outcome(parseTimeout, text)).toBe('ERR timeout is not a float or out of range');
   });
 
@@ -57,9 +60,12 @@ describe('a timeout in seconds', () => {
     expect(outcome(parseTimeout, text)).toBe('ERR timeout is negative');
   });
 
-  test.each(['inf', '1e400', '99999999999999999', '9223372036854775'])('%s is too long', (text) => {
-    expect(outcome(parseTimeout, text)).toBe('ERR timeout is out of range');
-  });
+  test.each(['inf', '1e400', '99999999999999999', '9223372036854775'])(
+    '%s is out of range',
+    (text) => {
+      expect(outcome(parseTimeout, text)).toBe('ERR timeout is out of range');
+    },
+  );
 });
 
 describe('a timeout in milliseconds', () => {

@@ -1,10 +1,13 @@
-/** Ways that copy by words, or use memory again: they must give the bytes that the plain ways give. */
+/**
+ * Fast paths that copy by machine words or reuse memory must give the same bytes as the plain
+ * paths.
+ */
 import { describe, expect, it } from 'vitest';
 import { serverRig } from './server-rig.js';
 
 const rig = serverRig();
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz'.repeat(8);
-/** Each length up to 140, with numbers between them. */
+/** Strings of each length up to 140, with integers between them. */
 const WORDS = Array.from({ length: 141 }, (_, n) => [
   LETTERS.slice(n % 7, (n % 7) + n),
   `${n}`,
@@ -12,13 +15,13 @@ const WORDS = Array.from({ length: 141 }, (_, n) => [
 const shown = (words: string[]) => `[${words.map((word) => `"${word}"`).join(' ')}]`;
 
 describe('elements of a list', () => {
-  it('are replied whole at each length, also over the ends of reply blocks', async () => {
+  it('are returned intact at every length, even across reply block boundaries', async () => {
     const all = Array(60).fill(WORDS).flat();
     await rig.client.send('RPUSH', 'long', ...all);
     expect(await rig.ask('LRANGE long 0 -1')).toBe(shown(all));
   });
 
-  it('are in reverse order when LPUSH brings many', async () => {
+  it('are in reverse order after a variadic LPUSH', async () => {
     const some = WORDS.slice(0, 140);
     await rig.ask('LPUSH short a b c d');
     await rig.client.send('LPUSH', 'short', ...some);
@@ -27,7 +30,7 @@ describe('elements of a list', () => {
   });
 });
 
-it('A string that grows into the memory of a removed one has zeros in its gaps', async () => {
+it('A string that grows into the memory of a deleted one has zeros in its gaps', async () => {
   await rig.client.send('SET', 'gone', 'x'.repeat(84_000));
   await rig.client.send('SET', 'grows', 'y'.repeat(40_000));
   await Promise.all(

@@ -24,7 +24,7 @@ afterEach(async () => {
 
 const registry = () => (server as unknown as { server: Server }).server.clients;
 
-/** Sends commands (blanks between words) in one write and shows their replies. */
+/** Sends space-separated commands in one write, and returns their formatted replies. */
 async function ask(by: RespClient, ...commands: string[]): Promise<string[]> {
   const received = await by.pipeline(commands.map((command) => command.split(' ')));
   return received.map(({ reply }) => showReply(reply));
@@ -58,7 +58,7 @@ describe('CLIENT LIST and INFO', () => {
     expect(info.endsWith('\\n"')).toBe(true);
   });
 
-  it('tell of the client that asks: bytes of its request, its command, no debts', async () => {
+  it('describe the calling client: its request size, its command and its empty output buffer', async () => {
     const [self] = await list(`CLIENT LIST ID ${await idOf(client)}`);
     expect(self).toMatchObject({ flags: 'N', multi: '-1', obl: '0', oll: '0', omem: '0' });
     expect(self).toMatchObject({ cmd: 'client|list', user: 'default', redir: '-1', resp: '2' });
@@ -72,7 +72,7 @@ describe('CLIENT LIST and INFO', () => {
     expect(await one('CLIENT INFO')).toContain(' qbuf=26 ');
   });
 
-  it('count age and idleness in seconds of the clock', async () => {
+  it('report age and idle in whole seconds of the clock', async () => {
     await one('PING', other);
     server.advance(499);
     expect((await list())[1]).toMatchObject({ age: '0', idle: '0' });
@@ -111,7 +111,7 @@ describe('CLIENT LIST and INFO', () => {
     }
   });
 
-  it('show the buffer for a large request, which the cron takes back from an idle client', async () => {
+  it('show the query buffer of a large request, which the cron frees for an idle client', async () => {
     const buffer = async () => {
       const { qbuf, 'qbuf-free': free } = (await list())[1]!;
       return Number(qbuf) + Number(free);
@@ -128,7 +128,7 @@ describe('CLIENT LIST and INFO', () => {
     expect(await buffer()).toBe(0);
   });
 
-  it('are verbatim texts in RESP3', async () => {
+  it('are verbatim strings in RESP3', async () => {
     await one('HELLO 3');
     expect(await one('CLIENT INFO')).toMatch(/^=txt:"id=/);
     expect(await one('CLIENT LIST')).toMatch(/^=txt:"id=/);
@@ -157,7 +157,7 @@ describe('CLIENT LIST and INFO', () => {
 });
 
 describe('CLIENT SETNAME, GETNAME and SETINFO', () => {
-  it('give a name, change it, and take it away', async () => {
+  it('set, change and clear the name', async () => {
     expect(await ask(client, 'CLIENT GETNAME', 'CLIENT SETNAME a', 'CLIENT SETNAME b')).toEqual([
       'null-bulk',
       '+OK',
@@ -179,13 +179,13 @@ describe('CLIENT SETNAME, GETNAME and SETINFO', () => {
     );
   });
 
-  it('cut a name at a NUL byte in the list, where nobody has checked what follows', async () => {
+  it('truncate a name at a NUL byte in CLIENT LIST, since the rest is not validated', async () => {
     await client.send('CLIENT', 'SETNAME', 'a\0b c');
     expect(await one('CLIENT GETNAME')).toBe('"a\\u0000b c"');
     expect((await list())[0]).toMatchObject({ name: 'a', age: '0' });
   });
 
-  it('tell of the library', async () => {
+  it('set the library name and version', async () => {
     await ask(client, 'CLIENT SETINFO lib-name ioredis', 'CLIENT SETINFO LIB-VER 5');
     expect((await list())[0]).toMatchObject({ 'lib-name': 'ioredis', 'lib-ver': '5' });
     await client.send('CLIENT', 'SETINFO', 'LIB-NAME', '');
@@ -195,21 +195,21 @@ describe('CLIENT SETNAME, GETNAME and SETINFO', () => {
 });
 
 describe('CLIENT KILL', () => {
-  it('ends the connection with an address', async () => {
+  it('closes the connection with a given address', async () => {
     const [, { addr }] = (await list()) as [unknown, Record<string, string>];
     expect(await one(`CLIENT KILL ${addr}`)).toBe('+OK');
     await other.closed();
     expect(await one(`CLIENT KILL ${addr}`)).toBe('-ERR No such client');
   });
 
-  it('takes the client out of the list at once', async () => {
+  it('removes the client from CLIENT LIST at once', async () => {
     const id = await idOf(other);
     const [killed, listed] = await ask(client, `CLIENT KILL ID ${id}`, 'CLIENT LIST');
     expect(killed).toBe(':1');
     expect(listed).not.toContain(`id=${id} `);
   });
 
-  it('ends its own connection after the reply, and runs nothing more of it', async () => {
+  it("closes the caller's own connection after the reply, and runs no further command from it", async () => {
     const [self] = await list();
     const [ok] = await client.request(`CLIENT KILL ${self!.addr}\r\nSET killed-ran 1\r\n`, 1);
     expect(showReply(ok!.reply)).toBe('+OK');
@@ -225,7 +225,7 @@ describe('CLIENT KILL', () => {
     await client.closed();
   });
 
-  it('ends those for whom all filters hold', async () => {
+  it('kills only the clients that match all filters', async () => {
     const [self, { id, addr, laddr }] = (await list()) as Record<string, string>[];
     const none = [
       `ID ${id} ADDR ${self!.addr}`,
@@ -243,7 +243,7 @@ describe('CLIENT KILL', () => {
     await other.closed();
   });
 
-  it('of several filters of a kind the last holds', async () => {
+  it('uses the last of several filters of one kind', async () => {
     const [mine, others] = [await idOf(client), await idOf(other)];
     expect(await one(`CLIENT KILL ID ${mine} ID ${others}`)).toBe(':1');
   });
@@ -263,9 +263,10 @@ describe('CLIENT KILL', () => {
     expect(await list()).toHaveLength(2);
   });
 
-  it('what a killed client was still to be sent goes nowhere', async () => {
+  it('may discard the pending replies of the killed client', async () => {
     const id = await idOf(other);
-    // Both in one turn: the reply to PING waits for the turn's end, but the client is gone then.
+    // If both arrive in one turn, the reply to PING waits for the turn's end, and by then the
+    // client is gone.
     const pong = other.send('PING').catch((error: Error) => error.message);
     const killed = client.send('CLIENT', 'KILL', 'ID', id);
     expect(showReply(await killed)).toBe(':1');
@@ -309,7 +310,7 @@ describe('CLIENT REPLY', () => {
     expect(await answers(commands)).toBe(expected);
   });
 
-  it('holds for requests that come one by one too', async () => {
+  it('also applies to requests that arrive separately', async () => {
     other.stream.write('CLIENT REPLY SKIP\r\n');
     await one('PING');
     other.stream.write('ECHO skipped\r\n');
@@ -323,7 +324,7 @@ describe('CLIENT PAUSE', () => {
 
   afterEach(() => server.advance(100_000));
 
-  it('WRITE has writes wait, and reads not, until its time is over', async () => {
+  it('WRITE postpones writes but not reads, until it times out', async () => {
     expect(await one('CLIENT PAUSE 1000 WRITE')).toBe('+OK');
     let reply: string[] | undefined;
     void ask(other, 'GET p', 'SET p v', 'GET p').then((r) => (reply = r));
@@ -337,7 +338,7 @@ describe('CLIENT PAUSE', () => {
     expect(registry().blockedCount).toBe(0);
   });
 
-  it('ALL has everything wait', async () => {
+  it('ALL postpones every command', async () => {
     expect(await one('CLIENT PAUSE 1000')).toBe('+OK');
     const ping = one('PING', other);
     const own = one('PING');
@@ -348,7 +349,7 @@ describe('CLIENT PAUSE', () => {
     expect([await ping, await own]).toEqual(['+PONG', '+PONG']);
   });
 
-  it('ends by UNPAUSE, whose own reply and those of the waiting stay apart', async () => {
+  it('is ended by UNPAUSE, and each client gets its own replies', async () => {
     await one('CLIENT PAUSE 100000 WRITE');
     const others = ask(other, 'SET u 1', 'GET u', 'CLIENT GETNAME');
     await settled();
@@ -361,7 +362,7 @@ describe('CLIENT PAUSE', () => {
     expect(await others).toEqual(['+OK', '"1"', 'null-bulk']);
   });
 
-  it('of two pauses the later end and the stronger kind hold', async () => {
+  it('twice keeps the later end time', async () => {
     await ask(client, 'CLIENT PAUSE 2000 WRITE', 'CLIENT PAUSE 1000 WRITE');
     const write = one('SET w 1', other);
     await settled();
@@ -372,11 +373,11 @@ describe('CLIENT PAUSE', () => {
     expect(await write).toBe('+OK');
   });
 
-  it('of no time pauses nobody', async () => {
+  it('with a timeout of 0 pauses no client', async () => {
     expect(await ask(client, 'CLIENT PAUSE 0', 'SET z 1')).toEqual(['+OK', '+OK']);
   });
 
-  it('forgets a waiting client that goes away', async () => {
+  it('drops the command of a postponed client that disconnects', async () => {
     await one('CLIENT PAUSE 100000 WRITE');
     other.write('SET', 'gone', 1);
     await expect.poll(() => registry().blockedCount).toBe(1);
@@ -401,7 +402,7 @@ describe('CLIENT PAUSE', () => {
 });
 
 describe('CLIENT UNBLOCK', () => {
-  /** Has the other client wait as a blocking command will. */
+  /** Blocks the other client as a blocking command would. */
   async function block(reason: BlockReason): Promise<ClientApi> {
     const blocked = registry().byId(await idOf(other))!;
     blocked.block(reason);
@@ -414,7 +415,7 @@ describe('CLIENT UNBLOCK', () => {
     onTimeout: (reply) => reply.nilArray(),
   });
 
-  it('has the command end as if its time were over', async () => {
+  it('ends the blocking command as if it had timed out', async () => {
     const { id } = await block(reason());
     const replies = other.request('PING\r\n', 2);
     expect(await ask(client, 'PING', `CLIENT UNBLOCK ${id}`, 'PING')).toEqual([
@@ -426,7 +427,7 @@ describe('CLIENT UNBLOCK', () => {
     expect(await one(`CLIENT UNBLOCK ${id}`)).toBe(':0');
   });
 
-  it('answers in the protocol of the client that waited', async () => {
+  it('replies in the protocol version of the blocked client', async () => {
     await one('HELLO 3', other);
     const { id } = await block(reason());
     const replies = other.request('', 1);
@@ -434,7 +435,7 @@ describe('CLIENT UNBLOCK', () => {
     expect(showReply((await replies)[0]!.reply)).toBe('null');
   });
 
-  it('ERROR has it end with an error', async () => {
+  it('ERROR ends the blocking command with an error', async () => {
     const { id } = await block(reason('wait'));
     const replies = other.request('', 1);
     expect(await one(`CLIENT UNBLOCK ${id} ERROR`)).toBe(':1');
@@ -443,7 +444,7 @@ describe('CLIENT UNBLOCK', () => {
     );
   });
 
-  it('leaves alone who waits for something else, or not at all', async () => {
+  it('ignores a client that is not blocked, is paused, or waits for async work', async () => {
     const id = await idOf(other);
     expect(await ask(client, `CLIENT UNBLOCK ${id}`, 'CLIENT UNBLOCK 99999')).toEqual([':0', ':0']);
     const blocked = await block(reason('async'));
@@ -457,7 +458,7 @@ describe('CLIENT UNBLOCK', () => {
     expect(await set).toBe('+OK');
   });
 
-  it('is not needed when the time is over', async () => {
+  it('is not needed once the timeout has passed', async () => {
     await block({
       ...reason(),
       deadlineMs: registry().byId(await idOf(client))!.createdMs + 60_000,
@@ -487,7 +488,7 @@ describe('CLIENT', () => {
     expect(help.items.map(showReply)).toContain('+KILL <option> <value> [<option> <value> [...]]');
   });
 
-  it('refuses what is no subcommand, or no mode', async () => {
+  it('rejects an unknown subcommand or mode', async () => {
     expect(
       await ask(client, 'CLIENT', 'CLIENT FOO', 'CLIENT NO-EVICT x', 'CLIENT NO-TOUCH x'),
     ).toEqual([

@@ -16,7 +16,7 @@ beforeEach(async () => {
 });
 afterEach(() => client.close());
 
-/** Sends commands (blanks between words) in one write and shows their replies. */
+/** Sends space-separated commands in one write, and returns their formatted replies. */
 async function ask(...commands: string[]): Promise<string[]> {
   const received = await client.pipeline(commands.map((command) => command.split(' ')));
   return received.map(({ reply }) => showReply(reply));
@@ -77,7 +77,7 @@ describe('QUIT and RESET', () => {
     expect(await one('GET quit-ran')).toBe('null-bulk');
   });
 
-  it('RESET takes back database, protocol, name and modes, not the library', async () => {
+  it('RESET restores the database, protocol, name and modes, but keeps the library info', async () => {
     await ask('HELLO 3 SETNAME me', 'SELECT 9', 'CLIENT NO-EVICT on', 'CLIENT NO-TOUCH on');
     await ask('CLIENT SETINFO lib-name lib', 'CLIENT SETINFO lib-ver 1');
     expect(await one('RESET')).toBe('+RESET');
@@ -107,7 +107,7 @@ describe('HELLO', () => {
     `"role" "master" "modules" [${asArrays.join(' ')}]`;
   const shown = (text: string) => text.replace(/"id" :\d+/, '"id" :N');
 
-  it('tells of the server, as an array in RESP2 and a map in RESP3', async () => {
+  it('describes the server, as an array in RESP2 and a map in RESP3', async () => {
     expect(shown((await one('HELLO'))!)).toBe(`[${facts(2)}]`);
     expect(shown((await one('HELLO 2'))!)).toBe(`[${facts(2)}]`);
     const map = (await one('HELLO 3'))!.replace(/"id": :\d+/, '"id": :N');
@@ -140,7 +140,7 @@ describe('HELLO', () => {
       '3 SETNAME caf\xe9',
       '-ERR Client names cannot contain spaces, newlines or special characters.',
     ],
-  ])('refuses %s and leaves all as it was', async (args, error) => {
+  ])('refuses %s and changes nothing', async (args, error) => {
     expect(await one(`HELLO ${args}`)).toBe(error);
     expect(await ask('GET none', 'CLIENT GETNAME')).toEqual(['null-bulk', 'null-bulk']);
   });
@@ -159,7 +159,7 @@ describe('AUTH without a password set', () => {
     ]);
   });
 
-  it('tells that there is none in its short form', async () => {
+  it('reports in its one-argument form that no password is set', async () => {
     expect(await one('AUTH x')).toBe(
       '-ERR AUTH <password> called without any password configured for the default user. ' +
         'Are you sure your configuration is correct?',
@@ -181,7 +181,7 @@ describe('a server with a password', () => {
     client = await RespClient.connect(locked.port);
   });
 
-  it('runs only AUTH, HELLO, RESET and QUIT before', async () => {
+  it('runs only AUTH, HELLO, RESET and QUIT before authentication', async () => {
     expect(await ask('PING', 'GET k', 'CLIENT ID', 'RESET', 'QUIT')).toEqual([
       NO_AUTH,
       NO_AUTH,
@@ -191,14 +191,14 @@ describe('a server with a password', () => {
     ]);
   });
 
-  it('tells first of commands that do not exist or lack arguments', async () => {
+  it('reports unknown commands and wrong arity before -NOAUTH', async () => {
     expect(await ask('FOO', 'GET')).toEqual([
       "-ERR unknown command 'FOO', with args beginning with: ",
       "-ERR wrong number of arguments for 'get' command",
     ]);
   });
 
-  it('runs commands behind a good AUTH, in the same pipeline', async () => {
+  it('runs commands after a successful AUTH in the same pipeline', async () => {
     expect(await ask('AUTH no', 'PING', 'AUTH secret', 'PING')).toEqual([
       WRONG,
       NO_AUTH,
@@ -208,7 +208,7 @@ describe('a server with a password', () => {
     expect(await ask('AUTH default no', 'PING')).toEqual([WRONG, '+PONG']);
   });
 
-  it('is unlocked by HELLO with AUTH, and told how by HELLO without', async () => {
+  it('accepts HELLO with AUTH, and explains that option to a plain HELLO', async () => {
     expect(await one('HELLO 3')).toBe(
       '-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO ' +
         '<proto> AUTH <user> <pass> option can be used to authenticate the client and select the ' +
@@ -218,11 +218,11 @@ describe('a server with a password', () => {
     expect(await ask('HELLO 3 AUTH default secret', 'GET none')).toContain('null');
   });
 
-  it('is locked again by RESET', async () => {
+  it('requires AUTH again after RESET', async () => {
     expect(await ask('AUTH secret', 'RESET', 'PING')).toEqual(['+OK', '+RESET', NO_AUTH]);
   });
 
-  it('takes no big requests before, and any behind an AUTH', async () => {
+  it('rejects large requests before AUTH, and accepts them after it', async () => {
     const big = Buffer.alloc(20_000, 'x');
     const replies = await client.pipeline([
       ['AUTH', 'secret'],

@@ -3,7 +3,7 @@ import { dictTables } from '../../../src/commands/server/debug/tables.js';
 import { Dict } from '../../../src/datastructs/dict.js';
 import { Arena } from '../../../src/datastructs/memory/arena.js';
 
-it('HTSTATS counts the entries of a table that shrinks without a walk through it', () => {
+it('DEBUG HTSTATS counts the entries of a shrinking table without scanning the old table', () => {
   const dict = new Dict(new Arena());
   dict.expand(4096);
   for (let i = 0; i < 10; i++) dict.insert(Buffer.of(i), 0, 1, i + 1, 0, 0);

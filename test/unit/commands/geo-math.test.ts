@@ -18,7 +18,7 @@ const anyLatitude = fc.double({
   noNaN: true,
 });
 
-/** Bits of column and row by turns, the column's first. */
+/** Interleaves the bits of column and row, the column's first. */
 function interleaved(column: bigint, row: bigint): bigint {
   let hash = 0n;
   for (let bit = 0n; bit < 32n; bit++) {
@@ -29,7 +29,7 @@ function interleaved(column: bigint, row: bigint): bigint {
 }
 
 describe('geohashes', () => {
-  it('are the scores that Redis gives the same places', () => {
+  it('are the scores that Redis gives the same coordinates', () => {
     expect(geohash.encode(PALERMO.longitude, PALERMO.latitude)).toBe(3479099956230698);
     expect(geohash.encode(CATANIA.longitude, CATANIA.latitude)).toBe(3479447370796909);
     geohash.decode(3479099956230698);
@@ -63,14 +63,14 @@ describe('geohashes', () => {
     );
   });
 
-  it('get a bit more on the eastern and the northern edge', () => {
+  it('have an extra bit on the eastern and northern edges', () => {
     expect(geohash.encodeText(180, geohash.LATITUDE_MAX)).toBe('13510798882111488');
     expect(geohash.encodeText(180, 0.5)).toBe('10133120636698704');
     geohash.decode(13510798882111488);
     expect([geohash.longitude, geohash.latitude]).toEqual([180, geohash.LATITUDE_MAX]);
   });
 
-  it('of any score are within the map', () => {
+  it('of any score decode to valid coordinates', () => {
     fc.assert(
       fc.property(fc.double({ noNaN: true }), (score) => {
         geohash.decode(score);
@@ -79,7 +79,7 @@ describe('geohashes', () => {
     );
   });
 
-  it('have neighbours beside them, around the world', () => {
+  it('have neighbours that wrap around the world', () => {
     const cell = { longitude: 3, latitude: 0, step: 2 };
     expect(geohash.neighbour(cell, 1, -1)).toEqual({ longitude: 0, latitude: 3, step: 2 });
     fc.assert(
@@ -128,7 +128,7 @@ describe('trigonometry', () => {
     );
   });
 
-  it('has an inverse of the sine within half a last bit', () => {
+  it('computes asin to within one ULP', () => {
     fc.assert(
       fc.property(fc.double({ min: 1e-6, max: 0.99, noNaN: true }), (y) => {
         const x = asin(y);
@@ -168,10 +168,10 @@ describe('a shape', () => {
     fc.double({ min: 0, max: 25_000_000, noNaN: true }),
     fc.double({ min: 0, max: 10_000, noNaN: true }),
   );
-  /** Places anywhere, and places near the middle. */
+  /** Points anywhere, and points near the centre. */
   const offset = fc.oneof(fc.constant(undefined), fc.double({ min: -0.2, max: 0.2, noNaN: true }));
 
-  it('reaches as far as distances say, over poles and the date line too', () => {
+  it('contains exactly the points within its distance, even across the poles and the date line', () => {
     fc.assert(
       fc.property(
         fc.tuple(anyLongitude, anyLatitude, anyLongitude, anyLatitude),
@@ -197,7 +197,7 @@ describe('the cells that cover a shape', () => {
   const size = fc.double({ min: 0, max: 500_000, noNaN: true });
   const turn = fc.double({ min: -1, max: 1, noNaN: true });
 
-  it('hold every place within it', () => {
+  it('contain every point within it', () => {
     fc.assert(
       fc.property(lon, lat, size, size, turn, turn, fc.boolean(), (x, y, a, b, dx, dy, isBox) => {
         const place = { longitude: x, latitude: y };
@@ -227,7 +227,7 @@ describe('the cells that cover a shape', () => {
   });
 });
 
-describe('spelling', () => {
+describe('GEO number formatting', () => {
   it('gives coordinates 17 decimals, ties to even, without trailing zeros', () => {
     expect(coordinateText(-0)).toBe('0');
     expect(coordinateText(-180)).toBe('-180');

@@ -18,13 +18,13 @@ beforeEach(() => {
   rig = new HandlerRig([...geoCommands, ...zsetCommands, ...stringCommands]);
 });
 
-/** The words of a reply without its markers. */
+/** The elements of a reply, without RESP framing. */
 function words(reply: string): string[] {
   return reply.split('\r\n').filter((line) => line !== '' && !/^[*$]/.test(line));
 }
 
 describe('GEOADD', () => {
-  it('is a ZADD with geohashes as scores, also to those who follow', () => {
+  it('stores geohashes as scores, and is propagated as ZADD', () => {
     expect(run(ADD)).toBe(':2\r\n');
     expect(rig.propagated).toEqual(['zadd s 3479099956230698 Palermo 3479447370796909 Catania']);
     expect(rig.events).toContainEqual(expect.stringContaining('zadd s'));
@@ -40,7 +40,7 @@ describe('GEOADD', () => {
     expect(run('GEOADD s CH CH CH')).toBe('-ERR syntax error\r\n');
   });
 
-  it('refuses places off the map, and adds none of the others', () => {
+  it('rejects invalid coordinates, and then adds no member at all', () => {
     const error = '-ERR invalid longitude,latitude pair 200.000000,10.000000\r\n';
     expect(run('GEOADD s 1 1 a 200 10 b')).toBe(error);
     expect(run('GEOADD s 1 x a')).toBe('-ERR value is not a valid float\r\n');
@@ -50,7 +50,7 @@ describe('GEOADD', () => {
 });
 
 describe('GEOPOS, GEOHASH and GEODIST', () => {
-  it('tell places and distances to the digit', () => {
+  it('return coordinates, geohashes and distances to the last digit', () => {
     run(ADD);
     expect(words(run('GEOPOS s Palermo none'))).toEqual([
       '13.36138933897018433',
@@ -61,7 +61,7 @@ describe('GEOPOS, GEOHASH and GEODIST', () => {
     expect(words(run('GEODIST s Palermo Catania mi'))).toEqual(['103.3182']);
   });
 
-  it('tell of members that are not there', () => {
+  it('return null for missing members, and reject bad arguments', () => {
     run(ADD);
     expect(run('GEODIST s Palermo none')).toBe('$-1\r\n');
     expect(run('GEODIST none a b')).toBe('$-1\r\n');
@@ -73,7 +73,7 @@ describe('GEOPOS, GEOHASH and GEODIST', () => {
     expect(run('GEOPOS k a')).toBe(WRONG_TYPE);
   });
 
-  it('take any score for a place on the map', () => {
+  it('decode any score to valid coordinates', () => {
     run('ZADD s -1 a 1.5 b inf c');
     expect(words(run('GEOPOS s a')).slice(0, 1)).toEqual(['180']);
     expect(words(run('GEOHASH s b'))).toEqual(['00bh0hbj210']);
@@ -81,7 +81,7 @@ describe('GEOPOS, GEOHASH and GEODIST', () => {
 });
 
 describe('GEOSEARCH', () => {
-  it('finds members in a circle, nearest first, with what is asked for', () => {
+  it('finds members in a circle, nearest first, with the requested WITH options', () => {
     run(ADD);
     const reply = run(
       'GEOSEARCH s FROMLONLAT 15 37 BYRADIUS 200 km ASC WITHDIST WITHHASH WITHCOORD',
@@ -102,7 +102,7 @@ describe('GEOSEARCH', () => {
     expect(words(run('GEOSEARCH s FROMMEMBER Palermo BYBOX 10 10 m DESC'))).toEqual(['Palermo']);
   });
 
-  it('says what is missing or does not go together', () => {
+  it('rejects missing or conflicting options', () => {
     run(ADD);
     const from = 'exactly one of FROMMEMBER or FROMLONLAT can be specified for GEOSEARCH';
     expect(run('GEOSEARCH s BYRADIUS 1 m ASC WITHDIST')).toBe(`-ERR ${from}\r\n`);
@@ -121,7 +121,7 @@ describe('GEOSEARCH', () => {
     expect(run('GEOSEARCH none FROMMEMBER Oslo BYRADIUS 1 m')).toBe('*0\r\n');
   });
 
-  it('finds what a look at every member finds, in both encodings', () => {
+  it('finds the same members as a full scan, in both encodings', () => {
     const place = fc.tuple(
       fc.double({ min: -179, max: 179, noNaN: true }),
       fc.double({ min: -80, max: 80, noNaN: true }),
@@ -152,7 +152,7 @@ describe('GEOSEARCH', () => {
 });
 
 describe('GEOSEARCHSTORE', () => {
-  it('stores hashes or distances, in place of whatever there is', () => {
+  it('stores geohashes or distances, overwriting the destination', () => {
     run(ADD);
     run('SET d old');
     expect(run('GEOSEARCHSTORE d s FROMLONLAT 15 37 BYRADIUS 200 km')).toBe(':2\r\n');
@@ -193,12 +193,12 @@ describe('GEORADIUS and GEORADIUSBYMEMBER', () => {
     expect(run('GEORADIUS s 15 37 200 km WITHDIST STORE d')).toContain(error);
   });
 
-  it('look at no further argument before the options when there is no index', () => {
+  it('skip the radius and unit checks only in GEORADIUSBYMEMBER when the key is missing', () => {
     expect(run('GEORADIUSBYMEMBER none x -1 parsec')).toBe('*0\r\n');
     expect(run('GEORADIUS none 1 1 -1 parsec')).toBe('-ERR radius cannot be negative\r\n');
   });
 
-  it('name their keys: the index, and the destination behind STORE', () => {
+  it('declare their keys: the source, and the destination after STORE', () => {
     const georadius = geoCommands.find(({ name }) => name === 'georadius')!;
     const keysOf = (request: string) =>
       keyPositions(georadius, Args.from(request.split(' '))).map(({ index }) => index);

@@ -1,4 +1,4 @@
-/** Deadlines of fields: the commands of Redis 7.4 and 8.0 for them, over both encodings. */
+/** Hash field TTLs: the commands of Redis 7.4 and 8.0, over both encodings. */
 import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { hashCommands } from '../../../src/commands/hash/index.js';
@@ -39,7 +39,7 @@ describe.each([
   });
 
   describe('HEXPIRE and its relatives', () => {
-    it('take a time in four forms, and say of each field what became of it', () => {
+    it('accept a time in four forms, and reply with a status for each field', () => {
       expect(run('HEXPIRE h 10 FIELDS 2 a x')).toBe(ints(1, -2));
       expect(run('HPEXPIRE h 1500 FIELDS 1 b')).toBe(ints(1));
       expect(run(`HEXPIREAT h ${NOW / 1000 + 20} FIELDS 1 c`)).toBe(ints(1));
@@ -53,7 +53,7 @@ describe.each([
       expect(rig.encoding('h')).toBe(encoding);
     });
 
-    it('answer for each field of a hash that is not there', () => {
+    it('reply for each field when the key is missing', () => {
       expect(run('HEXPIRE no 10 FIELDS 2 a b')).toBe(ints(-2, -2));
       expect(run('HTTL no FIELDS 1 a')).toBe(ints(-2));
       expect(run('HPERSIST no FIELDS 1 a')).toBe(ints(-2));
@@ -61,7 +61,7 @@ describe.each([
       expect(run('HGETDEL no FIELDS 2 a b')).toBe(bulks(null, null));
     });
 
-    it('obey NX, XX, GT and LT, to which no deadline is infinite', () => {
+    it('obey NX, XX, GT and LT, treating no TTL as infinite', () => {
       run('HEXPIRE h 100 FIELDS 1 a');
       expect(run('HEXPIRE h 50 NX FIELDS 2 a b')).toBe(ints(0, 1));
       expect(run('HEXPIRE h 60 XX FIELDS 2 b c')).toBe(ints(1, 0));
@@ -70,7 +70,7 @@ describe.each([
       expect(run('HTTL h FIELDS 3 a b c')).toBe(ints(90, 80, 90));
     });
 
-    it('are propagated as the instant, for the fields that got it', () => {
+    it('are propagated as HPEXPIREAT, for the fields that were changed', () => {
       run('HEXPIRE h 10 FIELDS 3 a x b');
       expect(rig.propagated).toEqual([`HPEXPIREAT h ${NOW + 10_000} FIELDS 2 a b`]);
       expect(rig.events).toEqual(['h hexpire h']);
@@ -80,7 +80,7 @@ describe.each([
       expect([rig.propagated, rig.events]).toEqual([[], []]);
     });
 
-    it('remove fields at once whose time has passed, and the hash with the last', () => {
+    it('delete fields at once for a time in the past, and the key with the last field', () => {
       expect(run(`HPEXPIREAT h ${NOW} FIELDS 3 a x b`)).toBe(ints(2, -2, 2));
       expect(rig.propagated).toEqual(['HDEL h a', 'HDEL h b']);
       expect(rig.events).toEqual(['h hdel h']);
@@ -89,7 +89,7 @@ describe.each([
       expect(run('EXISTS h')).toBe(':0\r\n');
     });
 
-    it('refuse what is no time, list or number of fields', () => {
+    it('reject an invalid time, field list or numfields', () => {
       const missing = 'Mandatory argument FIELDS is missing or not at the right position';
       const mismatch = 'The `numfields` parameter must match the number of arguments';
       const errors: Record<string, string> = {
@@ -122,7 +122,7 @@ describe.each([
     });
   });
 
-  it('HPERSIST takes deadlines away', () => {
+  it('HPERSIST removes field TTLs', () => {
     run('HEXPIRE h 10 FIELDS 2 a b');
     const { dirty } = rig;
     expect(run('HPERSIST h FIELDS 4 a b c x')).toBe(ints(1, 1, -1, -2));
@@ -133,7 +133,7 @@ describe.each([
     expect([rig.events, rig.propagated]).toEqual([[], []]);
   });
 
-  it('HSET takes a deadline away, HINCRBY and HINCRBYFLOAT keep it', () => {
+  it("HSET removes a field's TTL, and HINCRBY and HINCRBYFLOAT keep it", () => {
     run('HEXPIRE h 10 FIELDS 3 a b c');
     run('HSET h a 5');
     run('HINCRBY h b 1');
@@ -143,7 +143,7 @@ describe.each([
     expect(run('HMGET h a b c')).toBe(bulks('5', '3', '3.5'));
   });
 
-  it('RENAME and COPY keep deadlines', () => {
+  it('RENAME and COPY keep field TTLs', () => {
     run('HEXPIRE h 10 FIELDS 1 a');
     run('COPY h copy');
     run('RENAME h moved');
@@ -155,13 +155,13 @@ describe.each([
     expect([run('HLEN copy'), run('HLEN moved')]).toEqual([':2\r\n', ':2\r\n']);
   });
 
-  describe('a field that is due', () => {
+  describe('an expired field', () => {
     beforeEach(() => {
       run('HPEXPIRE h 5 FIELDS 2 a b');
       rig.now += 6;
     });
 
-    it('is not there for those who read it, who remove it', () => {
+    it('is deleted by a read of that field', () => {
       expect(run('HLEN h')).toBe(':3\r\n');
       expect(run('HGET h a')).toBe('$-1\r\n');
       expect(rig.events).toEqual(['h hexpired h']);
@@ -174,7 +174,7 @@ describe.each([
       expect(rig.keyspace.expiredFields).toBe(2);
     });
 
-    it('is left out by those who read all', () => {
+    it('is omitted but not deleted by HGETALL, HKEYS, HVALS and HSCAN', () => {
       expect(run('HGETALL h')).toBe(bulks('c', '3'));
       expect(run('HKEYS h')).toBe(bulks('c'));
       expect(run('HVALS h')).toBe(bulks('3'));
@@ -184,7 +184,7 @@ describe.each([
       expect(run('HLEN h')).toBe(':3\r\n');
     });
 
-    it('is told of once by HMGET, and goes with the hash if it is the last', () => {
+    it('causes one event in HMGET, which deletes the key with the last field', () => {
       run('HDEL h c');
       expect(run('HMGET h a c b')).toBe(bulks(null, null, null));
       expect(rig.events).toEqual(['h hexpired h', 'g del h']);
@@ -192,7 +192,7 @@ describe.each([
       expect(run('EXISTS h')).toBe(':0\r\n');
     });
 
-    it('begins anew with HINCRBY and HSETNX, also if it was the last', () => {
+    it('counts as missing for HINCRBY and HSETNX, even if it was the last', () => {
       expect(run('HINCRBY h a 5')).toBe(':5\r\n');
       expect(run('HTTL h FIELDS 1 a')).toBe(ints(-1));
       run('HDEL h a c');
@@ -205,14 +205,14 @@ describe.each([
       expect(run('HDEL h a')).toBe(':1\r\n');
     });
 
-    it('is never drawn by HRANDFIELD, which removes all that are', () => {
+    it('is never returned by HRANDFIELD, which deletes all expired fields', () => {
       expect(run('HRANDFIELD h 5')).toBe(bulks('c'));
       expect(rig.events).toEqual(['h hexpired h']);
       expect(run('HLEN h')).toBe(':1\r\n');
       expect(run('HRANDFIELD h')).toBe('$1\r\nc\r\n');
     });
 
-    it('stays, unseen, while expiry is held', () => {
+    it('is hidden but kept while expiry is suspended', () => {
       rig.keyspace.expiryHeld = true;
       expect(run('HGET h a')).toBe('$-1\r\n');
       expect(run('HMGET h a c')).toBe(bulks(null, '3'));
@@ -230,7 +230,7 @@ describe.each([
   });
 
   describe('HGETEX', () => {
-    it('returns values and sets, keeps or takes away deadlines', () => {
+    it('returns values and sets, keeps or removes TTLs', () => {
       expect(run('HGETEX h EX 10 FIELDS 3 a x b')).toBe(bulks('1', null, '2'));
       expect(rig.propagated).toEqual([`HPEXPIREAT h ${NOW + 10_000} FIELDS 2 a b`]);
       expect(rig.events).toEqual(['h hexpire h']);
@@ -243,7 +243,7 @@ describe.each([
       expect(run('HPTTL h FIELDS 3 a b c')).toBe(ints(-1, 10_000, 5));
     });
 
-    it('removes fields whose time has passed', () => {
+    it('deletes the fields for a time in the past', () => {
       expect(run('HGETEX h PX 0 FIELDS 2 a b')).toBe(bulks('1', '2'));
       expect(rig.propagated).toEqual(['HDEL h a', 'HDEL h b']);
       expect(rig.events).toEqual(['h hdel h']);
@@ -260,7 +260,7 @@ describe.each([
   });
 
   describe('HSETEX', () => {
-    it('sets values and deadlines', () => {
+    it('sets values and TTLs', () => {
       expect(run('HSETEX h EX 10 FIELDS 2 a 7 new 8')).toBe(':1\r\n');
       expect(rig.propagated).toEqual([
         'HSET h a 7 new 8',
@@ -291,7 +291,7 @@ describe.each([
       expect(run('HSETEX h FNX FIELDS 1 a 2')).toBe(':1\r\n');
     });
 
-    it('makes a hash, and removes it if its time has passed', () => {
+    it('creates a hash, and deletes it again for a time in the past', () => {
       expect(run('HSETEX i EX 10 FIELDS 2 a 1 a 2')).toBe(':1\r\n');
       expect(rig.events).toEqual(['n new i', 'h hset i', 'h hexpire i']);
       expect(run('HGETALL i')).toBe(bulks('a', '2'));
@@ -301,7 +301,7 @@ describe.each([
       expect(run('EXISTS j')).toBe(':0\r\n');
     });
 
-    it('refuses options that it does not know or that exclude each other', () => {
+    it('rejects unknown or conflicting options', () => {
       const lifetimes = 'Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified';
       const errors: Record<string, string> = {
         'HSETEX h EX 1 PX 1 FIELDS 1 a 1': lifetimes,
@@ -325,7 +325,7 @@ describe.each([
 
 const fieldName = fc.constantFrom('a', 'b', 'c', 'd', '17', '-3');
 const condition = fc.constantFrom('', ' NX', ' XX', ' GT', ' LT');
-/** How long a field lives, in ms; 0: it is due at once. */
+/** A field's TTL in ms; 0 expires it at once. */
 const lifetime = fc.constantFrom(0, 1, 5, 10, 1000);
 const request = fc.oneof(
   fc.tuple(fieldName, fc.nat(200)).map(([f, v]) => `HSET h ${f} ${v}`),
@@ -347,7 +347,7 @@ const request = fc.oneof(
 );
 const time = fc.constantFrom(0, 0, 0, 1, 3, 10);
 
-describe('hashes with deadlines', () => {
+describe('hashes with field TTLs', () => {
   it('answer, notify and propagate the same in every encoding', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(request, time), { maxLength: 40 }), (requests) => {

@@ -43,7 +43,9 @@ interface Encoding {
   options: Record<string, number>;
   /** What OBJECT ENCODING says. */
   says: string;
-  /** Commands that make the hash at key `h` that encoding, before or after it has its fields. */
+  /**
+   * Commands that force the hash `h` into that encoding, run before and after its fields are set.
+   */
   before: string[];
   after: string[];
 }
@@ -131,7 +133,7 @@ describe.each(ENCODINGS)('with a hash that is $name', ({ options, says, before, 
     expect(pairs(run('HGETALL h'))).toEqual(['a=1', 'b=2']);
   });
 
-  it('HGET, HEXISTS, HSTRLEN and HLEN know what is there', () => {
+  it('HGET, HEXISTS, HSTRLEN and HLEN handle existing and missing fields', () => {
     make('a', 'hello', 'b', '12345');
     expect([run('HGET h a'), run('HGET h c')]).toEqual([bulk('hello'), NIL]);
     expect([run('HEXISTS h a'), run('HEXISTS h c')]).toEqual([int(1), int(0)]);
@@ -139,7 +141,7 @@ describe.each(ENCODINGS)('with a hash that is $name', ({ options, says, before, 
     expect(run('HLEN h')).toBe(int(2));
   });
 
-  it('HKEYS, HVALS and HGETALL return all of it', () => {
+  it('HKEYS, HVALS and HGETALL return all fields and values', () => {
     make('a', '1', 'b', '2', 'c', 'three');
     expect(items(run('HKEYS h')).sort()).toEqual(['a', 'b', 'c']);
     expect(items(run('HVALS h')).sort()).toEqual(['1', '2', 'three']);
@@ -218,7 +220,7 @@ describe.each(ENCODINGS)('with a hash that is $name', ({ options, says, before, 
     expect(items(matching.slice(matching.indexOf('*', 1))).length).toBe(100);
   });
 
-  it('COPY, RENAME and a time to live take it as it is', () => {
+  it('COPY, RENAME and EXPIRE keep its contents and encoding', () => {
     make('a', '1', 'b', '2');
     run('EXPIRE h 100');
     expect(run('COPY h copy')).toBe(int(1));
@@ -235,7 +237,7 @@ describe.each(ENCODINGS)('with a hash that is $name', ({ options, says, before, 
 describe('hash commands', () => {
   const rigged = (options = {}) => new HandlerRig(COMMANDS, options);
 
-  it('make a hash where there is none', () => {
+  it('create a missing hash', () => {
     const rig = rigged();
     expect(rig.run('HSET h a 1 b 2 a 3')).toBe(int(2));
     expect(rig.events).toEqual(['n new h', 'h hset h']);
@@ -245,7 +247,7 @@ describe('hash commands', () => {
     expect(rig.events).toEqual(['n new k', 'h hincrbyfloat k']);
   });
 
-  it('find nothing in a hash that is not there', () => {
+  it('treat a missing key as an empty hash', () => {
     const rig = rigged();
     const replies: Record<string, string> = {
       'HGET h a': NIL,
@@ -296,7 +298,7 @@ describe('hash commands', () => {
     expect(rig.run('HMSET h a 1 b')).toBe(arity('hmset'));
   });
 
-  it('refuse counts and cursors that are none', () => {
+  it('reject invalid counts and cursors', () => {
     const rig = rigged();
     rig.run('HSET h a 1');
     const range =
@@ -338,7 +340,7 @@ describe('hash commands', () => {
     expect(encodingAfter('HSET h a 123456', 'HSET h a 1')).toBe('hashtable');
   });
 
-  it('convert a hash that is over a limit lowered since, with its next change', () => {
+  it('convert a hash on its next write after the limit was lowered', () => {
     const rig = rigged();
     rig.run('HSET h a 1 b 2 c 3');
     rig.keyspace.limits.hashMaxListpackEntries = 2;

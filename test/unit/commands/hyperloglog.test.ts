@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 
 describe('HyperLogLog commands', () => {
-  it('count distinct elements, and tell of changes only', () => {
+  it('count distinct elements, and notify and propagate only changes', () => {
     expect(rig.run('PFADD k a b c')).toBe(':1\r\n');
     expect([rig.dirty, rig.events]).toEqual([4, ['n new k', '$ pfadd k']]);
     expect(rig.run('PFADD k a')).toBe(':0\r\n');
@@ -45,7 +45,7 @@ const WRONG = '-WRONGTYPE Key is not a valid HyperLogLog string value.\r\n';
 const CORRUPTED = '-INVALIDOBJ Corrupted HLL object detected\r\n';
 
 describe('PFADD', () => {
-  it('makes an empty one without elements, and tells of it', () => {
+  it('without elements creates an empty HyperLogLog, with an event', () => {
     expect(rig.run('PFADD k')).toBe(':1\r\n');
     expect(rig.events).toEqual(['n new k', '$ pfadd k']);
     expect(rig.run('PFADD k')).toBe(':0\r\n');
@@ -53,7 +53,7 @@ describe('PFADD', () => {
     expect([rig.encoding('k'), rig.run('PFDEBUG ENCODING k')]).toEqual(['raw', '+sparse\r\n']);
   });
 
-  it('goes over to dense registers at hll-sparse-max-bytes, with the same count', () => {
+  it('converts to the dense encoding at hll-sparse-max-bytes, with the same count', () => {
     const limited = new HandlerRig(hyperloglogCommands, { 'hll-sparse-max-bytes': 30 });
     for (let i = 0; i < 100; i++) {
       limited.run(`PFADD k ${i}`);
@@ -108,7 +108,7 @@ describe('PFCOUNT and PFMERGE', () => {
 });
 
 describe('corrupted bytes', () => {
-  it('of the header make it no HyperLogLog for any command', () => {
+  it('in the header make every command reply -WRONGTYPE', () => {
     rig.run('PFADD k a');
     rig.run('SETRANGE k 0 X');
     for (const request of ['PFADD k a', 'PFCOUNT k', 'PFCOUNT k k', 'PFMERGE k k']) {
@@ -120,7 +120,7 @@ describe('corrupted bytes', () => {
     expect(rig.run('PFCOUNT d')).toBe(WRONG);
   });
 
-  it('of the registers are an error, whatever they are', () => {
+  it('in the registers cause no error other than -INVALIDOBJ', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 40 }), (tail) => {
         rig.run('GETDEL k');
@@ -139,7 +139,7 @@ describe('corrupted bytes', () => {
 });
 
 describe('PFDEBUG and PFSELFTEST', () => {
-  it('look inside', () => {
+  it('expose the encoding and the registers', () => {
     expect(rig.run('PFDEBUG ENCODING none')).toBe('-ERR The specified key does not exist\r\n');
     rig.run('PFADD k');
     expect(rig.run('PFDEBUG DECODE k')).toBe('$7\r\nZ:16384\r\n');

@@ -1,4 +1,4 @@
-/** Times to live: setting, asking, taking away. */
+/** Key TTLs: setting, reading and removing them. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { keyCommands } from '../../../src/commands/keys/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
@@ -26,7 +26,7 @@ describe('EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT', () => {
     expect(rig.propagated).toEqual([`PEXPIREAT k ${atMs}`]);
   });
 
-  it('propagate the instant, with the options as they were sent', () => {
+  it('are propagated as PEXPIREAT, without the condition', () => {
     run('EXPIRE k 10 lt');
     expect(rig.propagated).toEqual([`PEXPIREAT k ${NOW + 10_000}`]);
   });
@@ -49,13 +49,13 @@ describe('EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT', () => {
     expect(rig.propagated).toEqual(['UNLINK k']);
   });
 
-  it('answer 0 for no key', () => {
+  it('return 0 for a missing key', () => {
     expect(run('EXPIRE none 10')).toBe(':0\r\n');
     expect(rig.propagated).toEqual([]);
   });
 
   it.each([
-    // condition, time to live before (0: none), new one, whether it is set
+    // condition, previous TTL (0: none), new TTL, whether it is set
     ['NX', 0, 10, 1],
     ['NX', 20, 10, 0],
     ['XX', 0, 10, 0],
@@ -74,13 +74,16 @@ describe('EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT', () => {
     ['XX LT', 0, 10, 0],
     ['LT', 20, -1, 1],
     ['GT', 20, -1, 0],
-  ])('%s, %i s before, %i s asked for: %i', (condition, before, seconds, expected) => {
-    if (before > 0) run(`EXPIRE k ${before}`);
-    expect(run(`EXPIRE k ${seconds} ${condition}`)).toBe(`:${expected}\r\n`);
-    const after = expected === 1 ? seconds : before;
-    const ttl = after < 0 ? -2 : after === 0 ? -1 : after;
-    expect(run('TTL k')).toBe(`:${ttl}\r\n`);
-  });
+  ])(
+    '%s with a TTL of %i s and a new TTL of %i s returns %i',
+    (condition, before, seconds, expected) => {
+      if (before > 0) run(`EXPIRE k ${before}`);
+      expect(run(`EXPIRE k ${seconds} ${condition}`)).toBe(`:${expected}\r\n`);
+      const after = expected === 1 ? seconds : before;
+      const ttl = after < 0 ? -2 : after === 0 ? -1 : after;
+      expect(run('TTL k')).toBe(`:${ttl}\r\n`);
+    },
+  );
 
   it('refuse conditions that contradict each other', () => {
     const others = '-ERR NX and XX, GT or LT options at the same time are not compatible\r\n';
@@ -130,7 +133,7 @@ describe('EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT', () => {
 describe('TTL, PTTL, EXPIRETIME and PEXPIRETIME', () => {
   const ask = () => ['TTL k', 'PTTL k', 'EXPIRETIME k', 'PEXPIRETIME k'].map((r) => run(r).trim());
 
-  it('answer -2 for no key, and -1 for one that lives for ever', () => {
+  it('return -2 for a missing key, and -1 for one without a TTL', () => {
     expect(ask()).toEqual([':-1', ':-1', ':-1', ':-1']);
     run('DEL k');
     expect(ask()).toEqual([':-2', ':-2', ':-2', ':-2']);
@@ -157,7 +160,7 @@ describe('TTL, PTTL, EXPIRETIME and PEXPIRETIME', () => {
     }
   });
 
-  it('see a key to the last millisecond of its time', () => {
+  it('see a key through the millisecond of its expiry time', () => {
     run('PEXPIRE k 100');
     rig.now += 100;
     expect(run('PTTL k')).toBe(':0\r\n');
@@ -169,7 +172,7 @@ describe('TTL, PTTL, EXPIRETIME and PEXPIRETIME', () => {
 });
 
 describe('PERSIST', () => {
-  it('takes the time to live away', () => {
+  it('removes the TTL', () => {
     run('EXPIRE k 10');
     expect(run('PERSIST k')).toBe(':1\r\n');
     expect(rig.events).toEqual(['g persist k']);

@@ -21,7 +21,7 @@ function dump(rig: HandlerRig, key: string): Buffer {
   return reply.subarray(reply.indexOf('\r\n') + 2, reply.length - 2);
 }
 
-/** A payload of these bytes with a footer that is right. */
+/** A DUMP payload of these bytes, with a valid footer. */
 function sealed(...body: number[]): Buffer {
   const bytes = Buffer.from([...body, 9, 0, ...Array(8).fill(0)]);
   const crc = new Crc64();
@@ -31,7 +31,7 @@ function sealed(...body: number[]): Buffer {
 }
 
 describe('DUMP and RESTORE', () => {
-  it('make a key of a value again', () => {
+  it('round-trip a value', () => {
     const rig = makeRig();
     rig.run('SET key value');
     const payload = dump(rig, 'key');
@@ -42,7 +42,7 @@ describe('DUMP and RESTORE', () => {
     expect(rig.run('DUMP nothing')).toBe('$-1\r\n');
   });
 
-  it('a time to live is relative or absolute, and propagated as absolute', () => {
+  it('take a relative or absolute TTL, and propagate it as ABSTTL', () => {
     const rig = makeRig();
     rig.run('SET key v');
     const payload = dump(rig, 'key');
@@ -55,7 +55,7 @@ describe('DUMP and RESTORE', () => {
     expect(rig.propagated).toEqual([`RESTORE b 1800000000000 ${text} ABSTTL`]);
   });
 
-  it('a key that would be due at once is not made, and one that is replaced goes', () => {
+  it('create no key for an expiry time in the past, and delete the one to be replaced', () => {
     const rig = makeRig();
     rig.run('SET key v');
     const payload = dump(rig, 'key');
@@ -67,7 +67,7 @@ describe('DUMP and RESTORE', () => {
     expect(rig.run('EXISTS key')).toBe(':0\r\n');
   });
 
-  it('REPLACE is needed for a key that is there', () => {
+  it('need REPLACE for an existing key', () => {
     const rig = makeRig();
     rig.run('SET key v');
     rig.run('RPUSH list a');
@@ -79,7 +79,7 @@ describe('DUMP and RESTORE', () => {
     expect(rig.run('GET list')).toBe('$1\r\nv\r\n');
   });
 
-  it('IDLETIME and FREQ set how the key was used', () => {
+  it('set the access clock from IDLETIME and FREQ', () => {
     const rig = makeRig();
     rig.run('SET key v');
     const payload = dump(rig, 'key');
@@ -92,7 +92,7 @@ describe('DUMP and RESTORE', () => {
     expect(counting.run('OBJECT FREQ used')).toBe(':100\r\n');
   });
 
-  it('refuse wrong arguments, payloads and what is in them, in Redis’s words', () => {
+  it("reject invalid arguments and payloads with Redis's errors", () => {
     const rig = makeRig();
     rig.run('SET key v');
     const payload = dump(rig, 'key');
@@ -117,9 +117,9 @@ describe('DUMP and RESTORE', () => {
     expect(rig.run('EXISTS k')).toBe(':0\r\n');
   });
 
-  it('a set that was let in with a member twice still gives each once in SDIFF and SUNION', () => {
+  it('a set restored with a duplicate member returns it only once in SDIFF and SUNION', () => {
     const rig = makeRig();
-    // A listpack of a, b, b: 7 bytes of frame, 3 per member.
+    // A listpack of a, b, b: 7 bytes of header and terminator, 3 per member.
     const listpack = [16, 0, 0, 0, 3, 0, 0x81, 0x61, 2, 0x81, 0x62, 2, 0x81, 0x62, 2, 0xff];
     expect(rig.run(['RESTORE', 'set', '0', sealed(20, 16, ...listpack)])).toBe('+OK\r\n');
     expect(rig.run('SCARD set')).toBe(':3\r\n');
@@ -127,7 +127,7 @@ describe('DUMP and RESTORE', () => {
     expect(rig.run('SUNION set')).toBe('*2\r\n$1\r\na\r\n$1\r\nb\r\n');
   });
 
-  it('DEBUG SET-SKIP-CHECKSUM-VALIDATION lets damaged payloads in', () => {
+  it('accept a wrong checksum after DEBUG SET-SKIP-CHECKSUM-VALIDATION', () => {
     const rig = makeRig({ 'enable-debug-command': 'yes' });
     rig.run('SET key v');
     const payload = dump(rig, 'key');

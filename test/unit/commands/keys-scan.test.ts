@@ -33,7 +33,7 @@ function scanAll(options = ''): string[] {
 }
 
 describe('SCAN', () => {
-  it('returns every key of a database that stands still once', () => {
+  it('returns every key of an unchanging database exactly once', () => {
     fill(1000);
     while (rig.call.db.dict.rehashAt >= 0) rig.call.db.dict.rehashStep();
     const found = scanAll();
@@ -73,7 +73,7 @@ describe('SCAN', () => {
     expect(scanAll(' COUNT 100').length).toBe(10);
   });
 
-  it('returns what matches, and counts what it has looked at', () => {
+  it('returns only the keys that MATCH', () => {
     fill(500, 'a:');
     fill(500, 'b:');
     const found = scanAll(' MATCH a:1*');
@@ -83,7 +83,7 @@ describe('SCAN', () => {
     expect(new Set(scanAll(' match *')).size).toBe(1000);
   });
 
-  it('returns keys of a type, in any case; of a type that there is not, none', () => {
+  it('filters by TYPE, ignoring case, and returns nothing for an unknown type', () => {
     fill(20);
     rig.addHash('h');
     expect(scanAll(' TYPE hash')).toEqual(['h']);
@@ -92,7 +92,7 @@ describe('SCAN', () => {
     expect(scanAll(' TYPE nosuch')).toEqual([]);
   });
 
-  it('removes the keys it meets whose time has come', () => {
+  it('deletes the expired keys that it matches', () => {
     fill(100);
     for (let i = 0; i < 50; i++) run(`PEXPIRE key:${i} 10`);
     rig.now += 11;
@@ -143,7 +143,7 @@ describe('KEYS', () => {
     expect(run(['KEYS', ''])).toBe('*1\r\n$0\r\n\r\n');
   });
 
-  it('passes over keys whose time has come, and leaves them', () => {
+  it('skips expired keys without deleting them', () => {
     fill(3);
     run('PEXPIRE key:1 10');
     rig.now += 11;
@@ -169,7 +169,7 @@ describe('RANDOMKEY', () => {
     expect(run('RANDOMKEY')).toBe('$1\r\na\r\n');
   });
 
-  it('removes keys it draws whose time has come', () => {
+  it('deletes the expired keys that it samples', () => {
     fill(50);
     for (let i = 0; i < 50; i++) run(`PEXPIRE key:${i} 10`);
     rig.now += 11;

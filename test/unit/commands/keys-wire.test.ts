@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(() => client.close());
 
-/** Sends commands (blanks between words) in one write and shows their replies. */
+/** Sends space-separated commands in one write, and returns their formatted replies. */
 async function ask(...commands: string[]): Promise<string[]> {
   const received = await client.pipeline(commands.map((command) => command.split(' ')));
   return received.map(({ reply }) => showReply(reply));
@@ -46,7 +46,7 @@ describe('SWAPDB', () => {
 });
 
 describe('the cron', () => {
-  it('removes keys whose time has come though nobody asks for them', async () => {
+  it('removes expired keys that are never accessed', async () => {
     await ask('SET a 1 PX 500', 'SET b 2 PX 5000', 'SET c 3');
     server.advance(1000);
     expect(await ask('DBSIZE', 'TTL b')).toEqual([':2', ':4']);
@@ -68,7 +68,7 @@ describe('the cron', () => {
 });
 
 describe('maxmemory-policy', () => {
-  it('chooses at any time whether uses are counted or dated', async () => {
+  it('switches between LFU and LRU tracking at run time', async () => {
     await ask('CONFIG SET maxmemory-policy allkeys-lfu', 'SET a 1');
     expect(await one('OBJECT FREQ a')).toBe(':5');
     server.advance(3 * 60_000);
@@ -81,7 +81,7 @@ describe('maxmemory-policy', () => {
 });
 
 describe('a flush', () => {
-  it('leaves a database that takes keys at once, while its memory goes back', async () => {
+  it('leaves a database that is usable at once, while its memory is being freed', async () => {
     await ask('DEBUG POPULATE 100000', 'EXPIRE key:7 100');
     expect(await ask('DBSIZE', 'FLUSHDB', 'DBSIZE', 'SET key:7 again', 'TTL key:7')).toEqual([
       ':100000',

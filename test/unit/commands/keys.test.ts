@@ -1,4 +1,4 @@
-/** The commands for keys: what they reply, tell and propagate. */
+/** Generic key commands: their replies, keyspace notifications and propagation. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { keyCommands } from '../../../src/commands/keys/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
@@ -42,7 +42,7 @@ describe.each(['DEL', 'UNLINK'])('%s', (name) => {
     expect(rig.propagated).toEqual([]);
   });
 
-  it('does not count a key whose time has come', () => {
+  it('does not count an expired key', () => {
     run('SET k v PX 10');
     rig.now += 11;
     expect(run(`${name} k`)).toBe(':0\r\n');
@@ -69,7 +69,7 @@ describe('EXISTS, TOUCH and TYPE', () => {
     expect(rig.keyspace.misses - misses).toBe(2);
   });
 
-  it('only TOUCH sets the access clock, even for a client that asked not to', () => {
+  it('only TOUCH updates the access clock, even under CLIENT NO-TOUCH', () => {
     run('SET a 1');
     const db = rig.call.db;
     const clock = () => db.clockOf(db.find(Buffer.from('a'), 0, 1, 0));
@@ -93,7 +93,7 @@ describe('EXISTS, TOUCH and TYPE', () => {
 });
 
 describe('RENAME and RENAMENX', () => {
-  it('give value and time to live to another name', () => {
+  it('move the value and the TTL to the new name', () => {
     run(`SET a value PXAT ${NOW + 5000}`);
     run('SET b old');
     expect(run('RENAME a b')).toBe('+OK\r\n');
@@ -105,7 +105,7 @@ describe('RENAME and RENAMENX', () => {
     expect(run('EXISTS a')).toBe(':0\r\n');
   });
 
-  it('drop the time to live of the key that is replaced', () => {
+  it('drop the TTL of the key that is replaced', () => {
     run('SET a 1');
     run('SET b 2 EX 100');
     run('RENAME a b');
@@ -133,7 +133,7 @@ describe('RENAME and RENAMENX', () => {
     expect(run('GET a')).toBe('$1\r\n1\r\n');
   });
 
-  it('RENAMENX leaves a key that exists alone, unless its time has come', () => {
+  it('RENAMENX does not overwrite an existing key, unless it has expired', () => {
     run('MSET a 1 b 2');
     expect(run('RENAMENX a b')).toBe(':0\r\n');
     expect(run('GET b')).toBe('$1\r\n2\r\n');
@@ -145,7 +145,7 @@ describe('RENAME and RENAMENX', () => {
 });
 
 describe('COPY', () => {
-  it('copies value and time to live, and leaves the source', () => {
+  it('copies the value and the TTL, and keeps the source', () => {
     run(`SET a value PXAT ${NOW + 5000}`);
     expect(run('COPY a b')).toBe(':1\r\n');
     expect(rig.events).toEqual(['n new b', 'g copy_to b']);
@@ -178,7 +178,7 @@ describe('COPY', () => {
     expect(run('EXISTS c')).toBe(':0\r\n');
   });
 
-  it('refuses what makes no sense', () => {
+  it('rejects invalid arguments', () => {
     run('SET a 1');
     expect(run('COPY a a')).toBe('-ERR source and destination objects are the same\r\n');
     expect(run('COPY a a DB 0')).toBe('-ERR source and destination objects are the same\r\n');
@@ -195,7 +195,7 @@ describe('COPY', () => {
 });
 
 describe('MOVE', () => {
-  it('moves a key with its time to live to another database', () => {
+  it('moves a key with its TTL to another database', () => {
     run(`SET a value PXAT ${NOW + 5000}`);
     expect(run('MOVE a 2')).toBe(':1\r\n');
     expect(rig.events).toEqual(['n new a', 'g move_from a', 'g move_to a']);
@@ -212,7 +212,7 @@ describe('MOVE', () => {
     expect(rig.propagated).toEqual([]);
   });
 
-  it('refuses the same database, and one that there is not', () => {
+  it('refuses the same database, and one out of range', () => {
     run('SET a 1');
     expect(run('MOVE a 0')).toBe('-ERR source and destination objects are the same\r\n');
     expect(run('MOVE a 16')).toBe('-ERR DB index is out of range\r\n');
@@ -221,7 +221,7 @@ describe('MOVE', () => {
 });
 
 describe('OBJECT', () => {
-  it('tells encodings', () => {
+  it('ENCODING reports the encoding of a string', () => {
     run(['MSET', 'i', '123', 'e', 'abc', 'r', 'x'.repeat(45), 'l', 'x'.repeat(5000)]);
     expect(run('OBJECT ENCODING i')).toBe('$3\r\nint\r\n');
     expect(run('OBJECT ENCODING e')).toBe('$6\r\nembstr\r\n');
@@ -240,7 +240,7 @@ describe('OBJECT', () => {
     expect(run('OBJECT REFCOUNT a')).toBe(':1\r\n');
   });
 
-  it('tells the idle time, but not under an LFU policy', () => {
+  it('IDLETIME reports the idle time, but not under an LFU policy', () => {
     rig.keyspace.setClock(1000);
     run('SET a 1');
     rig.keyspace.setClock(1042);
@@ -273,7 +273,7 @@ describe('SWAPDB', () => {
     expect(rig.events).toEqual([]);
   });
 
-  it('refuses numbers that are none, or of no database', () => {
+  it('rejects indexes that are invalid or out of range', () => {
     expect(run('SWAPDB x 1')).toBe('-ERR invalid first DB index\r\n');
     expect(run('SWAPDB 1 2147483648')).toBe('-ERR invalid second DB index\r\n');
     expect(run('SWAPDB 0 16')).toBe('-ERR DB index is out of range\r\n');

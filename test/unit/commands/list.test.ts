@@ -1,4 +1,4 @@
-/** The list commands; what does not depend on the encoding is asked of all of them. */
+/** The list commands. Tests that do not depend on the encoding run on every encoding. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { keyCommands } from '../../../src/commands/keys/index.js';
 import { listCommands } from '../../../src/commands/list/index.js';
@@ -26,7 +26,7 @@ const all = (key: string) => run(`LRANGE ${key} 0 -1`);
 interface Encoding {
   encoding: string;
   options: DirectiveOptions;
-  /** Elements as they are kept: by themselves from this length on. */
+  /** Elements of at least this length get a plain node of their own. */
   threshold?: number;
 }
 
@@ -68,7 +68,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(rig.encoding('k')).toBe(kept.encoding);
   });
 
-  it('answers ranges by indexes from either end', () => {
+  it('returns ranges to LRANGE, with indexes from either end', () => {
     expect(all('k')).toBe(array('a', 'b', '3', 'b', '-40000', long));
     expect(run('LRANGE k 1 2')).toBe(array('b', '3'));
     expect(run('LRANGE k -2 100')).toBe(array('-40000', long));
@@ -78,7 +78,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(run('LLEN k')).toBe(int(6));
   });
 
-  it('answers single elements', () => {
+  it('returns single elements to LINDEX', () => {
     expect(run('LINDEX k 0')).toBe(bulk('a'));
     expect(run('LINDEX k 2')).toBe(bulk('3'));
     expect(run('LINDEX k -1')).toBe(bulk(long));
@@ -87,14 +87,14 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(run('LINDEX k -7')).toBe(NIL);
   });
 
-  it('takes elements at both ends, several in the order in which they are given', () => {
+  it('accepts LPUSH and RPUSH, several elements in argument order', () => {
     expect(run('LPUSH k x y')).toBe(int(8));
     expect(rig.events).toEqual(['l lpush k']);
     expect(run('RPUSH k z')).toBe(int(9));
     expect(all('k')).toBe(array('y', 'x', 'a', 'b', '3', 'b', '-40000', long, 'z'));
   });
 
-  it('gives elements from both ends', () => {
+  it('pops from both ends with LPOP and RPOP', () => {
     expect(run('LPOP k')).toBe(bulk('a'));
     expect(rig.events).toEqual(['l lpop k']);
     expect(run('RPOP k')).toBe(bulk(long));
@@ -112,7 +112,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(rig.dirty - before).toBe(7);
   });
 
-  it('has elements replaced by index', () => {
+  it('has elements replaced by LSET', () => {
     expect(run('LSET k 1 new')).toBe(OK);
     expect(rig.events).toEqual(['l lset k']);
     run('LSET k -1 77');
@@ -123,7 +123,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(run('LSET k one x')).toBe(NOT_AN_INTEGER);
   });
 
-  it('has an element inserted beside the first that is equal to another', () => {
+  it('has an element inserted by LINSERT next to the first match of the pivot', () => {
     expect(run('LINSERT k BEFORE b x')).toBe(int(7));
     expect(rig.events).toEqual(['l linsert k']);
     expect(run('LINSERT k after -40000 y')).toBe(int(8));
@@ -135,7 +135,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(run('LINSERT k BESIDE b x')).toBe(SYNTAX_ERROR);
   });
 
-  it('has equal elements removed, all or some from an end', () => {
+  it('has matching elements removed by LREM, all or some from either end', () => {
     run('RPUSH k b 3 b');
     expect(run('LREM k 1 b')).toBe(int(1));
     expect(rig.events).toEqual(['l lrem k']);
@@ -153,7 +153,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(rig.events).toEqual(['l lrem k', 'g del k']);
   });
 
-  it('is trimmed to a range', () => {
+  it('is trimmed to a range by LTRIM', () => {
     const before = rig.dirty;
     expect(run('LTRIM k 1 -2')).toBe(OK);
     expect(rig.events).toEqual(['l ltrim k']);
@@ -165,7 +165,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(rig.events).toEqual(['l ltrim k', 'g del k']);
   });
 
-  it('tells where elements are', () => {
+  it('returns positions to LPOS', () => {
     run('RPUSH k b');
     expect(run('LPOS k b')).toBe(int(1));
     expect(run('LPOS k -40000')).toBe(int(4));
@@ -180,7 +180,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(run('LPOS k none COUNT 0')).toBe(NOTHING);
   });
 
-  it('gives an element to another list, or turns', () => {
+  it('moves an element to another list, or rotates, with LMOVE and RPOPLPUSH', () => {
     expect(run('LMOVE k other LEFT RIGHT')).toBe(bulk('a'));
     expect(rig.events).toEqual(['n new other', 'l rpush other', 'l lpop k']);
     expect(rig.changedKeys).toEqual(['other', 'k']);
@@ -195,7 +195,7 @@ describe.each(ENCODINGS)('A list kept as %s', (_, kept) => {
     expect(rig.events).toEqual(['l lpush other', 'l lpop k', 'g del k']);
   });
 
-  it('keeps its time to live when its elements or its encoding change', () => {
+  it('keeps its TTL when its elements or its encoding change', () => {
     run('PEXPIREAT k 1800000000000');
     run('RPUSH k 1 2 3 4 5 6');
     run(['RPUSH', 'k', 'x'.repeat(9000)]);
@@ -320,7 +320,7 @@ describe('LMPOP', () => {
     expect(rig.events).toEqual(['l lpop k2', 'g del k2']);
   });
 
-  it('says what is wrong with its arguments', () => {
+  it('rejects invalid arguments', () => {
     expect(run('LMPOP 0 k LEFT')).toBe('-ERR numkeys should be greater than 0\r\n');
     expect(run('LMPOP x k LEFT')).toBe('-ERR numkeys should be greater than 0\r\n');
     expect(run('LMPOP 2 k LEFT')).toBe(SYNTAX_ERROR);
@@ -355,8 +355,8 @@ describe('Bad arguments', () => {
   });
 });
 
-describe('A command that may wait', () => {
-  it('answers at once if there are elements, and is propagated as its sister', () => {
+describe('A blocking list command', () => {
+  it('replies at once if there are elements, and is propagated as its non-blocking form', () => {
     run('RPUSH k a b c d e');
     expect(run('BLPOP none k 0')).toBe(array('k', 'a'));
     expect(rig.propagated).toEqual(['LPOP k']);
@@ -371,7 +371,7 @@ describe('A command that may wait', () => {
     expect(rig.waits).toEqual([]);
   });
 
-  it('waits for the keys it names', () => {
+  it('blocks on the keys that it names', () => {
     run('BLPOP a b 0');
     run('BRPOP a 2');
     run('BLMPOP 0.5 2 a b LEFT');
@@ -386,7 +386,7 @@ describe('A command that may wait', () => {
     ]);
   });
 
-  it('answers null at once where it may not wait', () => {
+  it('replies null at once where blocking is not allowed', () => {
     rig.call.canBlock = false;
     expect(run('BLPOP a 0')).toBe(NIL_ARRAY);
     expect(run('BLMPOP 0 1 a LEFT')).toBe(NIL_ARRAY);

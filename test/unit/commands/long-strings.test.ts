@@ -1,4 +1,6 @@
-/** Strings so long that commands take them in words and pieces, and use their memory again. */
+/**
+ * Strings long enough for the paths that work by machine words or in chunks, and that reuse memory.
+ */
 import { expect, test } from 'vitest';
 import { bitmapCommands } from '../../../src/commands/bitmap/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
@@ -10,7 +12,7 @@ const noise = (length: number) =>
 const bulk = (bytes: Uint8Array) =>
   `$${bytes.length}\r\n${Buffer.from(bytes).toString('latin1')}\r\n`;
 
-test('SET over a slightly longer string leaves nothing of it, nor of its time to live', () => {
+test('SET over a slightly longer string keeps none of its bytes, and its TTL only with KEEPTTL', () => {
   const rig = newRig();
   rig.run(['SET', 'k', 'a'.repeat(100_000), 'EX', '10']);
   const old = rig.run(['SET', 'k', 'b'.repeat(99_999), 'KEEPTTL', 'GET']);
@@ -22,7 +24,7 @@ test('SET over a slightly longer string leaves nothing of it, nor of its time to
   expect(rig.run('GETRANGE k -4 -1')).toBe('$4\r\nc\0\0d\r\n');
 });
 
-test('the memory of a removed string serves one other, and shows nothing of the first', () => {
+test('the memory of a deleted string is reused by one other string, without leaking its bytes', () => {
   const rig = newRig();
   rig.run(['SET', 'gone', 'a'.repeat(100_000)]);
   rig.run('GETDEL gone');
@@ -49,7 +51,7 @@ test.each<[string, (a: number, b: number) => number]>([
 });
 
 test.each([1, 129, 1025, 16_384, 16_385, 16_386, 39_999])(
-  'BITPOS finds the one other byte at %i',
+  'BITPOS finds the only differing bit, in byte %i',
   (at) => {
     const rig = newRig();
     for (const bit of [0, 1]) {

@@ -1,11 +1,11 @@
-/** What MEMORY DOCTOR says of which figures. */
+/** The findings of MEMORY DOCTOR for given memory statistics. */
 import { describe, expect, it } from 'vitest';
 import { diagnose } from '../../../src/commands/server/memory-doctor.js';
 import type { MemoryReport } from '../../../src/server/api/server.js';
 
 const MB = 1024 * 1024;
 
-/** A server of 100 MB of data with which nothing is wrong. */
+/** A healthy server with 100 MB of data. */
 const HEALTHY: MemoryReport = {
   usedBytes: 100 * MB,
   peakBytes: 110 * MB,
@@ -36,7 +36,7 @@ function told(changes: Partial<MemoryReport>): string[] {
 }
 
 describe('MEMORY DOCTOR', () => {
-  it('finds nothing wrong where nothing is: what Node.js takes is no excess', () => {
+  it('finds no problem in a healthy server, allowing for the overhead of Node.js', () => {
     expect(diagnose(HEALTHY, 10)).toBe('No problem with memory was found.\n');
   });
 
@@ -46,11 +46,11 @@ describe('MEMORY DOCTOR', () => {
     ['Fragmentation', { activeBytes: 120 * MB }],
     ['Client buffers', { clientBytes: 10 * 201 * 1024 }],
     ['Scripts', { scripts: 1001 }],
-  ])('tells of: %s', (name, changes) => {
+  ])('reports: %s', (name, changes) => {
     expect(told(changes)).toEqual([name]);
   });
 
-  it('tells of all that is wrong', () => {
+  it('reports several problems at once', () => {
     expect(told({ peakBytes: 500 * MB, scripts: 5000, residentBytes: 900 * MB })).toEqual([
       'Past peak',
       'Resident size',

@@ -1,4 +1,7 @@
-/** What came after Redis 7.2 for strings, hashes, lists, sets, sorted sets, bitmaps and geo, and its events. */
+/**
+ * Commands, options and keyspace events added after Redis 7.2 for strings, hashes, lists, sets,
+ * sorted sets, bitmaps and GEO.
+ */
 import { describe, expect, test } from 'vitest';
 import { describeReplies, say } from '../../support/module-type.js';
 import { Opened } from '../../support/opened.js';
@@ -209,7 +212,7 @@ describe('newer commands', () => {
     return { rig, eventsOf };
   };
 
-  test('a value that is replaced is told of, and so is its new type', async () => {
+  test('replacing a value publishes overwritten, and type_changed if the type differs', async () => {
     const { eventsOf } = await listen('Koc');
     const overwritten = '__keyspace@0__:k overwritten';
     expect(await eventsOf('SET k 1; INCR k; SADD s 1; RPUSH l 1')).toBe('');

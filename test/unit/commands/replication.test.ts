@@ -5,7 +5,7 @@ const { ask, log, text } = serverRig({ 'enable-module-command': 'yes' });
 
 const NO_CLUSTER = '-ERR This instance has cluster support disabled';
 
-describe('A server by itself', () => {
+describe('A standalone server', () => {
   it.each([
     ['ROLE', '["master" :0 []]'],
     ['REPLICAOF no one', '+OK'],
@@ -25,7 +25,7 @@ describe('A server by itself', () => {
 });
 
 describe('WAIT', () => {
-  it('for no replicas answers at once, for some when its time is over', async () => {
+  it('for 0 replicas replies at once, and for more when it times out', async () => {
     expect(await ask('WAIT 0 0')).toBe(':0');
     const beganMs = performance.now();
     expect(await ask('WAIT 1 50')).toBe(':0');
@@ -41,13 +41,13 @@ describe('WAIT', () => {
 });
 
 describe('WAITAOF', () => {
-  it('counts no append-only file where there is none', async () => {
+  it('replies 0 and 0 without an AOF or replicas', async () => {
     expect(await ask('WAITAOF 0 0 0')).toBe('[:0 :0]');
   });
 });
 
 describe('MODULE LOAD', () => {
-  it('fails in the words that clients know, and the log has the reason', async () => {
+  it("fails with Redis's error, and logs the reason", async () => {
     expect(await ask('MODULE LOAD /x.so')).toBe(
       '-ERR Error loading the extension. Please check the server logs.',
     );

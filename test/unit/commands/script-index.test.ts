@@ -1,4 +1,4 @@
-/** A script's code outside of loops is written in a shorter form. */
+/** Lua code outside loops is compiled to a more compact form, which must behave the same. */
 import { expect, it } from 'vitest';
 import { serverRig } from './server-rig.js';
 

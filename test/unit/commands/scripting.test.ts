@@ -1,4 +1,4 @@
-/** SCRIPT, FUNCTION: what they say of wrong arguments; COMMAND GETKEYS of what runs scripts. */
+/** Argument errors of SCRIPT and FUNCTION, and COMMAND GETKEYS for EVAL and FCALL. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ToyEngine } from '../../support/toy-engine.js';
 import { type RigClient, WaitingRig } from '../../support/waiting-rig.js';
@@ -22,7 +22,7 @@ test('SCRIPT and FUNCTION FLUSH take ASYNC or SYNC', async () => {
   );
 });
 
-test('SCRIPT DEBUG takes three words, and no pipeline', async () => {
+test('SCRIPT DEBUG accepts YES, SYNC or NO, but not in a pipeline', async () => {
   for (const mode of ['NO', 'YES', 'SYNC']) expect(await ask(`SCRIPT DEBUG ${mode}`)).toBe('+OK');
   expect(await ask('SCRIPT DEBUG x')).toBe('-ERR Use SCRIPT DEBUG YES/SYNC/NO');
   expect(await ask('PING', 'SCRIPT DEBUG NO')).toBe(
@@ -30,7 +30,7 @@ test('SCRIPT DEBUG takes three words, and no pipeline', async () => {
   );
 });
 
-test('FUNCTION LOAD and LIST say which option they do not know', async () => {
+test('FUNCTION LOAD, LIST, RESTORE and DELETE reject invalid arguments', async () => {
   expect(await ask('FUNCTION LOAD x y')).toBe('-ERR Unknown option given: x');
   expect(await ask('FUNCTION LOAD REPLACE')).toBe('-ERR Missing library metadata');
   expect(await ask('FUNCTION LOAD "\\xef\\xbb\\xbf#!toy name=a\\n"')).toBe(
@@ -45,7 +45,7 @@ test('FUNCTION LOAD and LIST say which option they do not know', async () => {
   expect(await ask('FUNCTION DELETE x')).toBe('-ERR Library not found');
 });
 
-test('FUNCTION LOAD says what is wrong with the first line', async () => {
+test('FUNCTION LOAD rejects invalid library metadata and code', async () => {
   const load = (line: string) => ask(`FUNCTION LOAD "${line}"`);
   expect(await load('#!toy')).toBe('-ERR Invalid library metadata');
   expect(await load('#!toy\\n')).toBe('-ERR Library name was not given');
@@ -62,7 +62,7 @@ test('FUNCTION LOAD says what is wrong with the first line', async () => {
   );
 });
 
-test('COMMAND GETKEYS finds the keys of a script by their number', async () => {
+test('COMMAND GETKEYS finds the keys of a script by numkeys', async () => {
   expect(await ask('COMMAND GETKEYS EVAL x 2 a b c')).toBe('*2 $1 a $1 b');
   expect(await ask('COMMAND GETKEYS FCALL_RO x 1 a b')).toBe('*1 $1 a');
   expect(await ask('COMMAND GETKEYS EVALSHA x 0')).toBe('*0');

@@ -29,7 +29,7 @@ describe('COMMAND', () => {
     );
   });
 
-  it('INFO lists the subcommands of a container inside', async () => {
+  it('INFO nests the subcommands of a container command', async () => {
     const info = await ask('COMMAND INFO memory');
     expect(info.match(/"memory\|[\w-]+"/g)?.sort()).toEqual([
       '"memory|doctor"',
@@ -54,7 +54,7 @@ describe('COMMAND', () => {
     );
   });
 
-  it('DOCS leaves unknown names out, and tells what a command is replaced by', async () => {
+  it('DOCS omits unknown names, and names the replacement of a deprecated command', async () => {
     expect(await ask('COMMAND DOCS nosuch')).toBe('[]');
     const docs = await ask('COMMAND DOCS getset');
     expect(docs).toContain('"doc_flags" [+deprecated] "deprecated_since" "6.2.0" "replaced_by"');

@@ -54,7 +54,7 @@ describe('DEBUG', () => {
     expect(await ask('DEBUG POPULATE -1')).toBe('-ERR value is out of range, must be positive');
   });
 
-  it('OBJECT tells how a value is kept', async () => {
+  it('OBJECT describes how a value is stored', async () => {
     await ask('SET n 300');
     expect(await ask('DEBUG OBJECT n')).toMatch(
       /^\+Value at:0x[0-9a-f]+ refcount:\d+ encoding:int serializedlength:3 lru:\d+ lru_seconds_idle:0$/,
@@ -130,12 +130,12 @@ describe('DEBUG', () => {
     expect(await rig.text('INFO', 'errorstats')).toBe('# Errorstats\r\n');
   });
 
-  it('LOG writes to the log', async () => {
+  it('LOG writes to the server log', async () => {
     expect(await ask('DEBUG LOG something')).toBe('+OK');
     expect(rig.log).toContain('DEBUG LOG: something');
   });
 
-  it('PANIC writes a bug report and ends the server', async () => {
+  it('PANIC writes a bug report and stops the server', async () => {
     const log: string[] = [];
     const note = (line: string): void => void log.push(line);
     const server = await createServer({

@@ -42,7 +42,7 @@ describe('INFO', () => {
     expect(await info('nosuch')).toBe('');
   });
 
-  it('parts sections by an empty line and ends every line with CRLF', async () => {
+  it('separates sections with an empty line and ends every line with CRLF', async () => {
     const text = await info('cluster', 'errorstats');
     expect(text).toBe('# Errorstats\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n');
     expect((await info('all')).replaceAll('\r\n', '')).not.toMatch(/[\r\n]/);
@@ -53,7 +53,7 @@ describe('INFO', () => {
     expect([...text.matchAll(/^(\w+):/gm)].map((match) => match[1]).join(' ')).toBe(fields);
   });
 
-  it('tells the port, the process and how long the server has been running', async () => {
+  it('reports the port, the process ID and the uptime', async () => {
     await rig.ask('CONFIG SET hz 1');
     rig.server.advance(86_400_000 + 1500);
     const text = await info('server');
@@ -65,7 +65,7 @@ describe('INFO', () => {
     expect(field(text, 'listener0')).toBe(`name=tcp,bind=127.0.0.1,port=${rig.server.port}`);
   });
 
-  it('tells keys, volatile keys and the memory that they take', async () => {
+  it('reports keys, volatile keys and their memory', async () => {
     const before = Number(field(await info('memory'), 'used_memory'));
     await rig.ask('SELECT 4');
     await rig.ask(`SET k ${'v'.repeat(3000)}`);
@@ -76,7 +76,7 @@ describe('INFO', () => {
     expect(after - before).toBeGreaterThan(3000);
   });
 
-  it('adds up calls and errors by command and by code, subcommands apart', async () => {
+  it('counts calls by command and subcommand, and errors by code', async () => {
     await rig.ask('CONFIG RESETSTAT');
     for (const command of ['GET nokey', 'INCRBY a b', 'GET', 'CONFIG GET port', 'NOSUCH']) {
       await rig.ask(command);
@@ -110,7 +110,7 @@ describe('INFO', () => {
     await rig.text('CONFIG', 'SET', 'requirepass', '');
   });
 
-  it('comes as verbatim text in RESP3', async () => {
+  it('is a verbatim string in RESP3', async () => {
     await rig.ask('HELLO 3');
     expect(await rig.ask('INFO cluster')).toBe('=txt:"# Cluster\\r\\ncluster_enabled:0\\r\\n"');
     await rig.ask('HELLO 2');

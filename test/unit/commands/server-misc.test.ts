@@ -8,13 +8,13 @@ const rig = serverRig({ clock: 'manual', startMs: START_MS });
 const { ask } = rig;
 
 describe('TIME', () => {
-  it('tells seconds and microseconds', async () => {
+  it('returns seconds and microseconds', async () => {
     expect(await ask('TIME')).toBe('["1700000000" "123000"]');
   });
 });
 
 describe('LOLWUT', () => {
-  it('tells the version, whatever it draws', async () => {
+  it('ends with the version, whatever it draws', async () => {
     expect(await rig.text('LOLWUT')).toBe('Redis ver. 7.2.6\n');
     expect(await rig.text('LOLWUT', 'VERSION', '1')).toBe('Redis ver. 7.2.6\n');
     expect(await rig.text('LOLWUT', 'VERSION', '5')).toMatch(/Redis ver\. 7\.2\.6\n$/);
@@ -31,7 +31,7 @@ describe('LOLWUT', () => {
 });
 
 describe('MEMORY', () => {
-  it('USAGE tells what a key takes and checks its options', async () => {
+  it('USAGE reports the size of a key and validates its options', async () => {
     await ask(`SET big ${'x'.repeat(1000)}`);
     await ask('SET small x');
     const bytes = async (key: string) => Number((await ask(`MEMORY USAGE ${key}`)).slice(1));
@@ -56,7 +56,7 @@ describe('MEMORY', () => {
     expect(entries.get('"dataset.percentage"')!.kind).toBe('double');
   });
 
-  it('DOCTOR waits for data before it judges', async () => {
+  it('DOCTOR gives a diagnosis only once there is enough data', async () => {
     expect(await rig.text('MEMORY', 'DOCTOR')).toMatch(/too little to tell/);
     const value = 'x'.repeat(1024 * 1024);
     for (let i = 0; i < 8; i++) await rig.client.send('SET', `m${i}`, value);
@@ -79,14 +79,14 @@ describe('MEMORY', () => {
 });
 
 describe('SHUTDOWN', () => {
-  it('refuses words that are none or contradict each other', async () => {
+  it('rejects unknown or conflicting options', async () => {
     for (const words of ['foo', 'SAVE NOSAVE', 'ABORT NOW', 'NOSAVE ABORT']) {
       expect(await ask(`SHUTDOWN ${words}`)).toBe('-ERR syntax error');
     }
     expect(await ask('SHUTDOWN ABORT')).toBe('-ERR No shutdown in progress.');
   });
 
-  it('ends the server without a reply', async () => {
+  it('stops the server without a reply', async () => {
     const server = await createServer({});
     const client = await RespClient.connect(server.port);
     const other = await RespClient.connect(server.port);

@@ -6,11 +6,11 @@ import { type Reply, RespClient, showReply } from '../../support/resp-client.js'
 export interface ServerRig {
   readonly server: RespdServer;
   readonly client: RespClient;
-  /** Lines of the log so far. */
+  /** The server log so far. */
   readonly log: string[];
-  /** Sends one command, its words parted by blanks, and shows the reply. */
+  /** Sends one space-separated command, and returns the formatted reply. */
   ask(command: string): Promise<string>;
-  /** Sends words of any content and gives the text of the reply, of whatever kind. */
+  /** Sends arguments of any content, and returns the reply as a string, whatever its type. */
   text(...words: string[]): Promise<string>;
 }
 

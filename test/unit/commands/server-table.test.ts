@@ -54,7 +54,7 @@ describe('a name table', () => {
     expect(found(table, 'get'.repeat(100))).toBeUndefined();
   });
 
-  it('knows small and capital letters of ASCII alone, as names are bytes', () => {
+  it('folds case only for ASCII, since names are bytes', () => {
     const bytes = (text: string) => Buffer.from(text).toString('latin1');
     const table = new NameTable([[bytes('Schlüssel-ÉÿßК'), 1]]);
     expect(found(table, bytes('SCHLüSSEL-ÉÿßК'))).toBe(1);
@@ -103,7 +103,7 @@ describe('the command table', () => {
     expect(renamed.byName('set')?.fullName).toBe('set');
   });
 
-  it('knows limits of arguments and flags as bits', () => {
+  it('stores arity as argument limits, and flags as bits', () => {
     const get = table.byName('get')!;
     const set = table.byName('set')!;
     expect([get.minArgs, get.maxArgs, set.minArgs]).toEqual([2, 2, 3]);
@@ -111,7 +111,7 @@ describe('the command table', () => {
     expect(get.bits).toBe(CommandBit.Readonly | CommandBit.Fast);
   });
 
-  it('forgets its counters on resetStats', () => {
+  it("clears a command's counters on resetStats", () => {
     const get = new CommandTable(coreCommands).byName('get')!;
     get.calls = 3;
     get.recordLatency(5, 1);
@@ -119,7 +119,7 @@ describe('the command table', () => {
     expect([get.calls, get.latency]).toEqual([0, undefined]);
   });
 
-  it('refuses what is no subcommand of a container', () => {
+  it('rejects an unknown subcommand', () => {
     const client = table.byName('client')!;
     const call = { command: client, args: Args.from(['client', 'nosuch']) } as unknown as Call;
     expect(() => client.run(call)).toThrow(
@@ -143,14 +143,14 @@ describe('ACL categories', () => {
     ]);
   });
 
-  it('count a script as no read', () => {
+  it('do not put a read-only script command in @read', () => {
     expect(commandCategories(spec({ group: 'scripting', flags: ['readonly'] }))).toEqual([
       'slow',
       'scripting',
     ]);
   });
 
-  it('can take back the one of the group, and a mere container has none', () => {
+  it("can drop the group's category, which a container command never has", () => {
     const wait = spec({ categories: ['-keyspace', 'connection'] });
     expect(commandCategories(wait)).toEqual(['slow', 'connection']);
     expect(commandCategories({ ...spec({ group: 'pubsub' }), run: undefined })).toEqual(['slow']);
@@ -194,7 +194,7 @@ describe('key specs', () => {
     expect(positions(keys, words)).toEqual(expected);
   });
 
-  it("leave arguments alone that are no keys, and ask the command where they can't tell", () => {
+  it('skip not_key arguments, and fall back to getKeys where they are incomplete', () => {
     const notKey: KeySpec = { ...range(1, 0), flags: ['not_key'] };
     const getKeys = () => [{ index: 7, flags: ['RW' as const] }];
     expect(positions([notKey], 'c k')).toEqual([]);
@@ -206,7 +206,7 @@ describe('key specs', () => {
     expect(positions([{ ...counted, begin: 'unknown' }], 'c k', { getKeys })).toEqual([7]);
   });
 
-  it('become the three numbers that old clients know', () => {
+  it('convert to the legacy first key, last key and step', () => {
     expect(legacyKeyRange()).toEqual({ first: 0, last: 0, step: 0, movable: false });
     expect(legacyKeyRange([range(1, -1, 2)])).toEqual({
       first: 1,
@@ -223,7 +223,7 @@ describe('key specs', () => {
 });
 
 describe('a latency histogram', () => {
-  it('tells percentiles by the upper limit of their bucket, as HdrHistogram', () => {
+  it('reports percentiles as the upper bound of their bucket, like HdrHistogram', () => {
     const histogram = new LatencyHistogram();
     histogram.record(1, 98);
     histogram.record(391, 1);
@@ -236,7 +236,7 @@ describe('a latency histogram', () => {
     expect(histogram.percentile(100)).toBe(391.167);
   });
 
-  it('keeps every value within its limits to two digits', () => {
+  it('keeps every value within its range to two significant digits', () => {
     for (let usec = 0.001; usec < 2e6; usec *= 1.13) {
       const histogram = new LatencyHistogram();
       histogram.record(usec, 1);
@@ -247,7 +247,7 @@ describe('a latency histogram', () => {
     }
   });
 
-  it('counts what took at most so long', () => {
+  it('reports cumulative counts', () => {
     const histogram = new LatencyHistogram();
     histogram.record(1, 2);
     histogram.record(100, 3);
@@ -259,7 +259,7 @@ describe('a latency histogram', () => {
 });
 
 describe('a rate sampler', () => {
-  it('tells the mean rate of the last 16 samples', () => {
+  it('reports the mean rate of the last 16 samples', () => {
     const sampler = new RateSampler();
     for (let i = 1; i <= 40; i++) sampler.sample(i * 50, i * 0.1);
     expect(sampler.mean).toBeCloseTo(500);

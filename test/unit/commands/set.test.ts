@@ -1,4 +1,4 @@
-/** The set commands; what does not depend on the encoding is asked of all three. */
+/** The set commands. Tests that do not depend on the encoding run on all three. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { setCommands } from '../../../src/commands/set/index.js';
 import { stringCommands } from '../../../src/commands/string/index.js';
@@ -51,13 +51,13 @@ describe.each(ENCODINGS)('A set kept as %s', (encoding, options, names) => {
     expect([rig.events, rig.dirty - before]).toEqual([[], 0]);
   });
 
-  it('is asked for members with SISMEMBER and SMISMEMBER', () => {
+  it('answers SISMEMBER and SMISMEMBER', () => {
     expect(run(`SISMEMBER s ${names[1]}`)).toBe(':1\r\n');
     expect(run('SISMEMBER s x')).toBe(':0\r\n');
     expect(run(`SMISMEMBER s ${names[0]} x ${names[4]}`)).toBe('*3\r\n:1\r\n:0\r\n:1\r\n');
   });
 
-  it('loses members with SREM, and ends with the last', () => {
+  it('loses members to SREM, and is deleted with the last', () => {
     const before = rig.dirty;
     expect(run(`SREM s ${names[0]} x ${names[0]} ${names[1]}`)).toBe(':2\r\n');
     expect([rig.events, rig.dirty - before]).toEqual([['s srem s'], 2]);
@@ -95,7 +95,7 @@ describe.each(ENCODINGS)('A set kept as %s', (encoding, options, names) => {
     expect(rig.dirty - before).toBe(5);
   });
 
-  it('shows any members to SRANDMEMBER and keeps them', () => {
+  it('returns random members to SRANDMEMBER and keeps them', () => {
     expect(sorted).toContain(bulks(run('SRANDMEMBER s'))[0]);
     for (const count of [1, 2, 4]) {
       const drawn = bulks(run(`SRANDMEMBER s ${count}`));
@@ -114,7 +114,7 @@ describe.each(ENCODINGS)('A set kept as %s', (encoding, options, names) => {
     ['SRANDMEMBER s 4', 4],
     ['SRANDMEMBER s -10', 10],
     ['SRANDMEMBER s', 1],
-  ])('is drawn from evenly by %s', (request, each) => {
+  ])('is sampled uniformly by %s', (request, each) => {
     const times = new Map<string, number>(names.map((name) => [name, 0]));
     const rounds = 1000;
     for (let i = 0; i < rounds; i++) {
@@ -123,7 +123,7 @@ describe.each(ENCODINGS)('A set kept as %s', (encoding, options, names) => {
     expect(chiSquare([...times.values()], (rounds * each) / 5)).toBeLessThan(23.5); // 1 in 10,000
   });
 
-  it.each(['SPOP s', 'SPOP s 2', 'SPOP s 4'])('is drawn from evenly by %s', (request) => {
+  it.each(['SPOP s', 'SPOP s 2', 'SPOP s 4'])('is sampled uniformly by %s', (request) => {
     const times = new Map<string, number>(names.map((name) => [name, 0]));
     let drawn = 0;
     for (let i = 0; i < 1000; i++) {
@@ -136,7 +136,7 @@ describe.each(ENCODINGS)('A set kept as %s', (encoding, options, names) => {
     expect(chiSquare([...times.values()], drawn / 5)).toBeLessThan(23.5);
   });
 
-  it('is combined with sets of any encoding', () => {
+  it('is combined with sets of any encoding by SINTER, SUNION and SDIFF', () => {
     run('SADD i 3 40000 77');
     run('SADD m 3 b x');
     expect(bulks(run('SINTER s i'))).toEqual(
@@ -158,7 +158,7 @@ describe.each(ENCODINGS)('A set kept as %s', (encoding, options, names) => {
     expect(bulks(run('SDIFF s'))).toEqual(sorted);
   });
 
-  it('is stored as a result over one of its own sources', () => {
+  it('can be both a source and the destination of a STORE form', () => {
     run('SADD i 3 77');
     expect(run('SUNIONSTORE s s i')).toBe(':6\r\n');
     expect(members('s')).toEqual([...names, '77'].sort());
@@ -168,7 +168,7 @@ describe.each(ENCODINGS)('A set kept as %s', (encoding, options, names) => {
     expect(rig.events).toEqual(['g del s']);
   });
 
-  it('gives a member away with SMOVE', () => {
+  it('moves a member with SMOVE', () => {
     run('SADD other 3 x');
     const before = rig.dirty;
     expect(run(`SMOVE s other ${names[0]}`)).toBe(':1\r\n');
@@ -181,7 +181,7 @@ describe.each(ENCODINGS)('A set kept as %s', (encoding, options, names) => {
     expect(run('SMOVE s s missing')).toBe(':0\r\n');
   });
 
-  it('is returned by SSCAN, the members that match', () => {
+  it('is iterated by SSCAN, with and without MATCH', () => {
     const replies: string[] = [];
     let cursor = '0';
     do {
@@ -242,7 +242,7 @@ describe('Encodings', () => {
     expect(rig.encoding('r')).toBe('listpack');
   });
 
-  it('of what SPOP leaves: small again when it pops most of the set', () => {
+  it('become compact again when SPOP removes most of the set', () => {
     run(['SADD', 's', ...Array.from({ length: 200 }, (_, i) => `m${i}`)]);
     run('SPOP s 150');
     expect(rig.encoding('s')).toBe('hashtable');
@@ -252,7 +252,7 @@ describe('Encodings', () => {
 });
 
 describe('STORE forms', () => {
-  it('replace whatever the destination holds, its time to live too, and tell', () => {
+  it('overwrite the destination and its TTL, and notify', () => {
     run('SET d text EX 100');
     run('SADD a 1 2');
     const before = rig.dirty;
@@ -301,7 +301,7 @@ describe('Missing keys', () => {
 });
 
 describe('Errors', () => {
-  it('of another type come from every command, for any of its keys', () => {
+  it('-WRONGTYPE comes from every command, for any of its keys', () => {
     run('SET t text');
     run('SADD a 1');
     const requests = [
@@ -340,7 +340,7 @@ describe('Errors', () => {
 });
 
 describe('SADD', () => {
-  it('tells of a new key, and counts each member', () => {
+  it('notifies of a new key, and counts each added member as a change', () => {
     const before = rig.dirty;
     expect(run('SADD s a b a')).toBe(':2\r\n');
     expect([rig.events, rig.dirty - before]).toEqual([['n new s', 's sadd s'], 2]);

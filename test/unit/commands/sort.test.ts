@@ -42,7 +42,7 @@ function elements(reply: string): (string | null)[] {
 const sorted = (request: string | readonly string[]) => elements(run(request));
 
 describe('SORT', () => {
-  it('sorts numbers, and with ALPHA texts, up or down', () => {
+  it('sorts numerically, or lexicographically with ALPHA, ascending or descending', () => {
     run('RPUSH l 10 9 1.5 -3 1e2 inf');
     expect(sorted('SORT l')).toEqual(['-3', '1.5', '9', '10', '1e2', 'inf']);
     expect(sorted('SORT l DESC LIMIT 1 2')).toEqual(['1e2', '10']);
@@ -61,7 +61,7 @@ describe('SORT', () => {
     expect(run('SORT none')).toBe('*0\r\n');
   });
 
-  it('makes a small sorted set a skip list, as Redis does, and keeps its members', () => {
+  it('converts a small sorted set to a skiplist, as Redis does, and keeps its members', () => {
     run('ZADD z 1 a 2 b 2.5 c');
     expect(rig.encoding('z')).toBe('listpack');
     run('SORT z ALPHA');
@@ -70,7 +70,7 @@ describe('SORT', () => {
     expect(rig.dirty).toBe(3);
   });
 
-  it('reads numbers as C does: blanks in front, no text, up to a NUL', () => {
+  it('parses numbers as strtod does: leading spaces, the empty string, and up to a NUL', () => {
     run(['RPUSH', 'l', '2', ' 1', '', '3\0x', '0x10']);
     expect(sorted('SORT l')).toEqual(['', ' 1', '2', '3\0x', '0x10']);
     run(['RPUSH', 'm', '1 ']);
@@ -104,7 +104,7 @@ describe('BY and GET', () => {
     run('HSET h_3 n three');
   });
 
-  it('sort by what other keys hold; what is not there counts as 0', () => {
+  it('sort by the values of other keys, with a missing key as 0', () => {
     expect(sorted('SORT l BY w_*')).toEqual(['4', '2', '3', '1']);
     expect(sorted('SORT l BY w_* DESC LIMIT 0 2')).toEqual(['1', '3']);
     run('SET w_2 b');
@@ -112,7 +112,7 @@ describe('BY and GET', () => {
     expect(sorted('SORT l BY w_* ALPHA')).toEqual(['4', '3', '1', '2']);
   });
 
-  it('look at fields of hashes', () => {
+  it('read hash fields with ->', () => {
     expect(sorted('SORT l BY h_*->n ALPHA DESC GET # GET h_*->n')).toEqual([
       '3',
       'three',
@@ -128,7 +128,7 @@ describe('BY and GET', () => {
     expect(sorted('SORT l GET h_*-> LIMIT 1 1')).toEqual(['arrow']);
   });
 
-  it('find nothing in a field or key that is due', () => {
+  it('treat an expired key or field as missing', () => {
     run(`SET w_4 x PXAT ${RIG_START_MS + 10}`);
     run(`HPEXPIREAT h_1 ${RIG_START_MS + 10} FIELDS 1 n`);
     expect(sorted('SORT l GET w_* LIMIT 3 1')).toEqual(['x']);
@@ -146,7 +146,7 @@ describe('BY and GET', () => {
 });
 
 describe('BY a pattern that names no key', () => {
-  it("keeps a list's and a sorted set's own order, or turns it round", () => {
+  it('keeps the order of a list or sorted set, or reverses it with DESC', () => {
     run('RPUSH l c a b');
     run('ZADD z 1 c 2 a 3 b');
     for (const key of ['l', 'z']) {
@@ -158,7 +158,7 @@ describe('BY a pattern that names no key', () => {
     expect(sorted('SORT l BY w_* BY nosort')).toEqual(['c', 'a', 'b']);
   });
 
-  it('still sorts a set that is to be stored, so that others store the same', () => {
+  it('still sorts a set with STORE, so that replicas store the same', () => {
     run('SADD s c a b');
     run('SORT s BY nosort STORE d');
     expect(elements(run('LRANGE d 0 -1'))).toEqual(['a', 'b', 'c']);
@@ -167,7 +167,7 @@ describe('BY a pattern that names no key', () => {
 });
 
 describe('STORE', () => {
-  it('makes a list, in place of whatever there is', () => {
+  it('creates a list, overwriting the destination', () => {
     run('RPUSH l 3 1 2');
     run(`SET d old PXAT ${RIG_START_MS + 10}`);
     expect(run('SORT l STORE d')).toBe(':3\r\n');
@@ -180,7 +180,7 @@ describe('STORE', () => {
     expect(elements(run('LRANGE d 0 -1'))).toEqual(['', '', '']);
   });
 
-  it('makes a quicklist of many', () => {
+  it('creates a quicklist for a large result', () => {
     run(['SADD', 's', ...Array.from({ length: 3000 }, (_, i) => String(i))]);
     expect(run('SORT s STORE d')).toBe(':3000\r\n');
     expect(rig.encoding('d')).toBe('quicklist');
@@ -195,14 +195,14 @@ describe('STORE', () => {
     expect(rig.encoding('d')).toBe('none');
   });
 
-  it('compares whole texts; replies are compared up to their first NUL', () => {
+  it('compares whole strings, whereas a plain SORT compares up to the first NUL', () => {
     run(['RPUSH', 'l', 'a\0z', 'a\0b']);
     expect(sorted('SORT l ALPHA')).toEqual(['a\0z', 'a\0b']);
     run('SORT l ALPHA STORE d');
     expect(elements(run('LRANGE d 0 -1'))).toEqual(['a\0b', 'a\0z']);
   });
 
-  it('is no option of SORT_RO, and names its key to those who ask', () => {
+  it('is not an option of SORT_RO, and its destination is declared as a key', () => {
     expect(run('SORT_RO l STORE d')).toBe(SYNTAX_ERROR);
     expect(run('SORT l LIMIT 1')).toBe(SYNTAX_ERROR);
     expect(run('SORT l LIMIT 1 x')).toMatch(/^-ERR value is not an integer/);
@@ -215,7 +215,7 @@ describe('STORE', () => {
 });
 
 describe('the table of elements', () => {
-  it('holds any number of texts', () => {
+  it('holds any number of strings', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 300 }), (texts) => {
         const table = new ByteTable();

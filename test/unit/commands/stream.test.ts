@@ -9,7 +9,7 @@ beforeEach(() => {
   rig = new HandlerRig(streamCommands);
 });
 
-/** A stream `s` with entries 1-0 to n-0 and a group `g` that has got none of them. */
+/** Creates a stream `s` with entries 1-0 to n-0, and a group `g` that has read none of them. */
 function fill(n: number): void {
   for (let i = 1; i <= n; i++) rig.run(`XADD s ${i}-0 f v${i}`);
   rig.run('XGROUP CREATE s g 0');
@@ -24,7 +24,7 @@ function entry(id: string, ...words: string[]): string {
 }
 
 describe('XADD', () => {
-  it('makes an ID of the clock, and propagates it', () => {
+  it('generates an ID from the clock, and propagates it', () => {
     expect(rig.run('XADD s * f v')).toBe(bulk(`${RIG_START_MS}-0`));
     expect(rig.propagated).toEqual([`XADD s ${RIG_START_MS}-0 f v`]);
     expect(rig.events).toEqual(['n new s', 't xadd s']);
@@ -34,7 +34,7 @@ describe('XADD', () => {
     expect(rig.encoding('s')).toBe('stream');
   });
 
-  it('makes the second part of an ID whose first is given', () => {
+  it('generates the sequence number for an ID of the form ms-*', () => {
     expect(rig.run('XADD s 0-* f v')).toBe(bulk('0-1'));
     expect(rig.run('XADD s 7-* f v')).toBe(bulk('7-0'));
     expect(rig.propagated).toEqual(['XADD s 7-0 f v']);
@@ -57,7 +57,7 @@ describe('XADD', () => {
     expect(rig.run(`XRANGE s (${last} +`)).toBe('-ERR invalid start ID for the interval\r\n');
   });
 
-  it('creates nothing when it may not, or fails', () => {
+  it('creates no key with NOMKSTREAM or on an error', () => {
     expect(rig.run('XADD s NOMKSTREAM 1-1 f v')).toBe('$-1\r\n');
     expect(rig.run('XADD s 0-0 f v')).toBe(
       '-ERR The ID specified in XADD must be greater than 0-0\r\n',
@@ -72,7 +72,7 @@ describe('XADD', () => {
     expect(rig.encoding('s')).toBe('none');
   });
 
-  it('propagates what an approximate trim came to', () => {
+  it('propagates an approximate trim as an exact MAXLEN', () => {
     rig = new HandlerRig(streamCommands, { 'stream-node-max-entries': 4 });
     fill(9);
     rig.run('XADD s MAXLEN ~ 4 LIMIT 0 * f v');
@@ -103,7 +103,7 @@ describe('XTRIM and XDEL', () => {
 });
 
 describe('XREAD', () => {
-  it('waits for all its keys, with the IDs that $ stood for', () => {
+  it('blocks on all its keys, with $ resolved to the last ID', () => {
     fill(3);
     expect(rig.run('XREAD BLOCK 50 STREAMS s none $ $')).toBe('');
     const [wait] = rig.waits;
@@ -171,7 +171,7 @@ describe('XREADGROUP', () => {
     expect(rig.run('XPENDING s g')).toBe('*4\r\n:0\r\n$-1\r\n$-1\r\n*-1\r\n');
   });
 
-  it('waits also for the key to go, and needs its group', () => {
+  it('blocks until an entry arrives or the key is deleted, and needs an existing group', () => {
     fill(0);
     rig.run('XGROUP CREATE s g $ MKSTREAM');
     expect(rig.run('XREADGROUP GROUP g c BLOCK 0 STREAMS s >')).toBe('');
@@ -200,7 +200,7 @@ describe('XCLAIM and XAUTOCLAIM', () => {
     expect(rig.run('XGROUP DELCONSUMER s g bob')).toBe(':1\r\n');
   });
 
-  it('have deleted entries no longer pending, and tell', () => {
+  it('drop deleted entries from the PEL, and report their IDs', () => {
     rig.run('XDEL s 1-0 3-0');
     expect(rig.run('XAUTOCLAIM s g bob 0 - COUNT 3 JUSTID')).toBe(
       `*3\r\n${bulk('4-0')}*1\r\n${bulk('2-0')}*2\r\n${bulk('1-0')}${bulk('3-0')}`,
@@ -211,7 +211,7 @@ describe('XCLAIM and XAUTOCLAIM', () => {
     );
   });
 
-  it('set what they are told to, exactly', () => {
+  it('set TIME, RETRYCOUNT and LASTID exactly', () => {
     rig.run('XCLAIM s g bob 0 4-0 TIME 1000 RETRYCOUNT 9223372036854775807 LASTID 9-9 FORCE');
     expect(rig.propagated).toEqual([
       'XCLAIM s g bob 0 4-0 TIME 1000 RETRYCOUNT 9223372036854775807 FORCE JUSTID LASTID 9-9',
@@ -228,7 +228,7 @@ describe('XCLAIM and XAUTOCLAIM', () => {
 });
 
 describe('a stream', () => {
-  it('gives all its blocks back with its key', () => {
+  it('frees all its blocks when its key is deleted', () => {
     fill(50);
     rig.run('XREADGROUP GROUP g alice COUNT 30 STREAMS s >');
     rig.run('XGROUP CREATE s h 0');
@@ -241,7 +241,7 @@ describe('a stream', () => {
     expect(db.objectBytes).toBe(0);
   });
 
-  it('answers what XSETID set', () => {
+  it('shows the values of XSETID in XINFO STREAM', () => {
     fill(2);
     expect(rig.run('XSETID s 1-0')).toBe(
       '-ERR The ID specified in XSETID is smaller than the target stream top item\r\n',

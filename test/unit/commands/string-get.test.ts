@@ -30,7 +30,7 @@ describe('GET', () => {
     );
   });
 
-  it('replies a key until its last millisecond, and then null', () => {
+  it('returns a key through the millisecond of its expiry time, and then null', () => {
     run('SET k v PX 100');
     rig.now += 100;
     expect(run('GET k')).toBe(VALUE);
@@ -48,7 +48,7 @@ describe('GETEX', () => {
     expect([rig.propagated, rig.events]).toEqual([[], []]);
   });
 
-  it('sets a time to live in four forms', () => {
+  it('sets a TTL in four forms', () => {
     run('SET k v');
     for (const [option, time, at] of [
       ['ex', '10', NOW + 10_000],
@@ -63,7 +63,7 @@ describe('GETEX', () => {
     }
   });
 
-  it('with PERSIST takes the time to live away, and tells only if there was one', () => {
+  it('with PERSIST removes the TTL, and notifies only if there was one', () => {
     run('SET k v EX 10');
     expect(run('GETEX k PERSIST')).toBe(VALUE);
     expect(rig.expiry('k')).toBe(-1n);
@@ -87,7 +87,7 @@ describe('GETEX', () => {
     }
   });
 
-  it('looks for the key before it judges the time', () => {
+  it('looks up the key before it validates the time', () => {
     expect(run('GETEX k EX 0')).toBe(NIL);
     expect(run('GETEX k EX x')).toBe(NIL);
     run('SET k v');

@@ -89,7 +89,7 @@ describe('INCR, DECR, INCRBY and DECRBY', () => {
     );
   });
 
-  it('refuse to leave 64 bits, and change nothing', () => {
+  it('refuse to overflow 64 bits, and change nothing', () => {
     run(`SET k ${MAX}`);
     const { dirty } = rig;
     expect(run('INCR k')).toBe(OVERFLOW);
@@ -100,7 +100,7 @@ describe('INCR, DECR, INCRBY and DECRBY', () => {
     expect([rig.dirty - dirty, rig.encoding('none')]).toEqual([1, 'none']);
   });
 
-  it('refuse values and steps that are no canonical integers', () => {
+  it('reject values and increments that are not canonical integers', () => {
     for (const value of ['', ' 1', '1 ', '+1', '01', '-0', '1.0', '9223372036854775808', 'x']) {
       run(['SET', 'k', value]);
       expect([value, run('INCR k')]).toEqual([value, NOT_INTEGER]);
@@ -122,7 +122,7 @@ describe('INCR, DECR, INCRBY and DECRBY', () => {
     expect(rig.encoding('k')).toBe('int');
   });
 
-  it('keep the time to live, whether the digits fit in place or not', () => {
+  it('keep the TTL, whether the digits fit in place or not', () => {
     run('SET k 8 EX 10');
     for (const value of [9, 10, 11]) {
       expect(run('INCR k')).toBe(`:${value}\r\n`);
@@ -159,7 +159,7 @@ describe('INCRBYFLOAT', () => {
     expect(run('INCRBYFLOAT none 1.50')).toBe(bulk('1.5'));
   });
 
-  it('leaves an embstr or raw string, never an int, and keeps the time to live', () => {
+  it('leaves an embstr or raw string, never an int, and keeps the TTL', () => {
     run('SET k 1 EX 10');
     run('INCRBYFLOAT k 1');
     expect([rig.encoding('k'), rig.expiry('k')]).toEqual(['embstr', BigInt(RIG_START_MS + 10_000)]);
@@ -176,7 +176,7 @@ describe('INCRBYFLOAT', () => {
     expect(rig.propagated).toEqual(['SET k 0.5 KEEPTTL']);
   });
 
-  it('refuses what is no number, and infinite results', () => {
+  it('rejects invalid floats and infinite results', () => {
     for (const text of ['', ' 1', '1 ', 'x', 'nan', '1e5000', '1'.repeat(5120)]) {
       run(['SET', 'k', text]);
       expect([text, run('INCRBYFLOAT k 1')]).toEqual([text, NOT_FLOAT]);

@@ -36,7 +36,7 @@ describe('LCS', () => {
     expect(flat('LCS a b MINMATCHLEN 5')).toBe('$6 mytext');
   });
 
-  it('takes a missing key for an empty string', () => {
+  it('treats a missing key as an empty string', () => {
     expect(run('LCS a none')).toBe('$0\r\n\r\n');
     expect(run('LCS none none LEN')).toBe(':0\r\n');
     expect(flat('LCS none b IDX')).toBe('*4 $7 matches *0 $3 len :0');

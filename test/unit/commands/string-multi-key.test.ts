@@ -19,7 +19,7 @@ describe('MGET', () => {
 });
 
 describe('MSET', () => {
-  it('sets all pairs, whatever the keys held, and takes times to live away', () => {
+  it('sets all pairs, whatever the keys held, and removes their TTLs', () => {
     run('SET a 1 EX 10');
     rig.addHash('h');
     const before = rig.dirty;
@@ -30,7 +30,7 @@ describe('MSET', () => {
     expect(rig.dirty - before).toBe(3);
   });
 
-  it('tells of each key and propagates as it is', () => {
+  it('notifies for each key, and is propagated verbatim', () => {
     run('MSET a 1 b 2');
     expect(rig.events).toEqual(['n new a', '$ set a', 'n new b', '$ set b']);
     expect(rig.changedKeys).toEqual(['a', 'b']);

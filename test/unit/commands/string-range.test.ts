@@ -47,14 +47,14 @@ describe('GETRANGE and SUBSTR', () => {
     }
   });
 
-  it('reply nothing for a missing or empty string', () => {
+  it('return an empty string for a missing or empty key', () => {
     expect(run('GETRANGE k 0 -1')).toBe(bulk(''));
     run(['SET', 'k', '']);
     expect(run('GETRANGE k 0 -1')).toBe(bulk(''));
     expect(run('GETRANGE k -1 0')).toBe(bulk(''));
   });
 
-  it('judge the numbers before the key', () => {
+  it("validate the offsets before the key's type", () => {
     rig.addHash('h');
     expect(run('GETRANGE h x 1')).toBe('-ERR value is not an integer or out of range\r\n');
     expect(run('GETRANGE h 0 1')).toMatch(/^-WRONGTYPE /);
@@ -70,7 +70,7 @@ describe('SETRANGE', () => {
     expect(run('GET k')).toBe(bulk('\0xab\0\0y'));
   });
 
-  it('makes any string raw, and keeps the time to live', () => {
+  it('makes any string raw, and keeps the TTL', () => {
     run('SET k 1234 EX 10');
     expect(run('SETRANGE k 1 9')).toBe(':4\r\n');
     expect([rig.encoding('k'), rig.expiry('k')]).toEqual(['raw', BigInt(RIG_START_MS + 10_000)]);
@@ -109,7 +109,7 @@ describe('SETRANGE', () => {
     expect(run(`SETRANGE k ${2 ** 52} a`)).toBe(TOO_LONG);
   });
 
-  it('refuses negative offsets, texts and other types', () => {
+  it('rejects negative or non-integer offsets, and other types', () => {
     rig.addHash('h');
     expect(run('SETRANGE h -1 a')).toBe('-ERR offset is out of range\r\n');
     expect(run('SETRANGE h x a')).toBe('-ERR value is not an integer or out of range\r\n');
@@ -119,7 +119,7 @@ describe('SETRANGE', () => {
 });
 
 describe('APPEND', () => {
-  it('to a missing key is a SET that keeps its name', () => {
+  it('to a missing key creates it like SET, but notifies and propagates as APPEND', () => {
     expect(run('APPEND k 12')).toBe(':2\r\n');
     expect(rig.encoding('k')).toBe('int');
     expect([rig.events, rig.propagated]).toEqual([['n new k', '$ append k'], ['APPEND k 12']]);
@@ -127,7 +127,7 @@ describe('APPEND', () => {
     expect(rig.encoding('e')).toBe('embstr');
   });
 
-  it('makes a string raw, even if nothing is appended, and keeps the time to live', () => {
+  it('makes a string raw, even if nothing is appended, and keeps the TTL', () => {
     run('SET k 12 EX 10');
     expect(run(['APPEND', 'k', ''])).toBe(':2\r\n');
     expect([rig.encoding('k'), rig.expiry('k')]).toEqual(['raw', BigInt(RIG_START_MS + 10_000)]);

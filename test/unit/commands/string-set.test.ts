@@ -15,7 +15,7 @@ beforeEach(() => {
 });
 
 describe('SET', () => {
-  it('stores any bytes and gives them back', () => {
+  it('is binary-safe', () => {
     const bytes = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
     expect(run(['SET', bytes, bytes])).toBe(OK);
     expect(run(['GET', bytes])).toBe(`$256\r\n${bytes.toString('latin1')}\r\n`);
@@ -48,7 +48,7 @@ describe('SET', () => {
     expect(run('GET k')).toBe('$1\r\nv\r\n');
   });
 
-  it('takes the time to live away, unless KEEPTTL is given', () => {
+  it('removes the TTL, unless KEEPTTL is given', () => {
     run('SET k v PX 5000');
     run('SET k w KEEPTTL');
     expect(rig.expiry('k')).toBe(BigInt(NOW + 5000));
@@ -56,7 +56,7 @@ describe('SET', () => {
     expect(rig.expiry('k')).toBe(-1n);
   });
 
-  it('takes a time to live in four forms', () => {
+  it('accepts a TTL in four forms', () => {
     for (const [option, time, at] of [
       ['EX', '10', NOW + 10_000],
       ['PX', '10', NOW + 10],
@@ -70,7 +70,7 @@ describe('SET', () => {
     }
   });
 
-  it('accepts a time in the past: the key is gone at the next look', () => {
+  it('accepts a time in the past, and the key expires on its next access', () => {
     expect(run('SET k v EXAT 1')).toBe(OK);
     expect(rig.propagated).toEqual(['SET k v PXAT 1000']);
     expect(run('GET k')).toBe(NIL);
@@ -165,7 +165,7 @@ describe('SET', () => {
     expect(rig.propagated).toEqual(['SET k get']);
   });
 
-  it('tells of a new key before the set', () => {
+  it('notifies of a new key before the set event', () => {
     run('SET k v');
     expect(rig.events).toEqual(['n new k', '$ set k']);
     run('SET k v');
@@ -174,7 +174,7 @@ describe('SET', () => {
     expect(rig.propagated).toEqual(['SET k v']);
   });
 
-  it('says that its key is read only with GET', () => {
+  it('declares read access to its key only with GET', () => {
     const { getKeys } = stringCommands.find((spec) => spec.name === 'set')!;
     rig.run('SET k v NX get');
     expect(getKeys!(rig.call.args)).toEqual([{ index: 1, flags: ['RW', 'access', 'update'] }]);
@@ -201,7 +201,7 @@ describe('SETNX', () => {
 });
 
 describe('SETEX and PSETEX', () => {
-  it('set with a time to live and propagate its end', () => {
+  it('set a value with a TTL, and propagate the absolute expiry time', () => {
     expect(run('SETEX k 10 v')).toBe(OK);
     expect(rig.propagated).toEqual([`SET k v PXAT ${NOW + 10_000}`]);
     expect(rig.events).toEqual(['n new k', '$ set k', 'g expire k']);
@@ -218,7 +218,7 @@ describe('SETEX and PSETEX', () => {
 });
 
 describe('GETSET', () => {
-  it('replies the old string, sets the new one and takes the time to live away', () => {
+  it('returns the old string, sets the new one and removes the TTL', () => {
     expect(run('GETSET k 1')).toBe(NIL);
     run('SET k 1 EX 10');
     expect(run('GETSET k 22')).toBe('$1\r\n1\r\n');

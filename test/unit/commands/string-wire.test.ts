@@ -38,7 +38,7 @@ describe('string commands over a connection', () => {
     ]);
   });
 
-  it('expire a key when its time has passed', async () => {
+  it('expire a key when its TTL has passed', async () => {
     await ask('SET e v PX 1000', 'SETEX f 2 v');
     server.advance(1001);
     expect(await ask('GET e', 'GET f')).toEqual(['null-bulk', '"v"']);

@@ -100,7 +100,7 @@ describe.each([
     expect(rig.propagated).toEqual([]);
   });
 
-  it('nothing is left of results that were only replied', () => {
+  it('results that are not stored leak no memory', () => {
     const { arena } = rig.call.db;
     const { usedBytes } = arena;
     run('ZUNION 2 x y');
@@ -109,7 +109,7 @@ describe.each([
     expect(arena.usedBytes).toBe(usedBytes);
   });
 
-  it('bad requests are refused, after the keys have been looked at', () => {
+  it('invalid arguments are rejected, after the type check of the keys', () => {
     rig.addHash('h');
     expect(run('ZUNION 1 h FOO')).toBe(
       '-WRONGTYPE Operation against a key holding the wrong kind of value\r\n',

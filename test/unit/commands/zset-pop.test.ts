@@ -1,4 +1,4 @@
-/** Taking members from either end, and waiting for them: one suite over both encodings. */
+/** Sorted set pops, blocking and non-blocking: one suite over both encodings. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { zsetCommands } from '../../../src/commands/zset/index.js';
 import { HandlerRig, RIG_START_MS } from '../../support/handler-rig.js';
@@ -29,7 +29,7 @@ describe.each([
     expect(run('ZPOPMIN z')).toBe('*0\r\n');
   });
 
-  it('a count of 0 takes nothing, and one that is none is refused', () => {
+  it('a count of 0 pops nothing, and an invalid count is rejected', () => {
     expect(run('ZPOPMIN z 0')).toBe('*0\r\n');
     expect([rig.events, rig.propagated]).toEqual([[], []]);
     for (const count of ['-1', 'x']) {
@@ -38,7 +38,7 @@ describe.each([
     expect(run('ZPOPMIN z 1 2')).toBe('-ERR syntax error\r\n');
   });
 
-  it('ZMPOP takes from the first set that is there, and is propagated as a plain pop', () => {
+  it('ZMPOP pops from the first existing key, and is propagated as a plain pop', () => {
     expect(run('ZMPOP 3 none z y MAX COUNT 2')).toBe(
       '*2\r\n$1\r\nz\r\n*2\r\n*2\r\n$1\r\nc\r\n$1\r\n3\r\n*2\r\n$1\r\nb\r\n$1\r\n2\r\n',
     );
@@ -48,7 +48,7 @@ describe.each([
     expect(run('ZMPOP 1 none MIN')).toBe('*-1\r\n');
   });
 
-  it('ZMPOP refuses what makes no sense', () => {
+  it('ZMPOP rejects invalid arguments', () => {
     expect(run('ZMPOP 0 z MIN')).toBe('-ERR numkeys should be greater than 0\r\n');
     expect(run('ZMPOP x z MIN')).toBe('-ERR numkeys should be greater than 0\r\n');
     expect(run('ZMPOP 1 z MIN COUNT 0')).toBe('-ERR count should be greater than 0\r\n');
@@ -57,7 +57,7 @@ describe.each([
     }
   });
 
-  it('BZPOPMIN and BZPOPMAX take at once what is there', () => {
+  it('BZPOPMIN and BZPOPMAX pop at once from a non-empty key', () => {
     expect(run('BZPOPMIN none z 0')).toBe('*3\r\n$1\r\nz\r\n$1\r\na\r\n$1\r\n1\r\n');
     expect(rig.propagated).toEqual(['ZPOPMIN z']);
     expect(run('BZPOPMAX z 0')).toBe('*3\r\n$1\r\nz\r\n$1\r\nc\r\n$1\r\n3\r\n');
@@ -65,13 +65,13 @@ describe.each([
     expect(rig.waits).toEqual([]);
   });
 
-  it('BZMPOP takes at once what is there', () => {
+  it('BZMPOP pops at once from a non-empty key', () => {
     expect(run('BZMPOP 0 2 none z MIN COUNT 10')).toContain('*2\r\n$1\r\nz\r\n*3\r\n');
     expect(rig.propagated).toEqual(['ZPOPMIN z 3']);
     expect(rig.events).toEqual(['z zpopmin z', 'g del z']);
   });
 
-  it('they wait for all of their keys otherwise', () => {
+  it('blocking pops block on all their keys if none exists', () => {
     expect(run('BZPOPMIN x y 1.5')).toBe('');
     expect(run('BZMPOP 0 2 x y MAX')).toBe('');
     expect(rig.waits).toEqual([
@@ -81,14 +81,14 @@ describe.each([
     expect(rig.propagated).toEqual([]);
   });
 
-  it('they do not wait where that is not allowed', () => {
+  it('blocking pops reply null where blocking is not allowed', () => {
     rig.call.canBlock = false;
     expect(run('BZPOPMIN x 0')).toBe('*-1\r\n');
     expect(run('BZMPOP 0 1 x MIN')).toBe('*-1\r\n');
     expect(rig.waits).toEqual([]);
   });
 
-  it('they refuse a bad timeout and a key of another type', () => {
+  it('blocking pops reject a bad timeout and a key of another type', () => {
     rig.addHash('h');
     expect(run('BZPOPMIN none h z 0')).toBe(
       '-WRONGTYPE Operation against a key holding the wrong kind of value\r\n',

@@ -1,4 +1,4 @@
-/** Adding, removing and asking: one suite over both encodings. */
+/** Sorted set writes and queries: one suite over both encodings. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { zsetCommands } from '../../../src/commands/zset/index.js';
 import { HandlerRig } from '../../support/handler-rig.js';
@@ -10,7 +10,7 @@ const NOT_A_FLOAT = '-ERR value is not a valid float\r\n';
 let rig: HandlerRig;
 const run = (request: string | readonly (string | Uint8Array)[]) => rig.run(request);
 
-/** A RESP2 array of bulk strings as its texts, anything else as it is. */
+/** Returns a RESP2 array as its strings, and any other reply unchanged. */
 function list(request: string | readonly (string | Uint8Array)[]): string[] | string {
   const reply = run(request);
   if (!reply.startsWith('*') || reply.startsWith('*-1')) return reply;
@@ -35,7 +35,7 @@ describe.each([
       expect(rig.encoding('z')).toBe(encoding);
     });
 
-    it('tells of new keys, counts every change and propagates itself', () => {
+    it('notifies of a new key, counts every change and is propagated verbatim', () => {
       run('ZADD z 1 a 2 b');
       expect(rig.events).toEqual(['n new z', 'z zadd z']);
       expect(rig.changedKeys).toEqual(['z']);
@@ -74,7 +74,7 @@ describe.each([
       expect(rig.events).toEqual([]);
     });
 
-    it('refuses options and pairs that make no sense', () => {
+    it('rejects conflicting options and incomplete pairs', () => {
       expect(run('ZADD z NX XX 1 a')).toBe(
         '-ERR XX and NX options at the same time are not compatible\r\n',
       );
@@ -90,7 +90,7 @@ describe.each([
       expect(run('ZADD z CH NX')).toBe('-ERR syntax error\r\n');
     });
 
-    it('adds nothing when one of the scores is no number', () => {
+    it('adds nothing if one of the scores is not a float', () => {
       expect(run('ZADD z 1 a x b')).toBe(NOT_A_FLOAT);
       expect(run('ZADD z nan a')).toBe(NOT_A_FLOAT);
       expect(rig.encoding('z')).toBe('none');
@@ -120,7 +120,7 @@ describe.each([
   });
 
   describe('ZREM', () => {
-    it('replies how many were there', () => {
+    it('returns the number of members removed', () => {
       run('ZADD z 1 a 2 b 3 c');
       expect(run('ZREM z a x c')).toBe(':2\r\n');
       expect(rig.events).toEqual(['z zrem z']);
@@ -178,7 +178,7 @@ describe.each([
       expect(rig.encoding('l')).toBe('none');
     });
 
-    it('refuse ends that are none', () => {
+    it('reject invalid bounds', () => {
       expect(run('ZREMRANGEBYRANK z a 1')).toBe('-ERR value is not an integer or out of range\r\n');
       expect(run('ZREMRANGEBYSCORE z a 1')).toBe('-ERR min or max is not a float\r\n');
       expect(run('ZREMRANGEBYLEX z a +')).toBe('-ERR min or max not valid string range item\r\n');
@@ -198,7 +198,7 @@ describe.each([
       expect(run('ZLEXCOUNT none - +')).toBe(':0\r\n');
     });
 
-    it('read ends of score ranges as C does', () => {
+    it('parse score bounds as strtod does', () => {
       run('ZADD z 0 zero 1 one inf inf');
       expect(run(['ZCOUNT', 'z', '', ''])).toBe(':1\r\n');
       expect(run(['ZCOUNT', 'z', ' 1', '1e999'])).toBe(':2\r\n');
@@ -213,7 +213,7 @@ describe.each([
   describe('ZSCORE, ZMSCORE, ZRANK and ZREVRANK', () => {
     beforeEach(() => run('ZADD z 1 a 2.5 b 3 c'));
 
-    it('tell of members', () => {
+    it('return the score or rank of a member, or null', () => {
       expect(run('ZSCORE z b')).toBe('$3\r\n2.5\r\n');
       expect([run('ZSCORE z x'), run('ZSCORE none x')]).toEqual([NIL, NIL]);
       expect(run('ZMSCORE z a x')).toBe(`*2\r\n$1\r\n1\r\n${NIL}`);
@@ -222,7 +222,7 @@ describe.each([
       expect([run('ZRANK z x'), run('ZRANK none x')]).toEqual([NIL, NIL]);
     });
 
-    it('tell the score with the rank', () => {
+    it('return the score with the rank for WITHSCORE', () => {
       expect(run('ZRANK z b WITHSCORE')).toBe('*2\r\n:1\r\n$3\r\n2.5\r\n');
       expect(run('ZREVRANK z x withscore')).toBe('*-1\r\n');
       expect(run('ZRANK z b foo')).toBe('-ERR syntax error\r\n');
@@ -238,7 +238,7 @@ describe.each([
       run('ZADD l 0 a 0 b 0 c 0 d');
     });
 
-    it('returns ranks, from either end', () => {
+    it('selects by rank, from either end', () => {
       expect(list('ZRANGE z 1 2')).toEqual(['b', 'c']);
       expect(list('ZRANGE z -2 100')).toEqual(['c', 'd']);
       expect(list('ZRANGE z 0 1 REV WITHSCORES')).toEqual(['d', '4', 'c', '3']);
@@ -247,21 +247,21 @@ describe.each([
       expect(run('ZRANGE none 0 -1')).toBe('*0\r\n');
     });
 
-    it('returns scores', () => {
+    it('selects by score', () => {
       expect(list('ZRANGE z (1 3 BYSCORE')).toEqual(['b', 'c']);
       expect(list('ZRANGE z +inf (2 BYSCORE REV')).toEqual(['d', 'c']);
       expect(list('ZRANGEBYSCORE z -inf 2 WITHSCORES')).toEqual(['a', '1', 'b', '2']);
       expect(list('ZREVRANGEBYSCORE z 3 2')).toEqual(['c', 'b']);
     });
 
-    it('returns members', () => {
+    it('selects by lexicographic range', () => {
       expect(list('ZRANGE l [b (d BYLEX')).toEqual(['b', 'c']);
       expect(list('ZRANGE l + [c BYLEX REV')).toEqual(['d', 'c']);
       expect(list('ZRANGEBYLEX l - (c')).toEqual(['a', 'b']);
       expect(list('ZREVRANGEBYLEX l (c -')).toEqual(['b', 'a']);
     });
 
-    it('leaves out and cuts off with LIMIT', () => {
+    it('applies the offset and count of LIMIT', () => {
       expect(list('ZRANGE z -inf +inf BYSCORE LIMIT 1 2')).toEqual(['b', 'c']);
       expect(list('ZRANGE z +inf -inf BYSCORE REV LIMIT 1 2')).toEqual(['c', 'b']);
       expect(list('ZRANGEBYSCORE z 2 4 LIMIT 1 -1')).toEqual(['c', 'd']);
@@ -302,7 +302,7 @@ describe.each([
   });
 
   describe('ZRANGESTORE', () => {
-    it('stores a range in place of whatever was there', () => {
+    it('stores a range, overwriting the destination', () => {
       run('ZADD z 1 a 2 b 3 c');
       rig.addHash('d');
       expect(run('ZRANGESTORE d z 0 1 REV')).toBe(':2\r\n');
@@ -339,7 +339,7 @@ describe.each([
       expect(found).toEqual(new Set(Array.from({ length: 50 }, (_, i) => `m${i}=${i}`)));
     });
 
-    it('matches a pattern, and hides bad options behind a missing key', () => {
+    it('matches a pattern, and ignores bad options for a missing key', () => {
       run('ZADD z 1.5 abc 2 xyz');
       expect(run('ZSCAN z 0 MATCH a* COUNT 100')).toBe(
         '*2\r\n$1\r\n0\r\n*2\r\n$3\r\nabc\r\n$3\r\n1.5\r\n',
@@ -357,7 +357,7 @@ describe.each([
       for (const [score, name] of names.entries()) run(`ZADD z ${score} ${name}`);
     });
 
-    it('returns one member, or so many different ones, or so many draws', () => {
+    it('returns one member, distinct members for a positive count, and repeats for a negative one', () => {
       expect(names).toContain((run('ZRANDMEMBER z').split('\r\n') as string[])[1]);
       for (const count of [1, 5, 19]) {
         const members = list(`ZRANDMEMBER z ${count}`) as string[];
@@ -368,13 +368,13 @@ describe.each([
       expect(list('ZRANDMEMBER z 2 WITHSCORES')).toHaveLength(4);
     });
 
-    it('knows nothing of a missing key', () => {
+    it('returns nothing for a missing key or a count of 0', () => {
       expect(run('ZRANDMEMBER none')).toBe(NIL);
       expect(run('ZRANDMEMBER none 5')).toBe('*0\r\n');
       expect(run('ZRANDMEMBER z 0')).toBe('*0\r\n');
     });
 
-    it('refuses counts without a magnitude', () => {
+    it('rejects counts out of range', () => {
       expect(run('ZRANDMEMBER z -9223372036854775808')).toBe(
         '-ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807\r\n',
       );
