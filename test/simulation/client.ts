@@ -1,11 +1,11 @@
 /**
- * A client that keeps account: it writes rising numbers, and knows what it was promised.
+ * A client that writes increasing numbers and records which were acknowledged.
  *
  *     SET c1:7 41   SET c1:7 42   SET c1:7 43
  *               +OK           +OK     |
- *                                     └── sent, not acknowledged: it may be there or not
+ *                                     └── sent, not acknowledged: it may or may not be stored
  *
- * Each connection has a key of its own, for what was sent through an earlier one may arrive later.
+ * Each connection has its own key, because a write on an earlier connection may arrive late.
  */
 import type { Duplex } from 'node:stream';
 import type { Network } from './network.js';
@@ -13,18 +13,18 @@ import type { Draws } from './random.js';
 import { SERVER_PORT } from './whole-server.js';
 import type { Host } from './world.js';
 
-/** It gives a connection up that says nothing for so long, and tries again after a while, in ms. */
+/** The reply timeout and the reconnect delay, in ms. */
 const PATIENCE_MS = 1000;
 const PAUSE_MS = 100;
-/** How often it sends several requests at once, and how many. */
+/** The probability and length of a pipeline. */
 const PIPELINE = 0.2;
 const PIPELINE_LENGTH = 3;
 
-/** What one connection has written, and what it was told. */
+/** One connection's writes and acknowledgments. */
 export class Account {
   sent = 0;
   answered = 0;
-  /** When which number was acknowledged, in µs; both rise. */
+  /** The acknowledged numbers and their times in µs, both increasing. */
   private readonly acks: { readonly value: number; readonly atUs: number }[] = [];
 
   constructor(readonly key: string) {}
@@ -38,13 +38,13 @@ export class Account {
     return this.acks.findLast((ack) => ack.atUs <= atUs)?.value ?? 0;
   }
 
-  /** The next of what was sent has its answer. */
+  /** Records the reply to the oldest unanswered request. */
   answer(line: string, atUs: number): void {
     const value = ++this.answered;
     if (line === '+OK') this.acks.push({ value, atUs });
   }
 
-  /** What was lost, rightly or not, is promised no longer. */
+  /** Forgets acknowledgments above the stored value, whether or not their loss was allowed. */
   settle(stored: number): void {
     while (this.acknowledged > stored) this.acks.pop();
   }
@@ -53,7 +53,7 @@ export class Account {
 export interface Habits {
   /** Time between a reply and the next request, on average, in µs. */
   readonly gapUs: number;
-  /** Its values are up to so long. */
+  /** The maximum value length. */
   readonly valueBytes: number;
 }
 
@@ -62,7 +62,7 @@ export class AccountingClient {
   private stream: Duplex | undefined = undefined;
   private isOver = false;
 
-  /** @param server address of the one that it writes to */
+  /** @param server the address of the server to write to */
   constructor(
     private readonly network: Network,
     readonly host: Host,

@@ -1,17 +1,18 @@
 /**
  * The clock of one process in a simulated world.
- *
- * To read the time that work takes costs a microsecond. So whoever works until a time comes to an end, and
- * always at the same place.
+ * Each call of `micros` costs a microsecond, so a loop that works until a time limit always ends,
+ * and at the same point.
  */
 import type { TimerHandle } from '../../src/server/api/clock.js';
 import type { ServerClock } from '../../src/server/clock.js';
 import type { Draws } from './random.js';
 import type { Host, SimulatedEvent } from './world.js';
 
-/** What all dates begin with: Unix ms. */
+/** The start of simulated time, Unix ms. */
 export const EPOCH_MS = 1_700_000_000_000;
-/** A busy process reads several sockets before its turn ends: at times, and for so long, in µs. */
+/**
+ * A busy process reads several sockets in one turn: the probability, and the longest delay in µs.
+ */
 const LONG_TURN = 0.25;
 const LONG_TURN_US = 300;
 
@@ -24,7 +25,7 @@ export class SimulatedClock implements ServerClock {
   onTurn: () => void = () => {};
   private readonly life: number;
 
-  /** For the process that the machine has now. */
+  /** Binds the clock to the host's current process. */
   constructor(
     private readonly host: Host,
     private readonly draws: Draws,
@@ -79,7 +80,7 @@ export class SimulatedClock implements ServerClock {
     this.after(draws.chance(LONG_TURN) ? draws.below(LONG_TURN_US) : 0, 'turn', callback);
   }
 
-  /** A process that has ended may have left promises, which do nothing any more. */
+  /** Events scheduled by leftover promises of a dead process are cancelled. */
   private after(us: number, what: string, callback: () => void): SimulatedEvent {
     const { host, life } = this;
     const event = host.world.after(us, host, what, callback);

@@ -1,4 +1,7 @@
-/** A machine's disk: it takes time, is full at times, and a power failure leaves what it likes of the rest. */
+/**
+ * A simulated disk: syncs take time, it can fill up, and a power failure keeps a random part of the
+ * unsynced data.
+ */
 import type { Done } from '../../src/persistence/disk.js';
 import { failure, MemoryDisk } from '../support/memory-disk.js';
 import type { Draws } from './random.js';
@@ -10,7 +13,7 @@ export class SimulatedDisk extends MemoryDisk {
   freeBytes = Number.POSITIVE_INFINITY;
   /** How long a sync takes, in µs. */
   syncUs = SYNC_US;
-  /** When a write has first failed for want of room. */
+  /** The time of the first write that failed with a full disk. */
   fullAtUs = Number.POSITIVE_INFINITY;
   /** Called before each operation. What it throws is that operation's failure. */
   onOperation: (path: string) => void = () => {};

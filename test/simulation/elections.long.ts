@@ -11,13 +11,13 @@ import { sentinels } from './sentinel/scenario.js';
 
 function describeScenario<Victim>(scenario: Scenario<Victim>, seeds: number): void {
   describe(scenario.name, () => {
-    it('has nothing wrong, whatever fails, and has seen what it is for', async () => {
+    it('violates no invariant under faults, and exercises every counted event', async () => {
       const { counts, failure } = await runSeeds(scenario, 1, seeds);
       expect(failure).toBeUndefined();
       expect(Object.entries(counts).filter(([, count]) => count === 0)).toEqual([]);
     });
 
-    it('runs a seed twice in the same way', async () => {
+    it('is deterministic for a seed', async () => {
       expect(await runScenario(scenario, 3)).toEqual(await runScenario(scenario, 3));
     });
 
@@ -39,17 +39,17 @@ const olderStates: typeof clusterStates = {
 
 it.each([
   [1971, 'a tie with a full disk starts no flood of UPDATEs'],
-  [7892, 'nor does another'],
-  [95_045, 'a master learns from third nodes of a slot that went without a new epoch'],
-  [127_042, 'a replica that slept learns of the last slot of its dead master'],
-  [155_968, 'so does one whose disk was full'],
-  [319_158, 'a new master judges whom it had suspected as a replica'],
+  [7892, 'another tie with a full disk starts no flood of UPDATEs'],
+  [95_045, 'a master learns from third nodes of a slot that moved without a new epoch'],
+  [127_042, 'a replica that was paused learns of the last slot of its dead master'],
+  [155_968, 'a replica whose disk was full learns of the last slot of its dead master'],
+  [319_158, 'a new master re-evaluates the nodes that it had marked PFAIL as a replica'],
   [348_696, 'gossip does not replace the ping that clears a failure'],
 ])('Seed %i: %s', async (seed) => {
   expect((await runSeeds(olderStates, seed, seed)).failure).toBeUndefined();
 });
 
-it('A replica that slept through an import is not elected without its keys', async () => {
+it('A replica that was paused during an import is not elected without the imported keys', async () => {
   const faults: Fault[] = [
     { kind: 'sleep', atMs: 1136, forMs: 10_754, a: 3, b: 1, size: 0.75 },
     { kind: 'reshard', atMs: 6198, forMs: 1, a: 0, b: 2, size: 0.75 },
@@ -60,6 +60,6 @@ it('A replica that slept through an import is not elected without its keys', asy
   expect(counts).toMatchObject({ failedMoves: 1, failovers: 1 });
 });
 
-it('In a cluster of 100 the bus takes each node at most 2 % of a core', () => {
+it('In a cluster of 100 nodes the bus costs each node less than 2% of a core', () => {
   expect(busCost(15_000).corePercent).toBeLessThan(2);
 });

@@ -1,40 +1,39 @@
 /**
- * What goes wrong in a run: a list, drawn before it begins, so that it can be shortened without changing
+ * The faults of a run. The list is generated in advance, so it can be shrunk without changing
  * anything else.
- *
- * Each seed has its own selection of kinds, its own haste and its own patience: some faults are found only
- * where many come at once, others where there is time between them.
+ * Each seed has its own subset of kinds, fault rate and fault duration: some bugs need many faults
+ * at once, others need time between them.
  */
 import type { Network } from './network.js';
 import { Draws } from './random.js';
 import type { Host } from './world.js';
 
 export type FaultKind =
-  /** Nothing goes through between two machines … */
+  /** A partition between two machines … */
   | 'cut'
-  /** … or only one way. */
+  /** … or in one direction only. */
   | 'half'
-  /** What goes through takes up to 2,000 times as long. */
+  /** Latency increases up to 2,000-fold. */
   | 'slow'
-  /** Nothing goes through between one machine and all others. */
+  /** One machine is partitioned from all others. */
   | 'isolate'
-  /** Connections between two machines break; both live. */
+  /** Connections between two machines are reset; both stay up. */
   | 'reset'
   /** The process is killed. */
   | 'kill'
-  /** The machine loses its power: what was not synced is gone, or half of it. */
+  /** A power failure: unsynced data is partly or completely lost. */
   | 'power'
-  /** The process stands still. */
+  /** The process is paused. */
   | 'sleep'
-  /** The date is set, up to 10 s either way. */
+  /** The wall clock jumps by up to 10 s either way. */
   | 'jump'
-  /** There is no room left on the disk. */
+  /** The disk is full. */
   | 'full'
   /** nodes.conf cannot be written for the rest of the run, even after all other faults have ended. */
   | 'fill'
   /** A sync takes up to half a second. */
   | 'lag'
-  /** This server is to be the master. */
+  /** This server is promoted to master. */
   | 'lead'
   /** The power fails during the next save. */
   | 'torn'
@@ -44,20 +43,20 @@ export type FaultKind =
   | 'reuse'
   /** Two masters claim the same slots under the same epoch, and their disks may fill up right then. */
   | 'tie'
-  /** An admin has a node of a cluster take its master's place, … */
+  /** An admin fails over to a cluster node, … */
   | 'failover'
-  /** … moves slots to it, … */
+  /** … migrates slots to it, … */
   | 'reshard'
-  /** … or takes it out for good. */
+  /** … or removes it permanently. */
   | 'forget';
 
 export interface Fault {
   readonly kind: FaultKind;
   readonly atMs: number;
   readonly forMs: number;
-  /** Number of the server that it harms. */
+  /** The index of the affected server. */
   readonly a: number;
-  /** Where it takes two: number of the other machine, a server or a client's. */
+  /** For faults between two machines: the index of the other, a server or a client. */
   readonly b: number;
   /** How much, 0 to 1. */
   readonly size: number;
@@ -70,7 +69,7 @@ export interface Target {
   start(): void;
   dies(isPowerFailure: boolean): void;
   leads?(): void;
-  /** Faults that only its scenario knows how to bring about. */
+  /** Injects scenario-specific faults. */
   undergoes?(fault: Fault): void;
 }
 
@@ -83,14 +82,14 @@ const LAST_FREE_BYTES = 100;
 const LONGEST_SYNC_US = 500_000;
 const TAKES_TWO: readonly FaultKind[] = ['cut', 'half', 'slow', 'reset', 'move', 'reuse', 'tie'];
 
-/** What can go wrong, and with whom. */
+/** The possible faults and their targets. */
 export interface FaultRange {
   readonly faultKinds: readonly FaultKind[];
   readonly servers: number;
   /** Where a seed has only some of the servers: how many. */
   serversOf?(seed: number): number;
   readonly clients: number;
-  /** For how long new ones come. */
+  /** How long new faults keep starting. */
   readonly lengthMs: number;
   /** Changes the drawn faults to ones that harm this scenario more. */
   sharpen?(faults: readonly Fault[], draws: Draws): Fault[];
@@ -133,7 +132,7 @@ export function describeFault(fault: Fault, names: readonly string[]): string {
 }
 
 export class Faults {
-  /** What ends each fault that goes on. */
+  /** The functions that end the active faults. */
   private readonly ends = new Set<() => void>();
 
   constructor(
@@ -143,7 +142,7 @@ export class Faults {
     private readonly hosts: readonly Host[],
   ) {}
 
-  /** Has them come, from `fromUs` on. */
+  /** Schedules the faults, relative to `fromUs`. */
   schedule(faults: readonly Fault[], fromUs: number): void {
     const { world } = this.network;
     for (const fault of faults) {
@@ -151,7 +150,7 @@ export class Faults {
     }
   }
 
-  /** All are over, and who is down is started. */
+  /** Ends all faults and restarts the servers that are down. */
   heal(): void {
     for (const end of [...this.ends]) end();
     for (const target of this.targets) if (!target.host.isUp) target.start();
@@ -170,7 +169,7 @@ export class Faults {
     world.after(fault.forMs * 1000, undefined, 'mend', end);
   }
 
-  /** @returns what ends it */
+  /** Injects a fault. @returns a function that ends it */
   private harm(fault: Fault, target: Target, other: Host): () => void {
     const { kind, forMs, size } = fault;
     const { hosts, network } = this;

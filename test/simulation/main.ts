@@ -1,11 +1,11 @@
 /**
- * Runs simulations by hand, from a seed or many; a failure is shortened, and told.
+ * Runs simulations by hand, for one seed or many. A failure is shrunk and reported.
  *
  *     npm run simulate                                   the first seeds of every scenario
- *     SEEDS=1000-2000 npm run simulate -- persistence    others of one
- *     SEED=30 npm run simulate -- persistence            one, with its trace; FAULTS='[…]': with these only
- *     BUG=noFolderSync npm run simulate                  with something that is wrong on purpose
- *     npm run simulate -- cluster-cost                   what the bus costs each of 100 nodes
+ *     SEEDS=1000-2000 npm run simulate -- persistence    other seeds of one scenario
+ *     SEED=30 npm run simulate -- persistence            one seed, traced; FAULTS='[…]' sets its faults
+ *     BUG=noFolderSync npm run simulate                  with a planted bug
+ *     npm run simulate -- cluster-cost                   the bus's cost per node among 100
  */
 
 import { clusterServers } from './cluster/servers/scenario.js';

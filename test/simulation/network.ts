@@ -1,13 +1,14 @@
 /**
- * A network of machines, and its connections, as TCP has them: what is sent arrives once and in order, in
- * other pieces, later or never.
+ * A simulated network with TCP semantics: data arrives once and in order, possibly split, delayed
+ * or never.
  *
  *     _write ──> packets ──(path: delay, cut, slow)──> inbox ──> 'data'
  *                                                        │
- *     'drain' <───────────── there is room again ────────┘
+ *     'drain' <───────────── the window reopens ─────────┘
  *
- * A cut holds packets back; after it all come at once. A process that is killed has its connections closed by
- * its system; a machine without power says nothing, and whoever sends to it learns of that when it is back.
+ * A partition holds packets back and releases them all when it ends. The OS closes a killed
+ * process's connections. A machine without power sends nothing, so its peers notice only when it is
+ * back.
  */
 import type { Duplex } from 'node:stream';
 import type { Dial } from '../../src/server/network/dial.js';
@@ -15,21 +16,21 @@ import type { Draws } from './random.js';
 import { SimulatedSocket } from './socket.js';
 import type { Host, World } from './world.js';
 
-/** A packet is under way for at least so long, and for so much longer on average, in µs. */
+/** A packet's minimum latency and mean additional latency, in µs. */
 const DELAY_US = 50;
 const MORE_DELAY_US = 300;
-/** A packet that nobody takes is sent again after so long, in µs. */
+/** The retransmission interval, in µs. */
 const REPEAT_US = 1_000_000;
 
-/** What who connects gets by itself. */
+/** The first ephemeral port. */
 const FIRST_PORT = 32_768;
 
-/** The way from one machine to another; the way back is another. */
+/** One direction of the route between two machines. */
 export class Path {
   isCut = false;
-  /** Delays are so many times as long. */
+  /** The latency multiplier. */
   slowness = 1;
-  /** What the cut holds back. */
+  /** Packets held back by a partition. */
   readonly held: (() => void)[] = [];
 
   constructor(readonly draws: Draws) {}
@@ -45,7 +46,10 @@ export class Path {
 export interface Sender {
   readonly host: Host;
   readonly peer: { readonly host: Host };
-  /** What its packets to the peer do there, in their order, and when the last one arrives. */
+  /**
+   * The arrival callbacks of its packets in flight, in order. `arrivalUs` is when the last one
+   * arrives.
+   */
   readonly packets: (() => void)[];
   arrivalUs: number;
 }
@@ -80,7 +84,7 @@ export class Network {
     if (to === undefined) throw new Error(`${from.name} connects to ${name}, which is nobody`);
     const { address } = to;
     const [near, far] = SimulatedSocket.pair(this, [from, this.nextPort++], [to, port]);
-    // A process whose power has failed within an event runs on to the end of that.
+    // A process that loses power during an event still runs to the end of that event.
     if (!from.hasPower) return near;
     this.sockets.add(near).add(far);
     near.once('ready', onReady);
@@ -107,7 +111,7 @@ export class Network {
     }
   }
 
-  /** A process has ended: what belonged to it is closed by its system, if that is there. */
+  /** Cleans up after a process: the OS closes its sockets, unless the power has failed. */
   processEnds(host: Host): void {
     for (const socket of this.sockets) if (socket.host === host) socket.orphaned();
     for (const name of [...this.listeners.keys()]) {
@@ -119,7 +123,7 @@ export class Network {
     this.sockets.delete(socket);
   }
 
-  /** Sends a packet behind those that are under way. @param arrives what it does there */
+  /** Sends a packet after those in flight. @param arrives called on arrival */
   send(from: Sender, arrives: () => void): void {
     from.packets.push(arrives);
     this.transmit(from);
@@ -134,7 +138,7 @@ export class Network {
     const arrive = () => {
       if (path.isCut) path.held.push(() => this.transmit(from));
       else if (!target.hasPower) world.after(REPEAT_US, undefined, 'repeat', arrive);
-      // Its system takes what comes while the process is busy.
+      // The OS buffers packets while the process is busy.
       else if (target.isUp && target.busyUntilUs > world.nowUs) {
         world.at(target.busyUntilUs, undefined, 'packet', arrive);
       } else {

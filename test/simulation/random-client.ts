@@ -9,11 +9,11 @@ import { SERVER_PORT } from './whole-server.js';
 import type { Host } from './world.js';
 
 const DATA = { keys: 3, members: 12, scripts: 0, version: '7.2.6' };
-/** It tries again so long after a connection has ended, and stays with one for so long, in ms. */
+/** The reconnect delay and the mean lifetime of a connection, in ms. */
 const PAUSE_MS = 100;
 const STAY_MS = 3000;
 const REQUESTS_AT_ONCE = 3;
-/** How often a key gets a short time to live, up to so many ms. */
+/** The probability of giving a key a short TTL, and its maximum in ms. */
 const EXPIRES = 0.1;
 const LIFE_MS = 1000;
 const GROUPS = ['string', 'list', 'hash', 'set', 'sorted-set', 'stream', 'geo'];
@@ -22,7 +22,7 @@ export class RandomClient {
   private readonly writes: RandomWrites;
   private isOver = false;
 
-  /** @param server tells the address of the one to write to @param gapUs between two writes */
+  /** @param server returns the address to write to @param gapUs the mean time between writes */
   constructor(
     private readonly network: Network,
     private readonly host: Host,
@@ -71,8 +71,8 @@ export class RandomClient {
 }
 
 /**
- * As in Redis, a string that BITFIELD has lengthened, and then stored nothing in, is longer on the master
- * alone.
+ * As in Redis, a BITFIELD that grows a string and then fails with OVERFLOW FAIL changes only the
+ * master.
  */
 function isKeptBack(request: Request): boolean {
   const words = request.map((word) => word.toString('latin1').toLowerCase());

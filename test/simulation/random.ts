@@ -1,7 +1,7 @@
 /**
- * Random numbers for a simulation. Each purpose has numbers of its own, made of the seed and the purpose's
- * name: what one draws changes nothing for another. So a run with one fault less is the same run but for
- * that fault, and a failure can be shortened.
+ * Random numbers for a simulation. Each purpose has an independent generator, seeded from the run's
+ * seed and the purpose's name. Removing one fault therefore leaves the rest of a run unchanged,
+ * which lets a failure be shrunk.
  */
 import { Random } from '../differential/random.js';
 
@@ -15,13 +15,13 @@ export class Draws extends Random {
     return Buffer.from(Array.from({ length: 20 }, () => this.below(256))).toString('hex');
   }
 
-  /** A number around `mean`: often a small one, seldom a large one (exponential). */
+  /** An exponentially distributed number with this mean. */
   about(mean: number): number {
     return -Math.log(1 - this.fraction()) * mean;
   }
 }
 
-/** A number that depends on both. */
+/** Hashes two numbers into one. */
 export function mix(a: number, b: number): number {
   let hash = Math.imul(a ^ (b + 0x9e3779b9 + (a << 6) + (a >>> 2)), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
@@ -39,7 +39,7 @@ export function hashText(text: string): number {
 
 const SAMPLES = 64;
 
-/** Of the length and some of the bytes: long pieces cost no more than short ones. */
+/** Hashes the length and a sample of the bytes, in constant time. */
 export function hashBytes(bytes: Uint8Array): number {
   let hash = FNV_BASIS ^ bytes.length;
   const step = Math.ceil(bytes.length / SAMPLES);

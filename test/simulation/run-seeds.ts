@@ -2,7 +2,7 @@
 import { type Bug, type Counts, runScenario, type Scenario } from './scenario.js';
 
 export interface Seeds {
-  /** What went wrong first, and how to see it; undefined: all is well. */
+  /** The first failure and how to reproduce it; undefined if there is none. */
   readonly failure: string | undefined;
   /** Of all runs together. */
   readonly counts: Counts;

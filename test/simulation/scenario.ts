@@ -1,6 +1,6 @@
 /**
- * What is simulated: machines, their clients, and what must hold. The seed decides all that the scenario
- * leaves open, and which faults come.
+ * A scenario defines the machines, their clients and the invariants. The seed decides everything
+ * else, including the faults.
  */
 import { drawFaults, type Fault, type FaultRange } from './faults.js';
 import type { Trace } from './trace.js';
@@ -11,25 +11,25 @@ export interface Scenario<Victim = WholeServer> extends FaultRange {
   readonly name: string;
   readonly bugs: Readonly<Record<string, Bug<Victim>>>;
   /**
-   * Runs it; the world says how that went.
-   * @param counts what must happen at times, or the run shows nothing: by name, how often it did
+   * Runs the scenario; a failure is recorded in the world.
+   * @returns how often each event that the scenario must exercise occurred
    */
   run(world: World, faults: readonly Fault[], options: RunOptions<Victim>): Promise<Counts>;
 }
 
-/** Something that is wrong on purpose, to see that it is found. It is put in from outside, at each start. */
+/** A planted bug that the simulation must detect. It is patched into the server at each start. */
 export type Bug<Victim = WholeServer> = (server: Victim) => void;
 
 export type Counts = Readonly<Record<string, number>>;
 
 export interface RunOptions<Victim = WholeServer> {
-  /** Ends the run early, before all has to be well again. */
+  /** Ends the run early, skipping recovery. */
   readonly untilMs?: number;
   readonly bug?: Bug<Victim>;
 }
 
 export interface Outcome {
-  /** What does not hold; undefined: all is well. */
+  /** The violated invariant; undefined if there is none. */
   readonly failure: string | undefined;
   readonly hash: number;
   readonly events: number;

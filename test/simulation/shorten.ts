@@ -1,16 +1,15 @@
 /**
- * From all faults of a run that fails to the few that make it fail.
- *
- * What came after the failure has no part in it. Of the rest, halves are left out, then quarters, then single
- * ones, as long as the same rule is violated; then what is left is made as brief as can be. It works since
- * each purpose has random numbers of its own: the rest of the run stays as it was.
+ * Shrinks the faults of a failing run to the few that cause the failure.
+ * Faults after the failure are dropped. Then halves, quarters and single faults are removed as long
+ * as the same rule is violated, and the rest are made as short as possible. This works because each
+ * purpose has its own random numbers, so the rest of the run is unchanged.
  */
 import type { Fault } from './faults.js';
 import { type Outcome, type RunOptions, runScenario, type Scenario } from './scenario.js';
 
-/** Without its faults a run may take longer to the same failure, … */
+/** With fewer faults the same failure may come later: allow this factor … */
 const MORE_TIME = 1.2;
-/** … and this much, in ms. */
+/** … plus this many ms. */
 const MORE_MS = 200;
 
 export interface Shortened {

@@ -6,15 +6,18 @@ import { replication } from './replication/scenario.js';
 import { runSeeds } from './run-seeds.js';
 
 it.each([persistence, replication])(
-  'Nothing is wrong with $name, whatever fails',
+  'The $name simulation violates no invariant in 100 seeds',
   async (scenario) => {
     expect((await runSeeds(scenario, 1, 100)).failure).toBeUndefined();
   },
 );
 
-it.each([1458, 2241])('A replica starts that died as its log was switched on: %i', async (seed) => {
-  expect((await runSeeds(replication, seed, seed)).failure).toBeUndefined();
-});
+it.each([1458, 2241])(
+  'A replica that died while its AOF was being enabled can restart: seed %i',
+  async (seed) => {
+    expect((await runSeeds(replication, seed, seed)).failure).toBeUndefined();
+  },
+);
 
 it.each(Object.entries(replication.bugs))('A planted bug is found: %s', async (_, bug) => {
   expect((await runSeeds(replication, 1, 30, bug)).failure).toBeDefined();

@@ -1,4 +1,4 @@
-/** Whole servers in simulated worlds: the first seeds, and whether the simulation finds what is wrong. */
+/** Runs the first seeds of each simulation, and checks that planted bugs are detected. */
 
 import { describe, expect, it } from 'vitest';
 import { clusterServers } from './cluster/servers/scenario.js';
@@ -11,36 +11,36 @@ import { runScenario } from './scenario.js';
 import { sentinels } from './sentinel/scenario.js';
 import { shorten } from './shorten.js';
 
-/** A machine that is busy with other things needs patience. */
+/** A long timeout for busy machines. */
 const PATIENCE = { timeout: 300_000 };
 
 describe.each([
   { scenario: persistence, name: persistence.name, seeds: 8 },
   { scenario: replication, name: replication.name, seeds: 5 },
 ])('The simulation of $name', PATIENCE, ({ scenario, seeds }) => {
-  it('finds nothing wrong, whatever fails, and has seen what it is for', async () => {
+  it('violates no invariant under faults, and exercises every counted event', async () => {
     const { counts, failure } = await runSeeds(scenario, 1, seeds);
     expect(failure).toBeUndefined();
     expect(Object.values(counts).every((count) => count > 0)).toBe(true);
   });
 
-  it('runs a seed twice in the same way', async () => {
+  it('is deterministic for a seed', async () => {
     expect(await runScenario(scenario, 1)).toEqual(await runScenario(scenario, 1));
   });
 });
 
 describe('The simulation of a cluster', PATIENCE, () => {
-  it('finds nothing wrong with its state machines', async () => {
+  it('violates no invariant with state machines alone, and is deterministic', async () => {
     expect((await runSeeds(clusterStates, 1, 30)).failure).toBeUndefined();
     expect(await runScenario(clusterStates, 2)).toEqual(await runScenario(clusterStates, 2));
   });
 
-  it('finds nothing wrong with whole servers', async () => {
+  it('violates no invariant with complete servers', async () => {
     expect((await runSeeds(clusterServers, 1, 1)).failure).toBeUndefined();
   });
 });
 
-it('The simulation of Sentinels finds nothing wrong', PATIENCE, async () => {
+it('The simulation of Sentinels violates no invariant', PATIENCE, async () => {
   expect((await runSeeds(sentinels, 1, 10)).failure).toBeUndefined();
 });
 
@@ -53,7 +53,7 @@ it.each(Object.entries(persistence.bugs))(
   },
 );
 
-it('A failure is shortened to the faults that it needs', PATIENCE, async () => {
+it('A failure is shrunk to the faults that cause it', PATIENCE, async () => {
   const options = { bug: persistence.bugs['noSync'] };
   const size = 0.5;
   const all: Fault[] = [

@@ -4,11 +4,11 @@ import type { Network, Sender } from './network.js';
 import { hashBytes } from './random.js';
 import type { Host } from './world.js';
 
-/** So much may be under way or unread, as systems have it. */
+/** The most bytes in flight or unread, like a TCP window. */
 const WINDOW_BYTES = 256 * 1024;
-/** That there is room again is known after so long, in µs. */
+/** The delay of a window update, in µs. */
 const ACK_US = 50;
-/** How often what is written arrives in two pieces, cut anywhere. */
+/** The probability that a write arrives split in two. */
 const SPLIT = 0.05;
 const SHOWN_BYTES = 1000;
 
@@ -20,14 +20,14 @@ export class SimulatedSocket extends Duplex implements Sender {
   private life: number;
   private state: 'connecting' | 'open' | 'closed' = 'connecting';
   private readonly inbox: Buffer[] = [];
-  /** The peer sends no more: the end comes when all is read, once. */
+  /** The peer has sent FIN. The end is emitted once, after all data is read. */
   private hasPeerEnded = false;
   private hasEnded = false;
   private wantsMore = false;
   private isReading = false;
   /** Bytes that it has sent and the peer has not read. */
   private unread = 0;
-  /** A write that waits: until it is connected, or until there is room. */
+  /** A write that waits for the connection or for the window. */
   private pendingWrite: (() => void) | undefined = undefined;
 
   private constructor(
@@ -40,7 +40,7 @@ export class SimulatedSocket extends Duplex implements Sender {
     this.life = host.life;
   }
 
-  /** As a program gets them that connects, and one that listens. */
+  /** Creates the connecting and the accepting end. */
   static pair(
     network: Network,
     [from, fromPort]: readonly [Host, number],
@@ -53,7 +53,7 @@ export class SimulatedSocket extends Duplex implements Sender {
     return [near, far];
   }
 
-  /** Its process has ended: nothing that it still does counts. */
+  /** Whether its process has exited, so that its actions are ignored. */
   private get isOrphan(): boolean {
     return this.life !== this.host.life;
   }
@@ -96,7 +96,7 @@ export class SimulatedSocket extends Duplex implements Sender {
     this.network.forget(this);
   }
 
-  /** As a system closes a connection: politely, unless something was left unread. */
+  /** Closes as an OS does: with FIN, or with RST if data was left unread. */
   private hangUp(): void {
     const { inbox, network, peer } = this;
     network.send(this, () => (inbox.length > 0 ? peer.broken() : peer.receiveEnd()));
@@ -117,7 +117,7 @@ export class SimulatedSocket extends Duplex implements Sender {
     this.hand();
   }
 
-  /** Hands over what has come, as far as it is wanted. */
+  /** Pushes received data while the reader wants more. */
   private hand(): void {
     if (this.isReading) return;
     this.isReading = true;

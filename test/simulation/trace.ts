@@ -1,14 +1,14 @@
 /**
- * What happened in a run, line by line, and what of it somebody has to read who looks for a failure's cause.
+ * A line-by-line trace of a run, and an excerpt of it for diagnosing a failure.
  *
  *      9712.398 n3   -> 10.0.0.2 "REPLCONF ACK 412"
  *      9712.682 n3   POWER FAILS
  *     10799.000 n3   starts
  */
 const WIDTH = 150;
-/** So many of the last lines of who has failed are shown, … */
+/** The excerpt shows this many of the failing hosts' last lines … */
 const LAST_LINES = 12;
-/** … after so many milestones. */
+/** … and this many milestones. */
 const MILESTONES = 40;
 
 interface Line {
@@ -21,7 +21,7 @@ interface Line {
 export class Trace {
   private readonly lines: Line[] = [];
 
-  /** @param isMilestone whether everybody wants to know: a fault, a start, a full sync */
+  /** @param isMilestone whether it is a major event: a fault, a start, a full sync */
   add(atUs: number, host: string, text: string, isMilestone: boolean): void {
     this.lines.push({ atUs, host, text, isMilestone });
   }
@@ -30,7 +30,7 @@ export class Trace {
     return this.lines.map(show);
   }
 
-  /** The milestones, and the last lines of those whom the failure names. */
+  /** The milestones, and the last lines of the hosts that the failure names. */
   story(failure: string): string[] {
     const { lines } = this;
     const milestones = lines.filter((line) => line.isMilestone).slice(-MILESTONES);

@@ -1,4 +1,7 @@
-/** A whole respd on a simulated machine: it can be killed and started, and finds what its disk has kept. */
+/**
+ * A complete respd on a simulated machine. It can be killed and restarted from what its disk has
+ * kept.
+ */
 import { Server } from '../../src/app/server.js';
 import { datasetDigest } from '../../src/commands/server/debug/digest-commands.js';
 import { Config } from '../../src/server/config/config.js';
@@ -17,9 +20,9 @@ import { type Host, Violation } from './world.js';
 
 export { SERVER_PORT };
 
-/** Who sees that a server has ended by itself starts it again after so long, in ms. */
+/** The delay before a supervisor restarts a server that has exited, in ms. */
 const SUPERVISOR_MS = 500;
-/** A worker of a snapshot takes so long for a piece, in ms. */
+/** A snapshot worker's time per chunk, in ms. */
 const WORKER_MS = 1;
 const OUTPUT_BUDGET_BYTES = 1 << 28;
 
@@ -39,17 +42,17 @@ export class WholeServer {
   server!: Server;
   /** Whether it has loaded its data and serves. */
   isReady = false;
-  /** Whom it follows from its start on. */
+  /** The master that it replicates from startup. */
   master: Host | undefined = undefined;
   /** Called when it is to be the master. */
   leads: () => void = () => {};
   /** Called with each new `server`, before anything has happened to it. */
   onMade: () => void = () => {};
-  /** Called whenever that has come. */
+  /** Called each time it becomes ready. */
   onReady: () => void = () => {};
   /** Called with each notice and warning. */
   onLog: (line: string) => void = () => {};
-  /** Called before its end, with the server as it is. */
+  /** Called just before it dies. */
   onDeath: (isPowerFailure: boolean) => void = () => {};
 
   constructor(
@@ -64,7 +67,7 @@ export class WholeServer {
     return this.host.isUp;
   }
 
-  /** Of what is stored, with when it expires. */
+  /** The dataset digest, including expiry times. */
   get digest(): string {
     return datasetDigest(this.server.keyspace.databases);
   }
@@ -101,7 +104,7 @@ export class WholeServer {
     this.onReady();
   }
 
-  /** Has something looked at after each turn of the present `server`. */
+  /** Runs a check after each turn of the current `server`. */
   afterEachTurn(check: () => void): void {
     const { turn } = this.server;
     const { beforeSleep } = turn;
@@ -122,7 +125,7 @@ export class WholeServer {
     else disk.closeAll();
   }
 
-  /** It has ended by itself: it could not keep a promise, say. */
+  /** The server exited by itself, for example after an AOF write error. */
   private ended(): void {
     const { world } = this.host;
     this.dies(false);
@@ -131,7 +134,7 @@ export class WholeServer {
     });
   }
 
-  /** The number at which a client's key stands; 0: it is not there. */
+  /** The number stored in a client's key; 0 if the key does not exist. */
   stored(name: string): number {
     return Number.parseInt(this.text(name) || '0', 10);
   }
@@ -176,7 +179,7 @@ export class WholeServer {
     });
   }
 
-  /** What the server says is in the trace. Not in the hash: it may name the process. */
+  /** Log lines go to the trace but not into the hash, because they may contain the PID. */
   private log(): ServerLog {
     const { host } = this;
     const note = (mark: string) => (line: string) => {
@@ -187,7 +190,7 @@ export class WholeServer {
   }
 }
 
-/** All trust each other, as on one machine. */
+/** All peers count as local. */
 function peerOf({ host, peer, port }: SimulatedSocket) {
   const addr = `${peer.host.address}:${peer.port}`;
   return {

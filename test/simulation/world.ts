@@ -1,14 +1,14 @@
 /**
- * A world of machines in one process, in which the same seed gives the same run, to the byte.
- *
- * It is one queue of events: the earliest runs next, and of equals the oldest. An event belongs to a machine,
- * or to the world (a packet on its way, a fault). What a machine's event takes of its time makes its next
- * ones wait. After each event the checks run: what must always hold is looked at always.
+ * A deterministic simulation of machines in one process: the same seed gives the same run, byte for
+ * byte.
+ * It is a single event queue, ordered by time and then by creation. An event belongs to a machine
+ * or to the world (a packet in flight, a fault). The time that a machine's event takes delays its
+ * later events. The invariants are checked after every event.
  *
  *     queue ──> event ──> its promises and ticks ──> checks ──> the next event
  *
- * Whatever a server does must come back here: time, timers, sockets, files and random numbers are all the
- * world's. Then nothing depends on how fast the real machine is.
+ * A server must get its time, timers, sockets, files and random numbers from the world, so that
+ * nothing depends on the real machine's speed.
  */
 import { Draws, hashText, mix } from './random.js';
 import type { Trace } from './trace.js';
@@ -24,7 +24,7 @@ export interface SimulatedEvent {
   isCancelled: boolean;
 }
 
-/** Something that must always hold does not. Its text begins with the rule's name: `R2: …`. */
+/** A violated invariant. The message starts with the rule's name: `R2: …`. */
 export class Violation extends Error {}
 
 /** A machine with one process. */
@@ -33,12 +33,12 @@ export class Host {
   life = 0;
   isUp = false;
   hasPower = true;
-  /** It works or sleeps until then, and its events wait. */
+  /** It is busy or paused until then, and its events wait. */
   busyUntilUs = 0;
-  /** What its date is wrong by. */
+  /** The error of its wall clock. */
   wallOffsetMs = 0;
   address: string;
-  /** From when until when it has slept, in µs. */
+  /** The intervals in which it was paused, in µs. */
   private readonly sleepTimes: (readonly [number, number])[] = [];
 
   constructor(
@@ -67,14 +67,16 @@ export class Host {
     this.life++;
   }
 
-  /** Its process stands still. */
+  /** Pauses its process. */
   sleeps(ms: number): void {
     const { nowUs } = this.world;
     this.busyUntilUs = Math.max(this.busyUntilUs, nowUs + ms * 1000);
     this.sleepTimes.push([nowUs, this.busyUntilUs]);
   }
 
-  /** @returns the time before `atUs` from which on its process has been awake for so long in all */
+  /**
+   * @returns the time from which its process has run for `awakeUs` by `atUs`, not counting pauses
+   */
   awakeSince(atUs: number, awakeUs: number): number {
     let sinceUs = atUs - awakeUs;
     for (const [fromUs, untilUs] of [...this.sleepTimes].reverse()) {
@@ -86,17 +88,17 @@ export class Host {
 
 export class World {
   nowUs = 0;
-  /** What the event that runs has taken of its machine's time so far. */
+  /** The machine time that the current event has used so far. */
   spentUs = 0;
   events = 0;
-  /** Of all that has happened: equal for equal runs. */
+  /** A hash of the whole run, equal for identical runs. */
   hash = 0;
   failure: Error | undefined = undefined;
   readonly hosts: Host[] = [];
   readonly checks: (() => void)[] = [];
   private readonly queue: SimulatedEvent[] = [];
   private made = 0;
-  /** Whose time the event takes that runs. */
+  /** The host that the current event's time is charged to. */
   private current: Host | undefined = undefined;
 
   /** @param trace takes the lines of a run that somebody wants to read */
@@ -127,12 +129,12 @@ export class World {
     return this.at(this.nowUs + this.spentUs + us, host, what, run);
   }
 
-  /** Has something be part of the run's hash. @param text called only if somebody reads the trace */
+  /** Adds a value to the run's hash. @param text called only when tracing */
   note(host: Host | undefined, value: number, text: () => string): void {
     this.record(host, value, text, false);
   }
 
-  /** The same for what everybody wants to know. */
+  /** Like `note`, for a major event. */
   milestone(host: Host | undefined, text: string): void {
     this.record(host, hashText(text), () => text, true);
   }
@@ -142,7 +144,7 @@ export class World {
     this.trace?.add(this.nowUs + this.spentUs, host?.name ?? '', text(), isMilestone);
   }
 
-  /** The event that runs takes this machine's time from here on. */
+  /** Charges the rest of the current event to this host. */
   runsOn(host: Host): void {
     this.current = host;
   }
@@ -156,13 +158,13 @@ export class World {
     this.nowUs = Math.max(this.nowUs, untilUs);
   }
 
-  /** The same where nothing leaves anything to a promise or a tick. */
+  /** Like `run`, for scenarios that use no promises or ticks. */
   runPlain(untilUs: number): void {
     while (this.runNext(untilUs)) this.check();
     this.nowUs = Math.max(this.nowUs, untilUs);
   }
 
-  /** Something went wrong; the first is what counts. */
+  /** Records a failure; only the first is kept. */
   fail(error: unknown): void {
     this.failure ??= error instanceof Error ? error : new Error(String(error));
   }
@@ -248,7 +250,7 @@ function isBefore(a: SimulatedEvent, b: SimulatedEvent): boolean {
   return a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order);
 }
 
-/** What an event has left to ticks and promises is done: Node.js runs all of them before this one's next. */
+/** Waits for an event's ticks and promises, which Node.js runs before this function's tick. */
 function settled(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }

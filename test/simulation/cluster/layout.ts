@@ -1,11 +1,11 @@
-/** A cluster as it is before anything fails: who has which slots, and who follows whom. */
+/** A cluster's initial layout: slot ownership and replica assignments. */
 import { SLOT_COUNT } from '../../../src/keyspace/key-slot.js';
 import { BUS_PORT, SERVER_PORT } from '../ports.js';
 import type { Host } from '../world.js';
 
 /** cluster-node-timeout: T in the rules. */
 export const TIMEOUT_MS = 2000;
-/** All is in order so long after the healing: 2.5 T and a second, two ranks, three split votes. */
+/** The recovery time allowed after faults end: 2.5 T and a second, two ranks, three split votes. */
 export const HEALED_MS = 2.5 * TIMEOUT_MS + 1000 + 2 * 1000 + 3 * 4 * TIMEOUT_MS;
 /** Full disks outlast all other faults by so long. */
 export const STILL_FULL_MS = 3 * TIMEOUT_MS;
@@ -14,7 +14,10 @@ export class Layout {
   readonly ids: readonly string[];
   private readonly indexes: ReadonlyMap<string, number>;
 
-  /** @param masters the first so many hosts; the others follow them in turn */
+  /**
+   * @param masters the number of leading hosts that are masters; the rest replicate them
+   *   round-robin
+   */
   constructor(
     private readonly hosts: readonly Host[],
     readonly masters: number,
@@ -31,7 +34,7 @@ export class Layout {
     return Math.floor((master * SLOT_COUNT) / this.masters);
   }
 
-  /** The file of nodes that a host starts with. */
+  /** A host's initial nodes.conf. */
   fileOf(owner: Host): string {
     const { hosts, ids, masters } = this;
     const lines = hosts.map(({ address, index, name }) => {
@@ -46,7 +49,7 @@ export class Layout {
     return `${lines.join('')}vars currentEpoch ${masters} lastVoteEpoch 0\n`;
   }
 
-  /** A text with the names of hosts in place of their ids. */
+  /** Replaces node IDs in a text with host names. */
   named(text: string): string {
     return text.replace(
       /([0-9a-f]{40})( \(\))?/g,

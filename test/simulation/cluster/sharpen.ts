@@ -1,4 +1,7 @@
-/** Faults as they are drawn seldom hit a handover, which takes milliseconds, or last until a failover. */
+/**
+ * Random faults seldom hit a handover, which takes milliseconds, or last long enough for a
+ * failover.
+ */
 import type { Fault, FaultKind } from '../faults.js';
 import type { Draws } from '../random.js';
 import { TIMEOUT_MS } from './layout.js';
@@ -8,7 +11,9 @@ const OUTAGES: readonly FaultKind[] = ['kill', 'power', 'torn', 'isolate', 'slee
 const HANDOVER_MS = 10;
 const CHANCE = 0.4;
 
-/** Some are moved into the handover before them, and some outages are made longer than the node timeout. */
+/**
+ * Moves some faults into the preceding handover, and extends some outages beyond the node timeout.
+ */
 export function sharpen(faults: readonly Fault[], draws: Draws): Fault[] {
   return faults.map((fault, i) => {
     const before = faults[i - 1];

@@ -1,11 +1,11 @@
-/** Bugs to be found, or the simulation is worth nothing. */
+/** Planted bugs that the simulation must detect. */
 import type { Bug } from '../scenario.js';
 
-/** The file is written so much after the replies, in ms. */
+/** How long after the replies the AOF is written, in ms. */
 const LATE_MS = 1;
 
 export const persistenceBugs: Readonly<Record<string, Bug>> = {
-  /** Clients are told before the file has it. */
+  /** Replies are sent before the AOF is written. */
   replyBeforeFile({ server: { clock, turn } }) {
     const { beforeSleep } = turn;
     turn.beforeSleep = () => {
@@ -14,13 +14,13 @@ export const persistenceBugs: Readonly<Record<string, Bug>> = {
     };
   },
 
-  /** A new name of a file is not on the disk when it is relied on. */
+  /** The directory is not fsynced after a file is created or renamed. */
   noFolderSync({ disk }) {
     disk.syncFolder = () => {};
     disk.syncFolderLater = (_path, done) => done(null);
   },
 
-  /** A sync says that it is done, and is not. */
+  /** fsync reports success but does nothing. */
   noSync({ disk }) {
     disk.sync = () => {};
     disk.syncLater = (_fd, done) => done(null);

@@ -1,15 +1,15 @@
 /**
- * Servers with an append-only file, each for itself, and clients that write to them; whatever happens, what
- * was acknowledged is there after a start:
+ * Standalone servers with an AOF, and clients that write to them. Acknowledged writes must survive
+ * a restart:
  *
- *     W0  A server can load what it has left.
- *     W1  What is there was sent.
- *     W2  Nothing acknowledged is missing after a kill; nor after a power failure, with `always`.
- *     W3  With `everysec`, a power failure takes the last two seconds at most, and what a sync takes longer.
- *     W4  Once all is well, all serve again.
+ *     W0  A server can load the files that it left.
+ *     W1  Everything stored was sent.
+ *     W2  No acknowledged write is lost by a kill, or by a power failure with `always`.
+ *     W3  With `everysec`, a power failure loses at most two seconds, plus any fsync delay.
+ *     W4  After the faults end, all servers serve again.
  *
- * A disk that is full is told to clients with the next request, so with `everysec` the writes of the moment
- * in which it filled up may be lost.
+ * Clients learn of a full disk only with their next request, so with `everysec` the writes of the
+ * moment when it filled up may be lost.
  */
 import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { AccountingClient } from '../client.js';
@@ -34,13 +34,16 @@ const FAULT_KINDS: readonly FaultKind[] = [
   'full',
   'lag',
 ];
-/** The log is written anew when it has doubled, but not before it is so long. */
+/** Values for auto-aof-rewrite-min-size. */
 const REWRITE_BYTES = [10_000, 64 * 1024 * 1024];
-/** Clients come then, and faults from then on, in µs. */
+/** The start time of clients and faults, in µs. */
 const BEGIN_US = 5000;
-/** All serve again so long after all is well, in ms. */
+/** The recovery time allowed after the faults end, in ms. */
 const HEALED_MS = 3000;
-/** `everysec` may lose so much and two syncs, in µs: it syncs each second, when the last sync has ended. */
+/**
+ * `everysec` may lose this much plus two fsyncs, in µs: it syncs every second, once the previous
+ * fsync has finished.
+ */
 const LOSS_US = 2_000_000;
 const LONGEST_SYNCS_US = 2 * 3 * 500_000;
 
@@ -130,12 +133,12 @@ class PersistenceRun {
   }
 }
 
-/** A server and those who write to it. */
+/** A server and its clients. */
 class ServedClients {
   restarts = -1;
-  /** Logs that were written anew. */
+  /** The number of AOF rewrites. */
   rewrites = 0;
-  /** Writes that were acknowledged, and lost as they may be. */
+  /** Acknowledged writes whose loss was allowed. */
   lost = 0;
   /** Until when acknowledged writes can't be lost. */
   private safeUntilUs = Number.POSITIVE_INFINITY;

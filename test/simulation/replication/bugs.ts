@@ -1,10 +1,10 @@
-/** Bugs to be found, or the simulation is worth nothing. */
+/** Planted bugs that the simulation must detect. */
 import type { Backlog } from '../../../src/replication/stream/backlog.js';
 import type { Bug } from '../scenario.js';
 import { streamText } from './histories.js';
 
 export const replicationBugs: Readonly<Record<string, Bug>> = {
-  /** Who comes back misses a command. */
+  /** A partial resync skips a command. */
   missedCommand({ server }) {
     const { backlog, replicas } = server.replication;
     const { resync } = replicas;
@@ -14,7 +14,7 @@ export const replicationBugs: Readonly<Record<string, Bug>> = {
     };
   },
 
-  /** An old master may go on, though it has written what the new one has not. */
+  /** An old master gets a partial resync although it has writes that the new master lacks. */
   continueBeyondEnd({ server }) {
     const { history, replicas } = server.replication;
     const { resync } = replicas;
@@ -26,7 +26,7 @@ export const replicationBugs: Readonly<Record<string, Bug>> = {
     };
   },
 
-  /** A replica says that it has what has not come yet. */
+  /** A replica acknowledges data that it has not received. */
   ackBeforeApply({ server }) {
     const { history } = server.replication;
     const { applier } = server.replication;
@@ -38,7 +38,7 @@ export const replicationBugs: Readonly<Record<string, Bug>> = {
     };
   },
 
-  /** A replica removes keys by its own clock. */
+  /** A replica expires keys by its own clock. */
   expiresByItself({ server }) {
     const { pauses } = server;
     const { set } = pauses;

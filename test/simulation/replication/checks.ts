@@ -1,15 +1,15 @@
 /**
- * What must hold between servers that follow each other, looked at whenever a turn of one of them has ended:
+ * Replication invariants, checked after every turn of each server:
  *
- *     R1  One history: the same id and offset is the same byte, in whichever backlog. So a replica
- *         goes on only where its history is the master's, and with the very next byte (R4).
- *     R2  Same place, same data; so a replica never stands in the middle of a transaction (R3), no key goes
- *         but by the master's word (R8), and a file is of the place that it says (R10).
- *     R5  No replica has acknowledged what it has not carried out.
- *     R6  Offsets are bytes.
- *     R7  While a master's writes are paused, nothing but PINGs enters its stream.
+ *     R1  The same replication ID and offset mean the same byte in every backlog. So a replica
+ *         resumes only where its history matches the master's, at the very next byte (R4).
+ *     R2  The same position means the same data. So a replica never stops inside a transaction
+ *         (R3), only the master deletes keys (R8), and a file matches its recorded position (R10).
+ *     R5  No replica acknowledges what it has not applied.
+ *     R6  Offsets count bytes.
+ *     R7  While a master's writes are paused, only PINGs enter its replication stream.
  *
- * To compare data takes long: a hash of the offset picks the places, the same ones on all servers.
+ * Comparing data is slow, so a hash of the offset selects the same few positions on all servers.
  */
 import { valueDigest } from '../../../src/commands/server/debug/digest-commands.js';
 import { encodeRequest } from '../../../src/resp/encode-request.js';
@@ -18,39 +18,39 @@ import type { WholeServer } from '../whole-server.js';
 import { Violation } from '../world.js';
 import { Histories, streamText } from './histories.js';
 
-/** Data are compared at one of so many places. */
+/** Data is compared at one in this many offsets. */
 const PLACES = 32;
 const PING = encodeRequest('ping').toString();
 
-/** How far a server was when it was looked at last. */
+/** A server's position at its last check. */
 interface Seen {
   readonly id: string;
   readonly offset: number;
 }
 
-/** What a server had at a place. */
+/** A server's data at a position. */
 interface StoredData {
   readonly name: string;
   readonly digest: string;
-  /** Of each key, if somebody wants to read the trace. */
+  /** Per-key digests, only when tracing. */
   readonly keys: ReadonlyMap<string, string>;
 }
 
 export class ReplicationChecks {
-  /** How often data were equal at a place where another server had been. */
+  /** The number of successful data comparisons. */
   compared = 0;
   private readonly histories = new Histories();
   /** By `id:offset`. */
   private readonly data = new Map<string, StoredData>();
   private readonly seen = new Map<WholeServer, Seen>();
-  /** Of masters whose writes are paused: where they were when their last turn ended. */
+  /** The position of each paused master at the end of its last turn. */
   private readonly paused = new Map<WholeServer, Seen>();
   /** The highest offset that a server has come to in a history, by `address id`. */
   private readonly reached = new Map<string, number>();
 
   constructor(private readonly servers: readonly WholeServer[]) {}
 
-  /** The server has been started: it holds nothing that was looked at. */
+  /** Forgets a server's last position when it restarts. */
   forget(server: WholeServer): void {
     this.seen.delete(server);
     this.paused.delete(server);
@@ -79,7 +79,7 @@ export class ReplicationChecks {
       this.compareData(server);
   }
 
-  /** Whether those who follow this server have said no more than they have. */
+  /** Checks that this master's replicas have acknowledged no more than they have. */
   checkAcks(master: WholeServer): void {
     const { history, replicas } = master.server.replication;
     for (const { ackedOffset, ip } of replicas.facts()) {
@@ -87,7 +87,7 @@ export class ReplicationChecks {
       const own = replica.server.replication.history;
       const now = own.id === history.id ? own.offset : 0;
       const reached = Math.max(now, this.reached.get(`${ip} ${history.id}`) ?? 0);
-      // An id that it has not heard of yet may be that of its own history.
+      // The replica may not know the master's new ID for its own history yet.
       if (ackedOffset <= Math.max(reached, own.offset)) continue;
       throw new Violation(
         `R5: ${replica.host.name} has acknowledged ${ackedOffset} to ${master.host.name}, and has ${reached}`,

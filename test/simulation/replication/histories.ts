@@ -1,6 +1,6 @@
 /**
- * All histories of a run, byte by byte, as the first server had them that came so far. The same id means the
- * same bytes, wherever they are found.
+ * Records every replication stream of a run byte by byte, as first seen on any server. The same
+ * replication ID must mean the same bytes everywhere.
  */
 import type { Backlog } from '../../../src/replication/stream/backlog.js';
 import { Violation } from '../world.js';
@@ -36,7 +36,7 @@ export class Histories {
 
   private compare(name: string, id: string, at: number, bytes: Buffer): void {
     let known = this.known.get(id);
-    // What nobody has seen may be anything: a file may say of a place that comes later.
+    // Unseen bytes may be anything: a loaded file can refer to a later offset.
     if (known === undefined || at < known.start || at > known.end) {
       known = { start: at, end: at, bytes: Buffer.alloc(FIRST_BYTES) };
       this.known.set(id, known);

@@ -1,9 +1,9 @@
 /**
- * A master with replicas, in a row or beside each other, and clients that change data of all types. Now and
- * then a server's writes are paused, or another becomes the master, and not all learn of it at once. See
- * checks.ts for what must hold always; and in the end:
+ * A master with direct or chained replicas, and clients that write all data types. Occasionally a
+ * server's writes are paused, or another server is promoted and the others learn of it with a
+ * delay. checks.ts has the invariants, and at the end:
  *
- *     R9  Once all is well, all have the same data at the same place.
+ *     R9  After the faults end, all servers have the same data at the same offset.
  */
 import type { DirectiveOptions } from '../../../src/server/config/directives/index.js';
 import { type Fault, type FaultKind, Faults, machineNames } from '../faults.js';
@@ -31,18 +31,20 @@ const FAULT_KINDS: readonly FaultKind[] = [
   'lead',
 ];
 const LENGTH_MS = 15_000;
-/** Of strings: longer ones take time and show nothing. */
+/** The limit on strings: longer ones cost time and add no coverage. */
 const SHORTEST_LIMIT_BYTES = 1_048_576;
-/** Clients come then, and faults from then on, in µs. */
+/** The start time of clients and faults, in µs. */
 const BEGIN_US = 5000;
-/** A new master is known everywhere after so long at most, in µs. */
+/** The longest delay until all servers learn of a new master, in µs. */
 const RUMOUR_US = 300_000;
-/** A server is paused once in each life: so long after its start at most, in µs, for up to so many ms. */
+/**
+ * Each process is paused once: the latest start of the pause in µs, and its longest duration in ms.
+ */
 const PAUSE_AFTER_US = 10_000_000;
 const PAUSE_MS = 1500;
-/** All are equal so long after all is well, in ms. */
+/** The convergence time allowed after the faults end, in ms. */
 const HEALED_MS = 20_000;
-/** So often it is looked then whether they are, and after so long, in µs. */
+/** The number of convergence checks, and their interval in µs. */
 const LOOKS = 5;
 const LOOK_US = 20_000;
 
@@ -136,7 +138,7 @@ class ReplicationRun {
     this.faults.schedule(faults, BEGIN_US);
   }
 
-  /** Has it looked at after each of its turns. */
+  /** Runs the checks after each of the server's turns. */
   private follow(server: WholeServer, plant: Bug): void {
     const { checks } = this;
     checks.forget(server);
@@ -165,9 +167,9 @@ class ReplicationRun {
     });
   }
 
-  // ---- who follows whom
+  // ---- topology
 
-  /** Another one is the master from now on; the others hear of it by and by. */
+  /** Promotes a server; the others learn of it after a random delay. */
   private promote(server: WholeServer): void {
     if (server === this.master || !server.isReady) return;
     this.world.milestone(server.host, 'becomes the MASTER');
@@ -176,7 +178,7 @@ class ReplicationRun {
     for (const each of this.servers) this.tell(each, this.draws.below(RUMOUR_US));
   }
 
-  /** The others follow the master, or one of them another. */
+  /** Points each other server at the master or at another replica. */
   private arrange(): void {
     const { draws, master, servers } = this;
     const others = servers.filter((server) => server !== master);
@@ -217,7 +219,7 @@ class ReplicationRun {
     const awakeUs = Math.max(...servers.map(({ host }) => host.busyUntilUs));
     await world.run(Math.max(awakeUs, world.nowUs) + HEALED_MS * 1000);
     let states = this.states();
-    // A PING may be under way.
+    // A PING may be in flight.
     for (let looks = 0; looks < LOOKS && new Set(states).size > 1; looks++) {
       await world.run(world.nowUs + LOOK_US);
       states = this.states();

@@ -1,4 +1,4 @@
-/** What could be wrong with a Sentinel, put in from outside: the simulation has to find each. */
+/** Planted Sentinel bugs that the simulation must detect. */
 import type { Bug } from '../scenario.js';
 import type { Watcher } from './watcher.js';
 

@@ -5,7 +5,7 @@ import { type End, Station } from './lines.js';
 export class DataHost extends Station {
   /** By port: the address of each replica's master. It outlives a restart, as after CONFIG REWRITE. */
   readonly masters = new Map<number, string>();
-  /** Ports at which it has ever said that it is a master. */
+  /** The ports on which it has ever reported the master role. */
   readonly saidMaster = new Set<number>();
 
   protected begin(): void {}
@@ -40,7 +40,7 @@ export class DataHost extends Station {
     this.follow(port, to);
   }
 
-  /** Those that have a link to it. */
+  /** The replicas that are connected to it. */
   private replicas(port: number): DataHost[] {
     const { host, lines } = this;
     return [...lines.stations.values()].filter(

@@ -51,7 +51,7 @@ export class End implements Connection, Sender {
   arrivalUs = 0;
   isOpen = false;
   isSubscribed = false;
-  /** Requests that have come and are not answered: one at a time is served. */
+  /** Unanswered requests, served one at a time. */
   private readonly requests: [readonly string[], (answer: Answer) => void][] = [];
 
   /** @param events undefined at the end that serves */
@@ -78,7 +78,7 @@ export class End implements Connection, Sender {
     this.carry(() => peer.requests.push([words, onAnswer]) === 1 && peer.serveNext());
   }
 
-  /** Has something happen at the other end, if that is still there. */
+  /** Runs a callback at the other end, if it is still open. */
   carry(arrives: () => void): void {
     const { peer } = this;
     this.station.lines.send(this, () => (peer.isOpen ? arrives() : peer.hangUp()));

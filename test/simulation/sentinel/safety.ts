@@ -1,11 +1,11 @@
 /**
- * What must hold at every instant.
+ * Sentinel's safety invariants, which hold at every instant.
  *
- *     S1  one vote for a master in an epoch, over crashes too
- *     S2  one leader for a master in an epoch, with most votes of that very epoch
- *     S3  no epoch sinks; after a crash none is below what the file had
- *     S4  only an epoch that was won names an address: one, and that server has said that it is a master
- *     S5  no order without the right to it
+ *     S1  one vote per master and epoch, even across crashes
+ *     S2  one leader per master and epoch, with a majority of that epoch's votes
+ *     S3  no epoch decreases; after a crash none is below the saved one
+ *     S4  a config epoch was won and names one address, which has reported the master role
+ *     S5  no failover or SLAVEOF without its preconditions
  */
 import type { Group, Vote } from '../../../src/sentinel/state/group.js';
 import { Violation } from '../world.js';
@@ -13,7 +13,7 @@ import type { DataHost } from './data-host.js';
 import type { End, Lines } from './lines.js';
 import type { Watcher, Witness } from './watcher.js';
 
-/** Events that must happen at times, or the runs show nothing. */
+/** Events that the runs must exercise. */
 const COUNTED = [
   '+elected-leader',
   '-failover-abort-not-elected',
@@ -26,7 +26,7 @@ export class Safety implements Witness {
   readonly counts = Object.fromEntries(
     [...COUNTED, 'secondRounds', 'sharedEpochs'].map((name) => [name, 0]),
   );
-  /** What may be settled only once. */
+  /** Values that may be decided only once. */
   private readonly settled = new Map<string, string>();
   private readonly epochs = new Map<Watcher, number[]>();
   private readonly wonEpochs = new Set<number>();

@@ -1,7 +1,7 @@
 /**
- * Three to seven Sentinels watch one to three masters. All masters begin on one machine, which dies: they fail
- * at once. safety.ts has what must hold always. In the end (S6) the Sentinels have to name one living master for
- * each group, and the other servers have to follow it.
+ * Three to seven Sentinels monitor one to three masters. All masters start on one machine, which
+ * dies, so they fail together. safety.ts has the invariants. At the end (S6) the Sentinels must
+ * agree on one live master per group, and the other servers must replicate it.
  *
  *     start ──> faults ──> even seeds: a majority is healed, and one more master dies ──> all are healed
  */
@@ -18,9 +18,12 @@ import { SENTINEL_PORT, Watcher } from './watcher.js';
 const LENGTH_MS = 8000;
 const DOWN_AFTER_MS = 1000;
 const TIMEOUT_MS = 3000;
-/** With a TILT, an earlier attempt and a lost election. */
+/** Allows for a TILT, an earlier attempt and a lost election. */
 const NAMED_MS = DOWN_AFTER_MS + 15_000 + 5000 + 2 * 2 * TIMEOUT_MS;
-/** A master that has become a replica counts as down only after two periods of INFO, and may be seen so after one. */
+/**
+ * A master that has become a replica is SDOWN only after two INFO periods, and may take one more to
+ * be noticed.
+ */
 const DEMOTED_MS = 30_000;
 const FOLLOWED_MS = 2 * TIMEOUT_MS + 30_000;
 const STEP_MS = 250;
@@ -140,7 +143,7 @@ class Run {
     this.demand(FOLLOWED_MS, (port) => this.disagreement(port) ?? this.straggler(port));
   }
 
-  /** Time counts from when the last sleeper wakes. */
+  /** The time limit starts when the last paused process resumes. */
   private demand(withinMs: number, amiss: (port: number) => string | undefined): void {
     const { world } = this;
     world.milestone(undefined, '=== time counts from here');

@@ -10,12 +10,12 @@ import { type End, Station } from './lines.js';
 export const SENTINEL_PORT = 26379;
 const START_MS = 1_000_000_000;
 
-/** Who checks what Sentinels do. */
+/** An observer that checks what Sentinels do. */
 export interface Witness {
   started(watcher: Watcher): void;
   event(watcher: Watcher, name: string, payload: string): void;
   voted(watcher: Watcher, port: number, vote: Vote): void;
-  /** Its state may be another. */
+  /** Called when its state may have changed. */
   changed(watcher: Watcher): void;
 }
 
@@ -24,7 +24,7 @@ export class Watcher extends Station {
   state!: SentinelState;
   file: (readonly string[])[] = [];
   witness!: Witness;
-  /** The power fails during the next save, for so long; 0: it does not. */
+  /** If nonzero, the power fails for this long during the next save. */
   tearsForMs = 0;
   tornSaves = 0;
   private waiting: ((isSaved: boolean) => void)[] = [];

@@ -1,24 +1,24 @@
-/** Bugs to be found, or the simulation is worth nothing. */
+/** Planted bugs that the simulation must detect. */
 import type { Bug } from '../../scenario.js';
 import type { ClusterServer } from './cluster-server.js';
 
 export const serverBugs: Readonly<Record<string, Bug<ClusterServer>>> = {
-  /** A master writes on while its replica takes over. */
+  /** A master keeps accepting writes during a manual failover. */
   noPause({ view }) {
     view.outputs.pauseWrites = () => {};
   },
 
-  /** The keys of a lost slot stay. */
+  /** The keys of a lost slot are not deleted. */
   keepsKeys({ view }) {
     view.outputs.dropSlots = () => {};
   },
 
-  /** A replica syncs with whoever answers at its master's address. */
+  /** A replica syncs with any server at its master's address. */
   trustsAddress({ server }) {
     Object.defineProperty(server.replication.link, 'identity', { get: () => undefined, set() {} });
   },
 
-  /** The source of a move writes on while the target takes the slots. */
+  /** The source of a slot migration keeps accepting writes during the handover. */
   noHold({ cluster }) {
     cluster['parts'].routes.hold = () => {};
   },

@@ -1,12 +1,12 @@
-/** A client's connections with the nodes of a cluster: one to each, made when it is needed. */
+/** A client's connections to the nodes of a cluster: one per node, opened on demand. */
 import { type Reply, RespClient } from '../../../../src/server/network/resp-client.js';
 import type { Network } from '../../network.js';
 import { SERVER_PORT } from '../../ports.js';
 import { type Host, Violation } from '../../world.js';
 
-/** It gives a connection up that says nothing for so long. */
+/** The reply timeout. */
 const PATIENCE_US = 1_000_000;
-/** A request is sent on so often at most. */
+/** The most redirections that a request follows. */
 const MOST_REDIRECTS = 2;
 const MOVED = /^MOVED \d+ (.*):\d+$/;
 
@@ -35,7 +35,7 @@ export class Caller {
     });
   }
 
-  /** Follows redirects. @param then is told who has given the last answer */
+  /** Follows MOVED redirections. @param then also receives the node that gave the final reply */
   route(
     address: string,
     words: readonly string[],

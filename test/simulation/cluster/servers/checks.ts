@@ -1,21 +1,23 @@
 /**
- * What must hold of a cluster's data. Each write is synced before its reply, and a master has one replica at most.
+ * Invariants of a cluster's data. Each write is fsynced before its reply, and a master has at most
+ * one replica.
  *
- *     C6    No acknowledged write is lost by a plain CLUSTER FAILOVER, a move of slots, or a restart. Only a
- *           replica that replaces a failed master may lack some.
- *     WAIT  Even that one has each write for which WAIT has answered 1.
- *     C7    A master has keys only of slots that it owns, imports or is emptying, and counts them rightly.
- *     W1    No write is there twice.
+ *     C6    No acknowledged write is lost by a plain CLUSTER FAILOVER, a slot migration or a
+ *           restart. Only a replica that replaces a failed master may lack some.
+ *     WAIT  Even that replica has every write for which WAIT returned 1.
+ *     C7    A master has keys only in slots that it owns, imports or is emptying, and counts
+ *           them correctly.
+ *     W1    No write is applied twice.
  */
 import { type Host, Violation } from '../../world.js';
 import type { ClusterServer } from './cluster-server.js';
 import type { Receipt, Writer } from './writer.js';
 
-/** A replica has asked for votes, since its master has failed. */
+/** An election that a replica started because its master failed. */
 interface Failover {
   readonly atUs: number;
   readonly master: Host;
-  /** What the replica had, of the keys that were its master's or on their way there. */
+  /** The replica's values for the keys that its master owned or was importing. */
   readonly texts: ReadonlyMap<Writer, string>;
 }
 
@@ -39,7 +41,7 @@ export class DataChecks {
       if (line.startsWith('Failover election won')) counts[isCalm ? 'handovers' : 'failovers']++;
       if (!line.startsWith('Starting a failover election')) return;
       isCalm = server.cluster.state['manual'].canStart;
-      // It may win, and lose its power before it can say so.
+      // The replica may win and then lose power before it logs the result.
       if (!isCalm) this.noteFailover(server);
     };
   }
@@ -69,7 +71,7 @@ export class DataChecks {
     }
   }
 
-  /** In the end. @param text what a client reads of the writer's key */
+  /** The final check. @param text the writer's key as a client reads it */
   checkItems(writer: Writer, text: string): void {
     const items = text.match(/<\d+>/g) ?? [];
     const found = new Set<string>(items);

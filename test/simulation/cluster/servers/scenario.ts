@@ -1,8 +1,10 @@
 /**
- * Whole servers in a cluster: three masters, up to three replicas, and clients that follow redirects. An admin
- * asks for failovers and moves slots. See checks.ts for what must hold of the data; and in the end:
+ * A cluster of complete servers: three masters, up to three replicas, and clients that follow
+ * redirections. An admin triggers failovers and slot migrations. checks.ts has the data invariants,
+ * and at the end:
  *
- *     C9  The cluster is up on all nodes. From each of them a client reaches each key by two redirects at most.
+ *     C9  The cluster is up on all nodes, and from any node a client reaches every key with at
+ *         most two redirections.
  */
 import { type Fault, Faults, machineNames } from '../../faults.js';
 import { Network } from '../../network.js';
@@ -20,11 +22,11 @@ import { Writer } from './writer.js';
 
 const LENGTH_MS = 12_000;
 const MASTERS = 3;
-/** Two of each master. */
+/** Two keys per master. */
 const KEYS = ['b', 'f', 'c', 'g', 'a', 'd'];
-/** A move takes so many slots along with a key's. */
+/** Extra slots that migrate with a key's slot. */
 const MORE_SLOTS = 3;
-/** The cluster is up by then, and clients and faults come. */
+/** Clients and faults start at this time, when the cluster is up. */
 const BEGIN_US = 2_200_000;
 const LOOK_US = 200_000;
 /** Longer than a client waits for an answer. */
@@ -39,7 +41,7 @@ export const clusterServers: Scenario<ClusterServer> = {
   bugs: serverBugs,
   servers: 6,
   serversOf,
-  // Clients reach all nodes always, also those that are cut off from the others.
+  // Clients can always reach all nodes, even partitioned ones.
   clients: 0,
   faultKinds: [
     'cut',

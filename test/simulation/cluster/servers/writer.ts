@@ -1,11 +1,14 @@
-/** A client that appends numbered items to one key, wherever that is, and notes what it was promised. */
+/**
+ * A client that appends numbered items to one key, following redirections, and records the
+ * acknowledgments.
+ */
 import { keySlot } from '../../../../src/keyspace/key-slot.js';
 import type { Draws } from '../../random.js';
 import type { Host, SimulatedEvent } from '../../world.js';
 import type { Caller } from './caller.js';
 
 const GAP_US = 80_000;
-/** While something is handed over it writes so many items with hardly a pause. */
+/** During a handover it writes this many items almost without pause. */
 const BURST = 25;
 const BURST_GAP_US = 100;
 const WAIT_CHANCE = 0.3;
@@ -14,10 +17,10 @@ const WAIT_MS = '50';
 export interface Receipt {
   readonly item: string;
   readonly sentUs: number;
-  /** Who has acknowledged it. */
+  /** The node that acknowledged it. */
   readonly address: string;
   readonly host: Host;
-  /** Whether WAIT has said that a replica has it. */
+  /** Whether WAIT confirmed that a replica has it. */
   isReplicated: boolean;
 }
 
@@ -39,7 +42,7 @@ export class Writer {
     this.slot = keySlot(Buffer.from(key), 0, key.length);
   }
 
-  /** Has the next item written, after a while. */
+  /** Schedules the next write. */
   resume(): void {
     const { host } = this.caller;
     const gapUs = this.draws.about(this.sent < this.burstEnd ? BURST_GAP_US : GAP_US);

@@ -1,9 +1,9 @@
-/** Bugs to be found, or the simulation is worth nothing. */
+/** Planted bugs that the simulation must detect. */
 import type { Bug } from '../../scenario.js';
 import type { Machine } from './machine.js';
 
 export const stateBugs: Readonly<Record<string, Bug<Machine>>> = {
-  /** A vote leaves before it is saved. */
+  /** A vote is sent before it is saved. */
   voteBeforeSave({ view }) {
     const { save } = view;
     let savedVote = view.lastVoteEpoch;
@@ -15,7 +15,7 @@ export const stateBugs: Readonly<Record<string, Bug<Machine>>> = {
     };
   },
 
-  /** A master votes for all that ask in an epoch. */
+  /** A master votes for every candidate in an epoch. */
   votesTwice({ state, view }) {
     const { votes } = state['receiver']['parts'];
     const { requested } = votes;
@@ -45,17 +45,17 @@ export const stateBugs: Readonly<Record<string, Bug<Machine>>> = {
       holdings.call(slots, ranges).map((each) => ({ ...each, isClaimed: false }));
   },
 
-  /** A master that is cut off serves on. */
+  /** A partitioned master keeps serving. */
   servesAlone({ state }) {
     state['health']['holdsForMajority'] = () => true;
   },
 
-  /** A master that has stood still trusts what it knew. */
+  /** A master trusts its stale view after a process pause. */
   trustsAfterSleep({ state }) {
     state['health'].awaitMajority = () => {};
   },
 
-  /** Equal epochs stay equal. */
+  /** Config epoch collisions are not resolved. */
   keepsCollision({ state }) {
     state['ties']['breakTie'] = () => {};
   },
@@ -73,7 +73,7 @@ export const stateBugs: Readonly<Record<string, Bug<Machine>>> = {
       applyHeader.call(receiver, sender, { type: 'mfstart', header }, link);
   },
 
-  /** An election that fails is the last. */
+  /** A failed election is not retried. */
   noSecondElection({ state }) {
     const election = state['election'];
     const plan = election['plan'];

@@ -1,4 +1,7 @@
-/** What the bus costs a node of a large cluster at rest: real state and codec, simulated clock, no sockets. */
+/**
+ * Measures the cluster bus's cost per node in a large idle cluster: real state machine and codec,
+ * simulated clock, no sockets.
+ */
 import { decodePacket, encodePacket } from '../../../../src/cluster/bus/codec.js';
 import { World } from '../../world.js';
 import { Group } from './group.js';

@@ -1,4 +1,7 @@
-/** A disk with one file, which is replaced whole: after a power failure it is the last one, or the last synced. */
+/**
+ * A disk with one file that is replaced atomically. After a power failure it holds the last written
+ * or the last synced version.
+ */
 import type { Draws } from '../../random.js';
 
 export class OneFile {
@@ -21,7 +24,7 @@ export class OneFile {
     this.syncUs = 0;
   }
 
-  /** @returns false: there is no room */
+  /** @returns false if the disk is full */
   write(text: string): boolean {
     if (this.staysFull || text.length > this.freeBytes) return false;
     this.text = text;

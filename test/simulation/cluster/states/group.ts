@@ -16,7 +16,7 @@ export class Group {
   readonly machines: readonly Machine[];
   /** Slots that always move together. Each master begins with three: one slot, a few, and the rest. */
   readonly parcels: SlotRange[] = [];
-  /** The first slot of each: it stands for the others. */
+  /** The first slot of each parcel, which represents the others. */
   readonly slots: readonly number[];
 
   constructor(
@@ -64,7 +64,7 @@ export class Group {
     this.world.runPlain(this.world.nowUs + ms * 1000);
   }
 
-  /** @returns false: it has not come about within the limit */
+  /** @returns false if the condition did not hold within the limit */
   runUntil(holds: () => boolean, limitMs: number): boolean {
     for (let ms = 0; ms < limitMs && this.world.failure === undefined; ms += TICK_MS) {
       this.run(TICK_MS);
@@ -74,7 +74,10 @@ export class Group {
   }
 }
 
-/** Its packets lack respd's mark and extension, and shard ids. */
+/**
+ * Makes a node send packets like Redis 7.0: without respd's flag and extension, and without shard
+ * IDs.
+ */
 export function speakAsRedis70(machine: Machine): void {
   machine.translate = (sent): Packet => {
     const packet = machine.detached(sent);

@@ -1,16 +1,18 @@
 /**
- * What must come about once the faults are over. Each function says what is still amiss.
+ * Liveness properties, which must hold after the faults end. The checks return what is still wrong.
  *
- *     C8   All name the same owner for each slot, and the same master for each replica. Masters' epochs differ.
- *     C9   If most masters live, and each dead one has a replica with its data, the cluster is up everywhere.
- *     C10  Each two have two links. Replicas follow masters. Nobody is in a handshake, or thought to fail.
+ *     C8   All nodes agree on each slot's owner and each replica's master. Masters' epochs differ.
+ *     C9   If most masters are alive, and each dead one has a replica with its data, the cluster
+ *          is up everywhere.
+ *     C10  Every pair of nodes has two links. Replicas replicate masters. No node is in
+ *          handshake, PFAIL or FAIL.
  */
 import type { ClusterNode } from '../../../../src/cluster/state/cluster-node.js';
 import { isSameMap } from '../../../../src/cluster/state/slot-map.js';
 import type { Group } from './group.js';
 import type { Machine } from './machine.js';
 
-/** Among those that live. */
+/** Checks C9 among the live nodes. */
 export function lackOfService(group: Group): string | undefined {
   for (const { host, view } of group.live) {
     if (!view.isUp) return `C9: the cluster is down on ${host.name}`;
@@ -46,7 +48,7 @@ function newestOwner(machines: readonly Machine[], slot: number): ClusterNode | 
   return newest;
 }
 
-/** When all live that belong to the cluster. */
+/** Checks C8 to C10 when all cluster members are alive. */
 export function disorder(group: Group): string | undefined {
   const { live } = group;
   for (const machine of live) {

@@ -1,6 +1,6 @@
 /**
- * A node's real state machine and file of nodes, with as little around them as they need. Its data are one
- * number: a master's offset rises with each tick, and a replica copies it while it can reach its master.
+ * A node's real state machine and nodes.conf, with a minimal environment. Its data is one number: a
+ * master's offset increases with each tick, and a replica copies it while it can reach its master.
  */
 import type { Packet } from '../../../../src/cluster/bus/packet.js';
 import { readNodes, writeNodes } from '../../../../src/cluster/nodes-file.js';
@@ -27,7 +27,7 @@ export const TICK_MS = 100;
 /** The monotonic clock does not begin at 0. */
 const UPTIME_MS = 60_000;
 
-/** Who looks at what machines do. */
+/** An observer of the machines. */
 export interface Watcher {
   started(machine: Machine): void;
   ticked(machine: Machine): void;
@@ -46,23 +46,23 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
   masterSeenMs: number | undefined = undefined;
   /** Slots that it has keys of. */
   readonly keys = new Set<number>();
-  /** When a packet came last from each machine. */
+  /** The time of the last packet from each machine. */
   readonly heardMs: number[] = [];
-  /** What the state is working on. */
+  /** The packet being processed. */
   packet: Packet | undefined = undefined;
   isInCommand = false;
-  /** Nobody starts it. */
+  /** Whether it must not be restarted. */
   staysDown = false;
-  /** The power fails during the next save, for so long; 0: it does not. */
+  /** If nonzero, the power fails for this long during the next save. */
   tearsForMs = 0;
   tornSaves = 0;
   watcher: Watcher | undefined = undefined;
   /** Called with each new `state`. */
   onMade: () => void = () => {};
   undergoes: (fault: Fault) => void = () => {};
-  /** What becomes of a packet on its way out. */
+  /** Transforms outgoing packets. */
   translate: (packet: Packet) => Packet = (packet) => this.detached(packet);
-  /** Where replication was told to go. */
+  /** The address that it replicates from. */
   masterIp: string | undefined = undefined;
   private pausedUntilMs = 0;
   private sentSlots = new Uint8Array(0);
@@ -109,7 +109,7 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
     return this.owns(slot) && !this.view.isDisputed(slot);
   }
 
-  // ---- its life
+  // ---- lifecycle
 
   start(): void {
     const { disk, host } = this;
@@ -190,7 +190,8 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
     }
   }
 
-  // ---- ClusterOutputs. After a torn save the state goes on to the end of its input, and nobody hears it.
+  // ---- ClusterOutputs. After a torn save the state finishes its current input, but its output is
+  // dropped.
 
   connect(node: ClusterNode, name: string): Wire {
     const wire = this.network.dial(this, node, name);
@@ -208,7 +209,10 @@ export class Machine implements Target, ClusterOutputs, ServerFacts {
     this.network.carry(wire, this.translate(packet));
   }
 
-  /** Its maps of slots are the state's own, and may change while it is under way. */
+  /**
+   * Copies a packet's slot bitmaps, which the state owns and may change while the packet is in
+   * flight.
+   */
   detached(packet: Packet): Packet {
     const header: { slots: Uint8Array } = packet.header;
     if (!isSameMap(this.sentSlots, header.slots)) this.sentSlots = header.slots.slice();

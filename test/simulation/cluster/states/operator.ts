@@ -1,4 +1,7 @@
-/** What people do to a cluster, at the worst of times: failovers, moves of slots and machines, removals. */
+/**
+ * Admin actions at the worst moments: failovers, slot migrations, address changes and node
+ * removals.
+ */
 import { toSlots } from '../../../../src/cluster/state/slot-map.js';
 import type { SlotRange } from '../../../../src/server/api/cluster/slot-moves.js';
 import type { Fault } from '../../faults.js';
@@ -34,7 +37,9 @@ export class Operator {
     else this.failOver(machine, pick(WAYS));
   }
 
-  /** A replica takes over. If it is none, all replicas try at once, and compete for votes. */
+  /**
+   * Fails over to this replica. If it is a master, all replicas try at once and compete for votes.
+   */
   private failOver(machine: Machine, way: (typeof WAYS)[number]): void {
     const replicas = this.group.live.filter(({ view }) => !view.myself.isMaster);
     for (const replica of replicas.includes(machine) ? [machine] : replicas) {
@@ -77,7 +82,10 @@ export class Operator {
     this.counts.ties++;
   }
 
-  /** One slot goes by SETSLOT, as redis-cli moves it; several go at once, as after MIGRATESLOTS. */
+  /**
+   * A single slot migrates by SETSLOT, as with redis-cli; several change owner at once, as after
+   * MIGRATESLOTS.
+   */
   private reshard(parcel: SlotRange, target: Machine): void {
     const slot = parcel.from;
     const source = this.group.withId(target.view.slots.ownerOf(slot)?.id);
@@ -104,12 +112,15 @@ export class Operator {
     ]);
   }
 
-  /** Until one fails. */
+  /** Runs the steps in order until one fails. */
   private inTurn([first, ...rest]: readonly (() => boolean)[]): void {
     if (first?.()) this.group.world.after(STEP_US, undefined, 'admin', () => this.inTurn(rest));
   }
 
-  /** One node in a run, which all know as a replica. Only one is told: the ban has to spread. */
+  /**
+   * Removes at most one node per run, which all know as a replica. Only one node gets FORGET, so
+   * the ban must spread.
+   */
   private remove(machine: Machine, told: Machine): void {
     const isSpare = this.group.machines.every(({ view }) => {
       return view.nodes.get(machine.id)?.isMaster === false && view.shardMaster.id !== machine.id;
@@ -125,7 +136,10 @@ export class Operator {
     return told.command(`FORGET ${host.name}`, (admin) => admin.forget(id));
   }
 
-  /** Bans end with a restart, and Redis 7.0 spreads none: who still knows a removed node is told. */
+  /**
+   * Bans end on restart and Redis 7.0 does not gossip them, so every node that still knows a
+   * removed node gets FORGET.
+   */
   finishRemovals(): void {
     for (const machine of this.removed) {
       for (const told of this.group.live)
@@ -133,7 +147,10 @@ export class Operator {
     }
   }
 
-  /** C8's exception: a move by SETSLOT may leave its slot to nobody. It is mended as `redis-cli --cluster fix` does. */
+  /**
+   * C8's exception: a SETSLOT migration may leave its slot unowned. This repairs it as `redis-cli
+   * --cluster fix` does.
+   */
   finishMoves(): void {
     const { live } = this.group;
     for (const slot of this.opened) {

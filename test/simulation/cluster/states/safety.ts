@@ -1,15 +1,16 @@
 /**
- * What must hold of votes, epochs and slots at every instant.
+ * Safety invariants of votes, epochs and slots, which hold at every instant.
  *
- *     C1   A node's votes of one epoch go to one candidate, also over a crash.
- *     C2   No two nodes win an election for the same epoch among the same masters. Majorities of two
- *          different sets need not meet, and the protocol changes the set without agreement: a master and its
- *          successor may each vote. The equal epochs are then mended like those taken without votes (C8).
- *     C3   The epoch that a master has sent never falls, nor that of its last vote. No epoch that a node knows
- *          is above its currentEpoch.
- *     C4   A slot passes only to a greater epoch, unless its owner has given it up or an admin says so.
+ *     C1   A node votes for one candidate per epoch, even across a crash.
+ *     C2   No two nodes win an election for the same epoch among the same masters. Majorities of
+ *          two different sets need not intersect, and the protocol changes the set without
+ *          consensus: a master and its successor may each vote. The resulting collision is
+ *          resolved like that of epochs taken without votes (C8).
+ *     C3   The epoch that a master sends never decreases, nor does that of its last vote. No epoch
+ *          that a node knows is above its currentEpoch.
+ *     C4   A slot passes only to a greater epoch, unless its owner released it or an admin moved it.
  *     C5   See writers.ts.
- *     C10  A forgotten node stays away while its ban lasts.
+ *     C10  A forgotten node does not return while its ban lasts.
  *     C11  See packet-bound.ts.
  */
 import type { Packet } from '../../../../src/cluster/bus/packet.js';
@@ -28,9 +29,9 @@ class Past {
   /** Candidates, by epoch. */
   readonly votes = new Map<number, Machine>();
   sentEpoch = 0;
-  /** Whose place it has last asked for. */
+  /** The master that it last tried to replace. */
   master = '';
-  /** Who claimed the group's slots in its view, at the last look. */
+  /** The claimants of the group's slots in its view, at the last check. */
   claimants: (ClusterNode | undefined)[] = [];
   readonly epochs: number[] = [];
 }

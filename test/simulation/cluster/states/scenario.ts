@@ -1,10 +1,11 @@
 /**
- * The state machines of a cluster, under all faults and an admin's commands. safety.ts has what must hold
- * always, liveness.ts what must come about in the end.
+ * A cluster's state machines under all faults and admin commands. safety.ts has the invariants, and
+ * liveness.ts the properties that must hold at the end.
  *
  *     start ──> faults ──> even seeds: a majority is healed, and must serve ──> all are healed, and must agree
  *
- * If a disk stays full, everything else is healed first and runs for a while, with the safety checks alone.
+ * If a disk stays full, everything else is healed first and runs for a while with only the safety
+ * checks.
  */
 import { type Fault, Faults } from '../../faults.js';
 import { Draws } from '../../random.js';
@@ -134,7 +135,7 @@ class StatesRun {
     for (const { disk } of group.machines) disk.staysFull = false;
   }
 
-  /** As many stay broken, or break now, as the cluster should be able to do without. */
+  /** Heals all but as many nodes as the cluster should tolerate losing. */
   private healMajority(): void {
     const { group, world } = this;
     const draws = world.draws('majority');
@@ -149,11 +150,14 @@ class StatesRun {
     world.milestone(undefined, '=== a majority is well from here on');
     const amiss = this.waitOut(() => lackOfService(group));
     if (amiss === undefined) this.majorities += Number(group.live.length < group.machines.length);
-    // What was under way may have shown that those who are left are too few.
+    // Changes in flight may have left too few nodes after all.
     else if (canServe(group, group.live)) this.fail(amiss);
   }
 
-  /** Time counts from when the last sleeper wakes. @returns what is still amiss when it is up */
+  /**
+   * The time limit starts when the last paused process resumes. @returns what is still wrong at the
+   * limit
+   */
   private waitOut(amiss: () => string | undefined): string | undefined {
     const { group, world } = this;
     world.runPlain(Math.max(...group.live.map(({ host }) => host.busyUntilUs)));

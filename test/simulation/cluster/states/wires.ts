@@ -34,7 +34,7 @@ export class Wire implements BusLink, Sender {
 export class Wires extends Network {
   readonly machines: Machine[] = [];
 
-  /** @param name an address, or a host's name; where nobody has it, nothing ever answers */
+  /** @param name an address or host name; a connection to an unused one never opens */
   dial(from: Machine, node: ClusterNode, name: string): Wire {
     const near = new Wire(from, node);
     from.wires.add(near);
@@ -70,7 +70,7 @@ export class Wires extends Network {
     });
   }
 
-  /** Its own side ends it. The other learns of that, unless the power is gone. */
+  /** Closes the link locally. The peer is notified unless the power has failed. */
   close(wire: Wire): void {
     wire.isOpen = false;
     wire.machine.wires.delete(wire);

@@ -1,13 +1,14 @@
 /**
- * C5, one writer for a slot. Two can't be ruled out while packets are lost, so each way to it has its bound:
+ * C5: one writer per slot. Two cannot be ruled out while packets are lost, so each case has a
+ * bound:
  *
- *     cut off   A master accepts no writes once most masters have been silent for 1.5 T. Its successor begins
- *               after T at the earliest, so they overlap for less than T/2.
- *     in reach  Two masters that can reach each other do not both go on for longer than 1.5 T.
- *     woken     A master that starts, or has stood still for over T, accepts no write for a slot that all
- *               others know to be another's.
+ *     partitioned  A master accepts no writes once most masters have been silent for 1.5 T. Its
+ *                  successor starts after T at the earliest, so they overlap for less than T/2.
+ *     connected    Two masters that can reach each other do not both accept writes for over 1.5 T.
+ *     resumed      A master that starts, or was paused for over T, accepts no write for a slot that
+ *                  all other nodes assign to another master.
  *
- * The first two count ticks: a process that stands still accepts nothing.
+ * The first two count ticks, since a paused process accepts nothing.
  */
 import { Violation } from '../../world.js';
 import { TIMEOUT_MS } from '../layout.js';
@@ -17,12 +18,12 @@ import { type Machine, TICK_MS } from './machine.js';
 const LIMIT_TICKS = (1.5 * TIMEOUT_MS) / TICK_MS;
 
 class Writer {
-  /** When its ticks were, since it has accepted writes under the present set of voters. */
+  /** The times of the ticks in which it accepted writes under the current set of voters. */
   readonly ticksMs: number[] = [];
   voters = 0;
   lastTickMs = 0;
   rivalTicks = 0;
-  /** Slots that were another's when it woke, and its epoch then. */
+  /** The slots that another master owned when it resumed, and its epoch at that time. */
   lost: readonly number[] = [];
   lostEpoch = 0;
 }
@@ -39,7 +40,7 @@ export class Writers {
     const { configEpoch, id } = machine.view.myself;
     const knowsBetter = (other: Machine, slot: number) => {
       if (!other.host.isUp || other.view.isSaveOwed) return false;
-      // What its owner claims no more is nobody's.
+      // A slot that its owner no longer claims is unowned.
       if (other.view.slots.unclaimed.has(slot)) return false;
       const owner = other.view.slots.ownerOf(slot);
       return owner !== undefined && owner.id !== id && owner.configEpoch > configEpoch;
